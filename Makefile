@@ -43,7 +43,7 @@ RACE_FLAGS := -race -gcflags=golang.org/x/crypto/blowfish=-race=false
 export GORACE ?= atexit_sleep_ms=0
 # The race detector runs everything but these packages and tests, which are slow with it and have no concurrency.
 # A test is named in full, or by its subject.
-RACE_SKIP_PACKAGES := deploy distro/replica docs examples internal/bundle internal/syntax naming
+RACE_SKIP_PACKAGES := deploy distro/replica docs examples internal/bundle internal/syntax naming server/internal/alarmtest
 RACE_SKIP_TESTS := TestAllocations_.* TestBadInput_.* TestOpenAPI_.* TestLimit_.* \
   TestCache_CountsTheRealSizeOfEncodings TestConfig_LargestContent_PassesFullyEscaped \
   TestConfigLists_LargeFiles_NeedLittleMemory TestDataStore_AgreesWithTheModel TestJudge_Simulate \
@@ -244,9 +244,13 @@ console-screenshots: ## write the screenshots of the console into docs/images
 .PHONY: test-long
 test-long: build simulate console-check test-deploy ## before a release: all of integration at full size, clients and chaos included, and simulations
 	cd integration && ROLLCALL_LONG=1 ROLLCALL_TEST_PROCESSES=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -timeout 0 -run . $(GOTESTFLAGS) ./...
-	ROLLCALL_LONG=1 $(MAKE) test-console test-manual
+	ROLLCALL_LONG=1 $(MAKE) test-console test-manual test-alarms WEEKS=100
 	ROLLCALL_LONG=1 $(GO) test -count=1 -run '^TestChecker_' $(GOTESTFLAGS) ./server/internal/monitor/history
 	cd integration && ROLLCALL_RACE=1 ROLLCALL_TEST_PROCESSES=1 $(GO) test -count=1 -timeout 30m -run '^Test([A-Z][0-9]|SDK)' $(GOTESTFLAGS) .
+
+.PHONY: test-alarms
+test-alarms: ## count false and missing alarms in WEEKS (2) simulated weeks
+	GOGC=400 ROLLCALL_SIM_WEEKS=$(or $(WEEKS),2) $(GO) test -vet=off -count=1 -timeout 0 -v ./server/internal/alarmtest
 
 .PHONY: test-chaos
 test-chaos: build ## the part of test-long that makes random faults for CHAOS (10m); SEED=n repeats the choices of a run

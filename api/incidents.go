@@ -5,8 +5,8 @@ import "time"
 // ChangedBefore lists the publications that the lost instances of a service were sent in the 15 minutes before
 // their end. It states what happened, and not what caused the problem.
 type ChangedBefore struct {
-	// Items has up to three publications that the caller may read. Those that are still in effect come first, and
-	// among them the one that reached the most lost instances.
+	// Items has up to three publications that the caller may read. A suspect is first, then those that are still in
+	// effect, and among them the one that reached the most lost instances.
 	Items []PrecedingChange `json:"items"`
 }
 
@@ -18,8 +18,8 @@ type PrecedingChange struct {
 	Release  string `json:"release,omitempty"`  // the name of a gray release; empty: the main content
 	Removed  bool   `json:"removed,omitempty"`  // the version removes the configuration, or stops Release
 	Live     bool   `json:"live"`               // no later change has replaced it, so it can be undone
-	// Suspect is set if undoing the change may end the incident. It is not set for a repair, whose undo would
-	// publish a fault again.
+	// Suspect is set for at most one change, if there is strong evidence that undoing it ends the incident. The
+	// fix of the problem then has the command.
 	Suspect bool `json:"suspect,omitempty"`
 	// Batch has written the version together with other configurations.
 	Batch Batch `json:"batch,omitzero"`

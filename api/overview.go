@@ -67,13 +67,19 @@ type Problem struct {
 type MuteRequest struct {
 	Code ProblemCode `json:"code"`
 	For  string      `json:"for"` // a duration, such as 72h; 0 ends the mute
+	// Subject limits the mute to one service, configuration, node or other subject. Empty: all present warnings.
+	Subject   string `json:"subject,omitempty"`
+	Namespace string `json:"namespace,omitempty"` // of a service or configuration, like Group; empty: the default
+	Group     string `json:"group,omitempty"`
 }
 
-// Mute turns warnings with one code into notices. It covers only those that existed when it began.
+// Mute turns warnings with one code into notices. It covers its subject, or else those that existed when it began.
 type Mute struct {
 	Code  ProblemCode `json:"code"`
 	Until time.Time   `json:"until,omitzero"` // zero: it has ended
 	Count int         `json:"count,omitzero"` // of the warnings
+
+	Subject string `json:"subject,omitempty"`
 }
 
 // Severity is the weight of a [Problem].

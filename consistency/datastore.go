@@ -15,13 +15,14 @@ import (
 // the store that owns it. The writer's goroutine calls the watchers and listeners after each
 // write, without the table's lock.
 type DataStore struct {
-	mu        sync.RWMutex
-	services  map[naming.ServiceKey]*service
-	shared    map[string]*service            // the records that belong to no service, by collection
-	sorted    map[string][]naming.ServiceKey // by namespace; "" is all; missing: to be made
-	usage     map[string]Usage               // by namespace
-	instances int
-	records   int
+	mu         sync.RWMutex
+	services   map[naming.ServiceKey]*service
+	shared     map[string]*service            // the records that belong to no service, by collection
+	sorted     map[string][]naming.ServiceKey // by namespace; "" is all; missing: to be made
+	generation uint64                         // raised when sorted is cleared
+	usage      map[string]Usage               // by namespace
+	instances  int
+	records    int
 
 	// Set before the first change.
 	watchers  []func(Change)
@@ -117,7 +118,7 @@ func (d *DataStore) createLocked(k naming.ServiceKey) *service {
 	s := &service{key: k, publishers: make(map[string][]record, 1)}
 	d.services[k] = s
 	d.useLocked(k.Namespace, Usage{Services: 1})
-	clear(d.sorted)
+	d.keysChangedLocked()
 	return s
 }
 
@@ -221,18 +222,41 @@ func (d *DataStore) Services(namespace string) []naming.ServiceKey {
 	if ok {
 		return list
 	}
+	list, generation := d.keys(namespace)
+	slices.SortFunc(list, naming.ServiceKey.Compare)
+	list = slices.Compact(list) // a service may have been dropped and created again
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for k := range d.services {
-		if namespace == "" || k.Namespace == namespace {
-			list = append(list, k)
-		}
-	}
-	slices.SortFunc(list, naming.ServiceKey.Compare)
-	if len(list) > 0 { // unknown namespaces are not remembered: clients choose their names
+	if len(list) > 0 && generation == d.generation { // unknown namespaces are not remembered: clients choose their names
 		d.sorted[namespace] = list
 	}
 	return list
+}
+
+// keys returns the services of a namespace, and the generation at its start. Writers wait only for a part of them.
+func (d *DataStore) keys(namespace string) (list []naming.ServiceKey, generation uint64) {
+	const partSize = 256
+	var part []naming.ServiceKey
+	visited := 0
+	d.mu.RLock()
+	generation = d.generation
+	for k := range d.services {
+		if namespace == "" || k.Namespace == namespace {
+			part = append(part, k)
+		}
+		if visited++; visited%partSize == 0 {
+			d.mu.RUnlock()
+			list, part = append(list, part...), part[:0]
+			d.mu.RLock()
+		}
+	}
+	d.mu.RUnlock()
+	return append(list, part...), generation
+}
+
+func (d *DataStore) keysChangedLocked() {
+	d.generation++
+	clear(d.sorted)
 }
 
 // Counts returns the number of services and of published instances.

@@ -25,7 +25,7 @@ func (d *DataStore) Replace(datums []Datum, records []Record) {
 	services, shared := d.services, d.shared
 	d.services, d.shared, d.instances, d.records = fresh.services, fresh.shared, fresh.instances, fresh.records
 	d.usage = fresh.usage
-	clear(d.sorted)
+	d.keysChangedLocked()
 	for k, s := range services {
 		if s.doubled { // versions decide which publisher is shown
 			changed[ServiceChanged{Service: k}] = true

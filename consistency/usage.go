@@ -50,7 +50,7 @@ func (d *DataStore) countLocked(s *service, instances, bytes int) {
 	added := Usage{Instances: instances, Bytes: bytes}
 	if len(s.publishers) == 0 && len(s.records) == 0 {
 		delete(d.services, s.key)
-		clear(d.sorted)
+		d.keysChangedLocked()
 		added.Services = -1
 	}
 	d.useLocked(s.key.Namespace, added)

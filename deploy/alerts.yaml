@@ -72,7 +72,7 @@ groups:
           summary: "{{ $labels.instance }} lacks the secret of stored data."
           description: "Add that secret to the secret file. `rollcall status` names it. See docs/operate/monitoring.md#rollcallundecryptable."
       - alert: RollcallServiceWithoutInstances
-        expr: max by (job) (rollcall_services_without_instances{job=~"rollcall.*"}) > 0
+        expr: max by (job) (rollcall_problems{job=~"rollcall.*", code="no-instances", severity="warning"}) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -116,7 +116,9 @@ groups:
           summary: "More than 1 % of the pushes of {{ $labels.instance }} leave over a second late."
           description: "Search its log for `push is late`. See docs/operate/monitoring.md#rollcallpusheslate."
       - alert: RollcallLimitNear
-        expr: max by (job, limit, namespace, exported_namespace) (rollcall_limit_warning{job=~"rollcall.*"}) == 1
+        expr: >-
+          max by (job, limit, namespace, exported_namespace) (rollcall_limit_warning{job=~"rollcall.*"}) == 1
+          unless on (job) max by (job) (rollcall_problems{job=~"rollcall.*", code="limit", severity="warning"}) == 0
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -153,12 +153,13 @@ tests:
             exp_annotations:
               summary: "n1 lacks the secret of stored data."
               description: "Add that secret to the secret file. `rollcall status` names it. See docs/operate/monitoring.md#rollcallundecryptable."
-  - name: "ServiceWithoutInstances: callers that move to another node keep it firing"
+  - name: "ServiceWithoutInstances: any node keeps it firing, and a notice does not fire"
     interval: 1m
     input_series:
-      - {series: 'rollcall_services_without_instances{job="rollcall", instance="n1"}', values: 1x9 0x10}
-      - {series: 'rollcall_services_without_instances{job="rollcall", instance="n2"}', values: 0x9 1x10}
-      - {series: 'rollcall_services_without_instances{job="rollcall-test", instance="n1"}', values: 0x9 1 0x9}
+      - {series: 'rollcall_problems{code="no-instances", severity="warning", job="rollcall", instance="n1"}', values: 1x9 0x10}
+      - {series: 'rollcall_problems{code="no-instances", severity="warning", job="rollcall", instance="n2"}', values: 0x9 1x10}
+      - {series: 'rollcall_problems{code="no-instances", severity="warning", job="rollcall-test", instance="n1"}', values: 0x9 1 0x9}
+      - {series: 'rollcall_problems{code="no-instances", severity="notice", job="rollcall-dev", instance="n1"}', values: 1x20}
     alert_rule_test:
       - {alertname: RollcallServiceWithoutInstances, eval_time: 0m, exp_alerts: []}
       - alertname: RollcallServiceWithoutInstances
@@ -248,6 +249,8 @@ tests:
       - {series: 'rollcall_limit_warning{job="rollcall", instance="n1", limit="services", namespace="dev"}', values: 1x20}
       - {series: 'rollcall_limit_warning{job="rollcall", instance="n2", limit="services", namespace="dev"}', values: 1x20}
       - {series: 'rollcall_limit_warning{job="rollcall", instance="n1", limit="services", namespace="shop"}', values: 1x7 stale}
+      - {series: 'rollcall_limit_warning{job="rollcall-dev", instance="n1", limit="services", namespace="dev"}', values: 1x20}
+      - {series: 'rollcall_problems{code="limit", severity="warning", job="rollcall-dev", instance="n1"}', values: 0x20}
     alert_rule_test:
       - {alertname: RollcallLimitNear, eval_time: 0m, exp_alerts: []}
       - alertname: RollcallLimitNear

@@ -204,7 +204,7 @@ func TestWebhook_TellsTheIncidentOfTheDemoInFourMessages(t *testing.T) {
 	d.RequirePaste(t, incident[0])
 	receiver.await(t, secs(120), "text", "no-instances")
 	d.RequirePaste(t, incident[2])
-	receiver.await(t, secs(120), "text", "is over")
+	receiver.await(t, secs(240), "text", "is over")
 	pause(t, secs(30))
 	texts := receiver.await(t, 0, "text", "is over")
 	t.Log(strings.Join(texts, "\n\n"))

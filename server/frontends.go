@@ -62,12 +62,12 @@ func (n *Node) newBackend(u *useCases, op operator, transit *confirm.Transit, li
 	clients, nacosAPI callers.FrontEnd,
 ) *adminapi.Backend {
 	activity := live.NewActivity(n.cfg.Node, u.push.Delays)
-	n.router.Watch(activity.Changed)
 	n.add("activity", activity.Start, activity.Close)
 	proposals := proposal.New(n.router, n.configs, listeners, n.guard, n.log)
 	n.add("proposals", proposals.Start, proposals.Close)
-	past, matcher := n.newHistory(u, op.Operator, clients)
-	reporter, directory := n.newOverview(u, op.Operator, clients, past)
+	past, matcher, linked := n.newHistory(u, op.Operator, clients)
+	n.watchStores(u, past, activity)
+	reporter, directory := n.newOverview(u, op.Operator, clients, past, linked)
 	subscribers := callers.New(u.fanout, u.push)
 	waiter := drain.NewWaiter(u.fanout, u.push, n.registry, n.persistent, transit)
 	facts := explain.Sources{
@@ -98,7 +98,6 @@ func (n *Node) newBackend(u *useCases, op operator, transit *confirm.Transit, li
 		Search:        finder,
 		Accounts:      n.guard,
 		Overview:      reporter,
-		History:       past,
 		Recipients:    matcher,
 		Refusals:      overview.NewRefusals(u.fanout, n.guard.Report),
 		Activity:      activity,

@@ -55,16 +55,13 @@ func publishOrdersYAML(t *testing.T, n *Node, content string, rule appconfig.Rul
 	require.NoError(t, err)
 }
 
-// secondLook is when a node matches the readers of a publication of which it has learned late.
-const secondLook = 30 * time.Second
-
 // awaitChange returns the problem with a code, once it says what has changed before.
 func awaitChange(t *testing.T, n *Node, code api.ProblemCode) (p api.Problem) {
 	t.Helper()
 	require.Eventually(t, func() bool {
 		p = problemtest.Await(t, statusOf(t, n), code)
 		return p.ChangedBefore != nil
-	}, secondLook+nodeWait, 50*time.Millisecond)
+	}, nodeWait, 50*time.Millisecond)
 	return p
 }
 
@@ -169,7 +166,7 @@ func TestIncident_ListsTheLiveVersionBeforeThoseThatMoreInstancesGot(t *testing.
 			p := problemtest.Await(t, statusOf(t, n), api.ProblemNoInstances)
 			return p.ChangedBefore != nil && len(p.ChangedBefore.Items) == 3 && p.ChangedBefore.Items[2].Lost.Sent == 2 &&
 				strings.Contains(p.Remedy, "--to 4 --if-number 5`")
-		}, secondLook+nodeWait, 50*time.Millisecond)
+		}, nodeWait, 50*time.Millisecond)
 	})
 }
 
@@ -189,7 +186,7 @@ func TestIncident_AfterARestore_DoesNotSuggestUndoingTheRestoredVersion(t *testi
 		require.Eventually(t, func() bool {
 			p := problemtest.Await(t, statusOf(t, n), api.ProblemNoInstances)
 			return p.ChangedBefore != nil && len(p.ChangedBefore.Items) == 2
-		}, secondLook+nodeWait, 50*time.Millisecond)
+		}, nodeWait, 50*time.Millisecond)
 
 		_, err := adminOf(t, n).RestoreSnapshot(t.Context(), &backup, false)
 		require.NoError(t, err)
@@ -212,7 +209,7 @@ func TestIncident_AfterARestoreOfTheBadVersion_DoesNotSuggestUndoingItsRepair(t 
 			require.Eventually(t, func() bool {
 				p = problemtest.Await(t, statusOf(t, n), api.ProblemNoInstances)
 				return p.ChangedBefore != nil && len(p.ChangedBefore.Items) == listed
-			}, secondLook+nodeWait, 50*time.Millisecond)
+			}, nodeWait, 50*time.Millisecond)
 			return p
 		}
 		publishOrdersYAML(t, n, "pool: 5", appconfig.Rule{})
@@ -241,50 +238,35 @@ func TestIncident_NamesTheBatchOfAChange(t *testing.T) {
 		p := awaitChange(t, n, api.ProblemNoInstances)
 		require.Equal(t, batch, p.ChangedBefore.Items[0].Batch)
 		require.Contains(t, p.ChangedBefore.Items[0].Text, "version 2, in a batch of 50,")
-		require.Contains(t, p.Remedy, "--if-number 2`; to undo all 50 configurations of its batch, run `rollcall appconfig undo "+batch.ID+"`. ")
+		require.Regexp(t, "^[^`]*`[^`]*--if-number 2`$", p.Remedy, "the undo of a batch could remove configurations")
 	})
 }
 
 func TestIncident_DoesNotSuggestUndoingTheRepairOfAnotherService(t *testing.T) {
-	t.Parallel()
-	for name, repaired := range map[string]string{"a shared configuration": "orders.yaml", "a batch": "billing.yaml"} {
-		t.Run(name, func(t *testing.T) {
-			simulation.Run(t, func(t *testing.T) {
-				n := runNode(t, nodeConfig(t))
-				publish := func(dataID, content string, batch api.Batch) {
-					key := ordersYAML()
-					key.Name = dataID
-					_, err := n.configs.Set(t.Context(), key, appconfig.Config{Content: content}, appconfig.Write{Batch: batch})
-					require.NoError(t, err)
+	simulation.Run(t, func(t *testing.T) {
+		n := runNode(t, nodeConfig(t))
+		crash := func(service string) (p api.Problem) {
+			caller := connectAndCall(t, n, wire.TypeSubscribeService, strings.Replace(subscribeToOrders, "orders", service, 1))
+			process := connectAndCall(t, n, wire.TypeInstance, registration(service, 1))
+			process.mustCall(t, n, wire.TypeConfigQuery, readOrdersYAML)
+			require.NoError(t, process.conn.Close())
+			require.Eventually(t, func() bool {
+				all := statusOf(t, n)().Problems
+				at := slices.IndexFunc(all, func(p api.Problem) bool { return p.Service == service && p.ChangedBefore != nil })
+				if at >= 0 {
+					p = all[at]
 				}
-				crash := func(service, dataID string) (p api.Problem) {
-					caller := connectAndCall(t, n, wire.TypeSubscribeService, strings.Replace(subscribeToOrders, "orders", service, 1))
-					process := connectAndCall(t, n, wire.TypeInstance, registration(service, 1))
-					process.mustCall(t, n, wire.TypeConfigQuery, strings.Replace(readOrdersYAML, "orders.yaml", dataID, 1))
-					require.NoError(t, process.conn.Close())
-					require.Eventually(t, func() bool {
-						all := statusOf(t, n)().Problems
-						at := slices.IndexFunc(all, func(p api.Problem) bool { return p.Service == service && p.ChangedBefore != nil })
-						if at >= 0 {
-							p = all[at]
-						}
-						return at >= 0
-					}, secondLook+nodeWait, 50*time.Millisecond)
-					require.NoError(t, caller.conn.Close())
-					return p
-				}
-				publish("orders.yaml", "pool: 5", api.Batch{})
-				publish(repaired, "pool: 6", api.Batch{})
-				publish(repaired, "pool: 0", api.Batch{})
-				require.Contains(t, crash("billing", repaired).Remedy, "rollback "+repaired)
-
-				batch := api.Batch{ID: "20300101-100000-abcdef", Kind: api.BatchClone, Size: 2}
-				publish("billing.yaml", "pool: 7", batch)
-				publish("orders.yaml", "pool: 7", batch)
-				require.NotContains(t, crash("orders", "orders.yaml").Remedy, "rollcall appconfig")
-			})
-		})
-	}
+				return at >= 0
+			}, nodeWait, 50*time.Millisecond)
+			require.NoError(t, caller.conn.Close())
+			return p
+		}
+		publishOrdersYAML(t, n, "pool: 5", appconfig.Rule{})
+		publishOrdersYAML(t, n, "pool: 0", appconfig.Rule{})
+		require.Contains(t, crash("billing").Remedy, "rollback orders.yaml")
+		publishOrdersYAML(t, n, "pool: 7", appconfig.Rule{})
+		require.Contains(t, crash("orders").Remedy, "`rollcall appconfig diff orders.yaml -n public --from-number 2 --to-number 3`")
+	})
 }
 
 func TestIncident_SuggestsTheUndoOfEachKindOfChange(t *testing.T) {

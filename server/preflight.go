@@ -56,7 +56,7 @@ func (c Config) Preflight() error {
 	if _, err := provider.ReadFile(c.ProvidersFile); err != nil {
 		errs = append(errs, err)
 	}
-	if _, err := webhook.ReadFile(c.WebhooksFile); err != nil {
+	if err := webhook.Validate(c.WebhooksFile); err != nil {
 		errs = append(errs, err)
 	}
 	if err := c.canAudit(); err != nil {

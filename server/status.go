@@ -4,37 +4,40 @@ import (
 	"context"
 	"path/filepath"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"rollcall/api"
 	"rollcall/internal/problem"
 	"rollcall/server/internal/instances"
 	"rollcall/server/internal/monitor/callers"
 	"rollcall/server/internal/monitor/history"
 	"rollcall/server/internal/monitor/links"
-	"rollcall/server/internal/monitor/outage"
 	"rollcall/server/internal/monitor/overview"
 	"rollcall/server/internal/monitor/recipients"
 )
 
-// newHistory wires the history of services, and the matcher that finds the instances that were sent a publication.
-func (n *Node) newHistory(u *useCases, nodes overview.Nodes, clients callers.FrontEnd) (*history.Tracker, *recipients.Matcher) {
-	past := history.New(filepath.Join(n.cfg.DataDir, "service-history"), n.router, u.fanout, n.log)
+// newHistory wires the history of services, and the parts that follow it.
+func (n *Node) newHistory(u *useCases, nodes overview.Nodes, clients callers.FrontEnd,
+) (*history.Tracker, *recipients.Matcher, *links.Tracker) {
+	past := history.New(filepath.Join(n.cfg.DataDir, "service-history"), n.router, u.push, u.fanout, n.log)
 	u.events.Follow(past.Published)
-	n.add("history", past.Start, past.Close)
 	matcher := recipients.NewMatcher(recipients.Sources{
 		Log: u.recipients, Router: n.router, Connections: clients, Heartbeats: n.presence, Listeners: n.configs.Notices(),
-		Down: func() []string { return overview.Unreached(nodes.Nodes()) },
+		Versions: n.configs.History, Down: func() []string { return overview.Unreached(nodes.Nodes()) },
 	}, past, u.fanout)
-	n.add("recipients", matcher.Start, matcher.Close)
-	return past, matcher
+	linked := links.New(n.router, clients.Sessions(), past.Called, u.fanout)
+	n.add("history", func() error { return past.Start(matcher, linked) }, past.Close)
+	n.metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "rollcall_services_without_instances",
+		Help: "Services that have callers at this node, had instances, and have none in traffic.",
+	}, func() float64 { return float64(len(history.Merge(past.Reports()))) }))
+	return past, matcher, linked
 }
 
 // newOverview wires the report of `rollcall status`. It also returns the directory of instances, which shares its sources.
 func (n *Node) newOverview(u *useCases, nodes overview.Nodes, clients callers.FrontEnd, past *history.Tracker,
+	linked *links.Tracker,
 ) (*overview.Reporter, *instances.Directory) {
-	outages := outage.New(filepath.Join(n.cfg.DataDir, "called-services"), n.router, u.push, u.fanout, n.log, n.metrics)
-	n.add("outages", outages.Start, outages.Close)
-	linked := links.New(n.router, clients.Sessions(), outages.Called, u.fanout)
-	n.add("links", linked.Start, linked.Close)
 	own := func() []problem.Condition {
 		table := problem.TableOf(n.log)
 		table.Refresh()
@@ -44,7 +47,7 @@ func (n *Node) newOverview(u *useCases, nodes overview.Nodes, clients callers.Fr
 	directory := instances.New(n.registry, n.router, n.presence, u.checker, linked, u.fanout)
 	reporter := overview.New(overview.Sources{
 		Registry: n.registry, Records: n.router, Configs: n.configs, Nodes: nodes, Handshake: n.raftHandshake(u),
-		Checker: u.checker, Health: directory, Outages: outages, History: past, Links: linked, Conditions: own, Auth: n.cfg.Auth,
+		Checker: u.checker, Health: directory, History: past, Links: linked, Conditions: own, Auth: n.cfg.Auth,
 	}, u.fanout, n.log)
 	n.add("problems", reporter.Latest.Start, reporter.Latest.Close)
 	n.metrics.MustRegister(reporter.Latest)

@@ -69,8 +69,7 @@ func (n *Node) newUseCases(s *stores) (_ *useCases, err error) {
 	n.configs = appconfig.New(n.router, n.guard, n.cfg.appConfig(), n.log, n.metrics)
 	s.persistent.Listen(n.configs.Changed)
 	n.guard.ListenKeys(n.configs.Reload)
-	u.events.WatchConfigs(n.configs)
-	u.recipients = recipients.NewLog(n.cfg.Node, n.router)
+	u.recipients = recipients.NewLog(n.cfg.Node)
 	n.configs.Notices().ListenSent(u.recipients.Sent)
 	return u, nil
 }

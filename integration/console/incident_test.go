@@ -70,7 +70,7 @@ func TestIncident_FromTheOverviewToTheRollback(t *testing.T) {
 	b.lacks("Instances keep restarting")
 }
 
-func TestIncident_Batch_IsUndoneWhole(t *testing.T) {
+func TestIncident_Batch_HasOnlyTheRollbackOfOneChange(t *testing.T) {
 	t.Parallel()
 	n := integration.StartNode(t)
 	apps, files := shop{node: n}, t.TempDir()
@@ -87,10 +87,8 @@ func TestIncident_Batch_IsUndoneWhole(t *testing.T) {
 	b := open(t, n, "overview")
 	b.sees("orders.yaml version 2 In a batch of 2")
 	b.check("incident-batch")
-	b.click("Undo all 2…")
-	b.click("Undo 2 changes")
-	b.sees("Changed 2")
-	require.Equal(t, "pool: 16", storedConfig(t, n, "", "stock.yaml"))
+	require.True(t, b.offers("Roll back…"))
+	require.False(t, b.offers("Undo all 2…"))
 }
 
 func TestIncident_Repair_IsNotOfferedForUndo(t *testing.T) {

@@ -11,13 +11,14 @@ var catalog = map[string]string{
 	"plain": "{detail}",
 
 	// The summary of an overview.
-	"summary.ok":           "Everything is all right.",
-	"summary.one-problem":  "The cluster is safe, but 1 problem needs attention.",
-	"summary.problems":     "The cluster is safe, but {count} problems need attention.",
-	"summary.degraded":     "The cluster is degraded: {problem}.",
-	"summary.failing":      "The cluster is failing: {problem}.",
-	"summary.only-notices": "There are no problems, but {notices:, and }.",
-	"summary.with-notices": "{summary} Note that {notices:, and }.",
+	"summary.ok":              "Everything is all right.",
+	"summary.one-problem":     "The cluster is safe, but 1 problem needs attention.",
+	"summary.problems":        "The cluster is safe, but {count} problems need attention.",
+	"summary.failing-service": "The service {service} is failing[ (and {more} more problem{more:s})]. The cluster itself is safe.",
+	"summary.degraded":        "The cluster is degraded: {problem}.",
+	"summary.failing":         "The cluster is failing: {problem}.",
+	"summary.only-notices":    "There are no problems, but {notices:, and }.",
+	"summary.with-notices":    "{summary} Note that {notices:, and }.",
 
 	// Problems of the cluster.
 	"cluster.no-quorum":          "no quorum, {answering} of {voters} voting nodes answer; persistent writes fail",
@@ -74,6 +75,8 @@ var catalog = map[string]string{
 	"service.lost-or-scaled":    "{problem}. This may be a scale-down, because the application is not known to deregister",
 	"service.restarting": "{count} instance{count:s} repeatedly ended without deregistering and returned, {address} since {since}. " +
 		"A crash loop and an unstable network both look like this",
+	"service.left":                "{inTraffic} instance{inTraffic:s} in traffic; {count} left just after a publication, since {since}",
+	"service.restarting-orderly":  "{count} instance{count:s} repeatedly deregistered and returned after a publication, {address} since {since}",
 	"service.protected":           "protection is active, so clients also get unhealthy instances; {healthy} of {total} are healthy",
 	"service.unhealthy":           "{count} of {total} instances are unhealthy",
 	"service.caused":              "{problem}[: {causes:; }]",
@@ -161,11 +164,11 @@ var catalog = map[string]string{
 	"fix.repeat-status":   "run `rollcall status` again; if this remains, check the load, the peer port and the version of these nodes",
 	"fix.start-link": "start `rollcall link[ {from}]` again, and keep it running until no instance is registered there; " +
 		"if the instances of a service are retired, run `rollcall service dismiss SERVICE`",
-	"fix.end-outage":       "bring an instance back; `{events}` shows what happened. If the service is retired, run `{dismiss}`",
+	"fix.end-outage":       "bring an instance back; `{events}` shows what happened. If the service is retired, run `{dismiss}`[; for a job, `{mute}`]",
 	"fix.replace-lost":     "bring the instances back; `{events}` shows what happened. After a scale-down, run `{dismiss}`",
 	"fix.stop-restarts":    "check the logs of these processes, and their network; `{events}` shows each end",
-	"fix.undo-change":      "to undo version {version} of {config}, run `{command}`[; {batch}]. Otherwise {otherwise}",
-	"fix.undo-batch":       "to undo all {count} configurations of its batch, run `{command}`",
+	"fix.undo-change":      "to undo version {version} of {config}, run `{command}`",
+	"fix.read-change":      "`{command}` shows the change. If it is unrelated, {otherwise}",
 	"fix.repair-instances": "repair the instances; `{command}` shows the causes",
 	"fix.correct-check":    "correct the check; `{command}` shows the results",
 	"fix.bind-network":     "restart the node with a network address in --bind, or turn the check off; `{command}` shows the results",

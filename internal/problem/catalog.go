@@ -40,12 +40,19 @@ func SeverityOf(name api.ProblemCode) api.Severity {
 	return api.SeverityWarning
 }
 
+// IsIncident reports whether problems with a code are about instances that have ended.
+func IsIncident(code api.ProblemCode) bool {
+	return code == api.ProblemNoInstances || code == api.ProblemInstancesLost || code == api.ProblemInstancesRestarting
+}
+
 // Kind is a lasting fault that a part reports. Several kinds can share a code.
 type Kind struct {
 	Name   string // unique; processes of different releases exchange it, so it never changes
 	Code   api.ProblemCode
-	Notice bool          // it is only a notice, whatever the severity of the code
-	Delay  time.Duration // that the fault must last before it is shown and logged
+	Notice bool // it is only a notice, whatever the severity of the code
+	// Requests is set if each report is one request. Such a condition is a notice until it repeats.
+	Requests bool
+	Delay    time.Duration // that the fault must last before it is shown and logged
 	// Unless lists the problems that explain this one, if they concern the same node or no single node.
 	Unless []api.ProblemCode
 

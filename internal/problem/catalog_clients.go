@@ -16,13 +16,13 @@ const (
 // The refused registrations, by their reason.
 var (
 	RegistrationInvalid = define(Kind{
-		Name: "registration-invalid", Code: "registration-refused",
+		Name: "registration-invalid", Code: "registration-refused", Requests: true,
 		Log: refusedLog, Ended: refusedEnded, Text: refusedText,
 		Fix: "correct the application, which may be running unregistered; `rollcall explain SERVICE` lists the clients. " +
 			"Over HTTP, this ends 15 minutes after the last attempt at the latest",
 	})
 	RegistrationOverLimit = define(Kind{ // a batch can exceed a limit that has no row
-		Name: "registration-over-limit", Code: "registration-refused", Unless: []api.ProblemCode{api.ProblemLimit},
+		Name: "registration-over-limit", Code: "registration-refused", Requests: true, Unless: []api.ProblemCode{api.ProblemLimit},
 		Log: refusedLog, Ended: refusedEnded, Text: refusedText,
 		Fix: "once the limit allows the registration, restart the application unless it tries again",
 	})

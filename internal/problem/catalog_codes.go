@@ -33,7 +33,7 @@ var codes = []Code{
 		"stopping](../operate/failures.md#nodes-that-do-not-become-ready)"},
 	{api.ProblemNodeNoVote, degraded, "a new node is not a voter yet"},
 	{api.ProblemNodeSecret, degraded, "a secret file is invalid, or does not decrypt the stored credentials"},
-	{"port-closed", degraded, "a node has stopped listening on a port, or cannot open it"},
+	{"port-closed", degraded, "a node has stopped listening on a port, cannot open it, or has reached its limit of open files"},
 	{"reload-failed", degraded, "a node cannot use its certificate, audit, provider or webhook files, and " +
 		"would fail after a restart"},
 
@@ -46,7 +46,8 @@ var codes = []Code{
 	{"write-failed", warning, "a node cannot store data in the background, such as snapshots or events"},
 	{"backup-old", warning, "a node cannot save the [daily backup](../operate/backup.md#schedule-backups) in its " +
 		"`--backup-dir`"},
-	{"webhook-failing", warning, "the receiver of a [webhook](../operate/webhooks.md) has confirmed no message for five minutes"},
+	{"webhook-failing", warning, "the receiver of a [webhook](../operate/webhooks.md) has confirmed no message for five minutes, " +
+		"or the webhook selects a namespace that cannot exist"},
 	{"webhooks-differ", warning, "the nodes have different [webhooks](../operate/webhooks.md)"},
 	{"record-unreadable", warning, "a stored namespace or switch cannot be read"},
 	{api.ProblemProvidersDiffer, warning, "the nodes have different [identity providers](../operate/sso.md); " +
@@ -61,12 +62,12 @@ var codes = []Code{
 	{"link-incomplete", warning, "a link leaves out an instance or a configuration"},
 	{api.ProblemNoInstances, warning, "a service with callers has [no instance in " +
 		"traffic](#failing-services)"},
-	{api.ProblemInstancesLost, warning, "most instances of a service with callers have [ended without " +
-		"deregistering](#failing-services); a notice if that may be a scale-down"},
+	{api.ProblemInstancesLost, warning, "a service with callers has [lost most of its " +
+		"instances](#failing-services); a notice if that may be a scale-down"},
 	{api.ProblemInstancesRestarting, warning, "an instance of a service with callers [keeps ending and " +
 		"returning](#failing-services)"},
 	{"registration-refused", warning, "a client [could not register](../use/services.md#refused-registrations) an " +
-		"instance; a notice if it lacks permission"},
+		"instance; a notice if it lacks permission, or until the third attempt"},
 	{"access-lost", warning, "a connected client has [lost access](../operate/revocation.md#find-affected-clients): " +
 		"it receives no changes, or its instances are still registered"},
 	{api.ProblemIncomplete, warning, "a node sent no report, or runs an older release; its subscribers, health " +
@@ -79,7 +80,8 @@ var codes = []Code{
 	{api.ProblemHistoryQuota, warning, "previous versions that are always kept exceed `--appconfig-limit`"},
 	{"proposal-incomplete", warning, "an [approval](../use/approval.md) was interrupted, and has published only a part"},
 	{"approvers-missing", warning, "the role that approves the changes of a namespace has neither a user who may write there nor a binding"},
-	{"overloaded", warning, "a node cannot keep up with health checks; late pushes are a notice"},
+	{"overloaded", warning, "a node cannot keep up with health checks, or uses 80% of its limit of open files; " +
+		"late pushes are a notice"},
 	{api.ProblemProtected, warning, "the protection threshold gives unhealthy instances to clients"},
 	{api.ProblemUnhealthy, warning, "a service has unhealthy instances"},
 	{api.ProblemCheckMisconfigured, warning, "a [health check](../use/health-checks.md) cannot run with its settings"},

@@ -51,6 +51,11 @@ var (
 		Text: "the webhook {subject} is not the same on all nodes: {detail}",
 		Fix:  "give all nodes the same --webhooks-file, URLs and secrets; until then, messages depend on which node leads",
 	})
+	WebhookSelectsNothing = define(Kind{
+		Name: "webhook-selects-nothing", Code: "webhook-failing", Log: "a webhook selects a namespace that cannot exist",
+		Text: "the webhook {subject} selects a namespace that cannot exist: {detail}",
+		Fix:  "correct --webhooks-file on {nodes}",
+	})
 	WebhookFailing = define(Kind{
 		Name: "webhook-failing", Code: "webhook-failing", Log: "a webhook keeps failing",
 		Text: "the webhook {subject} has been failing for over five minutes: {detail}",
@@ -198,6 +203,20 @@ var (
 	})
 )
 
+const fixFiles = "raise the limit on {nodes} (LimitNOFILE with systemd), or find the clients with `rollcall clients`"
+
+// The limit of open files, which also counts connections.
+var (
+	FilesScarce = define(Kind{
+		Name: "files-scarce", Code: "overloaded", Log: "80% of the limit of open files are used",
+		Text: "{open} of {limit} open files are used on {nodes}", Fix: fixFiles,
+	})
+	FilesExhausted = define(Kind{
+		Name: "files-exhausted", Code: "port-closed", Log: "the limit of open files is reached", Level: slog.LevelError,
+		Text: "the limit of {limit} open files is reached on {nodes}, so new connections fail", Fix: fixFiles,
+	})
+)
+
 // Writes of a node in the background.
 var (
 	EventsUnwritten = fileWrite(Kind{
@@ -207,10 +226,6 @@ var (
 	ProviderKeysUnwritten = fileWrite(Kind{
 		Name: "provider-keys-unwritten", Log: "cannot store the keys of an identity provider",
 		Text: "{nodes} cannot store the keys of the identity provider {provider}: {detail}",
-	})
-	CalledUnwritten = fileWrite(Kind{
-		Name: "called-unwritten", Log: "save the called services",
-		Text: "{nodes} cannot store which services have callers: {detail}",
 	})
 	HistoryUnwritten = fileWrite(Kind{
 		Name: "history-unwritten", Log: "save the history of services",

@@ -11,6 +11,9 @@ import (
 	"rollcall/naming"
 )
 
+// repeated is the number of refused requests that suggests a program, and not a mistyped command.
+const repeated = 3
+
 // Condition is a fault that has outlasted its delay. Its JSON travels between processes of different releases.
 type Condition struct {
 	Kind     string            `json:"kind"`
@@ -38,6 +41,9 @@ func (t *Table) Select(k *Kind, match func(Subject) bool) (out []Condition) {
 	for n, r := range t.rows(k, match) {
 		c := k.condition(r.about, r.oldest.since)
 		if n < maxListed {
+			if k.Requests && r.reports < repeated {
+				c.Severity = api.SeverityNotice
+			}
 			c.Params, c.Count = r.oldest.params(k), r.sources
 			out = append(out, c)
 			continue
@@ -73,9 +79,9 @@ func (k *Kind) condition(about Subject, since time.Time) Condition {
 
 // row joins the sources of a subject.
 type row struct {
-	about   Subject
-	oldest  entry
-	sources int
+	about            Subject
+	oldest           entry
+	sources, reports int
 }
 
 // rows returns the subjects that are shown, the oldest first.
@@ -93,6 +99,7 @@ func (t *Table) rows(k *Kind, match func(Subject) bool) []*row {
 			rows[about] = r
 		}
 		r.sources++
+		r.reports += e.reports
 		if e.since.Before(r.oldest.since) {
 			r.oldest = *e
 		}

@@ -49,6 +49,7 @@ type shelf struct {
 type entry struct {
 	report          // the latest
 	since, loggedAt time.Time
+	reports         int
 }
 
 // report is one call about a fault.
@@ -195,6 +196,7 @@ func (s *shelf) put(k *Kind, about Subject, r report) lines {
 		s.size.Store(int32(len(s.entries)))
 	}
 	e.report = r
+	e.reports++
 	return s.announce(k, e, r.at)
 }
 

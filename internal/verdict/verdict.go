@@ -264,11 +264,14 @@ func Summarize(nodes []api.NodeState, mayFail int, all []api.Problem) api.Overvi
 	for _, n := range nodes {
 		o.Counts.Connections += n.Connections
 	}
+	failing := slices.IndexFunc(o.Problems, func(p api.Problem) bool { return problem.IsIncident(p.Code) && p.Service != "" })
 	switch n := len(o.Problems); {
 	case n > 0 && o.Problems[0].Severity == api.SeverityFailing:
 		o.SummaryMessage = message.New("summary.failing", "problem", o.Problems[0].TextMessage.Decode())
 	case !o.Safe:
 		o.SummaryMessage = message.New("summary.degraded", "problem", o.Problems[0].TextMessage.Decode())
+	case failing >= 0:
+		o.SummaryMessage = message.New("summary.failing-service", "service", o.Problems[failing].Service, "more", message.NonZero(n-1))
 	case n == 1:
 		o.SummaryMessage = message.New("summary.one-problem")
 	case n > 1:

@@ -1,17 +1,21 @@
 package presence
 
 import (
-	"maps"
-
 	"rollcall/naming"
 )
 
 // Publishers returns the ip:port of each client that sends heartbeats to this node, with the number of
 // its services.
 func (t *Tracker) Publishers() map[string]int {
+	all := make(map[string]int)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return maps.Clone(t.publishers)
+	for publisher, services := range t.publishers {
+		t.mu.Unlock() // registrations must not wait for the whole copy
+		all[publisher] = services
+		t.mu.Lock()
+	}
+	return all
 }
 
 // ServicesOf returns the services in which a client sends heartbeats to this node, in any order. It

@@ -73,6 +73,9 @@ func (a *application) wait(least, most int) {
 }
 
 func (a *application) write(p process, cause consistency.Cause, instances ...*naming.Instance) {
+	if len(instances) == 0 {
+		a.beating.Delete(p.publisher)
+	}
 	a.check(a.store.Publish(a.t.Context(), consistency.Publication{
 		Service: a.key, Publisher: p.publisher, Instances: instances, Cause: cause,
 	}))

@@ -5,5 +5,5 @@
 // webhook, and the gauge that the alert rules read.
 //
 // The parts that diagnose are those of a real node. The stores and the clients are fakes, so that a week takes seconds.
-// ROLLCALL_SIM_SEEDS sets the number of weeks.
+// Run it with `make test-alarms`.
 package alarmtest

@@ -188,10 +188,10 @@ func (j *judge) judgeWarnings(before map[warning]time.Time) map[warning]time.Tim
 	return now
 }
 
-// judgeFixes reads the advice of all problems of services, also that of notices.
+// judgeFixes reads the advice of all problems of services, also that of notices. Only a suspect can have an undo.
 func (j *judge) judgeFixes() {
 	for k := range j.reporter.Latest.OfServices() {
-		if time.Since(j.versions[k].at) > time.Hour && time.Since(j.versions[sharedConfig()].at) > time.Hour {
+		if !slices.ContainsFunc(j.history.ChangedBefore(k, nil), func(c api.PrecedingChange) bool { return c.Suspect }) {
 			continue
 		}
 		for _, p := range j.reporter.Latest.About(problem.Service(k), overview.Reader{}) {

@@ -28,7 +28,6 @@ import (
 	"rollcall/server/internal/monitor/audit"
 	"rollcall/server/internal/monitor/history"
 	"rollcall/server/internal/monitor/links"
-	"rollcall/server/internal/monitor/outage"
 	"rollcall/server/internal/monitor/overview"
 	"rollcall/server/internal/monitor/recipients"
 	"rollcall/server/internal/timers"
@@ -71,18 +70,16 @@ func (w *week) startNode(t *testing.T, receiver http.RoundTripper) {
 	checker := checks.New(checks.Config{Rate: 1, InFlight: 1}, records, checks.Alone{}, wheel, services.Switches, guard.Last,
 		w.log, metrics)
 
-	w.readers = recipients.NewLog("", router)
-	w.history = history.New(filepath.Join(dir, "history"), router, nodes, w.log)
+	w.readers = recipients.NewLog("")
+	w.history = history.New(filepath.Join(dir, "history"), router, w, nodes, w.log)
+	router.Watch(w.history.Watch)
 	matcher := recipients.NewMatcher(recipients.Sources{Log: w.readers, Router: router, Connections: w, Heartbeats: w}, w.history, nodes)
-	outages := outage.New(filepath.Join(dir, "called"), router, w, nodes, w.log, metrics)
-	linked := links.New(router, w.Sessions(), outages.Called, nodes)
-	run(w.history.Start, w.history.Close)
-	run(matcher.Start, matcher.Close)
-	run(outages.Start, outages.Close)
+	linked := links.New(router, w.Sessions(), w.history.Called, nodes)
+	run(func() error { return w.history.Start(matcher, linked) }, w.history.Close)
 	w.reporter = overview.New(overview.Sources{
 		Registry: services, Records: router, Configs: w.configs, Nodes: alone{}, Checker: checker,
 		Health:  instances.New(services, router, heartbeats, checker, linked, nodes),
-		Outages: outages, History: w.history, Links: linked, Conditions: problem.TableOf(w.log).List,
+		History: w.history, Links: linked, Conditions: problem.TableOf(w.log).List,
 	}, nodes, w.log)
 	run(w.reporter.Latest.Start, w.reporter.Latest.Close)
 
@@ -100,8 +97,6 @@ func (w *week) startNode(t *testing.T, receiver http.RoundTripper) {
 	run(webhooks.Start, webhooks.Close)
 }
 
-func (w *week) SubscribedServices() []naming.ServiceKey { return nil }
-
 func (w *week) Publishers() map[string]int {
 	all := make(map[string]int)
 	for address := range w.beating.Range {
@@ -111,6 +106,7 @@ func (w *week) Publishers() map[string]int {
 }
 
 // mute is what the team does about a job that has callers.
-func (w *week) mute(naming.ServiceKey) {
-	_, _ = w.reporter.Mute(context.Background(), overview.Reader{}, api.ProblemNoInstances, 720*time.Hour)
+func (w *week) mute(k naming.ServiceKey) {
+	_, err := w.reporter.Mute(context.Background(), overview.Reader{}, api.ProblemNoInstances, k, 720*time.Hour)
+	w.check(err)
 }

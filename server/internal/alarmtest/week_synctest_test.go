@@ -1,7 +1,6 @@
 package alarmtest
 
 import (
-	"cmp"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -35,9 +34,8 @@ type week struct {
 	history  *history.Tracker
 	reporter *overview.Reporter
 
-	sessions, uncalled sync.Map // the node reads them
-	beating            sync.Map
-	scenes             sync.WaitGroup
+	sessions, beating, uncalled sync.Map // the node reads them
+	scenes                      sync.WaitGroup
 
 	mu        sync.Mutex // a scene holds it unless it waits
 	apps      []*application
@@ -97,10 +95,9 @@ func (w *week) populate(random *rand.Rand) {
 }
 
 // schedule plays a scene at its rate, each time with an application that is in no other scene.
-func (w *week) schedule(s scene, random *rand.Rand) {
-	pause := func() time.Duration { return time.Duration(random.ExpFloat64() * float64(workingTime) / s.perWeek) }
-	for at := pause(); at < workingTime; at += pause() {
-		choice := random.Int()
+func (w *week) schedule(s scene, seed int, random *rand.Rand) {
+	for range int(s.perWeek*float64(seed+1)) - int(s.perWeek*float64(seed)) {
+		at, choice := time.Duration(random.Int64N(int64(workingTime))), random.Int()
 		w.after(at, func() {
 			free := slices.DeleteFunc(slices.Clone(w.apps), func(a *application) bool { return a.busy || !s.fits(a) })
 			if len(free) == 0 {
@@ -116,14 +113,17 @@ func (w *week) schedule(s scene, random *rand.Rand) {
 }
 
 func TestWeeks(t *testing.T) {
-	weeks, err := strconv.Atoi(cmp.Or(os.Getenv("ROLLCALL_SIM_SEEDS"), "2"))
+	if os.Getenv("ROLLCALL_SIM_WEEKS") == "" {
+		t.Skip("SKIP: make test-alarms runs this test")
+	}
+	weeks, err := strconv.Atoi(os.Getenv("ROLLCALL_SIM_WEEKS"))
 	require.NoError(t, err)
 	total := &score{counts: make(map[string]int)}
 	t.Run("seed", func(t *testing.T) {
 		for seed := range weeks {
 			t.Run(fmt.Sprint(seed), func(t *testing.T) {
 				t.Parallel()
-				synctest.Test(t, func(t *testing.T) { playWeek(t, rand.New(rand.NewPCG(uint64(seed), 0)), total) })
+				synctest.Test(t, func(t *testing.T) { playWeek(t, seed, total) })
 			})
 		}
 	})
@@ -138,14 +138,15 @@ func TestWeeks(t *testing.T) {
 	require.Positive(t, total.counts[rightOver])
 }
 
-func playWeek(t *testing.T, random *rand.Rand, total *score) {
+func playWeek(t *testing.T, seed int, total *score) {
 	t.Helper()
+	random := rand.New(rand.NewPCG(uint64(seed), 0))
 	w := &week{t: t, versions: make(map[naming.ServiceKey]version), lastScene: make(map[*application]string)}
 	j := &judge{week: w, score: total, seen: make(map[string]time.Time)}
 	w.startNode(t, j)
 	w.populate(random)
 	for _, s := range slices.Concat(ordinaryLife(), incidents()) {
-		w.schedule(s, random)
+		w.schedule(s, seed, random)
 	}
 	j.watch()
 }

@@ -11,12 +11,14 @@ import (
 	"unicode"
 
 	"rollcall/internal/printable"
+	"rollcall/naming"
 )
 
 const (
 	maxMessageBytes = 1800 // of the text; WeCom accepts 2,048
 	maxLineBytes    = 350
 	maxLinkBytes    = 400
+	maxNamesBytes   = 600 // of the names of problems; further ones wait for the next message
 	countsBytes     = 100 // reserved for the line that counts the rest
 )
 
@@ -37,22 +39,35 @@ func (m chatMessage) String() string {
 	return strings.TrimSpace(strings.Join(lines, "\n"))
 }
 
+// detail says which texts of users a message has. A chat may refuse a word in any of them.
+type detail int
+
+const (
+	allTexts detail = iota
+	problemTexts
+	noTexts
+)
+
 // compose returns one message for the notices of [oneMessage]. Problems get their lines first, then proposals, then
-// changes, and what does not fit is counted. With countsOnly, the message has no text of users.
-func compose(c *Config, cluster string, notices iter.Seq[notice], countsOnly bool, now time.Time) chatMessage {
+// changes, and what does not fit is named or counted.
+func compose(c *Config, cluster string, notices iter.Seq[notice], texts detail, now time.Time) chatMessage {
 	m := chatMessage{lines: []string{plain("Rollcall, cluster " + cluster + " (times in UTC)")}}
 	space := maxMessageBytes - len(m.lines[0]) - countsBytes
 	if c.consoleURL != "" {
 		space -= maxLinkBytes
 	}
-	if countsOnly {
+	if texts == noTexts {
 		space = 0
 	}
 	empty := func() selection {
 		return selection{space: space, actors: map[string]bool{}, consoleURL: c.consoleURL}
 	}
 	problems, proposals, changes := empty(), empty(), empty()
+	if texts == problemTexts {
+		proposals.space, changes.space = 0, 0
+	}
 	var summaries []string // of the proposals
+	var ofProblems []notice
 	for n := range notices {
 		switch {
 		case n.isProposal():
@@ -62,10 +77,18 @@ func compose(c *Config, cluster string, notices iter.Seq[notice], countsOnly boo
 			changes.add(n, now)
 		default:
 			problems.add(n, now)
+			ofProblems = append(ofProblems, n)
 		}
 	}
 	if len(summaries) > 0 {
 		problems.shrink(countsBytes/2 + len(strings.Join(summaries, ", ")))
+	}
+	if problems.counted > 0 {
+		problems.shrink(len(strings.Join(nameProblems(ofProblems), "\n")))
+	}
+	unshown := nameProblems(ofProblems[len(problems.shown):])
+	if texts == noTexts {
+		unshown = problems.rest("message", " about problems; run `rollcall status`")
 	}
 	proposals.shrink(space - problems.space)
 	changes.shrink(space - proposals.space)
@@ -74,7 +97,7 @@ func compose(c *Config, cluster string, notices iter.Seq[notice], countsOnly boo
 	for _, r := range shown {
 		m.lines = append(m.lines, r.lines...)
 	}
-	m.lines = slices.Concat(m.lines, problems.rest("notice", " of problems"),
+	m.lines = slices.Concat(m.lines, unshown,
 		proposals.rest("notice", " of proposals: "+strings.Join(summaries[len(proposals.shown):], ", ")),
 		changes.rest("change", changes.authorText()))
 	if c.consoleURL != "" {
@@ -174,7 +197,7 @@ func render(n *notice, consoleURL string, now time.Time) rendered {
 	}
 	text := d.Text
 	if n.Type == typeStarted {
-		text = strings.TrimSpace(string(d.Severity)+" "+string(d.Code)) + ": " + text
+		text = n.headline() + ": " + text
 	}
 	r := rendered{time: n.Time, page: n.page(), lines: []string{n.Time.UTC().Format(layout) + " " + plain(text)}}
 	if n.isProposal() && consoleURL != "" {
@@ -183,7 +206,61 @@ func render(n *notice, consoleURL string, now time.Time) rendered {
 	for _, change := range d.ChangedBefore[:min(len(d.ChangedBefore), 2)] { // more would not leave space for the problem
 		r.lines = append(r.lines, "changed before: "+plain(change))
 	}
+	if d.Fix != "" {
+		r.lines = append(r.lines, "fix: "+fixLine(d.Fix))
+	}
 	return r
+}
+
+// fixLine returns a fix for a chat. A command that was cut or changed could do something else, so it keeps whole
+// sentences only.
+func fixLine(fix string) string {
+	for plain(fix) != fix {
+		end := max(strings.LastIndex(fix, ". "), strings.LastIndex(fix, "; "))
+		if end < 0 || strings.Count(fix[:end], "`")%2 == 1 {
+			return "see `rollcall status`"
+		}
+		fix = fix[:end]
+	}
+	return fix
+}
+
+// headline says what has happened to a problem.
+func (n *notice) headline() string {
+	switch d := &n.Data; {
+	case n.Type == typeEnded:
+		return outcomeOf(d.Reason)
+	case n.Type != typeStarted:
+		return n.Type
+	case d.PreviousCode != "":
+		return "update, now " + string(d.Code)
+	default:
+		return strings.TrimSpace(string(d.Severity) + " " + string(d.Code))
+	}
+}
+
+// subject returns the name of what a problem is about.
+func (d *data) subject() string {
+	name := cmp.Or(d.Service, d.DataID, d.Node, string(d.Code), "see `rollcall status`")
+	if d.Group != "" && d.Group != naming.DefaultGroup {
+		name = d.Group + "/" + name
+	}
+	if d.Namespace != "" && d.Namespace != naming.DefaultNamespace {
+		name = d.Namespace + "/" + name
+	}
+	return plain(name)
+}
+
+// nameProblems returns the names of some problems, with one line for those in a row that have the same headline.
+func nameProblems(notices []notice) (lines []string) {
+	for k, n := range notices {
+		if k > 0 && n.headline() == notices[k-1].headline() {
+			lines[len(lines)-1] += ", " + n.Data.subject()
+		} else {
+			lines = append(lines, "also "+n.headline()+": "+n.Data.subject())
+		}
+	}
+	return lines
 }
 
 var mention = regexp.MustCompile(`(^|[^a-zA-Z0-9@])@+`)

@@ -24,5 +24,8 @@
 //   - An error has the status and the code of a response, but never its text, which may repeat the URL or the message.
 //   - A proposal needs an answer, so a chat gets at least its ID. If too many wait, they take several messages.
 //   - Teams gets text runs, because replacing brackets does not turn off the Markdown of a text block.
-//   - DingTalk refuses some links and words. The next attempt then has only counts, or one note would block a day's messages.
+//   - DingTalk refuses some links and words. The next attempt then has the texts of problems only, and the one after it
+//     only counts, or one note would block a day's messages.
+//   - An update of an incident has the type of a start. A receiver that acts on starts then sees it get worse, and a leader
+//     of release 0.5.0 can send it.
 package webhook

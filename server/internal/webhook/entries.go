@@ -13,7 +13,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/internal/monitor/audit"
-	"rollcall/server/internal/monitor/outage"
+	"rollcall/server/internal/monitor/history"
 )
 
 // selectsEntry reports whether the webhook sends an entry of the audit.
@@ -95,7 +95,7 @@ func configText(d *data, origin int64) string {
 func operatorText(l *api.AuditLine, action, name string) string {
 	service := l.Service + placeText(l.Namespace, l.Group)
 	switch {
-	case action == outage.ActionDismissed:
+	case action == history.ActionDismissed:
 		return "dismissed the outage of " + service
 	case l.Kind == api.AuditRequest:
 		return fmt.Sprintf("requested %s at %s", name, l.Node)

@@ -15,6 +15,7 @@ import (
 
 	"rollcall/internal/textfile"
 	"rollcall/internal/yamlfile"
+	"rollcall/naming"
 )
 
 // The events that a webhook can select.
@@ -37,6 +38,7 @@ type Config struct {
 	namespaces []string // nil: all, and what belongs to none
 	events     []string
 	consoleURL string
+	mistake    error // that does not keep a node from starting, because release 0.5.0 accepted it
 }
 
 func (c *Config) selects(event, namespace string) bool {
@@ -68,6 +70,15 @@ func ReadFile(path string) (configs []Config, _ error) {
 		return nil, fmt.Errorf("webhooks-file: %w", err)
 	}
 	return configs, nil
+}
+
+// Validate returns the errors of [ReadFile], and the mistakes with which a node still starts.
+func Validate(path string) error {
+	configs, err := ReadFile(path)
+	for _, c := range configs {
+		err = errors.Join(err, c.mistake)
+	}
+	return err
 }
 
 func readWebhook(v yamlfile.Value) (Config, error) {
@@ -103,7 +114,10 @@ func readWebhook(v yamlfile.Value) (Config, error) {
 	check("namespaces", c.checkNamespaces)
 	check("events", c.checkEvents)
 	check("console-url", c.checkConsoleURL)
-	return c, errors.Join(errs...)
+	fatal := len(errs)
+	check("namespaces", c.checkNamespaceIDs)
+	c.mistake = errors.Join(errs[fatal:]...)
+	return c, errors.Join(errs[:fatal]...)
 }
 
 func (c *Config) checkType(bool) error {
@@ -181,6 +195,16 @@ func (c *Config) checkNamespaces(given bool) error {
 		return errors.New("must list the IDs of namespaces, such as [prod]; remove the key to select all")
 	}
 	slices.Sort(c.namespaces)
+	return nil
+}
+
+func (c *Config) checkNamespaceIDs(bool) error {
+	for _, id := range c.namespaces {
+		if naming.CheckNamespace(id) != nil {
+			return fmt.Errorf("has %.40q: an ID is a short word of ASCII letters, digits, _ and -; "+
+				"list those that `rollcall namespace list` shows, without patterns", id)
+		}
+	}
 	return nil
 }
 

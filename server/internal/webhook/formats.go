@@ -88,6 +88,7 @@ func teamsRequest(_ *http.Request, p *payload, _ []string, _ time.Time) ([]byte,
 	}
 	return json.Marshal(object{"type": "message", "attachments": []object{{
 		"contentType": "application/vnd.microsoft.card.adaptive",
+		"contentUrl":  nil, // the schema of workflows requires it
 		"content":     object{"type": "AdaptiveCard", "version": "1.2", "body": blocks},
 	}}})
 }

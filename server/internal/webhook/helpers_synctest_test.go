@@ -25,10 +25,12 @@ import (
 
 	"rollcall/consistency/storetest"
 	"rollcall/internal/problem/problemtest"
+	"rollcall/naming"
 	"rollcall/raftstore"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/monitor/audit"
+	"rollcall/server/internal/monitor/history"
 	"rollcall/server/internal/monitor/overview"
 )
 
@@ -53,6 +55,7 @@ type fixture struct {
 	entries  audit.View
 	version  uint64
 	listing  overview.Listing
+	service  history.State
 	respond  http.HandlerFunc // in place of the receiver; nil: none
 	attempts []time.Time
 	received []string // the texts of a chat, or the bodies
@@ -63,7 +66,7 @@ func withCluster(t *testing.T, kind, settings string, test func(t *testing.T, f 
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		f := &fixture{
-			t: t, kind: kind, dir: t.TempDir(), records: storetest.NewFake(), leader: "n1", term: 1,
+			t: t, kind: kind, dir: t.TempDir(), records: storetest.NewFake(), leader: "n1", term: 1, service: history.State{InTraffic: 4},
 			sets: make(map[string]*Set), status: make(map[string]problemtest.Status), nodes: make(map[string]*fanout.Nodes),
 		}
 		settings += "\n  url-file: " + f.write("url", hookURL)
@@ -110,6 +113,10 @@ func (f *fixture) start(name, file string) {
 		},
 		Problems: func() (l overview.Listing) {
 			f.with(func() { l = overview.Listing{Problems: slices.Clone(f.listing.Problems), Silent: f.listing.Silent} })
+			l.Service = func(naming.ServiceKey) (s history.State) {
+				f.with(func() { s = f.service })
+				return s
+			}
 			l.Time = time.Now().Truncate(10 * time.Second)
 			return l
 		},
@@ -245,6 +252,7 @@ func (f *fixture) decode(r *http.Request, body []byte) (text, confirmation strin
 		return get("content.text"), `{"code":0}`, err
 	case "teams":
 		expect(get("attachments.0.contentType"), "application/vnd.microsoft.card.adaptive")
+		expect(gjson.GetBytes(body, "attachments.0.contentUrl").Raw, "null")
 		var lines []string
 		for _, line := range gjson.GetBytes(body, `attachments.0.content.body.#(type=="RichTextBlock")#.inlines.0.text`).Array() {
 			lines = append(lines, line.String())

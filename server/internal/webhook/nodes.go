@@ -91,10 +91,13 @@ func (s *Set) testHere(ctx context.Context, name string) (failure string, _ erro
 		return "its --webhooks-file lacks this webhook", nil
 	}
 	c, now := &configs[at], time.Now().UTC()
+	if c.mistake != nil {
+		return c.mistake.Error(), nil
+	}
 	text := fmt.Sprintf("this is a test of the webhook %s from the node %s", name, s.node)
 	n := notice{ID: idOf(typeTest, s.node, now), Type: typeTest, Time: now, Data: data{Text: text, Node: s.node}}
 	p := s.standardPayload(c, n)
-	p.chat = compose(c, s.from.Cluster, slices.Values([]notice{n}), false, now)
+	p.chat = compose(c, s.from.Cluster, slices.Values([]notice{n}), allTexts, now)
 	if err := post(ctx, s.transport, c, p); err != nil {
 		failure = err.Error()
 	}

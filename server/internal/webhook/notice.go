@@ -60,7 +60,9 @@ type data struct {
 	Severity      api.Severity    `json:"severity,omitempty"`
 	Since         time.Time       `json:"since,omitzero"` // the start of a problem or a gap
 	ChangedBefore []string        `json:"changedBefore,omitempty"`
-	Reason        string          `json:"reason,omitempty"` // of the end of a problem, a gap or a decision
+	Fix           string          `json:"fix,omitempty"`
+	PreviousCode  api.ProblemCode `json:"previousCode,omitempty"` // of an incident that was announced before
+	Reason        string          `json:"reason,omitempty"`       // of the end of a problem, a gap or a decision
 }
 
 // idOf derives the ID of a notice that is no entry of the audit.

@@ -9,9 +9,10 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/message"
+	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/server/internal/monitor/audit"
-	"rollcall/server/internal/monitor/outage"
+	"rollcall/server/internal/monitor/history"
 	"rollcall/server/internal/monitor/overview"
 )
 
@@ -25,10 +26,15 @@ const (
 
 // The reasons of the end of a problem.
 const (
-	endOver      = "ended"
-	endMuted     = "muted"
-	endDismissed = "dismissed"
+	endOver       = "ended"
+	endMuted      = "muted"
+	endDismissed  = "dismissed"
+	endUnreported = "unreported" // its service has not recovered
 )
+
+func outcomeOf(reason string) string {
+	return map[string]string{endOver: "over", endMuted: "muted", endDismissed: "dismissed", endUnreported: "no longer reported"}[reason]
+}
 
 // announced is a problem whose end the receiver is still to be told.
 type announced struct {
@@ -43,15 +49,22 @@ type watcher struct {
 
 // observe adds the starts and ends of problems to the outbox of a bookmark.
 func (w *watcher) observe(c *Config, b *bookmark, list overview.Listing, entries audit.View) {
-	listed := slices.DeleteFunc(list.Problems, func(p overview.Listed) bool { return !c.selects(eventProblem, p.Namespace) })
+	b.joinIncidents()
+	listed := slices.DeleteFunc(slices.Clone(list.Problems), func(p overview.Listed) bool { return !c.selects(eventProblem, p.Namespace) })
 	present := make(map[string]time.Time)
 	var due []overview.Listed
 	for _, p := range listed {
-		if _, known := b.Problems[p.Key]; known || !p.Alarming {
+		a, known := b.Problems[p.Key]
+		if !p.Alarming || known && a.Data.Code == p.Code {
 			continue
 		}
 		present[p.Key] = sinceOf(w.present, p.Key, list.Time)
-		if list.Time.Sub(present[p.Key]) >= announceDelay {
+		lasting := list.Time.Sub(present[p.Key]) >= announceDelay
+		switch {
+		case known && (lasting || problem.Rank(p.Code) < problem.Rank(a.Data.Code)): // bad news does not wait
+			b.announce(p, describe(c, p, list.Time), list.Time)
+			delete(present, p.Key)
+		case !known && (lasting || hasWaited(p.Code)):
 			due = append(due, p)
 		}
 	}
@@ -67,6 +80,26 @@ func (w *watcher) observe(c *Config, b *bookmark, list overview.Listing, entries
 	for _, p := range due {
 		if _, known := b.Problems[p.Key]; !known {
 			b.announce(p, describe(c, p, list.Time), list.Time)
+		}
+	}
+}
+
+// hasWaited reports whether the rule of a code has a delay of its own.
+func hasWaited(code api.ProblemCode) bool {
+	return code == api.ProblemInstancesLost || code == api.ProblemInstancesRestarting
+}
+
+func (d *data) service() naming.ServiceKey {
+	return naming.ServiceKey{Namespace: d.Namespace, Group: d.Group, Name: d.Service}
+}
+
+// joinIncidents converts the incidents that release 0.5.0 has announced. It had a key for each code.
+func (b *bookmark) joinIncidents() {
+	for key, a := range b.Problems {
+		if problem.IsIncident(a.Data.Code) && a.Evidence.Size == 0 {
+			a.Evidence.Size = 1
+			delete(b.Problems, key)
+			b.Problems[overview.IncidentKey(a.Data.service())] = a
 		}
 	}
 }
@@ -88,29 +121,51 @@ func (w *watcher) end(b *bookmark, listed []overview.Listed, list overview.Listi
 		a := b.Problems[key]
 		switch p, found := byKey[key]; {
 		case found && p.Muted:
-			b.finish(key, endMuted, list.Time)
-		case found:
+			b.finish(key, endMuted, "", list.Time)
+		case found && (p.Alarming || a.Evidence.Size == 0):
+			p.Evidence.Size = max(p.Evidence.Size, a.Evidence.Size)
 			a.Evidence = p.Evidence
 			b.Problems[key] = a
 		case list.Heard(a.Evidence):
 			absent[key] = sinceOf(w.absent, key, list.Time)
-			if list.Time.Sub(absent[key]) > a.Evidence.Delay {
-				b.finish(key, endReason(&a.Data, entries), list.Time)
+			if reason, state := a.outcome(list.Time.Sub(absent[key]), list, entries); reason != "" {
+				b.finish(key, reason, state, list.Time)
 			}
 		}
 	}
 	w.absent = absent
 }
 
-func endReason(d *data, entries audit.View) string {
-	if overview.IsIncident(d.Code) {
-		for l := range entries.After(audit.IDAt(d.Since)) {
-			if l.Action == outage.ActionDismissed && l.Namespace == d.Namespace && l.Group == d.Group && l.Service == d.Service {
-				return endDismissed
-			}
+// outcome returns why a problem has ended that has not been listed for some time; empty: it is too early to tell.
+// A service has recovered when most of its instances are back, and have stayed.
+func (a *announced) outcome(absent time.Duration, list overview.Listing, entries audit.View) (reason, state string) {
+	switch {
+	case absent <= a.Evidence.Delay:
+		return "", ""
+	case a.Evidence.Size == 0:
+		return endOver, ""
+	case wasDismissed(&a.Data, entries):
+		return endDismissed, ""
+	case absent < history.Steady:
+		return "", ""
+	}
+	now := list.Service(a.Data.service())
+	switch {
+	case now.Looping:
+		return endUnreported, ", although instances keep restarting"
+	case 2*now.InTraffic <= a.Evidence.Size:
+		return endUnreported, fmt.Sprintf(", although the service has not recovered (%d of %d in traffic)", now.InTraffic, a.Evidence.Size)
+	}
+	return endOver, fmt.Sprintf(" (%d in traffic)", now.InTraffic)
+}
+
+func wasDismissed(d *data, entries audit.View) bool {
+	for l := range entries.After(audit.IDAt(d.Since)) {
+		if l.Action == history.ActionDismissed && l.Namespace == d.Namespace && l.Group == d.Group && l.Service == d.Service {
+			return problem.IsIncident(d.Code)
 		}
 	}
-	return endOver
+	return false
 }
 
 // describe returns a problem with the configurations that changed before it, as far as the webhook covers them.
@@ -119,7 +174,8 @@ func describe(c *Config, listed overview.Listed, now time.Time) data {
 	if listed.Key != furtherProblems {
 		p := listed.Describe(func(k naming.ServiceKey) bool { return c.covers(k.Namespace) })
 		d = data{
-			Text: problemText(p, now), Code: p.Code, Severity: p.Severity, Since: p.Since.UTC(),
+			Text: withoutDetails(p.TextMessage, now), Fix: withoutDetails(p.RemedyMessage, now),
+			Code: p.Code, Severity: p.Severity, Since: p.Since.UTC(),
 			Namespace: p.Namespace, Group: p.Group, Service: p.Service, DataID: p.DataID, Node: p.Node,
 		}
 		if p.ChangedBefore != nil {
@@ -135,19 +191,26 @@ func describe(c *Config, listed overview.Listed, now time.Time) data {
 }
 
 func (b *bookmark) announce(listed overview.Listed, d data, now time.Time) {
+	if before, known := b.Problems[listed.Key]; known {
+		d.PreviousCode, d.Since = before.Data.Code, before.Data.Since
+		listed.Evidence.Size = max(listed.Evidence.Size, before.Evidence.Size)
+	}
 	b.post(typeStarted, listed.Key, d, now)
 	if b.Problems == nil {
 		b.Problems = make(map[string]announced)
 	}
-	d.ChangedBefore = nil
+	d.ChangedBefore, d.Fix, d.PreviousCode = nil, "", ""
 	b.Problems[listed.Key] = announced{d, listed.Evidence}
 }
 
-func (b *bookmark) finish(key, reason string, now time.Time) {
+func (b *bookmark) finish(key, reason, state string, now time.Time) {
 	d := b.Problems[key].Data
-	outcome := map[string]string{endOver: "is over", endMuted: "was muted", endDismissed: "was dismissed"}[reason]
+	verb := "is"
+	if reason == endMuted || reason == endDismissed {
+		verb = "was"
+	}
 	d.Reason = reason
-	d.Text = fmt.Sprintf("a problem %s after %s. It was: %s", outcome, now.Sub(d.Since).Round(time.Second), d.Text)
+	d.Text = fmt.Sprintf("a problem %s %s after %s%s. It was: %s", verb, outcomeOf(reason), now.Sub(d.Since).Round(time.Second), state, d.Text)
 	delete(b.Problems, key)
 	b.post(typeEnded, key, d, now)
 }
@@ -158,9 +221,9 @@ func (b *bookmark) post(kind, key string, d data, now time.Time) {
 	b.Outbox, b.changed = append(b.Outbox, notice{ID: idOf(kind, key, now), Type: kind, Time: now, Data: d}), true
 }
 
-// problemText returns the text of a problem without the details of errors, which can quote files and responses.
-func problemText(p api.Problem, now time.Time) string {
-	m := p.TextMessage.Decode()
+// withoutDetails returns a text without the details of errors, which can quote files and responses.
+func withoutDetails(encoded api.EncodedMessage, now time.Time) string {
+	m := encoded.Decode()
 	if m == nil { // it is from an older release
 		return "see `rollcall status`"
 	}

@@ -10,10 +10,11 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/internal/message"
+	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
 	"rollcall/naming/namingpb"
 	"rollcall/raftstore"
-	"rollcall/server/internal/monitor/outage"
+	"rollcall/server/internal/monitor/history"
 	"rollcall/server/internal/monitor/overview"
 )
 
@@ -22,13 +23,15 @@ func serviceKey(name string) naming.ServiceKey {
 }
 
 // outageOf returns a problem that n2 reports.
-func outageOf(service string) overview.Listed {
+func outageOf(service string) overview.Listed { return incidentOf(service, api.ProblemNoInstances) }
+
+func incidentOf(service string, code api.ProblemCode) overview.Listed {
 	text := message.About(serviceKey(service), message.New("node.read-only", "node", "n2", "detail", "CHECKSUM"))
-	p := message.Problem(api.ProblemNoInstances, text, nil)
+	p := message.Problem(code, text, message.New("fix.undo-change", "version", 2, "config", "a.yaml", "command", "undo"))
 	p.Namespace, p.Group, p.Service, p.Since = "public", naming.DefaultGroup, service, time.Now()
 	p.ChangedBefore = &api.ChangedBefore{Items: []api.PrecedingChange{{Text: "a.yaml, version 2"}}}
 	return overview.Listed{
-		Key: service, Namespace: "public", Alarming: true, Evidence: overview.Evidence{Nodes: []string{"n2"}},
+		Key: service, Code: code, Namespace: "public", Alarming: true, Evidence: overview.Evidence{Nodes: []string{"n2"}, Size: 4},
 		Describe: func(func(naming.ServiceKey) bool) api.Problem { return p },
 	}
 }
@@ -50,7 +53,8 @@ func TestProblem_IsAnnouncedAfterAMinute_AndEndedOnlyByEvidence(t *testing.T) {
 		require.Empty(t, f.take())
 
 		f.show(80*time.Second, outageOf("orders"))
-		require.Equal(t, []string{header + "00:02:40 warning no-instances: orders: n2 cannot write to its log\nchanged before: a.yaml, version 2" + link}, f.take())
+		require.Equal(t, []string{header + "00:02:40 warning no-instances: orders: n2 cannot write to its log\nchanged before: a.yaml, version 2" +
+			"\nfix: to undo version 2 of a.yaml, run `undo`" + link}, f.take())
 		f.add(&raftstore.AuditLine{Collection: consistency.CollectionBackups})
 		f.elect()
 		pass(2 * time.Minute)
@@ -60,8 +64,8 @@ func TestProblem_IsAnnouncedAfterAMinute_AndEndedOnlyByEvidence(t *testing.T) {
 		require.Empty(t, f.take())
 
 		f.with(func() { f.listing.Silent = []string{"n1"} })
-		pass(30 * time.Second)
-		require.Equal(t, []string{header + "00:10:10 a problem is over after 8m30s. It was: orders: n2 cannot write to its log" + link}, f.take())
+		pass(history.Steady + 30*time.Second)
+		require.Equal(t, []string{header + "00:12:10 a problem is over after 10m30s (4 in traffic). It was: orders: n2 cannot write to its log" + link}, f.take())
 	})
 }
 
@@ -72,17 +76,17 @@ func TestProblem_ThatPassesWhileTheReceiverIsDown_ArrivesInOrderWithItsReason(t 
 		f.publish("bad")
 		f.show(2*time.Minute, outageOf("a"), outageOf("b"), outageOf("c"))
 		f.publish("good")
-		f.add(&raftstore.AuditLine{Collection: consistency.CollectionSettings, Service: namingpb.FromKey(serviceKey("b")), Action: outage.ActionDismissed})
+		f.add(&raftstore.AuditLine{Collection: consistency.CollectionSettings, Service: namingpb.FromKey(serviceKey("b")), Action: history.ActionDismissed})
 		muted := outageOf("c")
 		muted.Muted, muted.Alarming = true, false
 		pass(10 * time.Second)
-		f.show(time.Minute, muted)
+		f.show(3*time.Minute, muted)
 		f.refuse(0, "")
 		f.elect()
 		pass(2 * time.Minute)
 		require.Equal(t, []string{
 			"config.changed bad", "problem.started a", "problem.started b", "problem.started c", "config.changed good",
-			"problem.ended c muted", "problem.ended a ended", "problem.ended b dismissed",
+			"problem.ended c muted", "problem.ended b dismissed", "problem.ended a ended",
 		}, f.summary())
 	})
 }
@@ -101,9 +105,58 @@ func TestProblem_OfThousandsOnlySomeAreAnnounced_AndBeforeChanges(t *testing.T) 
 		f.show(70*time.Second, all...)
 		f.refuse(0, "")
 		pass(time.Minute)
-		require.Regexp(t, `(?s)no-instances: service-0: .*\nand \d\d more notices of problems\nand \d\d more changes( by the same author)?$`, f.take()[0])
+		messages := f.take()
+		require.Regexp(t, `(?s)no-instances: service-0: .*\nalso warning no-instances: .*\nand \d\d more changes( by the same author)?$`, messages[0])
+		for n := range maxAnnounced {
+			require.Regexp(t, fmt.Sprintf(`service-%d\b`, n), fmt.Sprint(messages))
+		}
 		require.Len(t, f.sets["n2"].load("team").Problems, maxAnnounced+1)
-		f.show(time.Minute)
+		f.show(3 * time.Minute)
 		require.Empty(t, f.sets["n2"].load("team").Problems)
 	})
+}
+
+func TestIncident_IsUpdated_AndOverOnlyAfterARecovery(t *testing.T) {
+	t.Parallel()
+	withCluster(t, "slack", "", func(t *testing.T, f *fixture) {
+		f.show(15*time.Second, incidentOf("orders", api.ProblemInstancesLost))
+		require.Contains(t, f.take()[0], "warning instances-lost: orders")
+		f.show(15*time.Second, outageOf("orders"))
+		require.Contains(t, f.take()[0], "update, now no-instances: orders")
+		for range 3 {
+			f.show(30 * time.Second)
+			f.show(30*time.Second, incidentOf("orders", api.ProblemInstancesRestarting))
+			f.show(30*time.Second, outageOf("orders"))
+		}
+		require.Empty(t, f.take(), "a crash loop is one incident")
+		f.with(func() { f.service.InTraffic = 1 })
+		f.show(3 * time.Minute)
+		require.Regexp(t, `is no longer reported after \S+ although the service has not recovered \(1 of 4 in traffic\)`, f.take()[0])
+	})
+}
+
+func TestProblem_KeepsItsText_IfDingTalkRefusesANote(t *testing.T) {
+	t.Parallel()
+	withCluster(t, "dingtalk", "", func(t *testing.T, f *fixture) {
+		f.show(7*time.Second, incidentOf("orders", api.ProblemInstancesLost))
+		f.refuse(200, `{"errcode":430101}`)
+		f.publish("a")
+		pass(2 * time.Second)
+		f.refuse(0, "")
+		pass(2 * firstRetry)
+		require.Regexp(t, `(?s)warning instances-lost: orders.*\nfix: .*\nand 1 more change$`, f.take()[0])
+	})
+}
+
+func TestWebhook_WithAnImpossibleNamespace_StartsAndWarns(t *testing.T) {
+	t.Parallel()
+	for _, list := range []string{"[prod-*]", "[生产]", "[shop，prod]"} {
+		withCluster(t, "slack", "namespaces: "+list, func(t *testing.T, f *fixture) {
+			require.ErrorContains(t, Validate(f.sets["n1"].file), "line 3: team.namespaces has")
+			require.Contains(t, problemtest.Await(t, f.status["n1"], "webhook-failing").Text, "cannot exist")
+			results, err := f.sets["n1"].Test(t.Context(), "team")
+			require.NoError(t, err)
+			require.Contains(t, results[0].Error, "team.namespaces has")
+		})
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
+	"strings"
 
 	"github.com/tidwall/gjson"
 
@@ -54,13 +55,21 @@ func proposalSummary(d *data) string {
 	return d.Proposal + " " + d.Action
 }
 
-// oneMessage returns the first notices, as many as one chat message can cover without leaving out the ID of a proposal.
+// oneMessage returns the first notices, as many as one chat message can cover without leaving out the ID of a proposal
+// or the name of a problem.
 func oneMessage(notices iter.Seq[notice]) iter.Seq[notice] {
 	return func(yield func(notice) bool) {
 		proposals := 0
+		var problems []notice
 		for n := range notices {
 			if n.isProposal() {
 				proposals++
+			}
+			if n.Type == typeStarted || n.Type == typeEnded {
+				problems = append(problems, n)
+				if len(strings.Join(nameProblems(problems), "\n")) > maxNamesBytes {
+					return
+				}
 			}
 			if proposals > maxProposalsPerMessage || !yield(n) {
 				return

@@ -119,10 +119,13 @@ func TestProposals_ComeBeforeChanges_AndNoneLosesItsID(t *testing.T) {
 			f.refuse(0, "")
 			pass(2 * time.Minute)
 			got := f.take()
-			require.Len(t, got, 3)
 			for _, text := range got {
 				require.LessOrEqual(t, len(text), maxMessageBytes)
 			}
+			if outages > 0 { // their names fill two messages
+				got = got[2:]
+			}
+			require.Len(t, got, 3)
 			for n := range count {
 				require.Regexp(t, fmt.Sprintf("id%06d( approved)? in an EMERGENCY", n), got[n/maxProposalsPerMessage])
 			}

@@ -34,13 +34,16 @@ type sender struct {
 	notBefore time.Time     // of the next attempt
 	backoff   time.Duration // 0: the last attempt has succeeded
 	lastErr   error
+	detail    detail    // of the next message
 	tested    time.Time // of the last test that the sender has noticed
 }
 
 func (s *sender) run(ctx context.Context) {
+	problem.WebhookSelectsNothing.Set(s.log, problem.Named(s.name), s.mistake, "webhook", s.name)
 	defer func() {
 		if s.ctx.Err() == nil { // the webhook was changed or removed
 			problem.WebhookFailing.Set(s.log, problem.Named(s.name), nil)
+			problem.WebhookSelectsNothing.Set(s.log, problem.Named(s.name), nil)
 		}
 	}()
 	for {
@@ -115,7 +118,7 @@ func (s *sender) deliver(ctx context.Context, entries audit.View) (attempted boo
 		return false, nil
 	}
 	pending = oneMessage(pending)
-	m := compose(&s.Config, s.from.Cluster, pending, errors.Is(s.lastErr, errContent), time.Now())
+	m := compose(&s.Config, s.from.Cluster, pending, s.detail, time.Now())
 	if err := post(ctx, s.transport, &s.Config, &payload{chat: m}); err != nil {
 		return true, err
 	}
@@ -137,7 +140,11 @@ func (b *bookmark) isIdle(c *Config, entries audit.View) bool {
 func (s *sender) record(err error) {
 	b, now := &s.mark, time.Now().UTC()
 	s.lastErr = err
+	if errors.Is(err, errContent) {
+		s.detail = min(s.detail+1, noTexts)
+	}
 	if err == nil {
+		s.detail = allTexts
 		b.LastSuccess, b.FailingSince, b.LastError, s.backoff = now, time.Time{}, "", 0
 		return
 	}

@@ -11,7 +11,6 @@ import (
 	"rollcall/internal/selection"
 	"rollcall/server/access"
 	"rollcall/server/internal/monitor/explain"
-	"rollcall/server/internal/monitor/overview"
 	"rollcall/server/internal/paging"
 )
 
@@ -36,7 +35,7 @@ func getExplanations(q *request, query api.ExplainQuery, _ none) (api.Explanatio
 	}
 	if question.Service.Name != "" && question.After == "" && !question.Removed {
 		all := q.problemsAbout(problem.Service(question.Service)).Items
-		out.Problems = slices.DeleteFunc(all, func(p api.Problem) bool { return !overview.IsIncident(p.Code) })
+		out.Problems = slices.DeleteFunc(all, func(p api.Problem) bool { return !problem.IsIncident(p.Code) })
 	}
 	out.Next = paging.Cursor(out.Next) // empty stays empty
 	return out, err

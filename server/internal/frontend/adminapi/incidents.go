@@ -27,7 +27,7 @@ func showTimeline(q *request, query api.TimelineQuery, _ none) (api.Timeline, er
 	if period != api.PeriodHour && period != api.PeriodDay {
 		return api.Timeline{}, badValue("period", "send hour or day", "parameter period is %q", web.Printable(period))
 	}
-	return q.Backend.History.Timeline(svc, period, q.problemReader().Configs), nil
+	return q.Backend.Recipients.Timeline(q.Context(), svc, period, q.problemReader().Configs), nil
 }
 
 func listServiceConfigs(q *request, name api.ServiceName, _ none) (list api.List[api.ServiceConfig], err error) {

@@ -6,7 +6,7 @@ import (
 	"rollcall/api"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
-	"rollcall/server/internal/monitor/outage"
+	"rollcall/server/internal/monitor/history"
 )
 
 func overviewRoutes() []route {
@@ -14,7 +14,7 @@ func overviewRoutes() []route {
 		call("GET", "overview", access.ReadOperator, "Problems with their fixes, counts, nodes, and the largest users; needs no quorum", getOverview, anytime),
 		call("GET", "service/problems", access.ReadService, "Problems of a service, up to 10 seconds old", serviceProblems),
 		call("GET", "config/problems", access.ReadConfig, "Problems of a configuration, up to 10 seconds old", configProblems),
-		call("PUT", "mute", access.WriteOperator, "Turn the present warnings with a code into notices for some time", muteProblem),
+		call("PUT", "mute", access.WriteOperator, "Turn the warnings with a code, or those of one subject, into notices for some time", muteProblem),
 		call("POST", "service/dismiss", access.WriteService, "End the problems of a service that was retired or scaled down", dismissOutage),
 		call("GET", "activity", access.ReadOperator, "Rate of changes and delay of pushes of this node in the last 15 minutes", getActivity, anytime),
 		call("GET", "refusals", access.ReadOperator, "Callers that any node refused, or would refuse if it did not only observe", listRefusals, anytime),
@@ -38,7 +38,7 @@ func dismissOutage(q *request, name api.ServiceName, _ none) (none, error) {
 	if err == nil {
 		err = q.Backend.Overview.Dismiss(q.Context(), svc)
 	}
-	if errors.Is(err, outage.ErrNone) {
+	if errors.Is(err, history.ErrNoOutage) {
 		err = &api.Error{
 			Code: api.CodeNotFound, Text: "service " + svc.Grouped() + " of namespace " + svc.Namespace + " has no outage to dismiss",
 			Hint: "check the name, the group and the namespace: rollcall status lists no-instances, instances-lost and instances-restarting",

@@ -1,6 +1,7 @@
 package adminapi
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -52,8 +53,17 @@ func muteProblem(q *request, _ none, r api.MuteRequest) (api.Mute, error) {
 		return api.Mute{}, badValue("for", "use a value such as 72h, or 0 to end the mute",
 			"for is %q: it must be a duration of at least 1s", naming.Clip(r.For))
 	}
-	m, err := q.Backend.Overview.Mute(q.Context(), q.problemReader(), r.Code, lasts)
+	subject := naming.ServiceKey{
+		Namespace: cmp.Or(r.Namespace, naming.DefaultNamespace), Group: cmp.Or(r.Group, naming.DefaultGroup), Name: r.Subject,
+	}
+	m, err := q.Backend.Overview.Mute(q.Context(), q.problemReader(), r.Code, subject, lasts)
 	switch {
+	case errors.Is(err, overview.ErrNoWarning) && r.Subject != "":
+		return m, &api.Error{
+			Code: api.CodeNotFound, Hint: "check the name, the group and the namespace; rollcall status shows the warnings",
+			Text: fmt.Sprintf("%q is neither a service in the namespace %q nor the subject of a warning %s",
+				naming.Clip(r.Subject), naming.Clip(subject.Namespace), r.Code),
+		}
 	case errors.Is(err, overview.ErrNoWarning):
 		const hint = "a mute applies only to the warnings that rollcall status shows now"
 		return m, &api.Error{Code: api.CodeNotFound, Text: fmt.Sprintf("there is no warning %s to mute", r.Code), Hint: hint}

@@ -23,7 +23,6 @@ import (
 	"rollcall/server/internal/monitor/callers"
 	"rollcall/server/internal/monitor/events"
 	"rollcall/server/internal/monitor/explain"
-	"rollcall/server/internal/monitor/history"
 	"rollcall/server/internal/monitor/live"
 	"rollcall/server/internal/monitor/overview"
 	"rollcall/server/internal/monitor/recipients"
@@ -53,7 +52,6 @@ type Backend struct {
 	Search        *search.Finder
 	Accounts      *access.Guard
 	Overview      *overview.Reporter
-	History       *history.Tracker
 	Recipients    *recipients.Matcher
 	Refusals      *overview.Refusals
 	Activity      *live.Activity

@@ -33,14 +33,14 @@ func TestLog_RemovalsHaveTheirCause(t *testing.T) {
 		consistency.CauseClient: api.EventDeregistered, consistency.CauseOperator: api.EventDeregistered, consistency.CauseReplaced: api.EventReplaced,
 		consistency.CauseHeartbeatExpired: api.EventExpired, consistency.CauseConnectionClosed: api.EventConnectionLost, consistency.CauseNodeLost: api.EventOrphanRemoved,
 	} {
-		n.watch(change("orders", int(cause), cause))
+		n.Watch(change("orders", int(cause), cause))
 		got := n.all(t, api.EventQuery{Address: ipOf(int(cause))})
 		require.Len(t, got, 1)
 		require.Equal(t, kind, got[0].Kind)
 		require.Equal(t, cause.String(), got[0].Cause)
 		require.Equal(t, kind == api.EventExpired, got[0].LastHeartbeat.Equal(n.heartbeat))
 	}
-	n.watch(change("orders", 99, consistency.CauseRegisteredElsewhere))
+	n.Watch(change("orders", 99, consistency.CauseRegisteredElsewhere))
 	require.Empty(t, n.all(t, api.EventQuery{Address: ipOf(99)}))
 }
 

@@ -67,6 +67,7 @@ func (c cluster) start(tb testing.TB, name, dir string) *node {
 	n.router = consistency.NewRouter(storetest.NewFake(), n.persistent)
 	log, status := problemtest.Part()
 	n.Log, n.status = New(dir, n.router, n, n.nodes, log), status
+	n.router.Watch(n.Watch)
 	require.NoError(tb, n.Start())
 	tb.Cleanup(func() { require.NoError(tb, n.Close()) })
 	require.NoError(tb, n.lock(tb.Context()))

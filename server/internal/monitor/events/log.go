@@ -79,7 +79,6 @@ func New(dir string, stores Stores, heartbeats Heartbeats, nodes *fanout.Nodes, 
 	l.copies = fanout.Register(nodes, "events.copies", l.localCopies)
 	l.services = fanout.Register(nodes, "events.services", l.localKeys(serviceOf))
 	l.configs = fanout.Register(nodes, "events.configs", l.localKeys(configOf))
-	stores.Watch(l.watch)
 	return l
 }
 

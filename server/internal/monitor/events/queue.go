@@ -49,9 +49,9 @@ type queue struct {
 	registrations int   // in that second
 }
 
-// watch receives the changes of both stores. It runs in the path of every write, and does not allocate for
+// Watch receives the changes of both stores. It runs in the path of every write, and does not allocate for
 // an instance.
-func (l *Log) watch(c consistency.Change) {
+func (l *Log) Watch(c consistency.Change) {
 	if !l.isNews(&c) {
 		return
 	}

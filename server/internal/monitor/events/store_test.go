@@ -52,7 +52,7 @@ func TestStore_FullMemoryKeepsRemovalsAndQuietServices(t *testing.T) {
 	before := heapBytes()
 	n.Record(event(api.EventDrained, "quiet", 1))
 	for k := range 1000 {
-		n.watch(change("orders", k, consistency.CauseConnectionClosed))
+		n.Watch(change("orders", k, consistency.CauseConnectionClosed))
 	}
 	flood := func(service func(int) string) {
 		require.NoError(t, n.lock(t.Context()))
@@ -78,7 +78,7 @@ func TestQueue_CountsRegistrationsBeyondTheRate(t *testing.T) {
 	n, total := alone(t), 0
 	const registrations = 20 * maxPerSecond
 	for k := range registrations {
-		n.watch(change("a", k, consistency.CauseRegistered))
+		n.Watch(change("a", k, consistency.CauseRegistered))
 	}
 	got := n.all(t, api.EventQuery{Page: api.Page{Size: 500}})
 	for _, e := range got {
@@ -91,7 +91,7 @@ func TestQueue_CountsRegistrationsBeyondTheRate(t *testing.T) {
 func TestLog_WatchDoesNotAllocate(t *testing.T) {
 	n, c := alone(t), change("a", 1, consistency.CauseRegistered)
 	require.NoError(t, n.Close())
-	require.Zero(t, testing.AllocsPerRun(5000, func() { n.watch(c) }))
+	require.Zero(t, testing.AllocsPerRun(5000, func() { n.Watch(c) }))
 }
 
 func BenchmarkWatch(b *testing.B) {
@@ -99,7 +99,7 @@ func BenchmarkWatch(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		c.Version.Time++
-		n.watch(c)
+		n.Watch(c)
 	}
 }
 
@@ -108,7 +108,7 @@ func TestLog_RestartShowsEachEventOnce(t *testing.T) {
 	changes := []consistency.Change{change("a", 1, consistency.CauseRegistered), change("a", 1, consistency.CauseClient)}
 	n := cluster{}.start(t, "n1", dir)
 	for _, c := range changes {
-		n.watch(c)
+		n.Watch(c)
 	}
 	want := n.all(t, api.EventQuery{})
 	require.Len(t, want, 2)
@@ -118,7 +118,7 @@ func TestLog_RestartShowsEachEventOnce(t *testing.T) {
 	for _, source := range []consistency.Source{consistency.SourceDisk, consistency.SourceCatchUp} {
 		for _, c := range changes {
 			c.Source = source
-			n.watch(c)
+			n.Watch(c)
 		}
 	}
 	page, err := n.Query(t.Context(), api.EventQuery{}, nil)
@@ -128,7 +128,7 @@ func TestLog_RestartShowsEachEventOnce(t *testing.T) {
 
 	missed := change("a", 2, consistency.CauseNodeLost)
 	missed.Source = consistency.SourceCatchUp
-	n.watch(missed)
+	n.Watch(missed)
 	require.True(t, n.all(t, api.EventQuery{})[0].Late)
 }
 

@@ -186,7 +186,7 @@ func check(t *testing.T, seeds int, orderly float64, fault func(*application)) (
 			case <-time.After(10 * time.Second):
 			}
 			for _, found := range n1.Troubles() {
-				warned[found.Service] = warned[found.Service] || found.Deregisters || found.Code == api.ProblemInstancesRestarting
+				warned[found.Service] = warned[found.Service] || found.Certain || found.Code == api.ProblemInstancesRestarting
 			}
 		}
 		for _, warning := range warned {

@@ -1,44 +1,40 @@
-// Package history keeps the recent history of each service. It finds the services that have lost most of their
-// instances or have restarting ones, keeps their timelines, and remembers which publications their instances were sent.
+// Package history keeps the recent history of each service, and finds those that are failing.
 //
-// Every node applies every change, so each keeps the whole history and answers without a quorum.
+// Every node applies every change, so each keeps the whole history and answers without a quorum. Writers only append
+// to a bounded queue. One goroutine applies it, and reads the stores again if it has overflowed.
 //
-// # Vacancies
+// # The model
 //
-// An instance that ends without deregistering leaves a vacancy. A new instance fills the vacancy of its own address, or
-// else the newest one, because pods get new addresses. A service has a loss when it has more vacancies than instances
-// in traffic. An address that keeps ending and returning is restarting.
+// A service has a timeline and a list of departures. A departure stays open until its address returns, or until
+// another instance arrives, because pods get new addresses. All judgements are functions of that list:
 //
-// The scale-down of an application that never deregisters looks like a crash. So a loss says whether the application
-// is known to deregister, and only then is it a warning.
+//   - An outage: the service has had instances, and has none in traffic.
+//   - A loss: its open crashes outnumber the instances in traffic. That is a warning if the application is known to
+//     deregister, because otherwise a scale-down looks the same.
+//   - A crash loop: one address has crashed and returned three times.
+//   - A publication that instances received just before they left is evidence too; see [effect].
 //
-// # Cost
-//
-// A write flags its service and allocates nothing, unless it is the first of the service or an unannounced end.
-// Flagged services are counted once a second, so a timeline misses a shorter dip. A timeline has a bucket only for
-// each step with a change, and takes less than 3 KB.
+// Callers are known only to their node, so each node reports the services that have callers there.
 //
 // # Restarts
 //
-// A starting node copies the history of a peer, or else reads its own file. It writes the file every five minutes
-// and at shutdown. The time since then is shown as unobserved.
+// A starting node copies the history of a peer, or else reads its own file. The time since the file was written is
+// shown as unobserved. An outage with callers is also a persistent record, which gives all nodes the same start time,
+// and holds the dismissal by an operator. A removal in a replayed log begins nothing: it may be months old.
+//
+// # Cost
+//
+// Changed services are counted once a second, so a timeline misses a shorter dip. A timeline has a bucket only for
+// each step with a change, and takes less than 3 KB. Only saving visits all services, hourly if nothing changes.
 //
 // # Goroutines
 //
-//   - One loads the history, reviews the services, and writes the file ([Tracker.Start]).
+//   - One applies the queue, writes the records and the file, and runs each [Follower] ([Tracker.Start]).
 //
 // # Decisions
 //
-//   - The evidence that an application deregisters is a share of its last 32 ends, and not a run of three. One in eight
-//     runs of an application that deregisters at random is such a run, and a single earlier crash would interrupt that
-//     of a reliable one. Unannounced ends in a row count once, so that one incident does not hide the next.
-//   - A loss needs more evidence if other instances deregister at the same time, as in the scale-down of such an
-//     application. Without this rule the checker finds a false warning in nearly 3% of their histories.
-//   - A publication precedes a loss if an instance got it and ended within [Window]. The first end of the loss is no
-//     good anchor: the oldest vacancy may be left from a deployment an hour ago.
-//   - The end that counts is an instance's first since it has recovered. Later ends of a crash loop would blame whatever
-//     is published during it, and the loop's very first end would hide a second bad change after a repair.
-//   - A restore does not discard earlier publications. It may bring back a bad version, and the next publication must
-//     then count as its repair.
+//   - The evidence that an application deregisters is a share of its last 32 departures, and not a run of three. One in
+//     eight runs of an application that deregisters at random is such a run. Crashes in a row count once, so that one
+//     incident does not hide the next.
 //   - Publications are not merged on the timeline. The rollback would hide the version that it has undone.
 package history

@@ -2,6 +2,7 @@ package history
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -19,6 +20,7 @@ import (
 	"rollcall/consistency/storetest"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
+	"rollcall/push"
 	"rollcall/server/internal/cluster/fanout"
 )
 
@@ -30,22 +32,25 @@ func orders() naming.ServiceKey { return named("orders") }
 
 // fixture is a cluster whose nodes share the stores.
 type fixture struct {
-	t          *testing.T
-	dir        string
-	ephemeral  *storetest.Fake
-	router     *consistency.Router
-	log        *slog.Logger
-	conditions problemtest.Status
+	t                     *testing.T
+	dir                   string
+	ephemeral, persistent *storetest.Fake
+	router                *consistency.Router
+	log                   *slog.Logger
+	conditions            problemtest.Status
 
-	mu    sync.Mutex
-	nodes map[string]*fanout.Nodes // that run
+	mu      sync.Mutex
+	nodes   map[string]*fanout.Nodes // that run
+	callers map[string][]string      // of orders, by node; nil: each service has one
+	down    string                   // a node that is partitioned
 }
 
 func run(t *testing.T, test func(t *testing.T, f *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		f := &fixture{t: t, dir: t.TempDir(), ephemeral: storetest.NewFake(), nodes: make(map[string]*fanout.Nodes)}
-		f.router = consistency.NewRouter(f.ephemeral, storetest.NewFake())
+		f.persistent = storetest.NewFake()
+		f.router = consistency.NewRouter(f.ephemeral, f.persistent)
 		f.log, f.conditions = problemtest.Part()
 		test(t, f)
 	})
@@ -65,15 +70,35 @@ func (p peers) Names() []string {
 
 func (p peers) Ask(ctx context.Context, peer, name string, question []byte) ([]byte, error) {
 	p.mu.Lock()
-	nodes := p.nodes[peer]
+	nodes, down := p.nodes[peer], p.down
 	p.mu.Unlock()
+	if peer == down || p.self == down {
+		return nil, errors.New("unreachable")
+	}
 	return nodes.Answer(ctx, name, question)
 }
+
+func (p peers) Subscribers(k naming.ServiceKey) (all []push.Subscription) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.callers == nil {
+		return []push.Subscription{{}}
+	}
+	for _, id := range p.callers[p.self] {
+		if k == orders() {
+			all = append(all, push.Subscription{Client: push.Client{ID: id}})
+		}
+	}
+	return all
+}
+
+func (peers) Polls(naming.ServiceKey) ([]push.Poll, bool) { return nil, false }
 
 // start returns a tracker that has loaded its history.
 func (f *fixture) start(name string) *Tracker {
 	nodes := fanout.New(name, peers{f, name})
-	tracker := New(filepath.Join(f.dir, name), f.router, nodes, f.log)
+	tracker := New(filepath.Join(f.dir, name), f.router, peers{f, name}, nodes, f.log)
+	f.router.Watch(tracker.Watch)
 	f.mu.Lock()
 	f.nodes[name] = nodes
 	f.mu.Unlock()
@@ -132,9 +157,13 @@ func send(t *Tracker, number int64, ports ...int) Version {
 		Kind: api.EventConfigChanged, Namespace: "public", Group: "g", DataID: "orders.yaml", Version: number, Actor: "dev", Time: time.Now(),
 	})
 	for _, port := range ports {
-		t.Received(v, orders(), at(port).Key(), ByConnection)
+		receive(t, v, orders(), port, ByConnection)
 	}
 	return v
+}
+
+func receive(t *Tracker, v Version, k naming.ServiceKey, port int, how Receipt) {
+	t.Received(v, 1, Recipients{k: {at(port).Key(): how}})
 }
 
 func pass(d time.Duration) {
@@ -146,7 +175,7 @@ func pass(d time.Duration) {
 func troubles(t *Tracker) (out []string) {
 	for _, found := range t.Troubles() {
 		text := fmt.Sprintf("%s %d of %d", found.Code, found.Count, found.InTraffic)
-		if found.Code == api.ProblemInstancesLost && !found.Deregisters {
+		if found.Code == api.ProblemInstancesLost && !found.Certain {
 			text += ", doubtful"
 		}
 		out = append(out, text)

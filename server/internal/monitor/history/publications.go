@@ -1,7 +1,6 @@
 package history
 
 import (
-	"cmp"
 	"hash/fnv"
 	"maps"
 	"slices"
@@ -44,6 +43,7 @@ type publication struct {
 	Author  string
 	Release string
 	Removed bool
+	Readers int // clients that are known to have read it
 	Sent    map[naming.ServiceKey]*receipts
 }
 
@@ -52,6 +52,8 @@ type receipts struct {
 	Instances map[uint64]Receipt // by hashOf
 	Certain   bool               // one of them is better than Unsure
 }
+
+func (r *receipts) of(k naming.InstanceKey) Receipt { return r.Instances[hashOf(k)] }
 
 func hashOf(k naming.InstanceKey) uint64 {
 	h := fnv.New64a()
@@ -67,6 +69,7 @@ func (t *Tracker) Published(e api.Event) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.forgetLocked(v) // a restore can start the numbers anew
 	if len(t.publications) < maxPublications {
 		t.publications[v] = &publication{
 			Version: v, Time: e.Time, Author: e.Actor, Release: e.Release,
@@ -88,219 +91,123 @@ func (t *Tracker) Recent() map[Version]time.Time {
 	return recent
 }
 
-// Retract forgets that an instance was sent a version, if only its address has suggested that.
-func (t *Tracker) Retract(v Version, k naming.ServiceKey, instance naming.InstanceKey) {
-	t.mu.Lock()
+// Unmatched returns the services whose instances are to be matched with the readers of configurations now. A failing
+// service is returned after each departure, and then at growing intervals, because its connections may end later.
+func (t *Tracker) Unmatched() (keys []naming.ServiceKey) {
+	t.lockCurrent()
 	defer t.mu.Unlock()
-	p := t.publications[v]
-	if p == nil || p.Sent[k] == nil || p.Sent[k].Instances[hashOf(instance)] > ByAddress {
-		return
+	now := time.Now()
+	for k, s := range t.unmatched {
+		if now.Before(s.matchAt) {
+			continue
+		}
+		delete(t.unmatched, k)
+		if !s.mayBeFailing() {
+			continue
+		}
+		keys = append(keys, k)
+		if age := now.Sub(s.Departures[len(s.Departures)-1].At); age < justAfter {
+			t.unmatched[k], s.matchAt = s, now.Add(min(2*age, justAfter/2))
+		}
 	}
-	r, l := p.Sent[k], &t.serviceLocked(k).Timeline
-	delete(r.Instances, hashOf(instance))
-	r.Certain = slices.ContainsFunc(slices.Collect(maps.Values(r.Instances)), func(how Receipt) bool { return how > Unsure })
-	l.Marks = slices.DeleteFunc(l.Marks, func(m mark) bool {
-		return !r.Certain && m.Version == v.Number && m.Value == configValue(v.Config)
-	})
+	return keys
 }
 
-// Received records that an instance was sent a recent version. It keeps the better of two receipts.
-func (t *Tracker) Received(v Version, k naming.ServiceKey, instance naming.InstanceKey, how Receipt) {
-	t.mu.Lock()
+// mayBeFailing reports whether half of the instances are missing, or the last one to depart had just returned. Each
+// incident has one of these signs, and few deployments do.
+func (s *service) mayBeFailing() bool {
+	open := 0
+	for _, d := range s.Departures {
+		last := &s.Departures[len(s.Departures)-1]
+		if d.Instance == last.Instance && d.At.Before(last.At) && last.At.Sub(d.At) <= restartSpan {
+			return true
+		}
+		if d.Open {
+			open++
+		}
+	}
+	return open > 0 && open >= s.Timeline.InTraffic
+}
+
+// Recipients has the instances that were sent a version. The receipt 0 refutes an earlier match by address.
+type Recipients map[naming.ServiceKey]map[naming.InstanceKey]Receipt
+
+// Received records the recipients of a recent version, and the number of its readers. It keeps the better of two receipts.
+func (t *Tracker) Received(v Version, readers int, recipients Recipients) {
+	t.lockCurrent()
 	defer t.mu.Unlock()
 	p := t.publications[v]
 	if p == nil || t.receipts >= maxReceipts {
 		return
 	}
+	p.Readers = max(p.Readers, readers)
 	if p.Sent == nil {
 		p.Sent = make(map[naming.ServiceKey]*receipts)
 	}
-	if p.Sent[k] == nil {
-		p.Sent[k] = &receipts{Instances: make(map[uint64]Receipt)}
-	}
-	r, hash := p.Sent[k], hashOf(instance)
-	if r.Instances[hash] == 0 {
-		t.receipts++
-	}
-	r.Instances[hash] = max(r.Instances[hash], how)
-	if how > Unsure && !r.Certain {
-		r.Certain = true
-		t.serviceLocked(k).Timeline.mark(p.Time, mark{Kind: markPublication, Version: v.Number, Value: configValue(v.Config)})
+	for k, instances := range recipients {
+		if p.Sent[k] == nil {
+			p.Sent[k] = &receipts{Instances: make(map[uint64]Receipt)}
+		}
+		r := p.Sent[k]
+		t.receipts -= len(r.Instances)
+		for instance, how := range instances {
+			if before := r.of(instance); how > before || how == 0 && before <= ByAddress {
+				r.Instances[hashOf(instance)] = how
+			}
+		}
+		t.receipts += len(r.Instances)
+		certain := slices.ContainsFunc(slices.Collect(maps.Values(r.Instances)), func(how Receipt) bool { return how > Unsure })
+		if certain != r.Certain {
+			r.Certain = certain
+			t.touchLocked(k).setReceived(p, certain)
+		}
 	}
 }
 
-func (p *publication) precedes(end time.Time) bool {
-	return !end.Before(p.Time) && end.Sub(p.Time) <= Window
+func (s *service) setReceived(p *publication, received bool) {
+	m := mark{Kind: markPublication, Version: p.Version.Number, Value: configValue(p.Version.Config)}
+	if received {
+		s.received = append(s.received, p)
+		s.Timeline.mark(p.Time, m)
+		return
+	}
+	s.forget(p)
+	s.Timeline.Marks = slices.DeleteFunc(s.Timeline.Marks, func(o mark) bool { return o.Version == m.Version && o.Value == m.Value })
 }
 
-// expirePublicationsLocked keeps an old publication while an end that it precedes is remembered.
+func (s *service) forget(p *publication) {
+	s.received = slices.DeleteFunc(s.received, func(o *publication) bool { return o == p })
+}
+
+func (p *publication) precedes(departure time.Time) bool {
+	return !departure.Before(p.Time) && departure.Sub(p.Time) <= Window
+}
+
+func (s *service) departedAfter(p *publication) bool {
+	return s != nil && s.last(func(d *departure) bool { return p.precedes(d.At) }) != nil
+}
+
+// expirePublicationsLocked keeps an old publication while a departure that it precedes is remembered.
 func (t *Tracker) expirePublicationsLocked(now time.Time) {
-	t.receipts = 0
-	maps.DeleteFunc(t.publications, func(_ Version, p *publication) bool {
-		needed, size := now.Sub(p.Time) < Window, 0
-		for k, r := range p.Sent {
-			size += len(r.Instances)
-			needed = needed || r.Certain && t.services[k].endedAfter(p)
-		}
-		if needed {
-			t.receipts += size
-		}
-		return !needed
-	})
-}
-
-func (s *service) endedAfter(p *publication) bool {
-	if s == nil {
-		return false
-	}
-	for _, a := range s.Ends.Addresses {
-		if p.precedes(a.ended()) {
-			return true
-		}
-	}
-	return p.precedes(s.Emptied)
-}
-
-// ChangedBefore returns the publications that the lost or restarting instances of a service were sent before their
-// end, without their texts and their present state. Those that most of them got are first, and then the newest.
-// It counts the healthy services that visible accepts; nil: all.
-func (t *Tracker) ChangedBefore(k naming.ServiceKey, visible func(naming.ServiceKey) bool) (out []api.PrecedingChange) {
-	now, _ := t.router.Service(k)
-	changes, healthy := t.changedBefore(&now)
-	for n, c := range changes {
-		// Beside a later version, the first one is only the content that the processes have started with.
-		replaces := func(o api.PrecedingChange) bool {
-			return o.ConfigName == c.ConfigName && o.Version > 1 && !o.Time.Before(c.Time) // a restore can start the numbers anew
-		}
-		if c.Version == 1 && slices.ContainsFunc(changes, replaces) {
-			continue
-		}
-		for _, other := range healthy[n] {
-			if visible == nil || visible(other) {
-				c.HealthyServices++
-			}
-		}
-		out = append(out, c)
-	}
-	slices.SortFunc(out, func(a, b api.PrecedingChange) int {
-		return cmp.Or(b.Lost.Sent-a.Lost.Sent, b.Time.Compare(a.Time))
-	})
-	return out
-}
-
-// changedBefore also returns the healthy services that got each change.
-func (t *Tracker) changedBefore(now *naming.Service) (out []api.PrecedingChange, healthy [][]naming.ServiceKey) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	s := t.services[now.Key]
-	for _, p := range t.publications {
-		r := p.Sent[now.Key]
-		if r == nil || !r.Certain || !s.endedAfter(p) {
-			continue
-		}
-		if c := p.describe(r, s.lost(r, now), inTraffic(now)); c.Lost.Sent > 0 {
-			c.LeadMs = min(c.LeadMs, s.leadOfReturned(p, r).Milliseconds())
-			out, healthy = append(out, c), append(healthy, t.healthyLocked(p))
-		}
-	}
-	return out, healthy
-}
-
-// FirstEnds returns the versions that a lost or restarting instance of any service was sent, each with the first end of
-// such an instance. It leaves out first versions, which every process starts with.
-func (t *Tracker) FirstEnds() map[Version]time.Time {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	first := make(map[Version]time.Time)
 	for v, p := range t.publications {
+		needed := now.Sub(p.Time) < Window
 		for k, r := range p.Sent {
-			s := t.services[k]
-			if s == nil || v.Number == 1 {
-				continue
-			}
-			for instance, a := range s.Ends.Addresses {
-				end := a.ended()
-				if p.precedes(end) && r.Instances[hashOf(instance)] > Unsure && (first[v].IsZero() || end.Before(first[v])) {
-					first[v] = end
-				}
-			}
+			needed = needed || r.Certain && t.departed[k].departedAfter(p)
+		}
+		if !needed {
+			t.forgetLocked(v)
 		}
 	}
-	return first
 }
 
-// leadOfReturned returns the time from a publication to the first end from which a recipient has returned, at most [Window].
-func (s *service) leadOfReturned(p *publication, r *receipts) time.Duration {
-	lead := Window
-	for k, a := range s.Ends.Addresses {
-		for _, end := range append(slices.Clip(a.Returns), a.Restarting) {
-			if p.precedes(end) && r.Instances[hashOf(k)] > Unsure {
-				lead = min(lead, end.Sub(p.Time))
+func (t *Tracker) forgetLocked(v Version) {
+	if p := t.publications[v]; p != nil {
+		for k, r := range p.Sent {
+			t.receipts -= len(r.Instances)
+			if s := t.all[k]; s != nil {
+				s.forget(p)
 			}
 		}
+		delete(t.publications, v)
 	}
-	return lead
-}
-
-// lost returns the ends of the lost and restarting instances, by hashOf. Once a service has no instance in traffic,
-// the recipients that have deregistered count too.
-func (s *service) lost(r *receipts, now *naming.Service) map[uint64]time.Time {
-	lost := make(map[uint64]time.Time)
-	if !s.Emptied.IsZero() {
-		for hash := range r.Instances {
-			lost[hash] = s.Emptied
-		}
-		for _, i := range now.Instances {
-			delete(lost, hashOf(i.Key()))
-		}
-	}
-	for k, a := range s.Ends.Addresses {
-		if end := a.ended(); !end.IsZero() {
-			lost[hashOf(k)] = end
-		} else if a.Away && s.Emptied.Sub(a.Last) > 2*interval { // it was replaced before the service became empty
-			delete(lost, hashOf(k))
-		}
-	}
-	return lost
-}
-
-func (p *publication) describe(r *receipts, lost map[uint64]time.Time, present []*naming.Instance) api.PrecedingChange {
-	c := api.PrecedingChange{
-		ConfigName: api.ConfigNameOf(p.Version.Config), Version: p.Version.Number, Release: p.Release, Removed: p.Removed,
-		Author: p.Author, Time: p.Time, LeadMs: Window.Milliseconds(),
-	}
-	count := func(reach *api.Reach, how Receipt) {
-		reach.Instances++
-		if how > Unsure {
-			reach.Sent++
-		} else if how == Unsure {
-			reach.Unknown++
-		}
-		c.SameAddress = c.SameAddress || how == ByAddress || how == ByEnd
-	}
-	for hash, end := range lost {
-		how := r.Instances[hash]
-		if !p.precedes(end) {
-			how = 0
-		} else if how > Unsure {
-			c.LeadMs = min(c.LeadMs, end.Sub(p.Time).Milliseconds())
-		}
-		count(&c.Lost, how)
-	}
-	for _, i := range present {
-		if hash := hashOf(i.Key()); lost[hash].IsZero() {
-			count(&c.Remaining, r.Instances[hash])
-		}
-	}
-	return c
-}
-
-// healthyLocked returns the services that got a publication, have instances in traffic, and have lost none since.
-func (t *Tracker) healthyLocked(p *publication) (keys []naming.ServiceKey) {
-	for k, r := range p.Sent {
-		if s := t.services[k]; r.Certain && s != nil && s.Timeline.InTraffic > 0 && !s.endedAfter(p) {
-			keys = append(keys, k)
-		}
-	}
-	return keys
 }

@@ -184,12 +184,12 @@ func (t *Tracker) Timeline(k naming.ServiceKey, period string, readable func(nam
 
 // timelineOf returns a copy of a timeline, and the times that it does not cover.
 func (t *Tracker) timelineOf(k naming.ServiceKey) (l timeline, gaps []gap) {
-	t.mu.Lock()
+	t.lockCurrent()
 	defer t.mu.Unlock()
-	if !t.loaded {
+	if t.began.IsZero() {
 		return l, []gap{{To: time.Now().Add(day)}}
 	}
-	if s := t.services[k]; s != nil {
+	if s := t.all[k]; s != nil {
 		l = s.Timeline
 		l.Hour, l.Day, l.Marks = slices.Clone(l.Hour), slices.Clone(l.Day), slices.Clone(l.Marks)
 	}

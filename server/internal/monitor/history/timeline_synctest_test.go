@@ -31,7 +31,7 @@ func lastBuckets(t *Tracker, period string, count int) (out []string) {
 }
 
 func TestTimeline_HasTheCountsOfEachStep(t *testing.T) {
-	run(t, func(t *testing.T, f *fixture) {
+	runUncalled(t, func(t *testing.T, f *fixture) {
 		f.register(1, 2, 3)
 		n1 := f.start("n1")
 		pass(2 * time.Minute)
@@ -49,7 +49,7 @@ func TestTimeline_HasTheCountsOfEachStep(t *testing.T) {
 		pass(day + 2*time.Minute)
 		n1.mu.Lock()
 		defer n1.mu.Unlock()
-		require.Empty(t, n1.services, "a service that has gone is forgotten")
+		require.Empty(t, n1.all, "a service that has gone is forgotten")
 	})
 }
 
@@ -170,7 +170,7 @@ func TestTracker_ARegistrationAllocatesNothing(t *testing.T) {
 		n1 := f.start("n1")
 		f.register(1)
 		c := consistency.Change{Key: consistency.Key{Service: orders(), Publisher: "2", Instance: at(2).Key()}, After: at(2)}
-		require.Zero(t, testing.AllocsPerRun(100, func() { n1.watch(c) }))
+		require.Zero(t, testing.AllocsPerRun(100, func() { n1.Watch(c) }))
 	})
 }
 

@@ -2,81 +2,99 @@ package history
 
 import (
 	"context"
-	"encoding/json"
-	"hash/crc32"
+	"errors"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"rollcall/consistency"
-	"rollcall/internal/printable"
 	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
 )
 
 const (
-	interval     = time.Second // between two reviews
-	saveInterval = 5 * time.Minute
+	interval = time.Second // between two rounds
 
-	maxAddresses = 100_000 // that have ended, in all services
-	maxGone      = 2000    // services without instances whose history is kept
-	maxVersions  = 16      // values of the metadata key version that a service tells apart
+	maxDepartures = 100_000 // in all services
+	maxGone       = 2000    // services without instances whose history is kept
 )
 
-// service is the history of one service. Its exported fields are saved.
-type service struct {
-	Timeline timeline
-	Ends     ends
-	Versions []uint32  // checksums of the values of version that its instances had last
-	Emptied  time.Time // since when it has had no instance in traffic; zero: it has one
+var errFull = errors.New("too many instances have ended")
 
-	changed  bool // since the last review
-	gone     bool // it has no instances
-	restarts int  // since the last review
+// Follower shares the queue and the goroutine of a tracker.
+type Follower interface {
+	// Changed receives each change of a service, unless the queue has overflowed. It must not wait, or call the tracker.
+	Changed(c *consistency.Change, at time.Time)
+	// Step runs about once a second. It may ask other nodes.
+	Step(ctx context.Context)
 }
+
+type services = map[naming.ServiceKey]*service
 
 // Tracker keeps the history at one node. Safe for concurrent use.
 type Tracker struct {
 	router     *consistency.Router
+	clients    Clients
 	log        *slog.Logger
 	file       string
+	started    time.Time
+	queue      queue
+	followers  []Follower
 	askBegan   fanout.Question[struct{}, time.Time]
 	askPage    fanout.Question[naming.ServiceKey, []byte]
 	askDismiss fanout.Question[naming.ServiceKey, bool]
+	askOutages fanout.Question[outageQuestion, []Report]
 
 	stop context.CancelFunc
 	wg   sync.WaitGroup
 
-	mu           sync.Mutex
-	loaded       bool
-	began        time.Time // of the history, perhaps at another node
+	// Only the goroutine uses these.
+	expired, saved, synced, swept time.Time
+	uncalled                      map[naming.ServiceKey]time.Time // since when a record has had no callers
+
+	mu           sync.Mutex // writers never wait for it
+	began        time.Time  // of the history, perhaps at another node; zero: it is not loaded yet
+	copied       time.Time  // when a peer sent it; it has the changes up to then
 	gaps         []gap
-	services     map[naming.ServiceKey]*service
-	addresses    int             // in all services
-	moving       consistency.Key // the instance that the last change removed for another connection
+	all          services
+	changed      services                 // since they were counted
+	departed     services                 // with departures
+	unmatched    services                 // see [Tracker.Unmatched]
+	empty        services                 // without an instance in traffic
+	departures   int                      // in all services
+	moved        map[consistency.Key]bool // the instances whose clients have just reconnected
 	publications map[Version]*publication
-	receipts     int // in all publications
+	receipts     int                          // in all publications
+	records      map[naming.ServiceKey]record // nil: they must be read again
+	unsynced     bool                         // an outage has begun, changed or ended since the records were written
+	saveAfter    time.Duration                // the last save
+	paged        []naming.ServiceKey          // sorted for the pages that are being read
 }
 
-// New returns a tracker that keeps its history in file. Call it before the stores start.
-func New(file string, router *consistency.Router, nodes *fanout.Nodes, log *slog.Logger) *Tracker {
+// New returns a tracker that keeps its history in file. Connect [Tracker.Watch] before the stores start.
+func New(file string, router *consistency.Router, clients Clients, nodes *fanout.Nodes, log *slog.Logger) *Tracker {
 	t := &Tracker{
-		router: router, log: log.With("component", "history"), file: file, stop: func() {},
-		services: make(map[naming.ServiceKey]*service), publications: make(map[Version]*publication),
+		router: router, clients: clients, log: log.With("component", "history"), file: file, started: time.Now(),
+		queue: queue{wakeCh: make(chan struct{}, 1)}, stop: func() {}, saveAfter: saveInterval,
+		all: services{}, changed: services{}, departed: services{}, unmatched: services{}, empty: services{},
+		publications: make(map[Version]*publication), moved: make(map[consistency.Key]bool),
 	}
 	t.askBegan = fanout.Register(nodes, "history", t.localBegan)
 	t.askPage = fanout.Register(nodes, "history.page", t.localPage)
 	t.askDismiss = fanout.Register(nodes, "history.dismiss", t.dismissHere)
-	router.Watch(t.watch)
+	t.askOutages = fanout.Register(nodes, "outages", func(_ context.Context, q outageQuestion) ([]Report, error) {
+		return t.reports(q), nil
+	})
 	return t
 }
 
 // Start starts the goroutine.
-func (t *Tracker) Start() error {
+func (t *Tracker) Start(followers ...Follower) error {
 	ctx, stop := context.WithCancel(context.Background())
-	t.stop = stop
+	t.stop, t.followers = stop, followers
 	t.wg.Go(func() { t.run(ctx) })
 	return nil
 }
@@ -89,220 +107,102 @@ func (t *Tracker) Close() error {
 }
 
 func (t *Tracker) run(ctx context.Context) {
-	ticker := time.NewTicker(interval)
-	defer ticker.Stop()
-	next := func() bool {
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-		}
-		return ctx.Err() == nil
-	}
-	for t.router.Store(true).Ready() != nil {
-		if !next() {
-			return
-		}
-	}
 	if !t.load(ctx) {
 		return
 	}
-	for expired, saved := time.Now(), time.Now(); next(); {
-		t.review()
-		if time.Since(expired) >= time.Minute {
-			expired = time.Now()
-			t.expire(expired)
+	ticker := time.NewTicker(interval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-t.queue.wakeCh:
+			t.mu.Lock()
+			t.drainLocked()
+			t.mu.Unlock()
+		case <-ticker.C:
+			t.round(ctx)
+		case <-ctx.Done():
+			if err := errors.Join(t.store(), t.save()); err != nil {
+				problem.Passing(t.log, "the history of services was not saved at the shutdown", "err", err)
+			}
+			return
 		}
-		if time.Since(saved) >= saveInterval {
-			saved = time.Now()
-			problem.HistoryUnwritten.Set(t.log, problem.Self(), t.save())
-		}
-	}
-	t.review()
-	if err := t.save(); err != nil {
-		problem.Passing(t.log, "the history of services was not saved at the shutdown", "err", err)
 	}
 }
 
-func (t *Tracker) serviceLocked(k naming.ServiceKey) *service {
-	s := t.services[k]
-	if s == nil {
-		s = &service{changed: true}
-		t.services[k] = s
-	}
-	return s
-}
-
-// watch receives the changes of both stores. It runs in the path of every write.
-func (t *Tracker) watch(c consistency.Change) {
-	if c.Service.Name == "" {
-		return
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	s := t.serviceLocked(c.Service)
-	s.changed = true
-	switch {
-	case c.Collection == consistency.CollectionOverrides && c.Source == consistency.SourceLive:
-		if k, err := naming.ParseInstanceKey(c.Name); err == nil && isDrain(c.New) && !isDrain(c.Old) {
-			s.Timeline.mark(time.Now(), mark{Kind: markDrain, Value: k.Address()})
-		}
-	case c.Before == nil && c.After != nil && c.After.Ephemeral:
-		t.arrivedLocked(s, &c)
-	case c.Before != nil && c.After == nil && c.Before.Ephemeral:
-		t.endedLocked(s, &c)
-	}
-}
-
-func isDrain(override []byte) bool {
-	var o naming.Override
-	return json.Unmarshal(override, &o) == nil && o.Drain() != nil
-}
-
-// arrivedLocked tells an arrival from a client that has reconnected. The store removes the old connection's entry
-// just before it adds the new one, or later if that connection is still open.
-func (t *Tracker) arrivedLocked(s *service, c *consistency.Change) {
-	moved := t.moving == consistency.Key{Service: c.Service, Instance: c.Instance}
-	t.moving = consistency.Key{}
-	switch {
-	case s.Ends.isAway(c.Instance):
-		s.restarts++
-		s.Ends.arrive(c.Instance, time.Now())
-	case s.Ends.Vacancies == 0 || moved || c.Source == consistency.SourceDisk:
-	case len(t.router.Store(true).AtAddress(c.Service, c.Instance.IP, c.Instance.Port)) == 1:
-		s.Ends.arrive(c.Instance, time.Now())
-	}
-}
-
-func (t *Tracker) endedLocked(s *service, c *consistency.Change) {
-	unannounced := c.Cause == consistency.CauseConnectionClosed || c.Cause == consistency.CauseHeartbeatExpired
-	t.moving = consistency.Key{}
-	switch {
-	case c.Cause == consistency.CauseRegisteredElsewhere:
-		t.moving = consistency.Key{Service: c.Service, Instance: c.Instance}
-	case c.Source != consistency.SourceLive || c.Before.IsCopy():
-	case c.Cause == consistency.CauseClient:
-		s.Ends.deregister(time.Now())
-	case unannounced && t.wasServing(c) && t.addresses < maxAddresses:
-		t.addresses++ // the next review corrects it for a known address
-		s.Ends.vanish(c.Instance, time.Now())
-	}
-}
-
-// wasServing reports whether a removed instance was enabled and had a weight, with the overrides of operators.
-func (t *Tracker) wasServing(c *consistency.Change) bool {
-	s, _ := t.router.Store(false).ServiceAt(c.Service, c.Instance)
-	s.Instances = []*naming.Instance{c.Before}
-	i := s.Effective()[0]
-	return i.Enabled && i.Weight > 0
-}
-
-// review counts the instances of the changed services, and then judges the ends of all.
-func (t *Tracker) review() {
-	for _, k := range t.takeChanged() {
-		now, _ := t.router.Service(k)
-		count, versions := len(inTraffic(&now)), versionsOf(&now)
-		t.mu.Lock()
-		t.serviceLocked(k).observe(count, versions, len(now.Instances) == 0)
-		t.mu.Unlock()
-	}
-	t.mu.Lock()
+func (t *Tracker) round(ctx context.Context) {
+	t.lockCurrent()
 	now := time.Now()
-	t.addresses = 0
-	for _, s := range t.services {
-		if s.Ends.Addresses != nil {
-			s.Ends.review(s.Timeline.InTraffic, now)
-			t.addresses += len(s.Ends.Addresses)
-		}
+	if now.Sub(t.expired) >= time.Minute {
+		t.expired = now
+		t.expireLocked(now)
 	}
 	var full error
-	if t.addresses >= maxAddresses {
+	if t.departures >= maxDepartures {
 		full = errFull
 	}
+	syncDue, saveDue := t.unsynced || now.Sub(t.synced) >= syncInterval, now.Sub(t.saved) >= t.saveAfter
+	t.unsynced = false
 	t.mu.Unlock()
-	problem.HistoryFull.Set(t.log, problem.Self(), full, "limit", maxAddresses)
+
+	problem.HistoryFull.Set(t.log, problem.Self(), full, "limit", maxDepartures)
+	for _, f := range t.followers {
+		f.Step(ctx)
+	}
+	if syncDue && t.router.Ready() == nil {
+		t.synced = now
+		problem.OutagesUnwritten.Set(t.log, problem.Self(), errors.Join(t.store(), t.sweep(ctx)))
+	}
+	if saveDue {
+		problem.HistoryUnwritten.Set(t.log, problem.Self(), t.save())
+	}
 }
 
-func (t *Tracker) takeChanged() (keys []naming.ServiceKey) {
+// lockCurrent locks the tracker and brings it up to date, so that a reader sees every write that has returned.
+func (t *Tracker) lockCurrent() {
 	t.mu.Lock()
-	defer t.mu.Unlock()
-	for k, s := range t.services {
-		if s.changed {
-			s.changed, keys = false, append(keys, k)
-		}
-	}
-	return keys
-}
-
-// inTraffic returns the instances that callers choose. With protection they choose unhealthy ones too.
-// The caller must not modify the result.
-func inTraffic(s *naming.Service) []*naming.Instance {
-	protected := s.Settings != nil && naming.Filter{}.View(s).ReachedProtection
-	out := func(i *naming.Instance) bool { return !i.Enabled || i.Weight <= 0 || !i.Healthy && !protected }
-	all := s.Effective()
-	if slices.ContainsFunc(all, out) {
-		return slices.DeleteFunc(slices.Clone(all), out)
-	}
-	return all
-}
-
-// versionsOf returns the first values of the metadata key version, in the order of the instances.
-func versionsOf(s *naming.Service) (values []string) {
-	for _, i := range s.Instances {
-		if v := i.Metadata["version"]; v != "" && len(values) < maxVersions && !slices.Contains(values, v) {
-			values = append(values, v)
-		}
-	}
-	return values
-}
-
-func checksums(values []string) (sums []uint32) {
-	for _, v := range values {
-		sums = append(sums, crc32.ChecksumIEEE([]byte(v)))
-	}
-	return sums
-}
-
-// observe records the present state of a service. It marks new values of the metadata key version, except the first
-// ones that it sees.
-func (s *service) observe(count int, versions []string, gone bool) {
-	now := time.Now()
-	s.Timeline.record(now, count, s.restarts)
-	s.restarts, s.gone = 0, gone
-	switch {
-	case count > 0:
-		s.Emptied = time.Time{}
-	case s.Emptied.IsZero():
-		s.Emptied = now
-	}
-	if len(versions) == 0 {
+	if t.began.IsZero() {
+		t.records = nil
 		return
 	}
-	sums := checksums(versions)
-	for n, sum := range sums {
-		if s.Versions != nil && !slices.Contains(s.Versions, sum) {
-			s.Timeline.mark(now, mark{Kind: markVersion, Value: printable.Clip(versions[n], maxValueBytes)})
+	t.drainLocked()
+	if len(t.changed) > 0 {
+		for k, s := range t.changed {
+			t.countLocked(k, s)
 		}
+		t.changed = services{} // a map never shrinks
 	}
-	s.Versions = sums
 }
 
-// expire forgets what is too old to be shown, and the services that have been gone for longest.
-func (t *Tracker) expire(now time.Time) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+// Flush returns when the followers have received all changes so far.
+func (t *Tracker) Flush() {
+	t.lockCurrent()
+	t.mu.Unlock()
+}
+
+// expireLocked forgets what is too old to be judged, and the services that have been gone for longest.
+func (t *Tracker) expireLocked(now time.Time) {
 	t.gaps = slices.DeleteFunc(t.gaps, func(g gap) bool { return now.Sub(g.To) > day })
-	t.expirePublicationsLocked(now)
 	var gone []naming.ServiceKey
-	for k, s := range t.services {
-		s.Timeline.expire(now)
-		if s.gone && !s.changed {
-			gone = append(gone, k)
+	for k, s := range t.empty {
+		if s.isDown() && (!s.gone || t.Called(k)) {
+			s.needed = now
+		} else if now.Sub(s.needed) >= retention {
+			s.Removal, gone = "", append(gone, k)
 		}
 	}
-	slices.SortFunc(gone, func(a, b naming.ServiceKey) int { return t.services[b].Emptied.Compare(t.services[a].Emptied) })
+	slices.SortFunc(gone, func(a, b naming.ServiceKey) int { return t.all[b].Emptied.Compare(t.all[a].Emptied) })
 	for n, k := range gone {
-		if n >= maxGone || now.Sub(t.services[k].Emptied) > day {
-			delete(t.services, k)
+		if n >= maxGone || now.Sub(t.all[k].Emptied) > day {
+			delete(t.all, k)
+			delete(t.empty, k)
+			delete(t.departed, k)
 		}
 	}
+	t.departures = 0
+	maps.DeleteFunc(t.departed, func(_ naming.ServiceKey, s *service) bool {
+		s.expireDepartures(now)
+		t.departures += len(s.Departures)
+		return len(s.Departures) == 0
+	})
+	t.expirePublicationsLocked(now)
 }

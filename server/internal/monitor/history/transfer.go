@@ -12,17 +12,22 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"sort"
 	"time"
 
 	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
-	"rollcall/server/internal/paging"
 )
 
 const (
-	pageSize    = 500 // services that are encoded while writers wait
+	pageSize    = 500 // services
 	pageTimeout = 5 * fanout.Timeout
+
+	// The time from one save to the next: without a change, with one, and with a new service.
+	idleSaveInterval    = time.Hour
+	saveInterval        = 5 * time.Minute
+	savePausePerService = 10 * time.Millisecond
 )
 
 // page is a part of the history, as a peer sends it and as the file has it. Its encoding is gob, which unlike JSON
@@ -38,24 +43,27 @@ type page struct {
 
 // encodePage returns the page that follows a service.
 func (t *Tracker) encodePage(after naming.ServiceKey) (encoded []byte, next naming.ServiceKey, err error) {
-	t.mu.Lock()
+	t.lockCurrent()
 	defer t.mu.Unlock()
 	p := page{Services: make(map[naming.ServiceKey]*service)}
 	if after == (naming.ServiceKey{}) {
 		p.Began, p.Saved, p.Gaps, p.Publications = t.began, time.Now(), t.gaps, slices.Collect(maps.Values(t.publications))
 	}
-	first := paging.NewFirst(pageSize, naming.ServiceKey.Compare)
-	for k := range t.services {
-		if after.Compare(k) < 0 {
-			first.Add(k)
-		}
+	if t.paged == nil || after == (naming.ServiceKey{}) {
+		t.paged = slices.SortedFunc(maps.Keys(t.all), naming.ServiceKey.Compare)
 	}
-	keys := first.Sorted()
+	keys := t.paged[sort.Search(len(t.paged), func(n int) bool { return after.Compare(t.paged[n]) < 0 }):]
+	keys = keys[:min(len(keys), pageSize)]
 	for _, k := range keys {
-		p.Services[k] = t.services[k]
+		if s := t.all[k]; s != nil {
+			s.Timeline.expire(time.Now())
+			p.Services[k] = s
+		}
 	}
 	if len(keys) == pageSize {
 		p.Next = keys[pageSize-1]
+	} else {
+		t.paged = nil
 	}
 	var buffer bytes.Buffer
 	err = gob.NewEncoder(&buffer).Encode(p)
@@ -85,7 +93,17 @@ func readPages(open func(after naming.ServiceKey) (io.Reader, error)) (*page, er
 }
 
 // save replaces the file. It is compressed for the checksum.
-func (t *Tracker) save() error {
+func (t *Tracker) save() (err error) {
+	t.lockCurrent()
+	t.saved, t.saveAfter = time.Now(), idleSaveInterval
+	t.mu.Unlock()
+	defer func() {
+		if err != nil {
+			t.mu.Lock()
+			t.saveAfter = saveInterval
+			t.mu.Unlock()
+		}
+	}()
 	var buffer bytes.Buffer
 	w, _ := gzip.NewWriterLevel(&buffer, gzip.HuffmanOnly) // the level is valid
 	for after, more := (naming.ServiceKey{}), true; more; more = after != (naming.ServiceKey{}) {
@@ -157,6 +175,13 @@ func (t *Tracker) copyPeer(ctx context.Context, before time.Time) *page {
 // load takes the history of a peer, unless that began after the file was written: the peer may have started empty.
 // It returns false if the context has ended.
 func (t *Tracker) load(ctx context.Context) bool {
+	for t.router.Store(true).Ready() != nil {
+		select {
+		case <-time.After(interval / 10):
+		case <-ctx.Done():
+			return false
+		}
+	}
 	own, err := t.readFile()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		problem.Passing(t.log, "the history of services from before the start cannot be read", "file", t.file, "err", err)
@@ -165,44 +190,46 @@ func (t *Tracker) load(ctx context.Context) bool {
 	if own != nil {
 		before = own.Saved
 	}
-	p := t.copyPeer(ctx, before)
+	asked, p := time.Now(), t.copyPeer(ctx, before)
+	var copied time.Time
 	switch now := time.Now(); {
 	case ctx.Err() != nil:
 		return false
 	case p != nil:
+		copied = asked
 	case own != nil && now.Sub(own.Saved).Abs() < day:
 		p = own
 		p.Gaps = append(p.Gaps, gap{own.Saved, now})
 	default:
 		p = &page{Began: now, Gaps: []gap{{To: now}}}
 	}
-	t.install(p)
+	t.install(p, copied)
 	return true
 }
 
 // install replaces the history, and brings it up to the present instances.
-func (t *Tracker) install(p *page) {
-	keys := t.router.Services("")
+func (t *Tracker) install(p *page, copied time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.loaded, t.began, t.gaps = true, p.Began, p.Gaps
+	t.began, t.copied, t.gaps, t.saved = p.Began, copied, p.Gaps, time.Now()
+	for k, s := range p.Services {
+		s.convert()
+		t.all[k] = s
+	}
 	for _, published := range p.Publications {
 		t.publications[published.Version] = published
-	}
-	for k, s := range p.Services {
-		s.changed, t.services[k] = true, s
-	}
-	for _, k := range keys {
-		now, _ := t.router.Service(k)
-		s := t.serviceLocked(k)
-		if p.Services[k] == nil { // its instances did not arrive just now
-			s.Timeline.InTraffic = len(inTraffic(&now))
-		}
-		for _, i := range now.Instances {
-			if s.Ends.isAway(i.Key()) {
-				s.Ends.arrive(i.Key(), time.Now())
+		for k, r := range published.Sent {
+			t.receipts += len(r.Instances)
+			if s := t.all[k]; s != nil && r.Certain {
+				s.received = append(s.received, published)
 			}
 		}
 	}
-	t.expirePublicationsLocked(time.Now())
+	t.rereadLocked("not registered again after the restart of a node")
+	for k, s := range t.all {
+		if p.Services[k] == nil { // its instances did not arrive just now
+			now, _ := t.router.Service(k)
+			s.Timeline.InTraffic = len(inTraffic(&now))
+		}
+	}
 }

@@ -1,6 +1,8 @@
 package history
 
 import (
+	"bytes"
+	"encoding/gob"
 	"os/exec"
 	"path/filepath"
 	"testing"
@@ -30,4 +32,28 @@ func TestTracker_ReadsTheFileOfRelease050(t *testing.T) {
 	require.Equal(t, Version{Config: emergency, Number: 2}, p.Publications[0].Version)
 	require.Equal(t, "lead@127.0.0.1", p.Publications[0].Author)
 	require.WithinRange(t, p.Publications[0].Time, p.Began, p.Saved)
+}
+
+func TestTracker_ConvertsTheCrashesOfRelease050(t *testing.T) {
+	type address struct {
+		Last, Restarting time.Time
+		Before           struct{ Orderly, Ends uint8 }
+		Away, Vacant     bool
+	}
+	var old struct {
+		Timeline timeline
+		Ends     struct {
+			Addresses map[naming.InstanceKey]address
+		}
+	}
+	now := time.Now()
+	lost := address{Last: now.Add(-lossDelay), Away: true, Vacant: true}
+	lost.Before.Orderly, lost.Before.Ends, old.Timeline.InTraffic = 0b111, 3, 1
+	old.Ends.Addresses = map[naming.InstanceKey]address{{Port: 1}: lost, {Port: 2}: lost, {Port: 3}: {Last: now, Restarting: lost.Last}}
+	var encoded bytes.Buffer
+	var s service
+	require.NoError(t, gob.NewEncoder(&encoded).Encode(old))
+	require.NoError(t, gob.NewDecoder(&encoded).Decode(&s))
+	s.convert()
+	require.Equal(t, []any{2, true, 1}, []any{s.loss(now).Count, s.loss(now).Certain, s.crashLoop(now).Count})
 }

@@ -2,81 +2,171 @@ package history
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/internal/cluster/fanout"
 )
 
-var errFull = errors.New("too many instances have ended")
+// lossDelay is how long instances may be missing in a deployment.
+const lossDelay = time.Minute
 
-// Trouble is a service that has lost most of its instances, or has restarting ones.
+// The number of deregistrations after which an application is known to deregister when it stops.
+const (
+	fewEnds  = 3
+	manyEnds = 12 // if some instances have deregistered while the others crashed, as in a scale-down
+)
+
+// Trouble is a service that has lost instances, or has restarting ones. Nodes of different releases exchange it.
 type Trouble struct {
-	Service     naming.ServiceKey
-	Code        api.ProblemCode
-	Since       time.Time // of the first end
-	Count       int       // of the vacancies, or of the restarting addresses
-	InTraffic   int
-	Deregisters bool   // of a loss: the application is known to deregister when it stops in order
-	Address     string // that has been restarting for longest
+	Service   naming.ServiceKey
+	Code      api.ProblemCode
+	Since     time.Time // of the first departure
+	Count     int       // of the lost or restarting instances
+	InTraffic int
+	Certain   bool   `json:"Deregisters"` // of a loss: there is evidence that it is no scale-down
+	Orderly   bool   // some of the instances have deregistered
+	Address   string // that has been restarting for longest
 }
 
-// Troubles returns the troubles that this node sees, in any order. A service without an instance in traffic has no
-// loss, because package outage reports it.
+// Troubles returns the troubles of the services that have callers at this node, in any order. A service without an
+// instance in traffic has no loss, but an [Outage].
 func (t *Tracker) Troubles() (out []Trouble) {
-	t.mu.Lock()
+	t.lockCurrent()
 	defer t.mu.Unlock()
-	now := time.Now()
-	for k, s := range t.services {
-		if s.Ends.Addresses != nil {
-			out = append(out, s.troubles(k, now)...)
+	for k, s := range t.departed {
+		if found := t.troublesLocked(k, s); len(found) > 0 && t.Called(k) {
+			out = append(out, found...)
 		}
 	}
 	return out
 }
 
-func (s *service) troubles(k naming.ServiceKey, now time.Time) (out []Trouble) {
-	e, count := &s.Ends, s.Timeline.InTraffic
-	if count > 0 && e.Vacancies > count && !e.Outnumbered.IsZero() && now.Sub(e.Outnumbered) >= lossDelay {
-		since, deregisters := e.loss()
-		out = append(out, Trouble{
-			Service: k, Code: api.ProblemInstancesLost, Since: since, Count: e.Vacancies, InTraffic: count, Deregisters: deregisters,
-		})
-	}
-	loop := Trouble{Service: k, Code: api.ProblemInstancesRestarting, InTraffic: count}
-	for instance, a := range e.Addresses {
-		if a.Restarting.IsZero() {
+func (t *Tracker) troublesLocked(k naming.ServiceKey, s *service) []Trouble {
+	now := time.Now()
+	loss, loop := s.loss(now), s.crashLoop(now)
+	for _, p := range s.received {
+		e := s.effectOf(p, k, now)
+		lost := summarize(e.left)
+		loss.Certain = loss.Certain || slices.ContainsFunc(e.left, (*departure).isCrash)
+		isLoss, isLoop := !loss.isWarning() && e.isLoss(s.Timeline.InTraffic, now), loop.Count == 0 && len(e.repeated) > 0
+		if !isLoss && !isLoop || t.mostSurvivedLocked(p) {
 			continue
 		}
-		loop.Count++
-		if loop.Count == 1 || a.Restarting.Before(loop.Since) {
-			loop.Since, loop.Address = a.Restarting, instance.Address()
+		if isLoss {
+			loss, loss.Certain = lost, true
+		}
+		if isLoop {
+			loop = summarize(e.repeated)
 		}
 	}
+	var out []Trouble
+	add := func(found Trouble, code api.ProblemCode) {
+		found.Service, found.Code, found.InTraffic = k, code, s.Timeline.InTraffic
+		out = append(out, found)
+	}
+	if loss.Count > 0 && s.Timeline.InTraffic > 0 {
+		add(loss, api.ProblemInstancesLost)
+	}
 	if loop.Count > 0 {
-		out = append(out, loop)
+		add(loop, api.ProblemInstancesRestarting)
 	}
 	return out
 }
 
-// Dismiss makes all nodes forget the unannounced ends of a service, and reports whether one had a trouble with it.
-// A node that does not answer keeps reporting its own.
-func (t *Tracker) Dismiss(ctx context.Context, k naming.ServiceKey) bool {
-	answers, _ := t.askDismiss.AskAll(ctx, fanout.Timeout, k)
-	return slices.ContainsFunc(answers, func(a fanout.Answer[bool]) bool { return a.Value })
+func (t Trouble) isWarning() bool { return t.Count > 0 && t.Certain }
+
+func summarize(departures []*departure) (t Trouble) {
+	for _, d := range departures {
+		if t.Count == 0 || d.At.Before(t.Since) {
+			t.Since, t.Address = d.At, d.Instance.Address()
+		}
+		t.Count++
+		t.Orderly = t.Orderly || !d.isCrash()
+	}
+	return t
 }
 
-func (t *Tracker) dismissHere(_ context.Context, k naming.ServiceKey) (bool, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	s := t.services[k]
-	if s == nil {
-		return false, nil
+// loss finds open crashes that outnumber the instances in traffic. They must have done so at one of the crashes, so
+// that a later scale-down or drain begins no loss.
+func (s *service) loss(now time.Time) Trouble {
+	var open []*departure
+	var lasting bool
+	needed := fewEnds
+	for n := range s.Departures {
+		switch d := &s.Departures[n]; {
+		case d.isCrash() && d.Open:
+			open = append(open, d)
+			lasting = lasting || len(open) > max(d.Remaining, s.Timeline.InTraffic) && now.Sub(d.At) >= lossDelay
+		case !d.isCrash() && len(open) > 0 && d.At.Sub(open[len(open)-1].At) < lossDelay:
+			needed = manyEnds
+		}
 	}
-	troubled := len(s.troubles(k, time.Now())) > 0
-	s.Ends = ends{Recent: s.Ends.Recent, LastEnd: s.Ends.LastEnd}
+	if !lasting {
+		return Trouble{}
+	}
+	loss := summarize(open)
+	loss.Certain = open[0].Habit.deregisters(needed)
+	return loss
+}
+
+func (s *service) crashLoop(now time.Time) Trouble {
+	var starts []*departure
+	seen := make(map[naming.InstanceKey]bool)
+	for n := range s.Departures {
+		if d := &s.Departures[n]; d.isLooping(now) && !seen[d.Instance] {
+			seen[d.Instance] = true
+			starts = append(starts, &departure{Instance: d.Instance, At: d.Loop, Cause: d.Cause})
+		}
+	}
+	return summarize(starts)
+}
+
+// State is the present state of a service, whether or not it has callers.
+type State struct {
+	InTraffic int
+	Missing   int  // instances that have left around the last departure, and were not replaced
+	Expiring  int  // instances that have been unhealthy for a moment, because their heartbeats have stopped
+	Looping   bool // it has a crash loop
+}
+
+// State returns the state of a service.
+func (t *Tracker) State(k naming.ServiceKey) (st State) {
+	t.lockCurrent()
+	defer t.mu.Unlock()
+	s, now := t.all[k], time.Now()
+	if s == nil {
+		return st
+	}
+	st.InTraffic, st.Looping = s.Timeline.InTraffic, s.crashLoop(now).Count > 0
+	for _, d := range s.Departures {
+		if d.Open && s.Departures[len(s.Departures)-1].At.Sub(d.At) < lossDelay {
+			st.Missing++
+		}
+	}
+	for _, since := range s.overdue {
+		if now.Sub(since) < lossDelay {
+			st.Expiring++
+		}
+	}
+	return st
+}
+
+// Knows reports whether a service exists, or has existed recently.
+func (t *Tracker) Knows(k naming.ServiceKey) bool {
+	t.lockCurrent()
+	defer t.mu.Unlock()
+	return t.all[k] != nil
+}
+
+func (t *Tracker) dismissHere(_ context.Context, k naming.ServiceKey) (troubled bool, _ error) {
+	t.lockCurrent()
+	defer t.mu.Unlock()
+	if s := t.departed[k]; s != nil {
+		troubled = len(t.troublesLocked(k, s)) > 0
+		t.departures -= len(s.Departures)
+		t.touchLocked(k).Departures = nil
+	}
 	return troubled, nil
 }

@@ -45,7 +45,7 @@ func TestTracker_ALossBeginsAfterAMinute_AndEndsWithTheArrivals(t *testing.T) {
 		require.Empty(t, troubles(n1), "no-instances replaces it")
 		f.register(4)
 		require.Equal(t, []string{"instances-lost 3 of 1"}, troubles(n1))
-		pass(vacancyLife)
+		pass(departureLife)
 		require.Empty(t, troubles(n1))
 	})
 }
@@ -71,7 +71,7 @@ func TestTracker_OnlyUnannouncedEndsLeaveVacancies(t *testing.T) {
 		"expired":      {cause: consistency.CauseHeartbeatExpired, lost: true},
 		"deregistered": {cause: consistency.CauseClient},
 		"removed":      {cause: consistency.CauseOperator},
-		"node lost":    {cause: consistency.CauseNodeLost},
+		"node lost":    {cause: consistency.CauseNodeLost, lost: true},
 		"unhealthy": {lost: true, cause: consistency.CauseHeartbeatExpired, before: func(f *fixture) {
 			change(f, func(i *naming.Instance) { i.Healthy = false })
 		}},
@@ -172,17 +172,13 @@ func TestDismiss_EndsTheTroublesAtAllNodes(t *testing.T) {
 func TestTracker_SaysWhenItFollowsNoFurtherEnds(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
 		n1 := f.start("n1")
-		for port := range maxAddresses + 10 {
-			i := at(port)
-			n1.watch(consistency.Change{
-				Key: consistency.Key{Service: orders(), Instance: i.Key()}, Before: i, Cause: consistency.CauseConnectionClosed,
-			})
-		}
-		problemtest.Await(t, f.conditions, api.ProblemIncomplete)
+		f.register(1, 2)
 		n1.mu.Lock()
-		kept := len(n1.services[orders()].Ends.Addresses)
+		n1.departures = maxDepartures - 1
 		n1.mu.Unlock()
-		require.Equal(t, maxAddresses, kept)
+		f.crash(1, 2)
+		problemtest.Await(t, f.conditions, api.ProblemIncomplete)
+		require.Equal(t, 1, n1.State(orders()).Missing)
 		n1.Dismiss(t.Context(), orders())
 		problemtest.AwaitEnd(t, f.conditions, api.ProblemIncomplete)
 	})
@@ -198,10 +194,10 @@ func TestChangedBefore_ListsWhatTheLostInstancesWereSent(t *testing.T) {
 		send(n1, 7, 4) // a gray release for the instance that remains
 		published := time.Now()
 		v := send(n1, 8, 1, 2)
-		n1.Received(v, orders(), at(3).Key(), Unsure)
-		n1.Received(v, orders(), at(4).Key(), ByAddress)
-		n1.Received(v, orders(), at(4).Key(), Unsure)
-		n1.Received(v, named("stock"), at(9).Key(), ByConnection)
+		receive(n1, v, orders(), 3, Unsure)
+		receive(n1, v, orders(), 4, ByAddress)
+		receive(n1, v, orders(), 4, Unsure)
+		receive(n1, v, named("stock"), 9, ByConnection)
 		require.Empty(t, n1.ChangedBefore(orders(), nil), "nothing has ended")
 		pass(4 * time.Second)
 		f.crash(1, 2, 3)
@@ -211,29 +207,29 @@ func TestChangedBefore_ListsWhatTheLostInstancesWereSent(t *testing.T) {
 		want := api.PrecedingChange{
 			ConfigName: api.ConfigNameOf(v.Config), Version: 8, Author: "dev", Time: published, LeadMs: 4000,
 			Lost: api.Reach{Instances: 3, Sent: 2, Unknown: 1}, Remaining: api.Reach{Instances: 1, Sent: 1},
-			HealthyServices: 1, SameAddress: true,
+			Suspect: true, HealthyServices: 1, SameAddress: true,
 		}
 		require.Equal(t, []api.PrecedingChange{want}, n1.ChangedBefore(orders(), nil))
 		require.Zero(t, n1.ChangedBefore(orders(), func(k naming.ServiceKey) bool { return k == orders() })[0].HealthyServices)
 		require.Empty(t, n1.ChangedBefore(named("stock"), nil))
 
-		pass(vacancyLife)
+		pass(departureLife)
 		n1.mu.Lock()
 		defer n1.mu.Unlock()
 		require.Empty(t, n1.publications)
 	})
 }
 
-func TestRetract_ForgetsOnlyAMatchByAddress(t *testing.T) {
+func TestReceived_RefutesOnlyAMatchByAddress(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
 		n1 := f.start("n1")
 		f.register(1)
 		weak, strong := send(n1, 2), send(n1, 3)
-		n1.Received(weak, orders(), at(1).Key(), ByAddress)
-		n1.Received(strong, orders(), at(1).Key(), ByEnd)
+		receive(n1, weak, orders(), 1, ByAddress)
+		receive(n1, strong, orders(), 1, ByEnd)
 		f.crash(1)
-		n1.Retract(weak, orders(), at(1).Key())
-		n1.Retract(strong, orders(), at(1).Key())
+		receive(n1, weak, orders(), 1, 0)
+		receive(n1, strong, orders(), 1, 0)
 		changes := n1.ChangedBefore(orders(), nil)
 		require.Len(t, changes, 1)
 		require.Equal(t, strong.Number, changes[0].Version)
@@ -256,61 +252,59 @@ func TestChangedBefore_LeavesOutAnIncidentThatWasOver(t *testing.T) {
 	})
 }
 
-func TestChangedBefore_ListsAFirstVersionUnlessALaterOneFollows(t *testing.T) {
-	for name, c := range map[string]struct{ published, listed []int64 }{
-		"alone":           {[]int64{1}, []int64{1}},
-		"replaced":        {[]int64{1, 2}, []int64{2}},
-		"after a restore": {[]int64{2, 1}, []int64{1, 2}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			run(t, func(t *testing.T, f *fixture) {
-				n1 := f.start("n1")
-				f.register(1)
-				for _, number := range c.published {
-					send(n1, number, 1)
-					pass(time.Second)
-				}
-				f.crash(1)
-				var listed []int64
-				for _, change := range n1.ChangedBefore(orders(), nil) {
-					listed = append(listed, change.Version)
-				}
-				require.Equal(t, c.listed, listed)
-			})
-		})
-	}
-}
-
-func TestChangedBefore_ACrashLoopBeginsAgainAfterARecovery(t *testing.T) {
+func TestChangedBefore_APublicationDuringACrashLoopIsNoSuspect(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
 		n1 := f.start("n1")
-		loop := func(times int) {
-			for range times {
+		suspectsAfter := func(number int64, crashes int) (out []int64) {
+			send(n1, number, 1)
+			for range crashes {
 				f.crash(1)
 				pass(time.Minute)
 				f.register(1)
 			}
-		}
-		leads := func() (out [][2]int64) {
 			for _, c := range n1.ChangedBefore(orders(), nil) {
-				out = append(out, [2]int64{c.Version, c.LeadMs})
+				if c.Suspect {
+					out = append(out, c.Version)
+				}
 			}
 			return out
 		}
 		f.register(1)
-		send(n1, 2, 1)
-		pass(time.Second)
-		loop(10)
-		send(n1, 3, 1)
-		loop(10)
-		require.Equal(t, [][2]int64{{2, 1000}}, leads(), "a publication during the loop has not begun it")
-
-		pass(time.Minute)
-		send(n1, 4, 1)
-		pass(3 * time.Second)
-		loop(30)
-		require.Equal(t, [2]int64{4, 3000}, leads()[0])
+		require.Equal(t, []int64{2}, suspectsAfter(2, 10))
+		require.Equal(t, []int64{2}, suspectsAfter(3, 100))
+		pass(2 * restartQuiet)
+		require.Equal(t, []int64{4}, suspectsAfter(4, 3))
 	})
+}
+
+// No registry can tell these scenes from others with the opposite meaning. The manual lists the results.
+func TestTracker_AmbiguousScenes(t *testing.T) {
+	const crash, orderly = consistency.CauseConnectionClosed, consistency.CauseClient
+	for name, c := range map[string]struct {
+		published bool
+		cause     consistency.Cause
+		count     int
+		want      string
+	}{
+		"half are killed":                     {false, crash, 2, "[]"},
+		"most are killed":                     {false, crash, 3, "[instances-lost 3 of 1, doubtful]"},
+		"most deregister":                     {false, orderly, 3, "[]"},
+		"one is killed after a publication":   {true, crash, 1, "[]"},
+		"half are killed after a publication": {true, crash, 2, "[instances-lost 2 of 2]"},
+		"half deregister after a publication": {true, orderly, 2, "[]"},
+		"most deregister after a publication": {true, orderly, 3, "[instances-lost 3 of 1]"},
+	} {
+		run(t, func(t *testing.T, f *fixture) {
+			n1, ports := f.start("n1"), []int{1, 2, 3, 4}
+			f.register(ports...)
+			if c.published {
+				send(n1, 2, ports...)
+			}
+			f.end(c.cause, ports[:c.count]...)
+			pass(lossDelay)
+			require.Equal(t, c.want, fmt.Sprint(troubles(n1)), name)
+		})
+	}
 }
 
 func TestChangedBefore_MeasuresTheLeadToTheFirstEnd(t *testing.T) {
@@ -330,15 +324,15 @@ func TestChangedBefore_MeasuresTheLeadToTheFirstEnd(t *testing.T) {
 	})
 }
 
-func TestChangedBefore_CountsOrderlyExitsOnceNoInstanceIsLeft(t *testing.T) {
+func TestChangedBefore_CountsOrderlyExits_ButSuspectsNothing(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
 		n1 := f.start("n1")
 		f.register(1, 2)
 		send(n1, 2, 1, 2)
 		f.end(consistency.CauseClient, 1)
-		require.Empty(t, n1.ChangedBefore(orders(), nil))
 		f.end(consistency.CauseClient, 2)
 		pass(3 * time.Hour)
 		require.Equal(t, api.Reach{Instances: 2, Sent: 2}, n1.ChangedBefore(orders(), nil)[0].Lost)
+		require.False(t, n1.ChangedBefore(orders(), nil)[0].Suspect)
 	})
 }

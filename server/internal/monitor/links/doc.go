@@ -10,12 +10,12 @@
 //
 // A link withdraws a copy when its instance has stopped. It withdraws nothing when it stops itself. So a copy that is
 // removed because its connection or its node has ended is a loss, unless the address stays listed. As in package
-// outage, every node notes the losses by itself, a starting node takes those of its peers, and a loss is reported while
+// history, every node notes the losses by itself, a starting node takes those of its peers, and a loss is reported while
 // its service has callers at any node. A loss ends when
 //
 //   - a link from the same registry subscribes to the service, or has connected to its namespace since;
 //   - the addresses are listed again, or the service has as many instances as before;
-//   - an operator dismisses it, or it is a day old. Package outage goes on reporting a service that has no
+//   - an operator dismisses it, or it is a day old. Package history goes on reporting a service that has no
 //     instance in traffic.
 //
 // Losses are not stored: they end when all nodes are down at once.
@@ -33,7 +33,5 @@
 // Links tell each other through the [Board] for which services they are current. The nodes draw no conclusion: an
 // outdated link withdraws its copies itself.
 //
-// # Goroutines
-//
-//   - One asks for the origins of new connections, and examines the losses ([Tracker.Start]).
+// The package has no goroutine: that of package history runs the [Tracker].
 package links

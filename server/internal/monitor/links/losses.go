@@ -105,8 +105,8 @@ func (t *Tracker) localLosses(context.Context, struct{}) (out []report, _ error)
 
 // adoptLosses adds the losses that this node has missed before its start. It reports whether a peer has answered, or
 // there is none.
-func (t *Tracker) adoptLosses() bool {
-	answers, missing := t.askLosses.AskAll(t.ctx, fanout.Timeout, struct{}{})
+func (t *Tracker) adoptLosses(ctx context.Context) bool {
+	answers, missing := t.askLosses.AskAll(ctx, fanout.Timeout, struct{}{})
 	t.reviewing.Lock()
 	defer t.reviewing.Unlock()
 	for _, a := range answers {

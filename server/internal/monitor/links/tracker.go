@@ -15,10 +15,8 @@ import (
 )
 
 const (
-	// interval is the time between two rounds of the goroutine.
-	interval = time.Second
 	// searchInterval is the time between two searches for a link that has gone.
-	searchInterval = 5 * interval
+	searchInterval = 5 * time.Second
 	// retention is how long a loss is kept, and the origin of a connection that has ended.
 	retention = 24 * time.Hour
 )
@@ -33,16 +31,16 @@ type Tracker struct {
 	askLosses      fanout.Question[struct{}, []report]
 	askDismiss     fanout.Question[naming.ServiceKey, bool]
 
-	reviewing sync.Mutex // guards losses; writers never wait for it
+	reviewing sync.Mutex // guards losses
 	losses    map[lossKey]loss
 
 	mu      sync.Mutex
 	origins map[string]origin // by connection
 	removed []removal         // since the last review
 
-	ctx    context.Context // ends with Close
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
+	// Only Step uses these.
+	adopted  bool
+	searched time.Time
 }
 
 // origin says where the copies of a connection come from.
@@ -61,56 +59,31 @@ type connection struct {
 	Services []naming.ServiceKey // that it subscribes to
 }
 
-// New returns a tracker that is not started. Call it before the stores start. sessions are the gRPC connections of this
+// New returns a tracker to be run as a follower of the history. sessions are the gRPC connections of this
 // node, and called reports whether a service has callers at this node.
 func New(router *consistency.Router, sessions iter.Seq[callers.Session], called func(naming.ServiceKey) bool, nodes *fanout.Nodes) *Tracker {
 	t := &Tracker{router: router, sessions: sessions, called: called, origins: make(map[string]origin), losses: make(map[lossKey]loss)}
-	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.askConnections = fanout.Register(nodes, "links.connections", t.localConnections)
 	t.askLosses = fanout.Register(nodes, "links.losses", t.localLosses)
 	t.askDismiss = fanout.Register(nodes, "links.dismiss", t.dismissHere)
-	router.Watch(t.watch)
 	return t
 }
 
-// Start starts the goroutine.
-func (t *Tracker) Start() error {
-	t.wg.Go(t.run)
-	return nil
-}
-
-// Close returns when the goroutine has ended.
-func (t *Tracker) Close() error {
-	t.cancel()
-	t.wg.Wait()
-	return nil
-}
-
-func (t *Tracker) run() {
-	ticker := time.NewTicker(interval)
-	defer ticker.Stop()
-	var adopted bool
-	var searched time.Time
-	for {
-		select {
-		case <-ticker.C:
-		case <-t.ctx.Done():
-			return
-		}
-		if t.router.Ready() != nil {
-			continue
-		}
-		adopted = adopted || t.adoptLosses()
-		lost := len(t.review()) > 0
-		if t.hasUnasked() || lost && time.Since(searched) >= searchInterval {
-			t.search(t.ctx, lost)
-			searched = time.Now()
-		}
+// Step asks for the origins of new connections, and examines the losses.
+func (t *Tracker) Step(ctx context.Context) {
+	if t.router.Ready() != nil {
+		return
+	}
+	t.adopted = t.adopted || t.adoptLosses(ctx)
+	lost := len(t.review()) > 0
+	if t.hasUnasked() || lost && time.Since(t.searched) >= searchInterval {
+		t.search(ctx, lost)
+		t.searched = time.Now()
 	}
 }
 
-// watch notes the connections that publish copies, and the copies that end without a request.
-func (t *Tracker) watch(c consistency.Change) {
+// Changed notes the connections that publish copies, and the copies that end without a request.
+func (t *Tracker) Changed(c *consistency.Change, at time.Time) {
 	switch lost := c.Cause == consistency.CauseConnectionClosed || c.Cause == consistency.CauseNodeLost; {
 	case c.After != nil && c.After.IsCopy():
 		t.mu.Lock()
@@ -121,7 +94,7 @@ func (t *Tracker) watch(c consistency.Change) {
 	case c.After == nil && lost && c.Before != nil && c.Before.IsCopy():
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		t.removed = append(t.removed, removal{lossKey{c.Service, t.origins[c.Publisher].from}, c.Instance, time.Now()})
+		t.removed = append(t.removed, removal{lossKey{c.Service, t.origins[c.Publisher].from}, c.Instance, at})
 	}
 }
 

@@ -20,6 +20,8 @@ import (
 	"rollcall/server/internal/monitor/callers"
 )
 
+const interval = time.Second
+
 func service(name string) naming.ServiceKey {
 	return naming.ServiceKey{Namespace: "public", Group: "g", Name: name}
 }
@@ -86,8 +88,17 @@ func (f *fixture) start(name, other string) *Tracker {
 	nodes := fanout.New(name, peers{f, other})
 	tracker := New(f.router, sessions, called, nodes)
 	f.edit(func() { f.nodes[name] = nodes })
-	require.NoError(f.t, tracker.Start())
-	f.t.Cleanup(func() { require.NoError(f.t, tracker.Close()) })
+	f.router.Watch(func(c consistency.Change) { tracker.Changed(&c, time.Now()) })
+	go func() {
+		for {
+			select {
+			case <-time.After(interval):
+				tracker.Step(f.t.Context())
+			case <-f.t.Context().Done():
+				return
+			}
+		}
+	}()
 	return tracker
 }
 

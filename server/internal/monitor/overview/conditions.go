@@ -103,13 +103,17 @@ func joinConditions(shares []fanout.Answer[share], judged []finding, reader Read
 	return out
 }
 
-// add keeps the details of the oldest report.
+// add keeps the details of the oldest report, and the worst severity.
 func (r *row) add(c problem.Condition, node string) {
 	count, more := r.Count+c.Count, max(r.More, c.More) // the unnamed subjects of two reports can be the same
+	severity := r.Severity
+	if severity == "" || severity == api.SeverityNotice {
+		severity = c.Severity
+	}
 	if r.nodes == nil || c.Since.Before(r.Since) {
 		r.Condition = c
 	}
-	r.Count, r.More = count, more
+	r.Count, r.More, r.Severity = count, more, severity
 	if at, found := slices.BinarySearch(r.nodes, node); !found {
 		r.nodes = slices.Insert(r.nodes, at, node)
 	}

@@ -21,12 +21,14 @@ type finding struct {
 	about    problem.Subject
 	describe func() api.Problem
 
-	kind       string    // of a condition
-	nodes      []string  // that report a condition
-	witnesses  []string  // the nodes whose reports show it; nil: any
-	unnamed    int       // if it is not 0, the finding only counts this many subjects
-	instances  int       // that are lost or restarting
-	mutedUntil time.Time // zero: it is not muted
+	kind       string              // of a condition
+	nodes      []string            // that report a condition
+	witnesses  []string            // the nodes whose reports show it; nil: any
+	unnamed    int                 // if it is not 0, the finding only counts this many subjects
+	instances  int                 // that are lost or restarting
+	size       int                 // the instances that its service had; 0: it is not about a lack of them
+	services   []naming.ServiceKey // that it concerns, if it has several
+	mutedUntil time.Time           // zero: it is not muted
 }
 
 type group struct {
@@ -57,7 +59,7 @@ func ofService(code api.ProblemCode, k naming.ServiceKey, describe func() api.Pr
 // shorten returns the first problems of each code and severity, and one problem that counts the rest.
 func shorten(all []finding) (out []api.Problem) {
 	named, rest := make(map[group]int), make(map[group]int)
-	for _, f := range all {
+	for _, f := range oneIncidentEach(all) {
 		limit := maxNamed
 		if f.group == (group{problem.SubscriberRevoked.Code, api.SeverityWarning}) {
 			limit = maxNamedClients

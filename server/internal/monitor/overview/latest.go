@@ -1,7 +1,6 @@
 package overview
 
 import (
-	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -28,8 +27,8 @@ type Latest struct {
 	wg       sync.WaitGroup
 
 	mu       sync.Mutex
-	began    time.Time // of the report that has gathered the findings
-	gathered gathered
+	findings []finding
+	listing  Listing
 	services map[naming.ServiceKey][]api.ServiceProblem // of the findings
 }
 
@@ -69,18 +68,18 @@ func (l *Latest) Close() error {
 }
 
 func (l *Latest) store(began time.Time, g gathered) {
-	services := byService(g.findings)
+	services, listing := byService(g.findings), l.listingOf(began, g)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !began.Before(l.began) {
-		l.began, l.gathered, l.services = began, g, services
+	if !began.Before(l.listing.Time) {
+		l.findings, l.listing, l.services = g.findings, listing, services
 	}
 }
 
 func (l *Latest) load() []finding {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.gathered.findings
+	return l.findings
 }
 
 // About returns the problems and notices of a service or configuration, worst first.
@@ -111,10 +110,9 @@ func byService(all []finding) map[naming.ServiceKey][]api.ServiceProblem {
 			services[k] = append(services[k], api.ServiceProblem{Code: f.code, Severity: f.severity, Count: f.instances})
 		}
 	}
-	isNotice := map[api.Severity]int{api.SeverityNotice: 1}
 	for _, problems := range services {
 		slices.SortFunc(problems, func(a, b api.ServiceProblem) int {
-			return cmp.Or(isNotice[a.Severity]-isNotice[b.Severity], problem.Rank(a.Code)-problem.Rank(b.Code))
+			return group{a.Code, a.Severity}.compare(group{b.Code, b.Severity})
 		})
 	}
 	return services

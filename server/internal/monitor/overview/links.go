@@ -13,7 +13,7 @@ import (
 const maxExamples = 3
 
 // linkProblems returns one problem for each registry whose links have gone.
-func linkProblems(gone []links.Gone) (out []api.Problem) {
+func linkProblems(gone []links.Gone) (out []finding) {
 	for _, g := range gone {
 		var names []string
 		for _, k := range g.Services[:min(len(g.Services), maxExamples)] {
@@ -24,7 +24,9 @@ func linkProblems(gone []links.Gone) (out []api.Problem) {
 				"services", names, "more", message.NonZero(len(g.Services)-len(names))),
 			message.New("fix.start-link", "from", g.From))
 		p.Since, p.Count, p.Subject = g.Since, g.Instances, g.From
-		out = append(out, p)
+		f := described([]api.Problem{p})[0]
+		f.services = g.Services
+		out = append(out, f)
 	}
 	return out
 }

@@ -9,6 +9,7 @@ import (
 	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/monitor/history"
 )
 
 // Listing has all problems and notices of one report, for a reader that follows each from its start to its end.
@@ -16,11 +17,14 @@ type Listing struct {
 	Time     time.Time // zero: there has been no report yet
 	Problems []Listed
 	Silent   []string // the nodes that have sent no report, or do not know their clients yet
+	// Service returns the present state of a service.
+	Service func(naming.ServiceKey) history.State
 }
 
 // Listed is one problem of a [Listing].
 type Listed struct {
-	Key       string // equal in all reports for the same code and subject
+	Key       string // equal in all reports for the same code and subject; see also [IncidentKey]
+	Code      api.ProblemCode
 	Namespace string
 	Alarming  bool // `rollcall status` shows it, and not as a notice
 	Muted     bool
@@ -33,6 +37,8 @@ type Listed struct {
 type Evidence struct {
 	Nodes []string      `json:"nodes,omitempty"` // that must have reported; nil: all
 	Delay time.Duration `json:"delay,omitempty"` // after which a restarted node would report the problem again
+	// Size is the number of instances that the service had, if the problem is about a lack of them.
+	Size int `json:"size,omitempty"`
 }
 
 // Heard reports whether the listing has the reports that can prove the end of a problem.
@@ -41,15 +47,20 @@ func (l Listing) Heard(e Evidence) bool {
 	return !l.Time.IsZero() && !slices.ContainsFunc(l.Silent, needed)
 }
 
-// Listing returns the last report.
+// Listing returns the last report. The caller must not modify it.
 func (l *Latest) Listing() Listing {
 	l.mu.Lock()
-	began, g := l.began, l.gathered
-	l.mu.Unlock()
+	defer l.mu.Unlock()
+	return l.listing
+}
+
+func (l *Latest) listingOf(began time.Time, g gathered) Listing {
 	out := Listing{Time: began, Silent: g.silent}
-	for _, f := range slices.Concat(g.findings, g.explained) {
+	out.Service = func(k naming.ServiceKey) history.State { return l.reporter.from.History.State(k) }
+	for _, f := range slices.Concat(oneIncidentEach(g.findings), g.explained) {
 		listed := Listed{
-			Key: f.key(), Namespace: f.about.Key.Namespace, Muted: !f.mutedUntil.IsZero(), Evidence: Evidence{Nodes: f.witnesses},
+			Key: f.key(), Code: f.code, Namespace: f.about.Key.Namespace, Muted: !f.mutedUntil.IsZero(),
+			Evidence: Evidence{Nodes: f.witnesses, Size: f.size},
 			Alarming: f.describe != nil && f.unnamed == 0 && f.severity != api.SeverityNotice,
 			Describe: func(readable func(naming.ServiceKey) bool) api.Problem {
 				return l.reporter.addChanges(shorten([]finding{f}), Reader{Configs: readable})[0]
@@ -63,7 +74,13 @@ func (l *Latest) Listing() Listing {
 	return out
 }
 
+// IncidentKey returns the key of the incident of a service, which stays the same when its code changes.
+func IncidentKey(k naming.ServiceKey) string { return ofService(api.ProblemNoInstances, k, nil).key() }
+
 func (f finding) key() string {
+	if problem.IsIncident(f.code) {
+		f.code = api.ProblemNoInstances
+	}
 	a := f.about
 	return fmt.Sprintf("%q", []string{string(f.code), f.kind, a.Name, a.Node, a.Key.Namespace, a.Key.Group, a.Key.Name})
 }

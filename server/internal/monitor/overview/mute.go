@@ -6,11 +6,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/problem"
 	"rollcall/naming"
 )
 
@@ -25,9 +27,11 @@ var (
 
 // mute lists the subjects whose warnings a user has accepted.
 type mute struct {
-	Until    time.Time `json:"until"`
+	Until    time.Time `json:"until"`            // the last end
 	Subjects []string  `json:"subjects"`         // sorted; see finding.subjects
 	Unnamed  int       `json:"unnamed,omitzero"` // further ones
+	// Ends has the end for each subject. Release 0.5.0 neither writes nor reads it.
+	Ends map[string]time.Time `json:"ends,omitempty"`
 }
 
 // subjects returns digests of what a finding is about. A fault of a node has one for each node that reports it. A fault
@@ -45,75 +49,132 @@ func (f finding) subjects() (out []string) {
 	return out
 }
 
-// muteOf accepts the warnings with a code, including the muted ones, and returns their number.
-func muteOf(all []finding, code api.ProblemCode, until time.Time) (m mute, count int) {
+// isAbout reports whether a finding concerns a service, or a node or another subject with the name of that service.
+func (f finding) isAbout(k naming.ServiceKey) bool {
+	return f.about.Key == k || f.about.Name == k.Name || f.about.Node == k.Name || slices.Equal(f.nodes, []string{k.Name})
+}
+
+// accept mutes some findings. A zero time ends their mute.
+func (m *mute) accept(all []finding, until time.Time) {
+	unnamed := 0
 	for _, f := range all {
-		if f.code == code && (f.severity == api.SeverityWarning || !f.mutedUntil.IsZero()) {
-			m.Subjects = append(m.Subjects, f.subjects()...)
-			m.Unnamed += f.unnamed
-			count += max(f.unnamed, 1)
+		for _, subject := range f.subjects() {
+			m.Ends[subject] = until
 		}
+		unnamed += f.unnamed
 	}
-	slices.Sort(m.Subjects)
-	m.Until = until
-	return m, count
+	maps.DeleteFunc(m.Ends, func(_ string, end time.Time) bool { return !time.Now().Before(end) })
+	m.Subjects, m.Unnamed = slices.Sorted(maps.Keys(m.Ends)), max(m.Unnamed, unnamed)
+	m.Until = slices.MaxFunc(slices.AppendSeq([]time.Time{{}}, maps.Values(m.Ends)), time.Time.Compare)
+}
+
+// endFor returns when the mute of a finding ends, which may be in the past.
+func (m *mute) endFor(f finding) time.Time {
+	var ends []time.Time
+	for _, subject := range f.subjects() {
+		ends = append(ends, m.Ends[subject])
+	}
+	end := slices.MinFunc(ends, time.Time.Compare)
+	if f.kind != "" && f.about.Key.Name != "" && !time.Now().Before(end) { // the mute of a service covers all kinds
+		return m.endFor(ofService(f.code, f.about.Key, nil))
+	}
+	return end
 }
 
 // apply turns the accepted warnings of a code into notices.
-func (m mute) apply(all []finding, code api.ProblemCode) {
-	isNew := func(subject string) bool {
-		_, found := slices.BinarySearch(m.Subjects, subject)
-		return !found
-	}
+func (m *mute) apply(all []finding, code api.ProblemCode) {
+	unnamed := m.Unnamed
 	for n, f := range all {
-		if f.group != (group{code, api.SeverityWarning}) || f.unnamed > m.Unnamed || slices.ContainsFunc(f.subjects(), isNew) {
+		if f.group != (group{code, api.SeverityWarning}) || f.unnamed > unnamed {
 			continue
 		}
-		m.Unnamed -= f.unnamed
-		all[n].severity, all[n].mutedUntil = api.SeverityNotice, m.Until
+		if end := m.endFor(f); time.Now().Before(end) {
+			unnamed -= f.unnamed
+			all[n].severity, all[n].mutedUntil = api.SeverityNotice, end
+		}
 	}
 }
 
-// mutes returns the mutes that have not expired. An unreadable one hides nothing.
-func (r *Reporter) mutes() map[api.ProblemCode]mute {
-	out := make(map[api.ProblemCode]mute)
-	for _, record := range r.from.Records.Records(naming.ServiceKey{}, collectionMutes) {
-		var m mute
-		if json.Unmarshal(record.Value, &m) == nil && time.Now().Before(m.Until) {
-			out[api.ProblemCode(record.Name)] = m
+// readMute returns an empty mute for a value that is unreadable or has expired.
+func readMute(value []byte) *mute {
+	m := new(mute)
+	if json.Unmarshal(value, m) != nil || !time.Now().Before(m.Until) {
+		m = new(mute)
+	}
+	if m.Ends == nil {
+		m.Ends = make(map[string]time.Time)
+		for _, subject := range m.Subjects {
+			m.Ends[subject] = m.Until
 		}
+	}
+	return m
+}
+
+func (r *Reporter) mutes() map[api.ProblemCode]*mute {
+	out := make(map[api.ProblemCode]*mute)
+	for _, record := range r.from.Records.Records(naming.ServiceKey{}, collectionMutes) {
+		out[api.ProblemCode(record.Name)] = readMute(record.Value)
 	}
 	return out
 }
 
-func (r *Reporter) applyMutes(all []finding) {
-	for code, m := range r.mutes() {
-		m.apply(all, code)
-	}
-}
-
-// Mute turns the present warnings with a code into notices, as far as the reader sees them. A duration of 0 ends that.
-func (r *Reporter) Mute(ctx context.Context, reader Reader, code api.ProblemCode, lasts time.Duration) (api.Mute, error) {
-	result := api.Mute{Code: code}
+// Mute turns warnings with a code into notices, in addition to those that are muted already. It takes the present ones
+// that the reader sees, or with a subject those about it. A service need not have the warning now. A duration of 0
+// ends the mute of the subject, or all of the code.
+func (r *Reporter) Mute(
+	ctx context.Context, reader Reader, code api.ProblemCode, subject naming.ServiceKey, lasts time.Duration,
+) (api.Mute, error) {
+	result := api.Mute{Code: code, Subject: subject.Name}
 	if err := r.from.Records.WaitConsistent(ctx); err != nil {
 		return result, err
 	}
-	key := consistency.RecordKey{Collection: collectionMutes, Name: string(code)}
-	u := consistency.Update{RecordKey: key, Delete: lasts == 0, Note: &consistency.Note{Key: key}}
-	if before, muted := r.mutes()[code]; muted {
-		u.Note.Before = api.Mute{Code: code, Until: before.Until}
-	} else if u.Delete {
-		return result, ErrNotMuted
-	}
-	if !u.Delete {
-		g := r.gather(ctx, reader, gatherInterval)
-		m, count := muteOf(g.findings, code, time.Now().Add(lasts).UTC().Round(time.Second))
-		if count == 0 {
-			return result, ErrNoWarning
+	named := subject.Name != ""
+	chosen := slices.DeleteFunc(slices.Clone(r.gather(ctx, reader, gatherInterval).findings), func(f finding) bool {
+		isWarning := f.severity == api.SeverityWarning || !f.mutedUntil.IsZero()
+		return f.code != code || !isWarning || named && !f.isAbout(subject)
+	})
+	if lasts > 0 {
+		result.Until = time.Now().Add(lasts).UTC().Round(time.Second)
+		// A mute for new warnings leaves the others as they are.
+		isMuted := func(f finding) bool { return !f.mutedUntil.IsZero() }
+		if unmuted := slices.DeleteFunc(slices.Clone(chosen), isMuted); len(unmuted) > 0 {
+			chosen = unmuted
 		}
-		result.Until, result.Count = m.Until, count
-		u.Note.After = result
+		for _, f := range chosen {
+			result.Count += max(f.unnamed, 1)
+		}
+	}
+	if named && reader.sees(problem.Service(subject)) && (lasts == 0 || r.from.History.Knows(subject)) {
+		chosen = append(chosen, ofService(code, subject, nil))
+	}
+	if lasts > 0 && len(chosen) == 0 {
+		return result, ErrNoWarning
+	}
+	return result, r.from.Records.UntilUnchanged(ctx, func() error { return r.storeMute(ctx, result, chosen) })
+}
+
+func (r *Reporter) storeMute(ctx context.Context, change api.Mute, chosen []finding) error {
+	key := consistency.RecordKey{Collection: collectionMutes, Name: string(change.Code)}
+	record := r.from.Records.Record(key)
+	m := readMute(record.Value)
+	u := consistency.Update{RecordKey: key, IfVersion: &record.Version, Note: &consistency.Note{Key: key}}
+	before := m.Until
+	if change.Subject != "" && len(chosen) > 0 {
+		before = m.endFor(chosen[0])
+	}
+	if time.Now().Before(before) {
+		u.Note.Before = api.Mute{Code: change.Code, Subject: change.Subject, Until: before}
+	} else if change.Until.IsZero() {
+		return ErrNotMuted
+	}
+	if !change.Until.IsZero() {
+		u.Note.After = change
+	} else if change.Subject == "" {
+		clear(m.Ends)
+	}
+	m.accept(chosen, change.Until)
+	if u.Delete = len(m.Ends) == 0; !u.Delete {
 		u.Value, _ = json.Marshal(m) // plain values have no error
 	}
-	return result, r.from.Records.Update(ctx, u)
+	return r.from.Records.Update(ctx, u)
 }

@@ -18,8 +18,8 @@ func TestMute_CoversOnlyTheAcceptedSubjects(t *testing.T) {
 	}
 	file, namespace := problem.Named("file"), problem.Service(naming.ServiceKey{Namespace: "public"})
 	orders := problem.Service(naming.ServiceKey{Namespace: "public", Group: "G", Name: "orders"})
-	m, count := muteOf([]finding{at(file, 0, "n1", "n2"), at(orders, 0, "n1"), at(namespace, 5, "n1")}, "c", time.Now())
-	require.Equal(t, 7, count)
+	m := readMute(nil)
+	m.accept([]finding{at(file, 0, "n1", "n2"), at(orders, 0, "n1"), at(namespace, 5, "n1")}, time.Now().Add(time.Hour))
 	muted := func(f finding) bool {
 		all := []finding{f}
 		m.apply(all, "c")

@@ -6,6 +6,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/message"
+	"rollcall/internal/problem"
 	"rollcall/internal/verdict"
 	"rollcall/server/internal/cluster/fanout"
 )
@@ -68,6 +69,34 @@ func markUnreachable(nodes []api.NodeState, shares []fanout.Answer[share]) (reas
 		}
 	}
 	return reasons
+}
+
+// outOfFiles returns the nodes that have reached their limit of open files.
+func outOfFiles(shares []fanout.Answer[share]) (names []string) {
+	for _, s := range shares {
+		if slices.ContainsFunc(s.Value.Conditions, func(c problem.Condition) bool { return c.Kind == problem.FilesExhausted.Name }) {
+			names = append(names, s.Node)
+		}
+	}
+	return names
+}
+
+// ignoreLackOfFiles discards the symptoms of some nodes that can open neither files nor connections: their complaints
+// about peers and secrets, and the complaints of peers about them.
+func ignoreLackOfFiles(nodes []api.NodeState, shares []fanout.Answer[share], names []string) {
+	lacksFiles := func(name string) bool { return slices.Contains(names, name) }
+	for k, n := range nodes {
+		if lacksFiles(n.Name) {
+			nodes[k].Warnings, nodes[k].Unreachable = nil, ""
+		}
+	}
+	for k, s := range shares {
+		concerns := func(peer string) bool { return lacksFiles(s.Node) || lacksFiles(peer) }
+		shares[k].Value.Unreached = slices.DeleteFunc(s.Value.Unreached, concerns)
+		shares[k].Value.Conditions = slices.DeleteFunc(s.Value.Conditions, func(c problem.Condition) bool {
+			return concerns(c.Subject.Node) && (c.Code == api.ProblemNodeUnreachable || c.Code == api.ProblemNodeSecret)
+		})
+	}
 }
 
 // markRecovering marks the nodes as not ready that show no lists yet.

@@ -11,22 +11,22 @@ import (
 	"rollcall/internal/message"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
-	"rollcall/server/internal/monitor/outage"
+	"rollcall/server/internal/monitor/history"
 )
 
-// Outages returns the services whose callers have lost all instances; see [outage.Tracker.Stored].
-func (r *Reporter) Outages() map[naming.ServiceKey]bool { return r.from.Outages.Stored() }
+// Outages returns the services whose callers have lost all instances; see [history.Tracker.Stored].
+func (r *Reporter) Outages() map[naming.ServiceKey]bool { return r.from.History.Stored() }
 
-// Dismiss ends the problems of a service that lacks instances; see the method Dismiss of the three trackers.
+// Dismiss ends the problems of a service that lacks instances.
 func (r *Reporter) Dismiss(ctx context.Context, k naming.ServiceKey) error {
 	lackedCopies, troubled := r.from.Links.Dismiss(ctx, k), r.from.History.Dismiss(ctx, k)
-	err := r.from.Outages.Dismiss(ctx, k)
-	onlyOthers := errors.Is(err, outage.ErrNone) && (lackedCopies || troubled)
+	err := r.from.History.DismissOutage(ctx, k)
+	onlyOthers := errors.Is(err, history.ErrNoOutage) && (lackedCopies || troubled)
 	if err != nil && !onlyOthers {
 		return err
 	}
 	if onlyOthers { // only the dismissal of an outage is a write with an entry of its own
-		consistency.Audit(ctx, outage.DismissalNote(k))
+		consistency.Audit(ctx, history.DismissalNote(k))
 	}
 	r.gather(ctx, Reader{}, gatherInterval) // so that the pages of this node no longer show the problem
 	return nil
@@ -34,7 +34,7 @@ func (r *Reporter) Dismiss(ctx context.Context, k naming.ServiceKey) error {
 
 // outageProblems returns the services whose callers have no instance in traffic.
 func outageProblems(shares []fanout.Answer[share], visible func(naming.ServiceKey) bool) (out []finding) {
-	var reports []outage.Report
+	var reports []history.Report
 	witnesses := make(map[naming.ServiceKey][]string)
 	for _, s := range shares {
 		reports = append(reports, s.Value.Outages...)
@@ -42,7 +42,7 @@ func outageProblems(shares []fanout.Answer[share], visible func(naming.ServiceKe
 			witnesses[r.Loss.Service] = append(witnesses[r.Loss.Service], s.Node)
 		}
 	}
-	outages := slices.DeleteFunc(outage.Merge(reports), func(o outage.Outage) bool { return visible != nil && !visible(o.Service) })
+	outages := slices.DeleteFunc(history.Merge(reports), func(o history.Outage) bool { return visible != nil && !visible(o.Service) })
 	for _, o := range outages {
 		f := ofService(api.ProblemNoInstances, o.Service, func() api.Problem { return outageProblem(o) })
 		f.witnesses = witnesses[o.Service]
@@ -51,7 +51,7 @@ func outageProblems(shares []fanout.Answer[share], visible func(naming.ServiceKe
 	return out
 }
 
-func outageProblem(o outage.Outage) api.Problem {
+func outageProblem(o history.Outage) api.Problem {
 	text := message.New("service.outage", "count", o.Callers, "since", o.Since, "cause", o.Cause)
 	switch o.Callers {
 	case 0:
@@ -61,6 +61,7 @@ func outageProblem(o outage.Outage) api.Problem {
 	}
 	p := about(api.ProblemNoInstances, o.Service, o.Callers, text,
 		message.New("fix.end-outage",
+			"mute", hint.Service("status mute no-instances", o.Service, "--for", "8760h"),
 			"events", hint.Service("events", o.Service), "dismiss", hint.Service("service dismiss", o.Service)))
 	p.Since = o.Since
 	return p

@@ -5,7 +5,7 @@
 // of all nodes have reported to package problem.
 // For each requested report the voters test each other's Raft ports. Periodic reports reuse a recent success.
 //
-// The package stores only mutes. Packages outage and history remember the instances that services have lost. A mute
+// The package stores only mutes. Package history remembers the instances that services have lost. A mute
 // lists the subjects that it covers. A new subject is not covered and shows as a warning, so no node has to end the
 // mute.
 //
@@ -21,6 +21,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/message"
 	"rollcall/internal/panics"
 	"rollcall/internal/problem"
 	"rollcall/internal/verdict"
@@ -30,7 +31,6 @@ import (
 	"rollcall/server/internal/instances"
 	"rollcall/server/internal/monitor/history"
 	"rollcall/server/internal/monitor/links"
-	"rollcall/server/internal/monitor/outage"
 	"rollcall/server/registry"
 )
 
@@ -53,7 +53,6 @@ type Sources struct {
 	Handshake  Handshake
 	Checker    *checks.Checker
 	Health     *instances.Directory
-	Outages    *outage.Tracker
 	History    *history.Tracker
 	Links      *links.Tracker
 	Conditions func() []problem.Condition
@@ -83,7 +82,7 @@ type share struct {
 	Recovering    bool              // it shows no lists until clients had time to register again
 	Switches      map[string]string // its local values
 	DNS           legacyDNS
-	Outages       []outage.Report
+	Outages       []history.Report
 	Observes      bool          // it runs with --auth observe
 	TracksOutages bool          // false in release 8d5923b
 	Unreached     []string      // the nodes that do not answer it
@@ -111,12 +110,15 @@ func (r *Reporter) share(_ context.Context, asked shareRequest) (share, error) {
 	from := r.from
 	s := share{
 		Subscriptions: from.Registry.Counts().Subscriptions, Recovering: from.Registry.ListsReady() != nil,
-		Checks: from.Checker.Troubles(), Switches: localSwitches(from.Registry), Outages: from.Outages.Reports(),
+		Checks: from.Checker.Troubles(), Switches: localSwitches(from.Registry), Outages: from.History.Reports(),
 		Unreached: Unreached(from.Nodes.Nodes()), Conditions: from.Conditions(),
 		Auth: from.Auth, Observes: from.Auth == "observe", TracksOutages: true, TestsRaft: true,
-		KeepsHistory: true, Troubles: r.calledTroubles(),
+		KeepsHistory: true, Troubles: from.History.Troubles(),
 	}
 	if !asked.Conditions {
+		for n, o := range s.Outages {
+			s.Outages[n].Cause = message.Text(o.Message)
+		}
 		s.DNS = legacyDNSOf(s.Conditions)
 		s.Files, s.Conditions = legacyProblems(s.Conditions, r.self), nil
 	}
@@ -161,12 +163,14 @@ func (r *Reporter) gather(ctx context.Context, reader Reader, maxPortAge time.Du
 	shares, failures := r.shares.Gather(ctx, fanout.Timeout, shareRequest{Conditions: true})
 	g.missing = fanout.Names(failures)
 	survey.Wait()
+	exhausted := outOfFiles(shares)
+	ignoreLackOfFiles(g.nodes, shares, exhausted)
 	reasons := markUnreachable(g.nodes, shares)
 	reasons = append(reasons, markRecovering(g.nodes, shares)...)
 	// After the survey, so that no node is tested before it listens.
 	ports := r.testRaftPorts(ctx, g.nodes, shares, failures, maxPortAge)
 	gaps := ports.gaps(g.nodes)
-	reasons = append(reasons, markGaps(g.nodes, gaps)...)
+	reasons = append(reasons, markGaps(g.nodes, withoutNodes(gaps, exhausted...))...)
 
 	var troubles []checks.Trouble
 	var files []api.Problem
@@ -180,17 +184,23 @@ func (r *Reporter) gather(ctx context.Context, reader Reader, maxPortAge time.Du
 	notices, settings := observing(shares)
 	g.mayFail, g.settings = max(v.MayFail-lostTolerance(gaps), 0), settings
 	judged := described(slices.Concat(
-		v.Problems, linkProblems(gone), incompleteProblems(g.missing, g.nodes), untrackedProblems(shares), ports.warnings(),
+		v.Problems, incompleteProblems(g.missing, g.nodes), untrackedProblems(shares), ports.warnings(),
 		stoppingSwitches(r.from.Registry.SharedSwitches()), limitProblems(r.nearLimits()), historyProblems(r.from.Configs),
 		r.drainProblems(visible, began), files, switchProblems(shares), unjudgedProblems(shares), notices,
 	))
-	judged = slices.Concat(judged, outageProblems(shares, visible), r.troubleProblems(shares, visible),
+	judged = slices.Concat(judged, linkProblems(gone), outageProblems(shares, visible), troubleProblems(shares, visible),
 		r.healthProblems(visible), checkProblems(troubles, visible))
-	r.applyMutes(judged) // first, because a muted warning explains no condition
+	r.weigh(judged) // first, because a muted warning explains no condition
 	conditions := joinConditions(shares, judged, reader)
-	r.applyMutes(conditions)
+	r.weigh(conditions)
 	g.findings = append(judged, conditions...)
 	if visible == nil && reader.Configs == nil && ctx.Err() == nil {
+		for n, f := range g.findings {
+			if problem.IsIncident(f.code) {
+				state := r.from.History.State(f.about.Key)
+				g.findings[n].size = max(state.InTraffic+state.Missing, 1)
+			}
+		}
 		g.explained, g.silent = explainedConditions(shares, conditions), silentNodes(g.nodes, shares, g.missing)
 		r.Latest.store(began, g)
 	}

@@ -69,25 +69,40 @@ func (r *Reporter) healthProblems(visible func(naming.ServiceKey) bool) (out []f
 	for _, s := range r.services(registry.ServiceQuery{State: api.ServiceProtected, Visible: visible}) {
 		k := s.ServiceKey()
 		protected[k] = true
-		out = append(out, ofService(api.ProblemProtected, k, func() api.Problem {
+		out = append(out, r.ofHealth(api.ProblemProtected, s, func() api.Problem {
 			return about(api.ProblemProtected, k, s.Instances-s.Healthy,
 				r.withCauses(k, message.New("service.protected", "healthy", s.Healthy, "total", s.Instances)),
 				message.New("fix.repair-instances", "command", hint.Service("explain", k)))
 		}))
 	}
-	worstFirst := registry.ServiceQuery{State: api.ServiceUnhealthy, Sort: api.SortUnhealthy, Visible: visible}
-	for _, s := range r.services(worstFirst) {
+	// A sorted query would visit all services.
+	unhealthy := r.services(registry.ServiceQuery{State: api.ServiceUnhealthy, Visible: visible})
+	slices.SortStableFunc(unhealthy, func(a, b api.ServiceRow) int {
+		return cmp.Or((b.Instances-b.Healthy)-(a.Instances-a.Healthy), a.Instances-b.Instances)
+	})
+	for _, s := range unhealthy {
 		k := s.ServiceKey()
 		if protected[k] {
 			continue
 		}
-		out = append(out, ofService(api.ProblemUnhealthy, k, func() api.Problem {
+		out = append(out, r.ofHealth(api.ProblemUnhealthy, s, func() api.Problem {
 			return about(api.ProblemUnhealthy, k, s.Instances-s.Healthy,
 				r.withCauses(k, message.New("service.unhealthy", "count", s.Instances-s.Healthy, "total", s.Instances)),
 				message.New("fix.list-causes", "command", hint.Service("explain", k)))
 		}))
 	}
 	return out
+}
+
+// ofHealth returns a notice if all unhealthy instances are about to expire, as in each deployment of an application
+// that sends heartbeats and does not deregister.
+func (r *Reporter) ofHealth(code api.ProblemCode, s api.ServiceRow, describe func() api.Problem) finding {
+	f := ofService(code, s.ServiceKey(), describe)
+	f.size = s.Instances
+	if code == api.ProblemUnhealthy && s.Instances-s.Healthy <= r.from.History.State(f.about.Key).Expiring {
+		f.severity = api.SeverityNotice
+	}
+	return f
 }
 
 // withCauses adds why instances of a service are unhealthy to the text of a problem.

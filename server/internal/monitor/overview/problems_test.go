@@ -13,7 +13,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/checks"
 	"rollcall/server/internal/cluster/fanout"
-	"rollcall/server/internal/monitor/outage"
+	"rollcall/server/internal/monitor/history"
 )
 
 func TestOldDrains_CountRegisteredInstancesWithoutAnEnd(t *testing.T) {
@@ -51,7 +51,7 @@ func TestCheckProblems_AreSummedFilteredAndBounded(t *testing.T) {
 func TestOutageProblems_AreFilteredAndBounded(t *testing.T) {
 	var s share
 	for n := range 14 {
-		r := outage.Report{Callers: []uint64{1, 2}}
+		r := history.Report{Callers: []uint64{1, 2}}
 		r.Loss.Service.Name = fmt.Sprint("db", n)
 		s.Outages = append(s.Outages, r)
 	}

@@ -182,8 +182,12 @@ func lostTolerance(gaps []gap) int {
 	if k < 0 {
 		return 0
 	}
-	without := func(name string) int {
-		return lostTolerance(slices.DeleteFunc(slices.Clone(gaps), func(g gap) bool { return g.from.Name == name || g.to.Name == name }))
-	}
+	without := func(name string) int { return lostTolerance(withoutNodes(gaps, name)) }
 	return 1 + min(without(gaps[k].from.Name), without(gaps[k].to.Name))
+}
+
+func withoutNodes(gaps []gap, names ...string) []gap {
+	return slices.DeleteFunc(slices.Clone(gaps), func(g gap) bool {
+		return slices.Contains(names, g.from.Name) || slices.Contains(names, g.to.Name)
+	})
 }

@@ -1,115 +1,92 @@
 package overview
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
 	"rollcall/api"
 	"rollcall/internal/hint"
+	"rollcall/internal/message"
+	"rollcall/internal/problem"
+	"rollcall/naming"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/monitor/history"
 )
 
-// versionsOf returns the history of a configuration, with its newest version first.
-type versionsOf func(api.ConfigName) []*appconfig.Version
+// maxChanges is the number of publications that a problem lists as changed before.
+const maxChanges = 3
 
-// suspectsOf sets the state of some changes, the likeliest of which is first. It moves those that are no longer in
-// effect to the end. ends has the first end of an instance with a version, in any service.
+// addChanges gives each incident the publications that preceded it, as far as the reader may see them. The undo of a
+// suspect replaces the fix. Without one, the fix begins with a diff.
+func (r *Reporter) addChanges(problems []api.Problem, reader Reader) []api.Problem {
+	for n := range problems {
+		p := &problems[n]
+		if !problem.IsIncident(p.Code) || p.Service == "" {
+			continue
+		}
+		svc := naming.ServiceKey{Namespace: p.Namespace, Group: p.Group, Name: p.Service}
+		changes := r.judgeChanges(r.from.History.ChangedBefore(svc, reader.Services), p.Severity)
+		changes = slices.DeleteFunc(changes, func(c api.PrecedingChange) bool {
+			return reader.Configs != nil && !reader.Configs(c.ConfigKey())
+		})
+		if len(changes) == 0 {
+			continue
+		}
+		p.ChangedBefore = new(api.ChangedBefore)
+		for _, c := range changes[:min(len(changes), maxChanges)] {
+			text := changeText(&c, svc)
+			c.Text, c.TextMessage = message.Text(text), text.Encode()
+			p.ChangedBefore.Items = append(p.ChangedBefore.Items, c)
+		}
+		fix := p.RemedyMessage.Decode()
+		switch c := &changes[0]; {
+		case c.Suspect:
+			fix = message.New("fix.undo-change", "version", c.Version, "config", c.DataID, "command", undoCommand(c))
+		case c.Live && c.Replaces > 0 && !c.Removed:
+			diff := fmt.Sprintf("%s --from-number %d --to-number %d", hint.Config("diff", c.ConfigKey()), c.Replaces, c.Version)
+			fix = message.New("fix.read-change", "command", diff, "otherwise", fix)
+		}
+		p.Remedy, p.RemedyMessage = message.Text(fix), fix.Encode()
+	}
+	return problems
+}
+
+// judgeChanges sets the state of some changes, and sorts them: the suspect, those in effect, and then the others.
 //
-// A problem outlasts its repair. So once somebody has replaced the likeliest change, only the changes since then are
-// suspects: the others would be undone one after the other, although the service has recovered. A repair is no suspect,
-// because its undo would publish the fault again. The same applies to its batch, and to the less likely changes.
-func suspectsOf(changes []api.PrecedingChange, histories versionsOf, ends map[history.Version]time.Time) []api.PrecedingChange {
-	for n := range changes {
-		setState(&changes[n], histories(changes[n].ConfigName))
-	}
-	repaired, doubtful := repairTime(changes[0], histories(changes[0].ConfigName)), false
-	repairs := repairsOf(changes, histories, ends)
-	var leading, replaced []api.PrecedingChange
-	for n, c := range changes {
-		versions := histories(c.ConfigName)
-		broughtBack := func(o api.PrecedingChange) bool { // a restore has removed its successor
-			return o.ConfigName == c.ConfigName && isGone(o, versions) && !isGone(c, versions) && !o.Time.Before(c.Time)
-		}
-		together := func(o api.PrecedingChange) bool {
-			return o.ConfigName == c.ConfigName && o.Version == c.Version || c.Batch.ID != "" && o.Batch.ID == c.Batch.ID
-		}
-		doubtful = doubtful || inEffect(c, versions) && slices.ContainsFunc(repairs, together)
-		switch {
-		case slices.ContainsFunc(changes, broughtBack): // it is the repair
-		case !inEffect(c, versions) && (n > 0 || repaired.IsZero()):
-			replaced = append(replaced, c)
-		default:
-			c.Suspect = inEffect(c, versions) && !doubtful && !c.Time.Before(repaired)
-			leading = append(leading, c)
-		}
-	}
-	return append(leading, replaced...)
-}
-
-// firstEnd returns when the first instance ended that had got a change.
-func firstEnd(c api.PrecedingChange) time.Time {
-	return c.Time.Add(time.Duration(c.LeadMs) * time.Millisecond)
-}
-
-// repairsOf returns the rollbacks among some changes, and the versions that have replaced one with which an instance had
-// already ended, before one of the changes. Only their names, numbers and batches are certain to be set.
-func repairsOf(changes []api.PrecedingChange, histories versionsOf, ends map[history.Version]time.Time) (repairs []api.PrecedingChange) {
-	addSuccessors := func(name api.ConfigName, failed int64, end time.Time) {
-		if !slices.ContainsFunc(changes, func(c api.PrecedingChange) bool { return end.Before(c.Time) }) {
-			return
-		}
-		versions := histories(name)
-		for n, v := range versions {
-			if cmp.Or(v.Replaces, replacedContent(versions, n)) == failed && end.UnixMilli() <= v.ModifiedMs {
-				repairs = append(repairs, api.PrecedingChange{ConfigName: name, Version: v.Number, Batch: v.Batch})
-			}
-		}
-	}
-	for failed, end := range ends {
-		addSuccessors(api.ConfigNameOf(failed.Config), failed.Number, end)
-	}
+// A change stays a suspect only if the incident is a warning, and the evidence points at no other configuration. A
+// repair is never one, because its undo would publish the fault again.
+func (r *Reporter) judgeChanges(changes []api.PrecedingChange, severity api.Severity) (out []api.PrecedingChange) {
 	for _, c := range changes {
-		addSuccessors(c.ConfigName, c.Version, firstEnd(c)) // it also counts instances that have returned or deregistered
-		rollback := func(v *appconfig.Version) bool { return v.Number == c.Version && v.Action == appconfig.Restored }
-		if slices.ContainsFunc(histories(c.ConfigName), rollback) {
-			repairs = append(repairs, c)
+		follows := func(o api.PrecedingChange) bool { return !o.Time.Before(c.Time) && o.Version != c.Version }
+		// Beside a later version, the first one is only the content that the processes have started with.
+		if c.Version == 1 && slices.ContainsFunc(changes, func(o api.PrecedingChange) bool { return o.ConfigName == c.ConfigName && follows(o) }) {
+			continue
 		}
-	}
-	return repairs
-}
-
-// isGone reports whether a restore has removed a change. Later publications then have lower numbers.
-func isGone(c api.PrecedingChange, versions []*appconfig.Version) bool {
-	return len(versions) > 0 && c.Version > versions[0].Number
-}
-
-func inEffect(c api.PrecedingChange, versions []*appconfig.Version) bool {
-	newest := len(versions) > 0 && versions[0].Number == c.Version // the stop of a gray release is never live
-	return c.Live || c.Promoted != nil || newest
-}
-
-// repairTime returns when a change was replaced, if that was after the first end of an instance that got it; otherwise zero.
-func repairTime(c api.PrecedingChange, versions []*appconfig.Version) time.Time {
-	ended := firstEnd(c)
-	if len(versions) == 0 || inEffect(c, versions) {
-		return time.Time{}
-	}
-	for _, v := range slices.Backward(versions) {
-		if at := time.UnixMilli(v.ModifiedMs); v.Number > c.Version && !at.Before(ended.Truncate(time.Millisecond)) {
-			return at
+		competes := func(o api.PrecedingChange) bool {
+			if o.ConfigName == c.ConfigName {
+				return follows(o) && o.Version > c.Version && o.Suspect
+			}
+			return o.Suspect && (o.Version > 1 || follows(o))
 		}
+		versions, _ := r.from.Configs.History(c.ConfigKey()) // the problem undecryptable reports an error
+		setState(&c, versions)
+		c.Suspect = c.Suspect && severity != api.SeverityNotice && undoCommand(&c) != "" &&
+			!slices.ContainsFunc(changes, competes) && !r.isRepair(&c, versions)
+		out = append(out, c)
 	}
-	// The time of a restore is unknown, but it precedes the next publication.
-	between := func(v *appconfig.Version) bool {
-		return v.ModifiedMs > c.Time.UnixMilli() && v.ModifiedMs < ended.UnixMilli()
+	weight := func(c api.PrecedingChange) int {
+		return slices.Index([]bool{c.Suspect, c.Live || c.Promoted != nil, true}, true)
 	}
-	if isGone(c, versions) && !slices.ContainsFunc(versions, between) {
-		return ended
-	}
-	return time.Time{}
+	slices.SortStableFunc(out, func(a, b api.PrecedingChange) int { return weight(a) - weight(b) })
+	return out
+}
+
+// isRepair reports whether a change is a rollback, or has replaced a version with which an instance had crashed.
+func (r *Reporter) isRepair(c *api.PrecedingChange, versions []*appconfig.Version) bool {
+	isRollback := func(v *appconfig.Version) bool { return v.Number == c.Version && v.Action == appconfig.Restored }
+	replaced := history.Version{Config: c.ConfigKey(), Number: c.Replaces}
+	return slices.ContainsFunc(versions, isRollback) || c.Replaces > 1 && r.from.History.CrashedWith(replaced, c.Time)
 }
 
 // setState sets what the history of a configuration says about a change now. The newest version is first.
@@ -141,17 +118,15 @@ func replacedContent(versions []*appconfig.Version, n int) int64 {
 	return 0
 }
 
-// undoCommand returns the command that undoes a suspect, and nothing that has happened since; empty if there is none.
+// undoCommand returns the command that undoes a change, and nothing that has happened since; empty if there is none.
 func undoCommand(c *api.PrecedingChange) string {
 	live, previous := c.Version, c.Replaces
 	switch {
-	case !c.Suspect:
-		return ""
 	case c.Promoted != nil:
 		live, previous = c.Promoted.Version, c.Promoted.Replaces
 	case !c.Live:
 		return ""
-	case c.Release != "":
+	case c.Release != "" && previous > 0:
 		return hint.Config("gray stop", c.ConfigKey()) + " " + hint.Quote(c.Release)
 	case c.Removed:
 		live = 0
@@ -160,4 +135,44 @@ func undoCommand(c *api.PrecedingChange) string {
 		return ""
 	}
 	return fmt.Sprintf("%s --to %d --if-number %d", hint.Config("rollback", c.ConfigKey()), previous, live)
+}
+
+func changeText(c *api.PrecedingChange, svc naming.ServiceKey) *api.Message {
+	name := c.ConfigKey().Grouped()
+	if c.Group == naming.DefaultGroup {
+		name = c.DataID
+	}
+	elsewhere := c.Namespace
+	if elsewhere == svc.Namespace {
+		elsewhere = ""
+	}
+	version := message.New("change.version", "version", c.Version, "release", c.Release)
+	var state *api.Message
+	switch {
+	case c.Removed && c.Release != "":
+		version = message.New("change.stop", "version", c.Version, "release", c.Release)
+	case c.Promoted != nil:
+		state = message.New("change.promoted", "version", c.Promoted.Version)
+	case !c.Live:
+		state = message.New("change.replaced")
+	}
+	if c.Removed && c.Release == "" {
+		version = message.New("change.removal", "version", c.Version)
+	}
+	reach := []*api.Message{
+		message.New("change.lost", "sent", c.Lost.Sent, "total", c.Lost.Instances, "unknown", message.NonZero(c.Lost.Unknown)),
+	}
+	if r := c.Remaining; r.Instances > 0 {
+		reach = append(reach, message.New("change.remaining", "sent", r.Sent, "total", r.Instances, "unknown", message.NonZero(r.Unknown)))
+	}
+	if c.HealthyServices > 0 {
+		reach = append(reach, message.New("change.healthy", "count", c.HealthyServices))
+	}
+	var match *api.Message
+	if c.SameAddress {
+		match = message.New("change.same-address")
+	}
+	lead := max((time.Duration(c.LeadMs) * time.Millisecond).Round(time.Second), time.Second)
+	return message.New("change.before", "config", name, "namespace", elsewhere, "version", version, "author", c.Author,
+		"batch", message.NonZero(c.Batch.Size), "lead", lead, "reach", reach, "match", match, "state", state)
 }

@@ -2,9 +2,9 @@
 // of a service listen to.
 //
 // One process often has two connections, one for services and one for configurations, and they can end at different
-// nodes. So each node keeps a [Log] of its own clients, and each [Matcher] asks all nodes: first for the addresses at
-// which something has happened, and then for all clients at these addresses. It tells package history the result.
-// It asks nothing unless a publication is recent.
+// nodes. So each node keeps a [Log] of its own clients, and a [Matcher] asks all nodes: first for the addresses of a
+// service, and then for all clients at these addresses. It tells package history the result. That happens only after a
+// recent publication, and only for a service that may be failing or whose timeline is opened.
 //
 // A client counts when it is sent the content. A confirmation would miss the processes that crash on it.
 //
@@ -19,9 +19,7 @@
 // Different application names exclude a match. Anything else is unsure, and is counted as such. The third kind
 // of match is retracted if the reader is still connected 30 seconds after the instance has vanished.
 //
-// # Goroutines
-//
-//   - One runs the rounds of a matcher ([Matcher.Start]).
+// The package has no goroutine: that of package history runs the matcher.
 //
 // # Decisions
 //

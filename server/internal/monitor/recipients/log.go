@@ -17,17 +17,14 @@ import (
 )
 
 const (
-	// retention is how long the log keeps what has ended. It outlasts the last look at a note; see isDue.
-	retention = 3 * time.Minute
-	maxNotes  = 100_000 // about 10 MB
-	maxEnded  = 20_000  // connections, and as many instances
+	maxNotes = 100_000 // about 10 MB
+	maxEnded = 20_000  // connections, and as many instances
 )
 
 // reader is a client that was sent recent versions.
 type reader struct {
 	address string
 	http    bool
-	closed  time.Time // zero: it is connected, or uses HTTP
 	notes   map[history.Version]time.Time
 }
 
@@ -56,12 +53,8 @@ type Log struct {
 	removals []removal
 }
 
-// NewLog returns the log of a node. Call it before the stores start.
-func NewLog(node string, router *consistency.Router) *Log {
-	l := &Log{node: node, readers: make(map[string]*reader)}
-	router.Store(true).Watch(l.watch)
-	return l
-}
+// NewLog returns the log of a node.
+func NewLog(node string) *Log { return &Log{node: node, readers: make(map[string]*reader)} }
 
 // idOf returns the connection of a client. A client over HTTP has none, and is known by its description.
 func idOf(c *gray.Client) string { return cmp.Or(c.ID, c.Address+" "+c.Agent) }
@@ -95,71 +88,74 @@ func (l *Log) Closed(s callers.Session) {
 	s = callers.Session{Client: s.Client, Since: s.Since, Publishes: func() []naming.ServiceKey { return services }}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if r := l.readers[s.ID]; r != nil {
-		r.closed = now
-	}
 	l.closed = append(l.closed[max(0, len(l.closed)-maxEnded+1):], closedSession{s, now})
 }
 
-// watch notes the instances that clients of this node have lost or deregistered.
-func (l *Log) watch(c consistency.Change) {
-	if c.After != nil || c.Source != consistency.SourceLive || c.Version.Node != l.node || c.Before.IsCopy() {
+// changed notes the instances that clients of this node have lost or deregistered.
+func (l *Log) changed(c *consistency.Change, at time.Time) {
+	if c.Before == nil || c.After != nil || c.Source != consistency.SourceLive || c.Version.Node != l.node || c.Before.IsCopy() {
 		return
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	r := removal{c.Key, time.Now(), c.Cause == consistency.CauseConnectionClosed}
+	r := removal{c.Key, at, c.Cause == consistency.CauseConnectionClosed}
 	l.removals = append(l.removals[max(0, len(l.removals)-maxEnded+1):], r)
 }
 
 func (l *Log) expire(now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.closed = slices.DeleteFunc(l.closed, func(s closedSession) bool { return now.Sub(s.closed) > retention })
-	l.removals = slices.DeleteFunc(l.removals, func(r removal) bool { return now.Sub(r.at) > retention })
+	l.closed = slices.DeleteFunc(l.closed, func(s closedSession) bool { return now.Sub(s.closed) > history.Window })
+	l.removals = slices.DeleteFunc(l.removals, func(r removal) bool { return now.Sub(r.at) > history.Window })
 	l.notes = 0
 	maps.DeleteFunc(l.readers, func(_ string, r *reader) bool {
-		kept := history.Window // the end of the connection may still tell whose it is
-		if r.http || !r.closed.IsZero() && now.Sub(r.closed) > retention {
-			kept = retention
-		}
-		maps.DeleteFunc(r.notes, func(_ history.Version, sent time.Time) bool { return now.Sub(sent) > kept })
+		maps.DeleteFunc(r.notes, func(_ history.Version, sent time.Time) bool { return now.Sub(sent) > history.Window })
 		l.notes += len(r.notes)
 		return len(r.notes) == 0
 	})
 }
 
-// isDue reports whether a round that covers some time must match a note or an end of some age. Each is matched at once,
-// after 30 seconds and after two minutes: a process may have registered since, or a reader may have outlived it.
-func isDue(age, covered time.Duration) bool {
-	return slices.ContainsFunc([]time.Duration{0, startup, 4 * startup}, func(due time.Duration) bool {
-		return age >= due && age-due <= covered
-	})
-}
-
-// active returns the addresses at which a note is due, or a client has ended, within some time.
-func (l *Log) active(within time.Duration) []string {
+// addresses returns those of the readers and the ended publishers that a question asks for.
+func (l *Log) addresses(q addressQuestion, services map[naming.ServiceKey]bool) (out []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	addresses, now := make(map[string]bool), time.Now()
+	wanted, sampled := setOf(q.Versions), make(map[history.Version]int)
 	for _, r := range l.readers {
-		for _, sent := range r.notes {
-			if isDue(now.Sub(sent), within) {
-				addresses[r.address] = true
+		for v, sent := range r.notes {
+			if wanted[v] && sampled[v] < maxReaders || q.isLegacy() && time.Since(sent) <= q.Within {
+				sampled[v]++
+				out = append(out, r.address)
 			}
 		}
 	}
-	for _, s := range l.closed {
-		if isDue(now.Sub(s.closed), within) {
-			addresses[naming.CanonicalHost(s.IP)] = true
-		}
-	}
+	publishers := make(map[string]bool)
 	for _, r := range l.removals {
-		if now.Sub(r.at) <= within && sendsHeartbeats(r.Key) {
-			addresses[naming.CanonicalHost(r.Instance.IP)] = true
+		if services[r.Service] {
+			publishers[r.Publisher] = true
+		}
+		if services[r.Service] && sendsHeartbeats(r.Key) {
+			out = append(out, naming.CanonicalHost(r.Instance.IP))
 		}
 	}
-	return slices.Collect(maps.Keys(addresses))
+	for _, s := range l.closed {
+		if publishers[s.ID] || q.isLegacy() && time.Since(s.closed) <= q.Within {
+			out = append(out, naming.CanonicalHost(s.IP))
+		}
+	}
+	return out
+}
+
+// versions returns those that were read at some addresses.
+func (l *Log) versions(at map[string]bool) []history.Version {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	read := make(map[history.Version]time.Time)
+	for _, r := range l.readers {
+		if at[r.address] {
+			maps.Copy(read, r.notes)
+		}
+	}
+	return slices.Collect(maps.Keys(read))
 }
 
 // sendsHeartbeats reports whether the publisher of an instance uses HTTP.

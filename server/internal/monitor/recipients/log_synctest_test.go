@@ -7,8 +7,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/consistency"
-	"rollcall/consistency/storetest"
 	"rollcall/internal/copies"
 	"rollcall/naming"
 	"rollcall/push"
@@ -17,30 +15,25 @@ import (
 	"rollcall/server/internal/monitor/history"
 )
 
-func TestLog_OffersEachNoteThreeTimes_AndThenForgetsIt(t *testing.T) {
+func TestLog_KeepsTheReadersOfRecentVersions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := NewLog("n1", consistency.NewRouter(storetest.NewFake(), storetest.NewFake()))
+		l := NewLog("n1")
 		k, now := naming.ServiceKey{Name: "orders.yaml"}, time.Now()
 		l.Sent(k, 1, now.Add(-history.Window-time.Second), gray.Client{ID: "a", Address: "127.0.0.2"})
 		l.Sent(k, 2, now, gray.Client{ID: "b", Address: "127.0.0.3", App: copies.App})
 		l.Sent(naming.ServiceKey{Group: "mapping"}, 2, now, gray.Client{ID: "c", Address: "127.0.0.4"})
-		require.Empty(t, l.active(interval), "an old version, a link, and a write of Dubbo")
+		require.Empty(t, l.readers, "an old version, a link, and a write of Dubbo")
 
 		l.Sent(k, 2, now, gray.Client{ID: "d", Address: "127.0.0.1"})
-		const closed = 10 * time.Minute
-		var offered []time.Duration
-		for range 2 * history.Window / (10 * time.Second) {
-			l.expire(time.Now())
-			if time.Since(now) == closed {
-				require.Equal(t, 1, l.notes, "the end of its connection may still tell whose it is")
-				l.Closed(callers.Session{Client: push.Client{ID: "d", IP: "127.0.0.1"}, Publishes: func() []naming.ServiceKey { return nil }})
-			}
-			if len(l.active(interval)) > 0 {
-				offered = append(offered, time.Since(now))
-			}
-			time.Sleep(10 * time.Second)
-		}
-		require.Equal(t, []time.Duration{0, startup, 4 * startup, closed, closed + startup, closed + 4*startup}, offered)
+		l.Closed(callers.Session{Client: push.Client{ID: "d", IP: "127.0.0.1"}, Publishes: func() []naming.ServiceKey { return nil }})
+		time.Sleep(history.Window)
+		l.expire(time.Now())
+		at, read := []string{"127.0.0.1"}, []history.Version{{Config: k, Number: 2}}
+		require.Equal(t, read, l.versions(setOf(at)))
+		require.Equal(t, at, l.addresses(addressQuestion{Versions: read}, nil))
+		require.Subset(t, l.addresses(addressQuestion{Within: time.Hour}, nil), at, "release 0.5.0 asks by time")
+		require.Empty(t, l.addresses(addressQuestion{Within: time.Minute}, nil))
+		l.expire(time.Now().Add(time.Second))
 		require.Empty(t, l.readers)
 		require.Empty(t, l.closed)
 	})

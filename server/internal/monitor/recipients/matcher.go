@@ -1,16 +1,17 @@
 package recipients
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"maps"
+	"math"
 	"slices"
-	"sync"
 	"time"
 
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/appconfig"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/config/gray"
 	"rollcall/server/internal/monitor/callers"
@@ -18,9 +19,9 @@ import (
 )
 
 const (
-	interval  = 2 * time.Second // between two rounds
-	batchSize = 2000            // addresses in one survey
-	maxSample = 20              // instances of a service whose listeners are looked up
+	maxReaders = 500  // of one version that a node reports
+	batchSize  = 2000 // addresses in one survey
+	maxSample  = 20   // instances of a service whose listeners are looked up
 )
 
 // Listeners are the listeners of configurations at this node; see watch.Table.
@@ -35,6 +36,7 @@ type Sources struct {
 	Connections callers.FrontEnd
 	Heartbeats  interface{ Publishers() map[string]int }
 	Listeners   Listeners
+	Versions    func(naming.ServiceKey) ([]*appconfig.Version, error)
 	Down        func() []string // the nodes that do not answer; their clients have moved
 }
 
@@ -43,83 +45,159 @@ type Matcher struct {
 	from         Sources
 	history      *history.Tracker
 	askAddresses fanout.Question[addressQuestion, []string]
+	askVersions  fanout.Question[[]string, []history.Version]
 	askSurvey    fanout.Question[surveyQuestion, []*client]
 
-	stop context.CancelFunc
-	wg   sync.WaitGroup
+	expired time.Time // only Step uses it
 }
 
 // NewMatcher returns a matcher that reports to a history. Call it before the node starts.
 func NewMatcher(from Sources, past *history.Tracker, nodes *fanout.Nodes) *Matcher {
-	m := &Matcher{from: from, history: past, stop: func() {}}
+	m := &Matcher{from: from, history: past}
 	m.askAddresses = fanout.Register(nodes, "recipients.addresses", m.localAddresses)
+	m.askVersions = fanout.Register(nodes, "recipients.versions", func(_ context.Context, at []string) ([]history.Version, error) {
+		return from.Log.versions(setOf(at)), nil
+	})
 	m.askSurvey = fanout.Register(nodes, "recipients", m.localSurvey)
 	return m
 }
 
-// Start starts the goroutine.
-func (m *Matcher) Start() error {
-	ctx, stop := context.WithCancel(context.Background())
-	m.stop = stop
-	m.wg.Go(func() {
-		ticker := time.NewTicker(interval)
-		defer ticker.Stop()
-		for covered := time.Now().Add(-retention); ctx.Err() == nil; {
-			began := time.Now()
-			m.from.Log.expire(began)
-			// The rounds overlap, because a publication is known a moment after its first reader.
-			if m.round(ctx, min(began.Sub(covered)+interval/2, retention)) {
-				covered = began
-			}
-			select {
-			case <-ticker.C:
-			case <-ctx.Done():
+// Changed implements [history.Follower].
+func (m *Matcher) Changed(c *consistency.Change, at time.Time) { m.from.Log.changed(c, at) }
+
+// Step matches the services that may be failing. To tell how far their publications have spread, it also matches
+// the other readers.
+func (m *Matcher) Step(ctx context.Context) {
+	if now := time.Now(); now.Sub(m.expired) >= time.Minute {
+		m.expired = now
+		m.from.Log.expire(now)
+	}
+	services := m.history.Unmatched()
+	if len(services) == 0 {
+		return
+	}
+	addresses := m.addressesOf(ctx, services)
+	if versions := m.versionsAt(ctx, addresses); len(versions) > 0 {
+		readers := m.addresses(ctx, addressQuestion{Versions: versions, Within: history.Window})
+		m.record(m.match(ctx, append(addresses, readers...)))
+	}
+}
+
+// versionsAt returns the recent versions that may have been read at some addresses.
+func (m *Matcher) versionsAt(ctx context.Context, addresses []string) (out []history.Version) {
+	if len(addresses) == 0 {
+		return nil
+	}
+	answers, failures := m.askVersions.Gather(ctx, fanout.Timeout, addresses)
+	unknown := len(m.running(failures)) > 0
+	for v := range m.history.Recent() {
+		hasRead := func(a fanout.Answer[[]history.Version]) bool { return slices.Contains(a.Value, v) }
+		if unknown || slices.ContainsFunc(answers, hasRead) {
+			out = append(out, v)
+		}
+	}
+	return out
+}
+
+// Timeline returns the past of a service for a valid period. It has the publications that readable accepts; nil: all.
+func (m *Matcher) Timeline(ctx context.Context, k naming.ServiceKey, period string, readable func(naming.ServiceKey) bool) api.Timeline {
+	m.record(m.match(ctx, m.addressesOf(ctx, []naming.ServiceKey{k})))
+	line := m.history.Timeline(k, period, readable)
+	// Nobody remembers the readers of older versions. The present listeners stand for them.
+	listened, _ := m.Listened(ctx, k)
+	for _, c := range listened {
+		if readable == nil || readable(c.ConfigKey()) {
+			m.markOlder(&line, c.ConfigName)
+		}
+	}
+	slices.SortStableFunc(line.Marks, func(a, b api.TimelineMark) int { return a.Time.Compare(b.Time) })
+	return line
+}
+
+// markOlder marks the versions of a main content that are no longer recent, if the service had instances at their time.
+func (m *Matcher) markOlder(line *api.Timeline, name api.ConfigName) {
+	versions, _ := m.from.Versions(name.ConfigKey()) // the problem undecryptable reports an error
+	for _, v := range versions {
+		at := time.UnixMilli(v.ModifiedMs).UTC()
+		if v.Rule.Name() != "" || at.Before(line.Start) || line.Now.Sub(at) < history.Window {
+			continue
+		}
+		marked := slices.ContainsFunc(line.Marks, func(o api.TimelineMark) bool { return o.Version == v.Number && *o.Config == name })
+		if !marked && line.Buckets[int(at.Sub(line.Start).Seconds())/line.StepSeconds].High > 0 {
+			line.Marks = append(line.Marks, api.TimelineMark{Kind: api.MarkPublication, Time: at, Count: 1, Config: &name, Version: v.Number})
+		}
+	}
+}
+
+// addressesOf returns the addresses of the present and the ended processes of some services; none unless a publication
+// is recent.
+func (m *Matcher) addressesOf(ctx context.Context, services []naming.ServiceKey) []string {
+	if len(m.history.Recent()) == 0 {
+		return nil
+	}
+	ended := m.addresses(ctx, addressQuestion{Services: services, Within: history.Window})
+	return append(ended, m.presentAddresses(ctx, math.MaxInt, services...)...)
+}
+
+// presentAddresses returns the addresses of up to limit processes of each service.
+func (m *Matcher) presentAddresses(ctx context.Context, limit int, services ...naming.ServiceKey) (addresses []string) {
+	var connections []string
+	for _, k := range services {
+		own := m.from.Router.Store(true).Matching(k, func(i *naming.Instance) bool { return !i.IsCopy() })
+		for _, d := range own[:min(len(own), limit)] {
+			if sendsHeartbeats(d.Key) {
+				addresses = append(addresses, naming.CanonicalHost(d.Instance.IP))
+			} else {
+				connections = append(connections, d.Publisher)
 			}
 		}
-	})
-	return nil
-}
-
-// Close returns when the goroutine has ended.
-func (m *Matcher) Close() error {
-	m.stop()
-	m.wg.Wait()
-	return nil
-}
-
-// round matches what has happened within some time. It returns false if that has to be repeated.
-func (m *Matcher) round(ctx context.Context, within time.Duration) (done bool) {
-	recent := m.history.Recent()
-	if len(recent) == 0 {
-		return true
 	}
-	addresses, failures := m.addresses(ctx, addressQuestion{Within: within})
-	done = !m.mayAnswerLater(failures)
-	for batch := range slices.Chunk(addresses, batchSize) {
+	if len(connections) > 0 {
+		addresses = append(addresses, m.addresses(ctx, addressQuestion{Connections: connections})...)
+	}
+	return addresses
+}
+
+// reach has the clients that were sent a version.
+type reach struct {
+	readers    int
+	recipients history.Recipients
+}
+
+// match returns the recent versions that were read at some addresses.
+func (m *Matcher) match(ctx context.Context, addresses []string) map[history.Version]*reach {
+	recent, found := m.history.Recent(), make(map[history.Version]*reach)
+	for batch := range slices.Chunk(slices.Compact(slices.Sorted(slices.Values(addresses))), batchSize) {
 		asked := time.Now()
 		hosts, failures := m.survey(ctx, surveyQuestion{Addresses: batch})
-		done = done && !m.mayAnswerLater(failures)
 		complete := len(m.running(failures)) == 0
 		for _, h := range hosts {
-			for v := range h.readers {
+			for v, readers := range h.readers {
 				if published, ok := recent[v]; ok {
-					m.record(v, h.match(v, asked.Sub(published), complete))
+					found[v] = cmp.Or(found[v], &reach{recipients: history.Recipients{}})
+					found[v].add(len(readers), h.match(v, asked.Sub(published), complete))
 				}
 			}
 		}
 	}
-	return done
+	return found
 }
 
-func (m *Matcher) record(v history.Version, got map[*client]history.Receipt) {
+func (r *reach) add(readers int, got map[*client]history.Receipt) {
+	r.readers += readers
 	for p, how := range got {
 		for _, i := range p.Instances {
-			if how == refuted {
-				m.history.Retract(v, i.Service, i.Key)
-			} else {
-				m.history.Received(v, i.Service, i.Key, how)
+			if r.recipients[i.Service] == nil {
+				r.recipients[i.Service] = make(map[naming.InstanceKey]history.Receipt)
 			}
+			r.recipients[i.Service][i.Key] = max(r.recipients[i.Service][i.Key], how)
 		}
+	}
+}
+
+func (m *Matcher) record(found map[history.Version]*reach) {
+	for v, r := range found {
+		m.history.Received(v, r.readers, r.recipients)
 	}
 }
 
@@ -132,17 +210,12 @@ func (m *Matcher) running(failures []fanout.Failure) []fanout.Failure {
 	return slices.DeleteFunc(slices.Clone(failures), func(f fanout.Failure) bool { return slices.Contains(down, f.Node) })
 }
 
-func (m *Matcher) mayAnswerLater(failures []fanout.Failure) bool {
-	return slices.ContainsFunc(m.running(failures), func(f fanout.Failure) bool { return !errors.Is(f.Err, fanout.ErrOutdated) })
-}
-
-func (m *Matcher) addresses(ctx context.Context, q addressQuestion) (all []string, _ []fanout.Failure) {
-	answers, failures := m.askAddresses.Gather(ctx, fanout.Timeout, q)
+func (m *Matcher) addresses(ctx context.Context, q addressQuestion) (all []string) {
+	answers, _ := m.askAddresses.AskAll(ctx, fanout.Timeout, q) // the survey names the missing nodes
 	for _, a := range answers {
 		all = append(all, a.Value...)
 	}
-	slices.Sort(all)
-	return slices.Compact(all), failures
+	return all
 }
 
 func (m *Matcher) survey(ctx context.Context, q surveyQuestion) (map[string]*host, []fanout.Failure) {
@@ -157,19 +230,7 @@ func (m *Matcher) survey(ctx context.Context, q surveyQuestion) (map[string]*hos
 // Listened returns the configurations that a sample of the processes of a service listens to, sorted, and the nodes
 // without an answer.
 func (m *Matcher) Listened(ctx context.Context, svc naming.ServiceKey) (out []api.ServiceConfig, missing []string) {
-	own := m.from.Router.Store(true).Matching(svc, func(i *naming.Instance) bool { return !i.IsCopy() })
-	var addresses, connections []string
-	for _, d := range own[:min(len(own), maxSample)] {
-		if sendsHeartbeats(d.Key) {
-			addresses = append(addresses, naming.CanonicalHost(d.Instance.IP))
-		} else {
-			connections = append(connections, d.Publisher)
-		}
-	}
-	if len(connections) > 0 {
-		reported, _ := m.addresses(ctx, addressQuestion{Connections: connections}) // the survey names the missing nodes
-		addresses = append(addresses, reported...)
-	}
+	addresses := m.presentAddresses(ctx, maxSample, svc)
 	hosts, failures := m.survey(ctx, surveyQuestion{Addresses: addresses, Listening: true})
 	complete, found := len(m.running(failures)) == 0, make(map[naming.ServiceKey]history.Receipt)
 	for _, h := range hosts {

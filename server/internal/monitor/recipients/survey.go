@@ -16,10 +16,24 @@ import (
 	"rollcall/server/internal/monitor/history"
 )
 
-// addressQuestion asks a node for the addresses of some connections, or without any for the active addresses.
+// addressQuestion asks a node for the addresses of some clients.
 type addressQuestion struct {
 	Connections []string
-	Within      time.Duration
+	Services    []naming.ServiceKey // their publishers that have ended
+	Versions    []history.Version   // a sample of their readers
+	// Within is for release 0.5.0, which knows neither Services nor Versions. Without Connections, it stands for all
+	// clients that have read a version or have ended within this time.
+	Within time.Duration
+}
+
+func (q addressQuestion) isLegacy() bool { return len(q.Services)+len(q.Versions) == 0 }
+
+func setOf[T comparable](values []T) map[T]bool {
+	set := make(map[T]bool, len(values))
+	for _, v := range values {
+		set[v] = true
+	}
+	return set
 }
 
 // surveyQuestion asks a node for its readers and publishers at some addresses.
@@ -46,10 +60,12 @@ type instance struct {
 
 func (m *Matcher) localAddresses(_ context.Context, q addressQuestion) (addresses []string, _ error) {
 	if len(q.Connections) == 0 {
-		return m.from.Log.active(q.Within), nil
+		m.history.Flush()
+		return m.from.Log.addresses(q, setOf(q.Services)), nil
 	}
+	wanted := setOf(q.Connections)
 	for s := range m.from.Connections.Sessions() {
-		if slices.Contains(q.Connections, s.ID) {
+		if wanted[s.ID] {
 			addresses = append(addresses, naming.CanonicalHost(s.IP))
 		}
 	}
@@ -64,10 +80,7 @@ type survey struct {
 }
 
 func (m *Matcher) localSurvey(_ context.Context, q surveyQuestion) (out []*client, _ error) {
-	s := survey{m.from.Router.Store(true), make(map[string]bool), make(map[string]*client)}
-	for _, a := range q.Addresses {
-		s.addresses[a] = true
-	}
+	s := survey{m.from.Router.Store(true), setOf(q.Addresses), make(map[string]*client)}
 	for session := range m.from.Connections.Sessions() {
 		s.addSession(session, 0)
 	}

@@ -1252,11 +1252,15 @@ export interface Mute {
   code: string
   until?: string
   count?: number
+  subject?: string
 }
 
 export interface MuteRequest {
   code: string
   for: string
+  subject?: string
+  namespace?: string
+  group?: string
 }
 
 export interface Namespace {

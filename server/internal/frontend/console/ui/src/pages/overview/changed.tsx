@@ -3,7 +3,6 @@ import { actorText } from '../../kit/text'
 import { duration, number, plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { configLink } from '../../lib/links'
-import { href } from '../../lib/router'
 import { may } from '../../lib/session'
 import type { PrecedingChange, Problem, Reach } from '../../lib/types.gen'
 
@@ -28,7 +27,6 @@ const t = messages({
   diff: ['Diff', '查看差异'],
   back: ['Roll back…', '回滚…'],
   batch: [(n: string) => `In a batch of ${n}`, (n) => `同批共 ${n} 个`],
-  all: [(n: string) => `Undo all ${n}…`, (n) => `撤销全部 ${n} 个…`],
   stop: ['Stop…', '停止灰度…'],
 })
 
@@ -64,7 +62,6 @@ function Change({ of: c }: { of: PrecedingChange }) {
   ]
   const offered = c.suspect && may('configuration write', { ...c, name: c.dataId })
   const undo = offered ? undoOf(c) : undefined
-  const batch = offered && c.live && c.batch
   const stopped = c.removed && c.release // its clients went back to the main content
   const after = stopped ? 'live' : c.removed ? 0 : c.version
   return (
@@ -95,13 +92,8 @@ function Change({ of: c }: { of: PrecedingChange }) {
         {t.diff}
       </a>
       {undo && (
-        <a class={batch ? 'button' : 'button primary'} href={configLink(c, undo)}>
+        <a class="button primary" href={configLink(c, undo)}>
           {undo.stop ? t.stop : t.back}
-        </a>
-      )}
-      {batch && (
-        <a class="button primary" href={href('configurations', { ns: c.namespace, undo: batch.id })}>
-          {t.all(number(batch.size))}
         </a>
       )}
     </div>

@@ -92,8 +92,9 @@ function ProblemCard({ of: all, cited }: { of: Joined[]; cited: (p: Problem) => 
   const [open, setOpen] = useState(false)
   const shown = open || all.length <= unfolded + 1 ? all : all.slice(0, unfolded)
   const own = ({ remedyMessage }: Problem) => {
-    // ChangedBefore has a button for the undo.
-    const code = (remedyMessage?.code === 'fix.undo-change' ? remedyMessage.parts?.otherwise?.[0] : remedyMessage)?.code ?? ''
+    // ChangedBefore has buttons for the undo and the diff.
+    if (remedyMessage?.code === 'fix.undo-change') return ''
+    const code = (remedyMessage?.code === 'fix.read-change' ? remedyMessage.parts?.otherwise?.[0] : remedyMessage)?.code ?? ''
     const text = translate(advice, code)
     return text === code ? undefined : text
   }

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-VEGXI6L5.js";import"./chunk-RFPNMXM2.js";import"./chunk-TTJY456U.js";import"./chunk-GSAB46LX.js";import"./chunk-4XHB64ZP.js";import"./chunk-BUKWS24M.js";import"./chunk-SX4JTPD2.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

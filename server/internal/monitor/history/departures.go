@@ -1,0 +1,156 @@
+package history
+
+import (
+	"math/bits"
+	"slices"
+	"time"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+const (
+	departureLife = time.Hour
+	restartCount  = 3                // crashes and returns that make a crash loop
+	restartSpan   = 20 * time.Minute // within which they must happen; Kubernetes delays each by up to five minutes
+	restartQuiet  = 10 * time.Minute // without a departure, after which a loop has ended
+
+	uncounted = -1
+)
+
+// habit says how the last 32 instances of a service have ended.
+type habit struct {
+	Orderly uint32 // one bit for each, the newest lowest; 1: the client has deregistered
+	Ends    uint8
+}
+
+func (h *habit) add(orderly bool) {
+	h.Orderly, h.Ends = h.Orderly<<1, min(h.Ends+1, 32)
+	if orderly {
+		h.Orderly |= 1
+	}
+}
+
+// deregisters reports whether there were at least needed deregistrations, and crashes are rare. One crash takes
+// 4 deregistrations, and each further one takes 8 more.
+func (h habit) deregisters(needed int) bool {
+	orderly := bits.OnesCount32(h.Orderly)
+	return orderly >= needed && orderly >= 8*(int(h.Ends)-orderly)-4
+}
+
+// isKilled reports whether the application is known to stop without deregistering.
+func (h habit) isKilled() bool { return h.Orderly == 0 && h.Ends >= 2 }
+
+// departure is an instance that has left traffic, and was not taken out by an operator.
+type departure struct {
+	Instance  naming.InstanceKey
+	At        time.Time
+	Cause     consistency.Cause
+	Remaining int       // instances in traffic just afterwards
+	Habit     habit     // of the service until then
+	Arrived   time.Time // [service.Arrived] at that time
+	Open      bool      // neither it nor another instance has taken its place
+	Returned  time.Time // zero: it has not
+	Loop      time.Time // the first crash of its crash loop; zero: it is in none
+}
+
+// isCrash reports whether the instance has ended without deregistering.
+func (d *departure) isCrash() bool {
+	return d.endedAlone() || d.Cause == consistency.CauseNodeLost
+}
+
+// endedAlone reports whether the instance has crashed while its node was running. Only that says something about
+// the application: otherwise it may just be slow to reconnect.
+func (d *departure) endedAlone() bool {
+	return d.Cause == consistency.CauseConnectionClosed || d.Cause == consistency.CauseHeartbeatExpired
+}
+
+func (d *departure) isLooping(now time.Time) bool {
+	return !d.Loop.IsZero() && now.Sub(d.At) < restartQuiet
+}
+
+// last returns the newest departure that fits; nil: there is none.
+func (s *service) last(fits func(*departure) bool) *departure {
+	for n := len(s.Departures) - 1; n >= 0; n-- {
+		if d := &s.Departures[n]; fits(d) {
+			return d
+		}
+	}
+	return nil
+}
+
+// byInstance returns the departures of each instance, the oldest first.
+func (s *service) byInstance() map[naming.InstanceKey][]*departure {
+	all := make(map[naming.InstanceKey][]*departure)
+	for n, d := range s.Departures {
+		all[d.Instance] = append(all[d.Instance], &s.Departures[n])
+	}
+	return all
+}
+
+func (s *service) depart(d departure) {
+	d.Remaining, d.Habit, d.Arrived, d.Open = uncounted, s.Habit, s.Arrived, true
+	if d.endedAlone() {
+		if before := s.last(func(o *departure) bool { return o.Instance == d.Instance }); before != nil && before.isLooping(d.At) {
+			d.Loop = before.Loop
+		}
+		crash := s.last((*departure).endedAlone)
+		if crash == nil || s.Habit.Orderly&1 == 1 || d.At.Sub(crash.At) > restartSpan {
+			s.Habit.add(false)
+		}
+	}
+	s.Departures = append(s.Departures, d)
+}
+
+// arrive records a registration. It closes its own departure, or else the newest open one.
+func (s *service) arrive(k naming.InstanceKey, now time.Time, reconnected bool) {
+	d := s.last(func(d *departure) bool { return d.Instance == k && d.Returned.IsZero() })
+	switch {
+	case d != nil:
+		d.Returned = now
+		s.countRestart(d)
+	case reconnected:
+		return
+	default:
+		s.Arrived = now
+	}
+	if d == nil || !d.Open {
+		d = s.last(func(d *departure) bool { return d.Open })
+	}
+	if d != nil {
+		d.Open = false
+	}
+}
+
+// countRestart notes the return of an instance.
+func (s *service) countRestart(d *departure) {
+	isRestart := func(o *departure) bool { return o.Instance == d.Instance && o.endedAlone() }
+	if !isRestart(d) {
+		return
+	}
+	s.restarts++
+	count := 0
+	first := s.last(func(o *departure) bool {
+		if isRestart(o) {
+			count++
+		}
+		return count == restartCount
+	})
+	if d.Loop.IsZero() && first != nil && d.At.Sub(first.At) <= restartSpan {
+		d.Loop = first.At
+	}
+}
+
+// expireDepartures keeps the start of an outage or a crash loop for as long as it lasts, to show what preceded it.
+func (s *service) expireDepartures(now time.Time) {
+	if s.isDown() {
+		now = s.Emptied
+	}
+	s.Departures = slices.DeleteFunc(s.Departures, func(d departure) bool {
+		return now.Sub(d.At) >= departureLife &&
+			s.last(func(o *departure) bool { return o.isLooping(now) && o.Loop.Equal(d.At) }) == nil
+	})
+	if len(s.Departures) == 0 {
+		s.Departures = nil
+	}
+}

@@ -1,0 +1,179 @@
+package history
+
+import (
+	"cmp"
+	"hash/fnv"
+	"slices"
+	"time"
+
+	"rollcall/api"
+	"rollcall/internal/copies"
+	"rollcall/internal/message"
+	"rollcall/naming"
+	"rollcall/push"
+	"rollcall/server/internal/cluster/fanout"
+)
+
+const (
+	// reconnectTime is how long callers may take to return to a node that has restarted.
+	reconnectTime = time.Minute
+	// retention is how long an outage without callers is kept: twice the longest restart delay of Kubernetes.
+	retention = 10 * time.Minute
+)
+
+// Clients are the callers at this node; see [push.Engine].
+type Clients interface {
+	Subscribers(svc naming.ServiceKey) []push.Subscription
+	Polls(svc naming.ServiceKey) (polls []push.Poll, more bool)
+}
+
+// Outage is a service whose callers have no instance in traffic.
+type Outage struct {
+	Service naming.ServiceKey
+	Since   time.Time
+	Cause   *api.Message
+	Callers int // 0: a node has just started, and the callers may not have returned yet
+}
+
+// Report is what one node knows of a service that has no instance in traffic there.
+type Report struct {
+	Loss    downtime
+	Stored  bool
+	Cause   string       // only between a node and one of release 0.4.0 or older
+	Message *api.Message // of the cause; nil from an older node
+	Callers []uint64     // hashes, because a client over HTTP calls several nodes
+	Awaited bool         // the service had callers before this node started, and they may still return
+}
+
+// outageQuestion asks a node for the reports that have callers or are stored.
+type outageQuestion struct {
+	All bool // the others too
+}
+
+// Reports returns the reports of this node, for [Merge].
+func (t *Tracker) Reports() []Report { return t.reports(outageQuestion{}) }
+
+func (t *Tracker) reports(q outageQuestion) (out []Report) {
+	current, records := t.downtimes(q.All)
+	for k, d := range current {
+		r := Report{Loss: d}
+		if _, r.Stored = records[k]; r.Stored {
+			r.Awaited = d.Since.Before(t.started) && time.Since(t.started) < reconnectTime
+		}
+		if s, _ := t.router.Service(k); len(inTraffic(&s)) == 0 {
+			r.Callers, r.Message = t.callers(k), cause(&s, d.Removal)
+			out = append(out, r)
+		}
+	}
+	return out
+}
+
+// downtimes returns those that have a record, or callers at this node; with all, the others too.
+func (t *Tracker) downtimes(all bool) (current map[naming.ServiceKey]downtime, records map[naming.ServiceKey]record) {
+	if t.router.Ready() != nil {
+		return nil, nil
+	}
+	t.lockCurrent()
+	defer t.mu.Unlock()
+	current, records = make(map[naming.ServiceKey]downtime), t.recordsLocked()
+	for k, r := range records {
+		current[k] = r.downtime
+	}
+	for k, s := range t.empty {
+		if d, stored := current[k]; stored {
+			d.Removal = cmp.Or(d.Removal, s.Removal)
+			current[k] = d
+		} else if s.isDown() && (all || t.Called(k)) {
+			current[k] = downtime{Service: k, Since: s.Emptied, Removal: s.Removal}
+		}
+	}
+	return current, records
+}
+
+// callers identifies the clients that subscribe to a service at this node, or poll it. A link is no caller.
+func (t *Tracker) callers(k naming.ServiceKey) (hashes []uint64) {
+	add := func(c push.Client) {
+		if c.App == copies.App {
+			return
+		}
+		h := fnv.New64a()
+		_, _ = h.Write([]byte(cmp.Or(c.ID, c.IP+" "+c.Agent+" "+c.App))) // a hash never fails
+		hashes = append(hashes, h.Sum64())
+	}
+	for _, s := range t.clients.Subscribers(k) {
+		add(s.Client)
+	}
+	polls, _ := t.clients.Polls(k)
+	for _, p := range polls {
+		add(p.Client)
+	}
+	return hashes
+}
+
+// Called reports whether a service has callers at this node.
+func (t *Tracker) Called(k naming.ServiceKey) bool { return len(t.callers(k)) > 0 }
+
+// cause says why a service has no instance in traffic.
+func cause(s *naming.Service, removal string) *api.Message {
+	if len(s.Instances) == 0 {
+		return message.New("service.emptied", "cause", removal)
+	}
+	var drained, disabled, noWeight, unhealthy int
+	for _, i := range s.Effective() {
+		switch {
+		case s.Overrides[i.Key()].Drain() != nil:
+			drained++
+		case !i.Enabled:
+			disabled++
+		case i.Weight <= 0:
+			noWeight++
+		default:
+			unhealthy++
+		}
+	}
+	return message.New("service.out-of-traffic", "disabled", message.NonZero(disabled), "drained", message.NonZero(drained),
+		"unhealthy", message.NonZero(unhealthy), "noWeight", message.NonZero(noWeight))
+}
+
+func flatten(answers []fanout.Answer[[]Report]) (all []Report) {
+	for _, a := range answers {
+		all = append(all, a.Value...)
+	}
+	return all
+}
+
+// compare orders the reports of one service: the stored one is first, and then the earliest.
+func (r Report) compare(o Report) int {
+	switch {
+	case r.Stored == o.Stored:
+		return r.Loss.Since.Compare(o.Loss.Since)
+	case r.Stored:
+		return -1
+	}
+	return 1
+}
+
+// Merge returns the outages in the reports of some nodes, without the dismissed ones. The one with most callers is first.
+func Merge(reports []Report) (out []Outage) {
+	byService := make(map[naming.ServiceKey][]Report)
+	for _, r := range reports {
+		byService[r.Loss.Service] = append(byService[r.Loss.Service], r)
+	}
+	for k, all := range byService {
+		var callers []uint64
+		var dismissed, awaited bool
+		for _, r := range all {
+			callers, dismissed, awaited = append(callers, r.Callers...), dismissed || r.Loss.Dismissed, awaited || r.Awaited
+		}
+		slices.Sort(callers)
+		if first := slices.MinFunc(all, Report.compare); !dismissed && (len(callers) > 0 || awaited) {
+			why := first.Message
+			if why == nil {
+				why = message.Plain(first.Cause)
+			}
+			out = append(out, Outage{k, first.Loss.Since.UTC(), why, len(slices.Compact(callers))})
+		}
+	}
+	slices.SortFunc(out, func(a, b Outage) int { return cmp.Or(cmp.Compare(b.Callers, a.Callers), a.Service.Compare(b.Service)) })
+	return out
+}

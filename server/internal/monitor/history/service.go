@@ -1,0 +1,232 @@
+package history
+
+import (
+	"cmp"
+	"encoding/json"
+	"hash/crc32"
+	"slices"
+	"time"
+
+	"rollcall/consistency"
+	"rollcall/internal/printable"
+	"rollcall/naming"
+)
+
+const maxVersions = 16 // values of the metadata key version that a service tells apart
+
+// service is the history of one service. Its exported fields are saved.
+type service struct {
+	Timeline   timeline
+	Versions   []uint32    // checksums of the values of version that its instances had last
+	Departures []departure // the oldest first
+	Habit      habit
+	Arrived    time.Time // when an instance with a new address last arrived
+	Emptied    time.Time // since when it has had no instance in traffic; zero: it has one
+	Removal    string    // the cause of the removal of its last instance; empty: that is no outage
+	Ends       *legacyEnds
+
+	received []*publication                   // that are known to have reached an instance
+	gone     bool                             // it has no instances
+	restarts int                              // since it was counted
+	written  time.Time                        // of its last change; zero: that is unknown
+	needed   time.Time                        // when its outage last had instances, or callers at this node
+	matchAt  time.Time                        // see [Tracker.Unmatched]
+	overdue  map[naming.InstanceKey]time.Time // since when an instance has been unhealthy for lack of heartbeats
+}
+
+// isDown reports whether the service has had instances, and has none in traffic.
+func (s *service) isDown() bool { return !s.Emptied.IsZero() && (!s.gone || s.Removal != "") }
+
+// touchLocked returns a service, and has it counted again.
+func (t *Tracker) touchLocked(k naming.ServiceKey) *service {
+	s := t.all[k]
+	if s == nil {
+		s = new(service)
+		t.all[k] = s
+		// After a crash of all nodes, only the file tells that the service had instances.
+		t.saveAfter = min(t.saveAfter, time.Duration(len(t.all))*savePausePerService)
+	}
+	t.changed[k], t.saveAfter = s, min(t.saveAfter, saveInterval)
+	return s
+}
+
+// drainLocked applies the queue.
+func (t *Tracker) drainLocked() {
+	b, overflowed := t.queue.take()
+	defer b.release()
+	// The store removes the entry of a client's old connection just before it adds the new one, or later.
+	for c := range b.all {
+		if c.Cause == consistency.CauseRegisteredElsewhere {
+			t.moved[c.instance()] = true
+		}
+	}
+	var last *change
+	for last = range b.all {
+		t.applyLocked(last)
+	}
+	if len(t.moved) > 0 && last != nil && last.Cause != consistency.CauseRegisteredElsewhere {
+		t.moved = make(map[consistency.Key]bool)
+	}
+	if overflowed {
+		t.rereadLocked("unknown")
+	}
+}
+
+// rereadLocked compares all services with the stores, after changes were missed. removal is the cause for those that
+// have lost all instances meanwhile.
+func (t *Tracker) rereadLocked(removal string) {
+	t.records = nil
+	for _, k := range t.router.Services("") {
+		t.touchLocked(k)
+	}
+	for k, s := range t.all {
+		t.changed[k], s.overdue, s.written = s, nil, time.Time{}
+		if s.Timeline.InTraffic > 0 {
+			s.Removal = cmp.Or(s.Removal, removal)
+		}
+		if len(s.Departures) > 0 {
+			now, _ := t.router.Service(k)
+			t.departed[k] = s
+			for n, d := range s.Departures {
+				s.Departures[n].Open = d.Open && now.Find(d.Instance) == nil
+			}
+		}
+	}
+}
+
+func (t *Tracker) applyLocked(c *change) {
+	if c.Collection == collection {
+		t.records = nil
+		return
+	}
+	for _, f := range t.followers {
+		f.Changed(&c.Change, c.at)
+	}
+	s := t.touchLocked(c.Service)
+	s.written = c.at
+	at := cmp.Or(s.overdue[c.Instance], c.at)
+	delete(s.overdue, c.Instance)
+	switch {
+	case c.Source == consistency.SourceDisk, c.at.Before(t.copied):
+	case c.Collection != "":
+		s.markDrain(c)
+	case c.Cause == consistency.CauseRegisteredElsewhere:
+	case c.After == nil:
+		t.removedLocked(s, c, at)
+	case c.Cause == consistency.CauseHeartbeatExpired:
+		if s.overdue == nil {
+			s.overdue = make(map[naming.InstanceKey]time.Time)
+		}
+		s.overdue[c.Instance] = at
+	case c.Before == nil && c.After.Ephemeral:
+		s.arrive(c.Instance, c.at, t.moved[c.instance()] || t.isDoubled(s, c))
+	}
+}
+
+// isDoubled reports whether an instance was registered by a client that has reconnected, and whose old connection is
+// still open. It visits all instances, so it looks only if the arrival could close a departure.
+func (t *Tracker) isDoubled(s *service, c *change) bool {
+	return len(s.Departures) > 0 && len(t.router.Store(true).AtAddress(c.Service, c.Instance.IP, c.Instance.Port)) > 1
+}
+
+// removedLocked records a removal. at is when the instance left traffic.
+func (t *Tracker) removedLocked(s *service, c *change, at time.Time) {
+	if c.Source == consistency.SourceCatchUp {
+		return
+	}
+	s.Removal = c.Cause.String()
+	if c.Cause == consistency.CauseNone {
+		s.Removal = "snapshot restored"
+	}
+	d := departure{Instance: c.Instance, At: at, Cause: c.Cause}
+	if c.Source != consistency.SourceLive || !c.Before.Ephemeral || c.Before.IsCopy() {
+		return
+	}
+	limit := maxDepartures
+	if d.Cause == consistency.CauseClient {
+		s.Habit.add(true)
+		limit /= 2 // deployments leave space for crashes
+	} else if !d.isCrash() {
+		return
+	}
+	if t.departures < limit && t.wasServing(c) {
+		s.depart(d)
+		t.departures++
+		t.departed[c.Service], t.unmatched[c.Service], s.matchAt = s, s, c.at
+	}
+}
+
+// wasServing reports whether a removed instance was enabled and had a weight, with the overrides of operators.
+func (t *Tracker) wasServing(c *change) bool {
+	s, _ := t.router.Store(false).ServiceAt(c.Service, c.Instance)
+	s.Instances = []*naming.Instance{c.Before}
+	i := s.Effective()[0]
+	return i.Enabled && i.Weight > 0
+}
+
+// countLocked records the present state of a service.
+func (t *Tracker) countLocked(k naming.ServiceKey, s *service) {
+	present, _ := t.router.Service(k)
+	now, count := time.Now(), len(inTraffic(&present))
+	s.Timeline.record(now, count, s.restarts)
+	s.markVersions(&present, now)
+	for n := len(s.Departures) - 1; n >= 0 && s.Departures[n].Remaining == uncounted; n-- {
+		s.Departures[n].Remaining = count
+	}
+	s.restarts, s.gone, s.needed = 0, len(present.Instances) == 0, now
+	if !s.gone {
+		s.Removal = ""
+	}
+	t.unsynced = t.unsynced || count == 0 || !s.Emptied.IsZero()
+	if count == 0 {
+		s.Emptied, t.empty[k] = cmp.Or(s.Emptied, s.written, now), s
+	} else {
+		s.Emptied = time.Time{}
+		delete(t.empty, k)
+	}
+}
+
+// inTraffic returns the instances that callers choose. With protection they choose unhealthy ones too.
+// The caller must not modify the result.
+func inTraffic(s *naming.Service) []*naming.Instance {
+	protected := s.Settings != nil && naming.Filter{}.View(s).ReachedProtection
+	out := func(i *naming.Instance) bool { return !i.Enabled || i.Weight <= 0 || !i.Healthy && !protected }
+	all := s.Effective()
+	if slices.ContainsFunc(all, out) {
+		return slices.DeleteFunc(slices.Clone(all), out)
+	}
+	return all
+}
+
+// markDrain marks a change of a record if it begins a drain.
+func (s *service) markDrain(c *change) {
+	isDrain := func(override []byte) bool {
+		var o naming.Override
+		return json.Unmarshal(override, &o) == nil && o.Drain() != nil
+	}
+	if c.Collection != consistency.CollectionOverrides || c.Source != consistency.SourceLive {
+		return
+	}
+	if k, err := naming.ParseInstanceKey(c.Name); err == nil && isDrain(c.New) && !isDrain(c.Old) {
+		s.Timeline.mark(c.at, mark{Kind: markDrain, Value: k.Address()})
+	}
+}
+
+// markVersions marks new values of the metadata key version, except the first ones that it sees.
+func (s *service) markVersions(present *naming.Service, now time.Time) {
+	var sums []uint32
+	for _, i := range present.Instances {
+		value := i.Metadata["version"]
+		sum := crc32.ChecksumIEEE([]byte(value))
+		if value == "" || len(sums) == maxVersions || slices.Contains(sums, sum) {
+			continue
+		}
+		sums = append(sums, sum)
+		if s.Versions != nil && !slices.Contains(s.Versions, sum) {
+			s.Timeline.mark(now, mark{Kind: markVersion, Value: printable.Clip(value, maxValueBytes)})
+		}
+	}
+	if sums != nil {
+		s.Versions = sums
+	}
+}
