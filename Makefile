@@ -9,8 +9,9 @@ MAKEFLAGS += --no-builtin-rules
 # same flags, so that they share its build cache.
 export CGO_ENABLED := 0
 export GOFLAGS += -trimpath
-# Compiler and linker need less CPU time with fewer garbage collections. Tests keep the default.
+# Compiler, linker and the fast tests need less CPU time with fewer garbage collections. Real nodes set their own pace.
 GOFLAGS += '-toolexec=env GOGC=400'
+test race test-split simulate test-alarms: export GOGC := 400
 
 GO ?= go
 VERSION ?= $(shell packaging/version.sh)
@@ -51,7 +52,10 @@ RACE_SKIP_TESTS := TestAllocations_.* TestBadInput_.* TestOpenAPI_.* TestLimit_.
   TestCommandTree_MistakesExitWith2 TestCommandTree_HelpHasExamplesAndOnlyOptionsWithAnEffect \
   TestCommandTree_ReadingVerbGetsOnlyReadingSuggestions TestCommandTree_MistakenVerbIsNoName \
   TestPage_FiltersAndCounts TestPublication_ReplicatesOneVersion TestChecker_CountsFalseWarningsAndMisses
-RACE_SKIP := ^($(subst $() ,|,$(RACE_SKIP_TESTS)))$$
+# These make one request at a time, to code that other tests run with the race detector. `make test-long` adds it.
+RACE_LONG_TESTS := TestFormats TestFormats_Releases TestRequests_CostlyInput_AllocateLittle TestSender_ALossIsOneGap \
+  TestUndo_OfAnyPlansInReverse_GivesTheEarlierStates TestDrain_WithAnEndTime_OutlastsAbsences TestAppConfigFiles_Properties
+RACE_SKIP := ^($(subst $() ,|,$(strip $(RACE_SKIP_TESTS) $(RACE_LONG_TESTS))))$$
 RACE_PACKAGES = $(filter-out $(RACE_SKIP_PACKAGES:%=rollcall/%),$(shell $(GO) list ./...))
 
 # Most tests wait for timers, so more packages than CPUs run at once, the slowest first. `make lint` includes vet.
@@ -245,12 +249,13 @@ console-screenshots: ## write the screenshots of the console into docs/images
 test-long: build simulate console-check test-deploy ## before a release: all of integration at full size, clients and chaos included, and simulations
 	cd integration && ROLLCALL_LONG=1 ROLLCALL_TEST_PROCESSES=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -timeout 0 -run . $(GOTESTFLAGS) ./...
 	ROLLCALL_LONG=1 $(MAKE) test-console test-manual test-alarms WEEKS=100
+	$(MAKE) race RACE_LONG_TESTS=
 	ROLLCALL_LONG=1 $(GO) test -count=1 -run '^TestChecker_' $(GOTESTFLAGS) ./server/internal/monitor/history
 	cd integration && ROLLCALL_RACE=1 ROLLCALL_TEST_PROCESSES=1 $(GO) test -count=1 -timeout 30m -run '^Test([A-Z][0-9]|SDK)' $(GOTESTFLAGS) .
 
 .PHONY: test-alarms
 test-alarms: ## count false and missing alarms in WEEKS (2) simulated weeks
-	GOGC=400 ROLLCALL_SIM_WEEKS=$(or $(WEEKS),2) $(GO) test -vet=off -count=1 -timeout 0 -v ./server/internal/alarmtest
+	ROLLCALL_SIM_WEEKS=$(or $(WEEKS),2) $(GO) test -vet=off -count=1 -timeout 0 -v ./server/internal/alarmtest
 
 .PHONY: test-chaos
 test-chaos: build ## the part of test-long that makes random faults for CHAOS (10m); SEED=n repeats the choices of a run

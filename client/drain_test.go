@@ -136,6 +136,7 @@ func TestDrain_Failures(t *testing.T) {
 		go func() { ended <- provider.Drain(ctx) }()
 		require.Eventually(t, func() bool { return node.Calls(wire.TypeInstance) >= 2 }, soon, time.Millisecond)
 		node.Drop()
+		node.DelayPushes(0) // a caller that is back at once must not hold the drain until its deadline
 		require.ErrorIs(t, <-ended, client.ErrNotConnected)
 	})
 	t.Run("deregistration refused", func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"runtime/debug"
 	"sync"
 	"testing"
 
@@ -29,6 +30,7 @@ func TestMain(m *testing.M) {
 		os.Exit(0)
 	}
 	if flag.Lookup("test.bench").Value.String() == "" {
+		debug.SetGCPercent(400)
 		// This process has the clients of all tests, and competes with dozens of nodes. With one thread for each
 		// CPU it gets too small a share, and its clients miss their grace periods.
 		runtime.GOMAXPROCS(max(runtime.NumCPU(), 8))
