@@ -5,7 +5,7 @@ import "time"
 // ChangedBefore lists the publications that the lost instances of a service were sent in the 15 minutes before
 // their end. It states what happened, and not what caused the problem.
 type ChangedBefore struct {
-	// Items has up to three publications that the caller may read. A suspect is first, then those that are still in
+	// Items has up to three publications that the caller may read. The likeliest cause is first, then those that are still in
 	// effect, and among them the one that reached the most lost instances.
 	Items []PrecedingChange `json:"items"`
 }

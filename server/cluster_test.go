@@ -64,7 +64,11 @@ func startPair(t *testing.T) (leader, follower *Node) {
 
 func wait(t *testing.T, until func() bool) {
 	t.Helper()
-	require.Eventually(t, until, nodeWait, 5*time.Millisecond)
+	pause := 5 * time.Millisecond
+	if simulation.Active() { // looking costs CPU time, and waiting does not
+		pause = 100 * time.Millisecond
+	}
+	require.Eventually(t, until, nodeWait, pause)
 }
 
 func (n *Node) hosts(service string) int {

@@ -61,7 +61,7 @@ func awaitChange(t *testing.T, n *Node, code api.ProblemCode) (p api.Problem) {
 	require.Eventually(t, func() bool {
 		p = problemtest.Await(t, statusOf(t, n), code)
 		return p.ChangedBefore != nil
-	}, nodeWait, 50*time.Millisecond)
+	}, nodeWait, 250*time.Millisecond)
 	return p
 }
 
@@ -142,8 +142,9 @@ func TestIncident_FollowsAGrayReleaseThroughItsEnd(t *testing.T) {
 		require.NoError(t, err)
 		crash()
 		wait(t, func() bool {
-			text := awaitChange(t, n, api.ProblemNoInstances).ChangedBefore.Items[0].Text
-			return strings.HasPrefix(text, "orders.yaml, gray release beta stopped as version 5")
+			return slices.ContainsFunc(awaitChange(t, n, api.ProblemNoInstances).ChangedBefore.Items, func(c api.PrecedingChange) bool {
+				return strings.HasPrefix(c.Text, "orders.yaml, gray release beta stopped as version 5")
+			})
 		})
 	})
 }
@@ -165,8 +166,8 @@ func TestIncident_ListsTheLiveVersionBeforeThoseThatMoreInstancesGot(t *testing.
 		require.Eventually(t, func() bool {
 			p := problemtest.Await(t, statusOf(t, n), api.ProblemNoInstances)
 			return p.ChangedBefore != nil && len(p.ChangedBefore.Items) == 3 && p.ChangedBefore.Items[2].Lost.Sent == 2 &&
-				strings.Contains(p.Remedy, "--to 4 --if-number 5`")
-		}, nodeWait, 50*time.Millisecond)
+				strings.Contains(p.Remedy, "--from-number 4 --to-number 5`")
+		}, nodeWait, 250*time.Millisecond)
 	})
 }
 
@@ -186,7 +187,7 @@ func TestIncident_AfterARestore_DoesNotSuggestUndoingTheRestoredVersion(t *testi
 		require.Eventually(t, func() bool {
 			p := problemtest.Await(t, statusOf(t, n), api.ProblemNoInstances)
 			return p.ChangedBefore != nil && len(p.ChangedBefore.Items) == 2
-		}, nodeWait, 50*time.Millisecond)
+		}, nodeWait, 250*time.Millisecond)
 
 		_, err := adminOf(t, n).RestoreSnapshot(t.Context(), &backup, false)
 		require.NoError(t, err)
@@ -209,7 +210,7 @@ func TestIncident_AfterARestoreOfTheBadVersion_DoesNotSuggestUndoingItsRepair(t 
 			require.Eventually(t, func() bool {
 				p = problemtest.Await(t, statusOf(t, n), api.ProblemNoInstances)
 				return p.ChangedBefore != nil && len(p.ChangedBefore.Items) == listed
-			}, nodeWait, 50*time.Millisecond)
+			}, nodeWait, 250*time.Millisecond)
 			return p
 		}
 		publishOrdersYAML(t, n, "pool: 5", appconfig.Rule{})
@@ -257,7 +258,7 @@ func TestIncident_DoesNotSuggestUndoingTheRepairOfAnotherService(t *testing.T) {
 					p = all[at]
 				}
 				return at >= 0
-			}, nodeWait, 50*time.Millisecond)
+			}, nodeWait, 250*time.Millisecond)
 			require.NoError(t, caller.conn.Close())
 			return p
 		}

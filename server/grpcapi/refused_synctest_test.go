@@ -29,7 +29,11 @@ func TestRefusedRegistration_LastsUntilSuccessDeregistrationOrClose(t *testing.T
 			wire.TypeInstance: oneInstance, wire.TypePersistentInstance: oneInstance, wire.TypeBatchInstance: manyInstances,
 		} {
 			c, other := n.join(t), n.join(t)
-			register := func(c *client, instance string) { c.call(t, typ, named(typ)+fmt.Sprintf(format, instance)) }
+			register := func(c *client, instance string) {
+				for range 3 { // a refusal is a notice until it repeats
+					c.call(t, typ, named(typ)+fmt.Sprintf(format, instance))
+				}
+			}
 			for instance, reason := range map[string]string{
 				`{"ip":"127.0.0.1","port":80,"metadata":{"a":"` + strings.Repeat("x", 2000) + `"}}`: "metadata",
 				`{"ip":"127.0.0.1","port":80,"weight":-1}`:                                          "weight",
@@ -66,7 +70,9 @@ func TestRefusedRegistration_StartsElectionsAndStrangersRaiseNoWarning(t *testin
 			require.Len(t, n.status().Notices, notices)
 		}
 		n.useGuard(access.New(access.Config{Anonymous: access.AnonymousNone}, n.router, peernet.New("", nil), n.log, nil))
-		c.call(t, wire.TypeInstance, named("s")+fmt.Sprintf(oneInstance, "null"))
+		for range 3 {
+			c.call(t, wire.TypeInstance, named("s")+fmt.Sprintf(oneInstance, "null"))
+		}
 		require.Len(t, problemtest.Find(n.status(), "registration-refused"), 2)
 		require.Empty(t, n.status().Problems)
 	})

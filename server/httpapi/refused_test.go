@@ -17,7 +17,9 @@ func TestRefusedRegistration_EndsWithASuccess(t *testing.T) {
 	const address = "&ip=127.0.0.1&port=80"
 	try := func(refused, accepted string) {
 		t.Helper()
-		require.Equal(t, http.StatusBadRequest, n.do(t, refused, nil, nil).status, refused)
+		for range 3 { // a refusal is a notice until it repeats
+			require.Equal(t, http.StatusBadRequest, n.do(t, refused, nil, nil).status, refused)
+		}
 		p := problemtest.Await(t, n.status, "registration-refused")
 		require.Equal(t, []any{api.SeverityWarning, "s"}, []any{p.Severity, p.Service}, refused)
 		require.Equal(t, http.StatusOK, n.do(t, accepted, nil, nil).status, accepted)
@@ -44,7 +46,9 @@ func TestRefusedRegistration_WithoutPermissionIsANotice(t *testing.T) {
 	secret, err := n.guard.AddSecret(t.Context(), "anna")
 	require.NoError(t, err)
 	for _, query := range []string{"anonymous", "foreign&accessToken=" + secret, "unreadable&password=%zz"} {
-		n.do(t, "POST /nacos/v1/ns/instance?serviceName="+query, nil, nil)
+		for range 3 {
+			n.do(t, "POST /nacos/v1/ns/instance?serviceName="+query, nil, nil)
+		}
 	}
 	require.Len(t, problemtest.Find(n.status(), "registration-refused"), 3)
 	require.Empty(t, n.status().Problems)

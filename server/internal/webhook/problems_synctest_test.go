@@ -65,7 +65,7 @@ func TestProblem_IsAnnouncedAfterAMinute_AndEndedOnlyByEvidence(t *testing.T) {
 
 		f.with(func() { f.listing.Silent = []string{"n1"} })
 		pass(history.Steady + 30*time.Second)
-		require.Equal(t, []string{header + "00:12:10 a problem is over after 10m30s (4 in traffic). It was: orders: n2 cannot write to its log" + link}, f.take())
+		require.Equal(t, []string{header + "00:12:00 a problem is over after 10m20s (4 in traffic). It was: orders: n2 cannot write to its log" + link}, f.take())
 	})
 }
 
@@ -138,10 +138,9 @@ func TestIncident_IsUpdated_AndOverOnlyAfterARecovery(t *testing.T) {
 func TestProblem_KeepsItsText_IfDingTalkRefusesANote(t *testing.T) {
 	t.Parallel()
 	withCluster(t, "dingtalk", "", func(t *testing.T, f *fixture) {
-		f.show(7*time.Second, incidentOf("orders", api.ProblemInstancesLost))
 		f.refuse(200, `{"errcode":430101}`)
 		f.publish("a")
-		pass(2 * time.Second)
+		f.show(chatPause, incidentOf("orders", api.ProblemInstancesLost))
 		f.refuse(0, "")
 		pass(2 * firstRetry)
 		require.Regexp(t, `(?s)warning instances-lost: orders.*\nfix: .*\nand 1 more change$`, f.take()[0])

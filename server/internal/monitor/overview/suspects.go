@@ -52,34 +52,38 @@ func (r *Reporter) addChanges(problems []api.Problem, reader Reader) []api.Probl
 	return problems
 }
 
-// judgeChanges sets the state of some changes, and sorts them: the suspect, those in effect, and then the others.
+// judgeChanges sets the state of some changes, and sorts them: the likeliest, those in effect, and then the others.
 //
-// A change stays a suspect only if the incident is a warning, and the evidence points at no other configuration. A
-// repair is never one, because its undo would publish the fault again.
-func (r *Reporter) judgeChanges(changes []api.PrecedingChange, severity api.Severity) (out []api.PrecedingChange) {
+// The likeliest change is a suspect only if the incident is a warning. A repair is never one, because its undo would
+// publish the fault again.
+func (r *Reporter) judgeChanges(changes []api.PrecedingChange, severity api.Severity) []api.PrecedingChange {
+	var likeliest, inEffect, replaced []api.PrecedingChange
 	for _, c := range changes {
-		follows := func(o api.PrecedingChange) bool { return !o.Time.Before(c.Time) && o.Version != c.Version }
-		// Beside a later version, the first one is only the content that the processes have started with.
-		if c.Version == 1 && slices.ContainsFunc(changes, func(o api.PrecedingChange) bool { return o.ConfigName == c.ConfigName && follows(o) }) {
+		succeeds := func(o api.PrecedingChange) bool {
+			return o.ConfigName == c.ConfigName && o.Version > c.Version && !o.Time.Before(c.Time)
+		}
+		// Before a later change, a first version is only the content that the processes have started with.
+		if c.Version == 1 && slices.ContainsFunc(changes, succeeds) {
 			continue
 		}
 		competes := func(o api.PrecedingChange) bool {
-			if o.ConfigName == c.ConfigName {
-				return follows(o) && o.Version > c.Version && o.Suspect
-			}
-			return o.Suspect && (o.Version > 1 || follows(o))
+			return o.ConfigName != c.ConfigName && o.Suspect && (o.Version > 1 || o.Time.After(c.Time))
 		}
 		versions, _ := r.from.Configs.History(c.ConfigKey()) // the problem undecryptable reports an error
 		setState(&c, versions)
-		c.Suspect = c.Suspect && severity != api.SeverityNotice && undoCommand(&c) != "" &&
-			!slices.ContainsFunc(changes, competes) && !r.isRepair(&c, versions)
-		out = append(out, c)
+		isLikeliest := c.Suspect && !slices.ContainsFunc(changes, competes) &&
+			(c.Promoted != nil || !slices.ContainsFunc(changes, succeeds)) && len(likeliest) == 0
+		c.Suspect = isLikeliest && severity != api.SeverityNotice && undoCommand(&c) != "" && !r.isRepair(&c, versions)
+		switch {
+		case isLikeliest:
+			likeliest = append(likeliest, c)
+		case c.Live || c.Promoted != nil:
+			inEffect = append(inEffect, c)
+		default:
+			replaced = append(replaced, c)
+		}
 	}
-	weight := func(c api.PrecedingChange) int {
-		return slices.Index([]bool{c.Suspect, c.Live || c.Promoted != nil, true}, true)
-	}
-	slices.SortStableFunc(out, func(a, b api.PrecedingChange) int { return weight(a) - weight(b) })
-	return out
+	return slices.Concat(likeliest, inEffect, replaced)
 }
 
 // isRepair reports whether a change is a rollback, or has replaced a version with which an instance had crashed.

@@ -71,9 +71,11 @@ func TestStatusMute_OfALimit_HidesNoRefusal(t *testing.T) {
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, url, nil)
 	require.NoError(t, err)
 	request.Close = true
-	response, err := http.DefaultClient.Do(request)
-	require.NoError(t, err)
-	require.NoError(t, response.Body.Close())
+	for range 3 {
+		response, err := http.DefaultClient.Do(request)
+		require.NoError(t, err)
+		require.NoError(t, response.Body.Close())
+	}
 	sh.Expect("status", 1, "the worst is registration-refused")
 	sh.Expect("explain 127.0.0.9", 1, "pay: 1 registration refused")
 }
