@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"sync"
 	"syscall"
+
+	"rollcall/internal/simulation"
 )
 
 // portsOf returns all ports of the node with this main port.
@@ -43,7 +45,7 @@ var givenPorts = given{ports: make(map[int]bool)}
 func freePort() (int, error) {
 	givenPorts.mu.Lock()
 	defer givenPorts.mu.Unlock()
-	if simulation != nil { // all its ports are free
+	if simulation.Active() { // all its ports are free
 		main := 12000 + 5*len(givenPorts.ports)
 		givenPorts.ports[main] = true
 		return main, nil
