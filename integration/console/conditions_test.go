@@ -13,7 +13,10 @@ func TestProblem_IsCountedInTheHeader_AndShownAtItsService(t *testing.T) {
 	n := integration.StartNode(t)
 	register(t, n, "orders", 8080, nil)
 	invalid := integration.Instance("127.0.0.1", 8081, integration.Fields{"clusterName": "a b"})
-	integration.Connect(t, n.GRPCAddr()).Register(t, integration.Service{Name: "orders"}, invalid)
+	c := integration.Connect(t, n.GRPCAddr())
+	for range 3 {
+		c.Register(t, integration.Service{Name: "orders"}, invalid)
+	}
 
 	b := open(t, n, "service?name=orders")
 	b.sees("1 problem", "Registrations are refused", "127.0.0.1:8081")

@@ -260,6 +260,9 @@ func nameProblems(notices []notice) (lines []string) {
 			lines = append(lines, "also "+n.headline()+": "+n.Data.subject())
 		}
 	}
+	if slices.ContainsFunc(notices, func(n notice) bool { return n.Type == typeStarted }) {
+		lines = append(lines, "`rollcall status` has the fixes")
+	}
 	return lines
 }
 

@@ -44,31 +44,54 @@ type announced struct {
 
 // watcher compares lists of problems with the announced ones. It has the memory of one term of the leader.
 type watcher struct {
-	present, absent map[string]time.Time // since when, by key
+	previous time.Time            // of the last list
+	present  map[string]presence  // the problems and updates that are not announced yet, by key
+	absent   map[string]time.Time // since when an announced one is not listed
+}
+
+// presence says how long a problem has been listed.
+type presence struct {
+	total  time.Duration
+	last   time.Time
+	addsUp bool // across interruptions, like the outages of a service that keeps restarting
+}
+
+// note adds a list to the presence of a problem, and reports whether that has lasted long enough.
+func (w *watcher) note(key string, addsUp bool, now time.Time) (lasting bool) {
+	p, found := w.present[key]
+	if found {
+		p.total += now.Sub(w.previous)
+	}
+	w.present[key] = presence{p.total, now, addsUp}
+	return p.total >= announceDelay
 }
 
 // observe adds the starts and ends of problems to the outbox of a bookmark.
 func (w *watcher) observe(c *Config, b *bookmark, list overview.Listing, entries audit.View) {
 	b.joinIncidents()
 	listed := slices.DeleteFunc(slices.Clone(list.Problems), func(p overview.Listed) bool { return !c.selects(eventProblem, p.Namespace) })
-	present := make(map[string]time.Time)
+	if w.present == nil {
+		w.present = make(map[string]presence)
+	}
 	var due []overview.Listed
 	for _, p := range listed {
 		a, known := b.Problems[p.Key]
 		if !p.Alarming || known && a.Data.Code == p.Code {
 			continue
 		}
-		present[p.Key] = sinceOf(w.present, p.Key, list.Time)
-		lasting := list.Time.Sub(present[p.Key]) >= announceDelay
+		lasting := w.note(p.Key, !known && problem.IsIncident(p.Code), list.Time)
 		switch {
 		case known && (lasting || problem.Rank(p.Code) < problem.Rank(a.Data.Code)): // bad news does not wait
 			b.announce(p, describe(c, p, list.Time), list.Time)
-			delete(present, p.Key)
+			delete(w.present, p.Key)
 		case !known && (lasting || hasWaited(p.Code)):
 			due = append(due, p)
 		}
 	}
-	w.present = present
+	w.previous = list.Time
+	maps.DeleteFunc(w.present, func(_ string, p presence) bool {
+		return p.last.Before(list.Time) && (!p.addsUp || list.Time.Sub(p.last) >= history.Steady)
+	})
 	maps.DeleteFunc(b.Problems, func(key string, a announced) bool { // after a change of the file; they have not ended
 		return key != furtherProblems && !c.selects(eventProblem, a.Data.Namespace)
 	})
@@ -80,6 +103,7 @@ func (w *watcher) observe(c *Config, b *bookmark, list overview.Listing, entries
 	for _, p := range due {
 		if _, known := b.Problems[p.Key]; !known {
 			b.announce(p, describe(c, p, list.Time), list.Time)
+			delete(w.present, p.Key)
 		}
 	}
 }

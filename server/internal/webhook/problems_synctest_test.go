@@ -49,11 +49,11 @@ func TestProblem_IsAnnouncedAfterAMinute_AndEndedOnlyByEvidence(t *testing.T) {
 		notice := outageOf("quiet")
 		notice.Alarming = false
 		f.show(50*time.Second, outageOf("orders"), notice)
-		f.show(48*time.Second, notice)
+		f.show(228*time.Second, notice)
 		require.Empty(t, f.take())
 
 		f.show(80*time.Second, outageOf("orders"))
-		require.Equal(t, []string{header + "00:02:40 warning no-instances: orders: n2 cannot write to its log\nchanged before: a.yaml, version 2" +
+		require.Equal(t, []string{header + "00:05:40 warning no-instances: orders: n2 cannot write to its log\nchanged before: a.yaml, version 2" +
 			"\nfix: to undo version 2 of a.yaml, run `undo`" + link}, f.take())
 		f.add(&raftstore.AuditLine{Collection: consistency.CollectionBackups})
 		f.elect()
@@ -65,7 +65,7 @@ func TestProblem_IsAnnouncedAfterAMinute_AndEndedOnlyByEvidence(t *testing.T) {
 
 		f.with(func() { f.listing.Silent = []string{"n1"} })
 		pass(history.Steady + 30*time.Second)
-		require.Equal(t, []string{header + "00:12:00 a problem is over after 10m20s (4 in traffic). It was: orders: n2 cannot write to its log" + link}, f.take())
+		require.Equal(t, []string{header + "00:15:00 a problem is over after 10m20s (4 in traffic). It was: orders: n2 cannot write to its log" + link}, f.take())
 	})
 }
 
@@ -106,7 +106,7 @@ func TestProblem_OfThousandsOnlySomeAreAnnounced_AndBeforeChanges(t *testing.T) 
 		f.refuse(0, "")
 		pass(time.Minute)
 		messages := f.take()
-		require.Regexp(t, `(?s)no-instances: service-0: .*\nalso warning no-instances: .*\nand \d\d more changes( by the same author)?$`, messages[0])
+		require.Regexp(t, `(?s)no-instances: service-0: .*\nalso warning no-instances: .*\n.rollcall status. has the fixes\nand \d\d more changes( by the same author)?$`, messages[0])
 		for n := range maxAnnounced {
 			require.Regexp(t, fmt.Sprintf(`service-%d\b`, n), fmt.Sprint(messages))
 		}
@@ -132,6 +132,17 @@ func TestIncident_IsUpdated_AndOverOnlyAfterARecovery(t *testing.T) {
 		f.with(func() { f.service.InTraffic = 1 })
 		f.show(3 * time.Minute)
 		require.Regexp(t, `is no longer reported after \S+ although the service has not recovered \(1 of 4 in traffic\)`, f.take()[0])
+	})
+}
+
+func TestIncident_ShortOutagesAddUp(t *testing.T) {
+	t.Parallel()
+	withCluster(t, standard, "", func(t *testing.T, f *fixture) {
+		for range 3 {
+			f.show(40*time.Second, outageOf("orders"))
+			f.show(15 * time.Second)
+		}
+		require.Equal(t, []string{"problem.started orders"}, f.summary())
 	})
 }
 

@@ -67,6 +67,11 @@ func muteProblem(q *request, _ none, r api.MuteRequest) (api.Mute, error) {
 	case errors.Is(err, overview.ErrNoWarning):
 		const hint = "a mute applies only to the warnings that rollcall status shows now"
 		return m, &api.Error{Code: api.CodeNotFound, Text: fmt.Sprintf("there is no warning %s to mute", r.Code), Hint: hint}
+	case errors.Is(err, overview.ErrNotMuted) && r.Subject != "":
+		return m, &api.Error{
+			Code: api.CodeNotFound, Hint: "check the name, the group and the namespace; rollcall audit --kind mute lists the mutes",
+			Text: fmt.Sprintf("there is no mute of %s for %q in the namespace %q", r.Code, naming.Clip(r.Subject), naming.Clip(subject.Namespace)),
+		}
 	case errors.Is(err, overview.ErrNotMuted):
 		const hint = "it may have expired; rollcall status marks the muted warnings"
 		return m, &api.Error{Code: api.CodeNotFound, Text: fmt.Sprintf("there is no mute of %s", r.Code), Hint: hint}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/naming"
 )
 
@@ -38,8 +39,8 @@ func (s *service) effectOf(p *publication, k naming.ServiceKey, now time.Time) (
 		failed := last.isLooping(now) || last.Open && (last.isCrash() || emptied)
 		n := slices.IndexFunc(all, func(d *departure) bool { return p.precedes(d.At) })
 		switch {
-		case n >= 0 && p.Sent[k].of(instance) > Unsure && all[n].At.Sub(p.Time) <= justAfter:
-			e.add(p, all[:n], all[n:], failed, now)
+		case n >= 0 && p.Sent[k].of(instance) > Unsure && p.justPrecedes(all[n]):
+			e.add(p, all[:n], all[n:], failed, s.restartsAgain(all[n:], now))
 		case failed && n >= 0:
 			e.failed[instance] = all[n]
 		case failed:
@@ -49,14 +50,34 @@ func (s *service) effectOf(p *publication, k naming.ServiceKey, now time.Time) (
 	return e
 }
 
+func (p *publication) justPrecedes(d *departure) bool {
+	return p.precedes(d.At) && d.At.Sub(p.Time) <= justAfter
+}
+
+// restartsAgain reports whether an instance has kept departing soon after its return. A restart to apply a further
+// publication does not count, nor does the end of a job, which is an outage.
+func (s *service) restartsAgain(departures []*departure, now time.Time) bool {
+	for n, d := range departures[1:] {
+		previous := departures[n]
+		if d.At.Sub(previous.Returned) >= Steady {
+			break
+		}
+		applies := slices.ContainsFunc(s.received, func(p *publication) bool { return p.Time.After(previous.At) && p.precedes(d.At) })
+		if !applies && (d.isCrash() || d.Remaining > 0) {
+			return now.Sub(departures[len(departures)-1].At) < restartQuiet
+		}
+	}
+	return false
+}
+
 // add judges a recipient by its departures before and after the publication. failed is the result without it.
-func (e *effect) add(p *publication, before, after []*departure, failed bool, now time.Time) {
-	first, last := after[0], after[len(after)-1]
+func (e *effect) add(p *publication, before, after []*departure, failed, restarts bool) {
+	first := after[0]
 	deploying := first.Arrived.After(p.Time)
 	if first.Open && !deploying {
 		e.left, failed = append(e.left, first), true
 	}
-	if len(after) > 1 && after[1].At.Sub(first.Returned) < Steady && now.Sub(last.At) < restartQuiet && !deploying {
+	if restarts && !deploying {
 		e.repeated, failed = append(e.repeated, first), true
 	}
 	if !failed {
@@ -81,34 +102,40 @@ func (e *effect) isLoss(inTraffic int, now time.Time) bool {
 	return (lost.Count > remaining || halfCrashed) && now.Sub(lost.Since) >= lossDelay
 }
 
-// isStrong reports whether the effect justifies an undo: most failed instances have crashed just after the
-// publication. If the application is always killed, that may be a scale-down, so it must also be down or restarting.
-func (e *effect) isStrong(s *service) bool {
+// isStrong reports whether the effect justifies an undo. Most failed instances must have crashed just after the
+// publication, and that must not look like a deployment. running counts the recipients that are well.
+func (e *effect) isStrong(s *service, running int, now time.Time) bool {
 	if 2*len(e.crashed) <= len(e.failed) {
 		return false
 	}
 	first := slices.MinFunc(e.crashed, func(a, b *departure) int { return a.At.Compare(b.At) })
-	return !first.Habit.isKilled() || s.isDown() || len(e.repeated) > 0
+	switch {
+	case len(e.repeated) > 0, s.crashLoop(now).Count > 0:
+		return true
+	case first.Habit.isKilled():
+		return s.isDown() && now.Sub(first.At) >= lossDelay
+	}
+	return len(e.crashed) > running
 }
 
-// spreadLocked returns the recipients of a publication that are healthy, and those that have failed after it.
-func (t *Tracker) spreadLocked(p *publication) (healthy []naming.ServiceKey, failing []*service) {
+// spreadLocked returns the recipients of a publication that have survived it, and those that have failed just after it.
+func (t *Tracker) spreadLocked(p *publication) (survivors []naming.ServiceKey, failing []*service) {
 	for k, r := range p.Sent {
 		switch s := t.all[k]; {
 		case s == nil || !r.Certain:
-		case s.departedAfter(p) && s.mayBeFailing():
+		case s.last(p.justPrecedes) != nil && s.mayBeFailing():
 			failing = append(failing, s)
-		case s.Timeline.InTraffic > 0:
-			healthy = append(healthy, k)
+		default:
+			survivors = append(survivors, k)
 		}
 	}
-	return healthy, failing
+	return survivors, failing
 }
 
 // mostSurvivedLocked reports whether most services, or most clients, have received a publication without harm. The
 // clients count too, because those that share a host cannot be matched with their services.
 func (t *Tracker) mostSurvivedLocked(p *publication) bool {
-	healthy, failing := t.spreadLocked(p)
+	survivors, failing := t.spreadLocked(p)
 	processes := 0
 	for _, s := range failing {
 		processes += s.Timeline.InTraffic
@@ -118,7 +145,7 @@ func (t *Tracker) mostSurvivedLocked(p *publication) bool {
 			}
 		}
 	}
-	return len(healthy) > len(failing) || p.Readers > 2*processes
+	return len(survivors) > len(failing) || p.Readers > 2*processes
 }
 
 // ChangedBefore returns the publications that the failed instances of a service were sent before they departed, without
@@ -138,13 +165,13 @@ func (t *Tracker) ChangedBefore(k naming.ServiceKey, visible func(naming.Service
 		if c.Lost.Sent == 0 {
 			continue
 		}
-		healthy, _ := t.spreadLocked(p)
-		for _, other := range healthy {
-			if other != k && (visible == nil || visible(other)) {
+		survivors, _ := t.spreadLocked(p)
+		for _, other := range survivors {
+			if other != k && t.all[other].Timeline.InTraffic > 0 && (visible == nil || visible(other)) {
 				c.HealthyServices++
 			}
 		}
-		c.Suspect = e.isStrong(s) && !t.mostSurvivedLocked(p)
+		c.Suspect = e.isStrong(s, c.Remaining.Sent, time.Now()) && !t.mostSurvivedLocked(p)
 		out = append(out, c)
 	}
 	slices.SortFunc(out, func(a, b api.PrecedingChange) int {
@@ -163,7 +190,7 @@ func (t *Tracker) CrashedWith(v Version, by time.Time) bool {
 	}
 	for k, r := range p.Sent {
 		crashed := func(d *departure) bool {
-			return d.isCrash() && p.precedes(d.At) && d.At.Sub(p.Time) <= justAfter && !d.At.After(by) && r.of(d.Instance) > Unsure
+			return d.isCrash() && p.justPrecedes(d) && !d.At.After(by) && r.of(d.Instance) > Unsure
 		}
 		if s := t.departed[k]; s != nil && s.last(crashed) != nil {
 			return true
@@ -188,9 +215,12 @@ func (p *publication) describe(r *receipts, failed map[naming.InstanceKey]*depar
 	}
 	for instance, d := range failed {
 		how := r.of(instance)
-		if d == nil {
+		switch {
+		case d == nil:
 			how = 0
-		} else if how > Unsure {
+		case how == 0 && d.Cause == consistency.CauseNodeLost: // only that node knew
+			how = Unsure
+		case how > Unsure:
 			c.LeadMs = min(c.LeadMs, d.At.Sub(p.Time).Milliseconds())
 		}
 		count(&c.Lost, how)

@@ -49,7 +49,8 @@ func (t *Tracker) troublesLocked(k naming.ServiceKey, s *service) []Trouble {
 	for _, p := range s.received {
 		e := s.effectOf(p, k, now)
 		lost := summarize(e.left)
-		loss.Certain = loss.Certain || slices.ContainsFunc(e.left, (*departure).isCrash)
+		// A first version may be only what the instances were started with.
+		loss.Certain = loss.Certain || slices.ContainsFunc(e.left, (*departure).isCrash) || len(e.crashed) > 0 && p.Version.Number > 1
 		isLoss, isLoop := !loss.isWarning() && e.isLoss(s.Timeline.InTraffic, now), loop.Count == 0 && len(e.repeated) > 0
 		if !isLoss && !isLoop || t.mostSurvivedLocked(p) {
 			continue

@@ -2,6 +2,7 @@ package history
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -275,6 +276,59 @@ func TestChangedBefore_APublicationDuringACrashLoopIsNoSuspect(t *testing.T) {
 		pass(2 * restartQuiet)
 		require.Equal(t, []int64{4}, suspectsAfter(4, 3))
 	})
+}
+
+func TestTracker_WeighsAPublication(t *testing.T) {
+	restart := func(f *fixture, ports ...int) {
+		f.end(consistency.CauseClient, ports...)
+		f.register(ports...)
+	}
+	for name, c := range map[string]struct {
+		then    func(*fixture, *Tracker)
+		want    string
+		suspect bool
+	}{
+		"two restarts": {want: "[instances-restarting 1 of 4]", then: func(f *fixture, _ *Tracker) {
+			restart(f, 1)
+			restart(f, 1)
+		}},
+		"one restart after each of two publications": {want: "[]", then: func(f *fixture, n1 *Tracker) {
+			restart(f, 1)
+			send(n1, 3, 1)
+			restart(f, 1)
+		}},
+		"two runs of a job": {want: "[]", then: func(f *fixture, _ *Tracker) {
+			restart(f, 1, 2, 3, 4)
+			restart(f, 1, 2, 3, 4)
+		}},
+		"the green half runs well": {want: "[instances-lost 2 of 2]", then: func(f *fixture, _ *Tracker) { f.crash(1, 2) }},
+		"an autoscaler comes first": {want: "[instances-lost 4 of 1]", suspect: true, then: func(f *fixture, _ *Tracker) {
+			pass(time.Second)
+			f.register(5)
+			f.crash(1, 2, 3, 4)
+		}},
+		"other recipients stop later": {want: "[instances-lost 3 of 1]", then: func(f *fixture, n1 *Tracker) {
+			for _, other := range []string{"a", "b"} {
+				f.publish(named(other), "p", 0, at(1))
+				receive(n1, Version{named("orders.yaml"), 2}, named(other), 1, ByConnection)
+				defer f.publish(named(other), "p", consistency.CauseClient)
+			}
+			f.crash(1, 2, 3)
+			pass(2 * justAfter)
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, func(t *testing.T, f *fixture) {
+				n1 := f.start("n1")
+				f.register(1, 2, 3, 4)
+				send(n1, 2, 1, 2, 3, 4)
+				c.then(f, n1)
+				pass(lossDelay)
+				require.Equal(t, c.want, fmt.Sprint(troubles(n1)))
+				require.Equal(t, c.suspect, slices.ContainsFunc(n1.ChangedBefore(orders(), nil), func(c api.PrecedingChange) bool { return c.Suspect }))
+			})
+		})
+	}
 }
 
 // No registry can tell these scenes from others with the opposite meaning. The manual lists the results.

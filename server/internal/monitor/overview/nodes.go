@@ -82,8 +82,9 @@ func outOfFiles(shares []fanout.Answer[share]) (names []string) {
 }
 
 // ignoreLackOfFiles discards the symptoms of some nodes that can open neither files nor connections: their complaints
-// about peers and secrets, and the complaints of peers about them.
+// about peers and files, and the complaints of peers about them.
 func ignoreLackOfFiles(nodes []api.NodeState, shares []fanout.Answer[share], names []string) {
+	symptoms := []api.ProblemCode{api.ProblemNodeUnreachable, api.ProblemNodeSecret, "reload-failed", "write-failed"}
 	lacksFiles := func(name string) bool { return slices.Contains(names, name) }
 	for k, n := range nodes {
 		if lacksFiles(n.Name) {
@@ -94,7 +95,7 @@ func ignoreLackOfFiles(nodes []api.NodeState, shares []fanout.Answer[share], nam
 		concerns := func(peer string) bool { return lacksFiles(s.Node) || lacksFiles(peer) }
 		shares[k].Value.Unreached = slices.DeleteFunc(s.Value.Unreached, concerns)
 		shares[k].Value.Conditions = slices.DeleteFunc(s.Value.Conditions, func(c problem.Condition) bool {
-			return concerns(c.Subject.Node) && (c.Code == api.ProblemNodeUnreachable || c.Code == api.ProblemNodeSecret)
+			return concerns(c.Subject.Node) && slices.Contains(symptoms, c.Code)
 		})
 	}
 }

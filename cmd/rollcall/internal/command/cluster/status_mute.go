@@ -33,7 +33,8 @@ change the exit code. A warning with that code about another service, node or fi
 Problems with the severity failing or degraded cannot be muted.
 
 SUBJECT limits the mute to one service, configuration, node or webhook. A service need not have the warning now,
-so you can declare that a job may be without instances. Mutes add up, and --for 0 without SUBJECT ends all of a code.`,
+if it has run within a day. So you can declare that a job may be without instances.
+Mutes add up, and --for 0 without SUBJECT ends all of a code.`,
 		Example: `  rollcall status mute old-drain --for 72h
   rollcall status mute no-instances nightly-report --namespace prod --for 8760h
   rollcall status mute old-drain --for 0`,
@@ -53,6 +54,8 @@ so you can declare that a job may be without instances. Mutes add up, and --for 
 				if group, name, grouped := naming.SplitGrouped(r.Subject); grouped && name != "" {
 					r.Group, r.Subject = group, name
 				}
+			} else if c.Flags().Changed("namespace") || c.Flags().Changed("group") {
+				cli.Printf(c.ErrOrStderr(), "warning: without SUBJECT, this applies to all namespaces and groups\n")
 			}
 			m, err := cl.Mute(c.Context(), r)
 			if err != nil {
