@@ -14,7 +14,7 @@ import (
 func (n *Node) watchState(state func() api.NodeState) {
 	table := problem.TableOf(n.log)
 	n.add("conditions", table.Start, table.Close)
-	table.Watch(n.reportOpenFiles)
+	table.Watch(n.openFilesProbe())
 	table.Watch(func() {
 		s := state()
 		problem.NoLeader.Set(n.log, problem.Self(), errorOf(s.NoLeader))

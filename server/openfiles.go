@@ -2,8 +2,8 @@ package server
 
 import (
 	"errors"
-	"os"
 	"syscall"
+	"time"
 
 	"github.com/prometheus/procfs"
 
@@ -13,6 +13,17 @@ import (
 
 // spareFiles is the number of free files below which the node's own work begins to fail.
 const spareFiles = 8
+
+// openFilesProbe returns reportOpenFiles with a limit of 1% of a CPU. Before Linux 6.2, counting lists all files.
+func (n *Node) openFilesProbe() func() {
+	var next time.Time
+	return func() {
+		if began := time.Now(); !began.Before(next) {
+			n.reportOpenFiles()
+			next = began.Add(min(100*time.Since(began), 10*time.Second))
+		}
+	}
+}
 
 // reportOpenFiles reports that the process is near its limit of open files, or has reached it.
 func (n *Node) reportOpenFiles() {
@@ -31,7 +42,7 @@ func (n *Node) reportOpenFiles() {
 
 // countOpenFiles fails on a system without /proc.
 func countOpenFiles() (uint64, error) {
-	self, err := procfs.NewProc(os.Getpid())
+	self, err := procfs.Self()
 	if err != nil {
 		return 0, err
 	}

@@ -35,15 +35,18 @@ type Trouble struct {
 func (t *Tracker) Troubles() (out []Trouble) {
 	t.lockCurrent()
 	defer t.mu.Unlock()
+	harmless := make(map[*publication]bool)
 	for k, s := range t.departed {
-		if found := t.troublesLocked(k, s); len(found) > 0 && t.Called(k) {
+		if found := t.troublesLocked(k, s, harmless); len(found) > 0 && t.Called(k) {
 			out = append(out, found...)
 		}
 	}
 	return out
 }
 
-func (t *Tracker) troublesLocked(k naming.ServiceKey, s *service) []Trouble {
+// troublesLocked judges one service. harmless keeps the results of mostSurvivedLocked, because thousands of services
+// can fail after the same publication.
+func (t *Tracker) troublesLocked(k naming.ServiceKey, s *service, harmless map[*publication]bool) []Trouble {
 	now := time.Now()
 	loss, loop := s.loss(now), s.crashLoop(now)
 	for _, p := range s.received {
@@ -52,13 +55,16 @@ func (t *Tracker) troublesLocked(k naming.ServiceKey, s *service) []Trouble {
 		// A first version may be only what the instances were started with.
 		loss.Certain = loss.Certain || slices.ContainsFunc(e.left, (*departure).isCrash) || len(e.crashed) > 0 && p.Version.Number > 1
 		isLoss, isLoop := !loss.isWarning() && e.isLoss(s.Timeline.InTraffic, now), loop.Count == 0 && len(e.repeated) > 0
-		if !isLoss && !isLoop || t.mostSurvivedLocked(p) {
+		if !isLoss && !isLoop {
 			continue
 		}
-		if isLoss {
+		if _, known := harmless[p]; !known {
+			harmless[p] = t.mostSurvivedLocked(p)
+		}
+		if isLoss && !harmless[p] {
 			loss, loss.Certain = lost, true
 		}
-		if isLoop {
+		if isLoop && !harmless[p] {
 			loop = summarize(e.repeated)
 		}
 	}
@@ -165,7 +171,7 @@ func (t *Tracker) dismissHere(_ context.Context, k naming.ServiceKey) (troubled 
 	t.lockCurrent()
 	defer t.mu.Unlock()
 	if s := t.departed[k]; s != nil {
-		troubled = len(t.troublesLocked(k, s)) > 0
+		troubled = len(t.troublesLocked(k, s, make(map[*publication]bool))) > 0
 		t.departures -= len(s.Departures)
 		t.touchLocked(k).Departures = nil
 	}

@@ -122,7 +122,9 @@ func (m *Matcher) markOlder(line *api.Timeline, name api.ConfigName) {
 		if v.Rule.Name() != "" || at.Before(line.Start) || line.Now.Sub(at) < history.Window {
 			continue
 		}
-		marked := slices.ContainsFunc(line.Marks, func(o api.TimelineMark) bool { return o.Version == v.Number && *o.Config == name })
+		marked := slices.ContainsFunc(line.Marks, func(o api.TimelineMark) bool {
+			return o.Config != nil && *o.Config == name && o.Version == v.Number
+		})
 		if !marked && line.Buckets[int(at.Sub(line.Start).Seconds())/line.StepSeconds].High > 0 {
 			line.Marks = append(line.Marks, api.TimelineMark{Kind: api.MarkPublication, Time: at, Count: 1, Config: &name, Version: v.Number})
 		}
