@@ -24,4 +24,5 @@ func TestOpenFiles_ANodeReportsItsOwnLimit(t *testing.T) {
 	problemtest.AwaitEnd(t, status, api.ProblemNodeUnreachable)
 	require.NoError(t, unix.Prlimit(pid, unix.RLIMIT_NOFILE, &limit, nil))
 	problemtest.AwaitEnd(t, status, "port-closed")
+	require.Empty(t, problemtest.Find(status(), api.ProblemNodeSecret))
 }

@@ -14,30 +14,39 @@ import (
 // spareFiles is the number of free files below which the node's own work begins to fail.
 const spareFiles = 8
 
+// filesRecovery is the time in which the other parts repeat what has failed for lack of files.
+const filesRecovery = 15 * time.Second
+
 // openFilesProbe returns reportOpenFiles with a limit of 1% of a CPU. Before Linux 6.2, counting lists all files.
 func (n *Node) openFilesProbe() func() {
-	var next time.Time
+	var next, lastExhausted time.Time
 	return func() {
 		if began := time.Now(); !began.Before(next) {
-			n.reportOpenFiles()
+			exhausted := n.reportOpenFiles()
 			next = began.Add(min(100*time.Since(began), 10*time.Second))
+			if exhausted {
+				lastExhausted = began
+			} else if began.Sub(lastExhausted) >= filesRecovery {
+				problem.FilesExhausted.Set(n.log, problem.Self(), nil)
+			}
 		}
 	}
 }
 
 // reportOpenFiles reports that the process is near its limit of open files, or has reached it.
-func (n *Node) reportOpenFiles() {
+func (n *Node) reportOpenFiles() (exhausted bool) {
 	limit := access.MaxFiles()
 	open, err := countOpenFiles()
-	var near, reached error
+	var near error
 	switch {
 	case errors.Is(err, syscall.EMFILE), err == nil && open+spareFiles > limit:
-		reached = syscall.EMFILE
+		exhausted = true
+		problem.FilesExhausted.Raise(n.log, problem.Self(), "limit", limit)
 	case err == nil && open >= limit/5*4:
 		near = syscall.EMFILE
 	}
 	problem.FilesScarce.Set(n.log, problem.Self(), near, "open", open, "limit", limit)
-	problem.FilesExhausted.Set(n.log, problem.Self(), reached, "limit", limit)
+	return exhausted
 }
 
 // countOpenFiles fails on a system without /proc.

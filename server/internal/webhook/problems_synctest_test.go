@@ -135,6 +135,21 @@ func TestIncident_IsUpdated_AndOverOnlyAfterARecovery(t *testing.T) {
 	})
 }
 
+func TestProblem_AMassOutageKeepsItsFix_BehindOtherNews(t *testing.T) {
+	t.Parallel()
+	withCluster(t, "slack", "", func(t *testing.T, f *fixture) {
+		var all []overview.Listed
+		for n := range 14 {
+			all = append(all, incidentOf(fmt.Sprint("a", n), api.ProblemInstancesLost), outageOf(fmt.Sprint("b", n)))
+		}
+		f.refuse(503, "")
+		f.show(70*time.Second, all...)
+		f.refuse(0, "")
+		pass(2 * time.Minute)
+		require.Regexp(t, `no-instances: b0: .*\nchanged before: .*\nfix: `, fmt.Sprint(f.take()))
+	})
+}
+
 func TestIncident_ShortOutagesAddUp(t *testing.T) {
 	t.Parallel()
 	withCluster(t, standard, "", func(t *testing.T, f *fixture) {

@@ -66,8 +66,10 @@ func oneMessage(notices iter.Seq[notice]) iter.Seq[notice] {
 				proposals++
 			}
 			if n.Type == typeStarted || n.Type == typeEnded {
+				// Other news gets a message of its own, so that its first problem has space for the details.
+				isOtherNews := len(problems) > 1 && n.Data.Code != "" && n.headline() != problems[len(problems)-1].headline()
 				problems = append(problems, n)
-				if len(strings.Join(nameProblems(problems), "\n")) > maxNamesBytes {
+				if isOtherNews || len(strings.Join(nameProblems(problems), "\n")) > maxNamesBytes {
 					return
 				}
 			}
