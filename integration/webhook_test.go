@@ -202,7 +202,7 @@ func TestWebhook_TellsTheIncidentOfTheDemoInFourMessages(t *testing.T) {
 	pause(t, secs(15)) // the nodes read the file every ten seconds
 
 	d.RequirePaste(t, incident[0])
-	receiver.await(t, secs(120), "text", "no-instances")
+	receiver.await(t, secs(120), "text", "fix: to undo version 2")
 	d.RequirePaste(t, incident[2])
 	receiver.await(t, secs(240), "text", "is over")
 	pause(t, secs(30))

@@ -224,6 +224,23 @@ func TestIncident_AfterARestoreOfTheBadVersion_DoesNotSuggestUndoingItsRepair(t 
 	})
 }
 
+func TestIncident_ProcessesThatCrashAtTheirStart_AreNoSurvivors(t *testing.T) {
+	simulation.Run(t, func(t *testing.T) {
+		n := runNode(t, nodeConfig(t))
+		connectAndCall(t, n, wire.TypeSubscribeService, subscribeToOrders)
+		publishOrdersYAML(t, n, "pool: 5", appconfig.Rule{})
+		process := connectAndCall(t, n, wire.TypeInstance, registration("orders", 1))
+		publishOrdersYAML(t, n, "pool: 0", appconfig.Rule{})
+		for range 10 {
+			process.mustCall(t, n, wire.TypeConfigQuery, readOrdersYAML)
+			require.NoError(t, process.conn.Close())
+			<-time.After(2 * time.Second)
+			process = connectRawCaller(t, n)
+		}
+		require.Contains(t, awaitChange(t, n, api.ProblemNoInstances).Remedy, "rollback")
+	})
+}
+
 func TestIncident_NamesTheBatchOfAChange(t *testing.T) {
 	simulation.Run(t, func(t *testing.T) {
 		n := runNode(t, nodeConfig(t))

@@ -136,16 +136,17 @@ func (t *Tracker) spreadLocked(p *publication) (survivors []naming.ServiceKey, f
 // clients count too, because those that share a host cannot be matched with their services.
 func (t *Tracker) mostSurvivedLocked(p *publication) bool {
 	survivors, failing := t.spreadLocked(p)
-	processes := 0
+	running, departed := 0, 0
 	for _, s := range failing {
-		processes += s.Timeline.InTraffic
+		running += s.Timeline.InTraffic
 		for _, d := range s.Departures {
 			if p.precedes(d.At) {
-				processes++
+				departed++
 			}
 		}
 	}
-	return len(survivors) > len(failing) || p.Readers > 2*processes
+	others := p.Readers - running
+	return len(survivors) > len(failing) || others > running+departed
 }
 
 // ChangedBefore returns the publications that the failed instances of a service were sent before they departed, without

@@ -43,7 +43,7 @@ type publication struct {
 	Author  string
 	Release string
 	Removed bool
-	Readers int // clients that are known to have read it
+	Readers int // the most running clients that were known to have read it
 	Sent    map[naming.ServiceKey]*receipts
 }
 

@@ -45,6 +45,12 @@ func hostsOf(clients []*client) map[string]*host {
 	return hosts
 }
 
+// countReaders returns the number of clients that have read a version, and have not ended. Each attempt of an
+// application that crashes at its start would be a further one.
+func (h *host) countReaders(v history.Version) int {
+	return len(slices.DeleteFunc(slices.Clone(h.readers[v]), func(c *client) bool { return c.Closed > 0 }))
+}
+
 // match returns the publishers that got a version of some age; 0: it is older than all clients. Unless the survey is
 // complete, an address may have publishers that are not known.
 func (h *host) match(v history.Version, age time.Duration, complete bool) map[*client]history.Receipt {

@@ -174,10 +174,10 @@ func (m *Matcher) match(ctx context.Context, addresses []string) map[history.Ver
 		hosts, failures := m.survey(ctx, surveyQuestion{Addresses: batch})
 		complete := len(m.running(failures)) == 0
 		for _, h := range hosts {
-			for v, readers := range h.readers {
+			for v := range h.readers {
 				if published, ok := recent[v]; ok {
 					found[v] = cmp.Or(found[v], &reach{recipients: history.Recipients{}})
-					found[v].add(len(readers), h.match(v, asked.Sub(published), complete))
+					found[v].add(h.countReaders(v), h.match(v, asked.Sub(published), complete))
 				}
 			}
 		}
