@@ -13,6 +13,8 @@ import (
 const (
 	// justAfter is how soon after a publication a departure counts as evidence against it.
 	justAfter = time.Minute
+	// nodeGrace covers the default time until the instances of a lost node are removed.
+	nodeGrace = time.Minute
 	// Steady is how long an instance must stay before it counts as recovered.
 	Steady = 2 * time.Minute
 )
@@ -39,8 +41,10 @@ func (s *service) effectOf(p *publication, k naming.ServiceKey, now time.Time) (
 		failed := last.isLooping(now) || last.Open && (last.isCrash() || emptied)
 		n := slices.IndexFunc(all, func(d *departure) bool { return p.precedes(d.At) })
 		switch {
-		case n >= 0 && p.Sent[k].of(instance) > Unsure && p.justPrecedes(all[n]):
+		case n >= 0 && p.justPrecedes(all[n]) && p.Sent[k].of(instance) > Unsure:
 			e.add(p, all[:n], all[n:], failed, s.restartsAgain(all[n:], now))
+		case failed && n >= 0 && last.At.Sub(p.Time) <= justAfter+nodeGrace && last.Cause == consistency.CauseNodeLost:
+			e.failed[instance], e.left = last, append(e.left, last) // only its node knew whether it has received it
 		case failed && n >= 0:
 			e.failed[instance] = all[n]
 		case failed:

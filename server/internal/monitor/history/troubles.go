@@ -103,7 +103,7 @@ func (s *service) loss(now time.Time) Trouble {
 	needed := fewEnds
 	for n := range s.Departures {
 		switch d := &s.Departures[n]; {
-		case d.isCrash() && d.Open:
+		case d.endedAlone() && d.Open:
 			open = append(open, d)
 			lasting = lasting || len(open) > max(d.Remaining, s.Timeline.InTraffic) && now.Sub(d.At) >= lossDelay
 		case !d.isCrash() && len(open) > 0 && d.At.Sub(open[len(open)-1].At) < lossDelay:

@@ -72,7 +72,7 @@ func TestTracker_OnlyUnannouncedEndsLeaveVacancies(t *testing.T) {
 		"expired":      {cause: consistency.CauseHeartbeatExpired, lost: true},
 		"deregistered": {cause: consistency.CauseClient},
 		"removed":      {cause: consistency.CauseOperator},
-		"node lost":    {cause: consistency.CauseNodeLost, lost: true},
+		"node lost":    {cause: consistency.CauseNodeLost},
 		"unhealthy": {lost: true, cause: consistency.CauseHeartbeatExpired, before: func(f *fixture) {
 			change(f, func(i *naming.Instance) { i.Healthy = false })
 		}},
@@ -302,6 +302,10 @@ func TestTracker_WeighsAPublication(t *testing.T) {
 			restart(f, 1, 2, 3, 4)
 		}},
 		"the green half runs well": {want: "[instances-lost 2 of 2]", then: func(f *fixture, _ *Tracker) { f.crash(1, 2) }},
+		"two end with their node": {want: "[instances-lost 3 of 1]", suspect: true, then: func(f *fixture, _ *Tracker) {
+			f.crash(1)
+			f.end(consistency.CauseNodeLost, 2, 3)
+		}},
 		"an autoscaler comes first": {want: "[instances-lost 4 of 1]", suspect: true, then: func(f *fixture, _ *Tracker) {
 			pass(time.Second)
 			f.register(5)
