@@ -52,6 +52,8 @@ type departure struct {
 	Open      bool      // neither it nor another instance has taken its place
 	Returned  time.Time // zero: it has not
 	Loop      time.Time // the first crash of its crash loop; zero: it is in none
+
+	replacement *consistency.Key // the registration that has closed it; see [service.reconnected]
 }
 
 // isCrash reports whether the instance has ended without deregistering.
@@ -89,6 +91,11 @@ func (s *service) byInstance() map[naming.InstanceKey][]*departure {
 }
 
 func (s *service) depart(d departure) {
+	for n, o := range s.Departures {
+		if o.replacement != nil && o.replacement.Instance == d.Instance { // its later entries are not older
+			s.Departures[n].replacement = nil
+		}
+	}
 	d.Remaining, d.Habit, d.Arrived, d.Open = uncounted, s.Habit, s.Arrived, true
 	if d.endedAlone() {
 		if before := s.last(func(o *departure) bool { return o.Instance == d.Instance }); before != nil && before.isLooping(d.At) {
@@ -103,8 +110,8 @@ func (s *service) depart(d departure) {
 }
 
 // arrive records a registration. It closes its own departure, or else the newest open one.
-func (s *service) arrive(k naming.InstanceKey, now time.Time, reconnected bool) {
-	d := s.last(func(d *departure) bool { return d.Instance == k && d.Returned.IsZero() })
+func (s *service) arrive(k consistency.Key, now time.Time, reconnected bool) {
+	d := s.last(func(d *departure) bool { return d.Instance == k.Instance && d.Returned.IsZero() })
 	switch {
 	case d != nil:
 		d.Returned = now
@@ -118,7 +125,17 @@ func (s *service) arrive(k naming.InstanceKey, now time.Time, reconnected bool) 
 		d = s.last(func(d *departure) bool { return d.Open })
 	}
 	if d != nil {
-		d.Open = false
+		d.Open, d.replacement = false, new(k)
+	}
+}
+
+// reconnected records that a client has left an entry behind for another connection. If that entry is older than the
+// one that has closed a departure, the instance was no replacement.
+func (s *service) reconnected(old consistency.Key) {
+	d := s.last(func(d *departure) bool { return d.replacement != nil && d.replacement.Instance == old.Instance })
+	if d != nil {
+		d.Open = d.Returned.IsZero() && d.replacement.Publisher != old.Publisher
+		d.replacement = nil
 	}
 }
 

@@ -111,6 +111,7 @@ func (t *Tracker) applyLocked(c *change) {
 	case c.Collection != "":
 		s.markDrain(c)
 	case c.Cause == consistency.CauseRegisteredElsewhere:
+		s.reconnected(c.Key)
 	case c.After == nil:
 		t.removedLocked(s, c, at)
 	case c.Cause == consistency.CauseHeartbeatExpired:
@@ -119,7 +120,7 @@ func (t *Tracker) applyLocked(c *change) {
 		}
 		s.overdue[c.Instance] = at
 	case c.Before == nil && c.After.Ephemeral:
-		s.arrive(c.Instance, c.at, t.moved[c.instance()] || t.isDoubled(s, c))
+		s.arrive(c.Key, c.at, t.moved[c.instance()] || t.isDoubled(s, c))
 	}
 }
 

@@ -112,6 +112,29 @@ func TestTracker_AClientThatReconnectsFillsNoVacancy(t *testing.T) {
 	})
 }
 
+// The store can have removed the old entry already, while that change is still on its way to the queue.
+func TestTracker_AReconnectionThatShowsLateFillsNoVacancy(t *testing.T) {
+	run(t, func(t *testing.T, f *fixture) {
+		n1 := f.start("n1")
+		f.register(1, 2, 3, 4)
+		f.crash(1, 2, 3)
+		apply := func(publisher string, port int, c consistency.Change) {
+			c.Key = consistency.Key{Service: orders(), Publisher: publisher, Instance: at(port).Key()}
+			n1.Watch(c)
+			n1.Flush()
+		}
+		apply("second", 4, consistency.Change{After: at(4)})
+		apply("4", 4, consistency.Change{Before: at(4), Cause: consistency.CauseRegisteredElsewhere})
+		require.Equal(t, 3, n1.State(orders()).Missing)
+
+		f.register(5)
+		for _, publisher := range []string{"5", "next"} {
+			apply(publisher, 5, consistency.Change{Before: at(5), Cause: consistency.CauseRegisteredElsewhere})
+		}
+		require.Equal(t, 2, n1.State(orders()).Missing, "a real replacement stays one when it reconnects")
+	})
+}
+
 func TestTracker_AnArrivalFillsNoLaterVacancy(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
 		n1 := f.start("n1")
