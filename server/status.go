@@ -25,7 +25,7 @@ func (n *Node) newHistory(u *useCases, nodes overview.Nodes, clients callers.Fro
 		Log: u.recipients, Router: n.router, Connections: clients, Heartbeats: n.presence, Listeners: n.configs.Notices(),
 		Versions: n.configs.History, Down: func() []string { return overview.Unreached(nodes.Nodes()) },
 	}, past, u.fanout)
-	linked := links.New(n.router, clients.Sessions(), past.Called, u.fanout)
+	linked := links.New(n.router, clients.Sessions(), past.Called, past.Flush, u.fanout)
 	n.add("history", func() error { return past.Start(matcher, linked) }, past.Close)
 	n.metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "rollcall_services_without_instances",

@@ -74,7 +74,7 @@ func (w *week) startNode(t *testing.T, receiver http.RoundTripper) {
 	w.history = history.New(filepath.Join(dir, "history"), router, w, nodes, w.log)
 	router.Watch(w.history.Watch)
 	matcher := recipients.NewMatcher(recipients.Sources{Log: w.readers, Router: router, Connections: w, Heartbeats: w}, w.history, nodes)
-	linked := links.New(router, w.Sessions(), w.history.Called, nodes)
+	linked := links.New(router, w.Sessions(), w.history.Called, w.history.Flush, nodes)
 	run(func() error { return w.history.Start(matcher, linked) }, w.history.Close)
 	w.reporter = overview.New(overview.Sources{
 		Registry: services, Records: router, Configs: w.configs, Nodes: alone{}, Checker: checker,

@@ -47,6 +47,7 @@ type Gone struct {
 
 // review turns the removals into losses, ends the losses that no longer matter, and returns the others.
 func (t *Tracker) review() []loss {
+	t.flush()
 	t.reviewing.Lock()
 	defer t.reviewing.Unlock()
 	t.mu.Lock()

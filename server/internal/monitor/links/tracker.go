@@ -26,6 +26,7 @@ type Tracker struct {
 	router   *consistency.Router
 	sessions iter.Seq[callers.Session]
 	called   func(naming.ServiceKey) bool
+	flush    func()
 
 	askConnections fanout.Question[connectionsQuestion, []connection]
 	askLosses      fanout.Question[struct{}, []report]
@@ -60,9 +61,15 @@ type connection struct {
 }
 
 // New returns a tracker to be run as a follower of the history. sessions are the gRPC connections of this
-// node, and called reports whether a service has callers at this node.
-func New(router *consistency.Router, sessions iter.Seq[callers.Session], called func(naming.ServiceKey) bool, nodes *fanout.Nodes) *Tracker {
-	t := &Tracker{router: router, sessions: sessions, called: called, origins: make(map[string]origin), losses: make(map[lossKey]loss)}
+// node, and called reports whether a service has callers at this node. flush returns when [Tracker.Changed] has
+// received all changes so far.
+func New(router *consistency.Router, sessions iter.Seq[callers.Session], called func(naming.ServiceKey) bool, flush func(),
+	nodes *fanout.Nodes,
+) *Tracker {
+	t := &Tracker{
+		router: router, sessions: sessions, called: called, flush: flush,
+		origins: make(map[string]origin), losses: make(map[lossKey]loss),
+	}
 	t.askConnections = fanout.Register(nodes, "links.connections", t.localConnections)
 	t.askLosses = fanout.Register(nodes, "links.losses", t.localLosses)
 	t.askDismiss = fanout.Register(nodes, "links.dismiss", t.dismissHere)

@@ -86,7 +86,7 @@ func (f *fixture) start(name, other string) *Tracker {
 		return name == "n2" && !f.uncalled
 	}
 	nodes := fanout.New(name, peers{f, other})
-	tracker := New(f.router, sessions, called, nodes)
+	tracker := New(f.router, sessions, called, func() {}, nodes)
 	f.edit(func() { f.nodes[name] = nodes })
 	f.router.Watch(func(c consistency.Change) { tracker.Changed(&c, time.Now()) })
 	go func() {

@@ -57,6 +57,8 @@ func TestSnapshotRestore_ListsWhatItChanges(t *testing.T) {
 	asked := sh.Input("n\n").OnTerminal().Run("snapshot", "restore", file)
 	require.ErrorContains(t, asked.Err, "not confirmed")
 	require.Contains(t, asked.Notes, "would remove  token prometheus")
+	// The first result of the health check must not arrive between the plan and the restore.
+	clitest.Eventually(t, func() bool { return strings.Contains(sh.OK(strings.Fields(preview)...), "would remove  health ") })
 	planned := clitest.JSON[api.Restored](sh, preview).Differences
 	require.Equal(t, planned, clitest.JSON[api.Restored](sh, "snapshot restore "+file).Differences)
 }
