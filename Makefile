@@ -275,7 +275,7 @@ test-clients: build ## the part of test-long with unmodified clients in their ow
 # With ROLLCALL_TEST_NACOS, the fleet runs against that server instead.
 .PHONY: test-fleet
 test-fleet: $(if $(ROLLCALL_BINARY)$(ROLLCALL_TEST_NACOS),,build) ## before a release: all real SDKs under all events (RUN=regexp, SDKS=regexp)
-	cd integration && ROLLCALL_TEST_FLEET_DIR=$(CURDIR)/bin/fleet ROLLCALL_TEST_SDKS='$(SDKS)' \
+	cd integration && ROLLCALL_TEST_FLEET_DIR='$(or $(FLEET_DIR),$(CURDIR)/bin/fleet)' ROLLCALL_TEST_SDKS='$(SDKS)' \
 	  ROLLCALL_BINARY='$(abspath $(call home,$(or $(ROLLCALL_BINARY),bin/rollcall)))' \
 	  $(GO) test -vet=off -count=1 -v -timeout 2h -run '^Test$(if $(ROLLCALL_TEST_NACOS),Nacos,Fleet)$$/($(value RUN))' $(GOTESTFLAGS) ./fleet
 

@@ -67,7 +67,7 @@ func runEvents(t *testing.T, events []event) {
 	require.NotEmpty(t, results, "no event is selected")
 	text := table(sdks, results) + faultNotes(results)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "table.md"), []byte(text), 0o600))
-	t.Log("\n" + text)
+	t.Log("\n" + table(sdks, results))
 }
 
 // run plays an event, and judges it even if it ends early.
