@@ -100,7 +100,7 @@ type Ephemeral interface {
 	// OwnsTimer reports whether this node keeps the heartbeat timer of an HTTP client.
 	OwnsTimer(svc naming.ServiceKey, publisher string) bool
 	// LostState reports whether the instances were lost, so that clients have to register them
-	// again: the last run of this node crashed, and no other node has been running for longer
-	// than within.
+	// again: the last run of this node crashed without leaving a usable journal, and no other node
+	// has been running for longer than within.
 	LostState(within time.Duration) bool
 }

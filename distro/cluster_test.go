@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -457,9 +456,6 @@ func TestStore_KeepsItsInstancesOverARestart(t *testing.T) {
 			require.Len(t, r.list("s"), 20)
 			r.register(t, "s", "d", host(1))
 		}
-		left, err := os.Stat(cfg.File)
-		require.NoError(t, err)
-		require.Zero(t, left.Size(), "after a crash the instances would be outdated")
 		eventually(t, func() bool { return slices.Equal([]string{host(1).Key().Address()}, r.list("s")) })
 		require.NoError(t, r.Close())
 	})

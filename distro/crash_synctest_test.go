@@ -10,22 +10,13 @@ import (
 )
 
 func TestStore_ForgetsInstancesOnlyByACrash(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "instances")
-	start := func() *Store {
-		s, err := New(Config{Node: "n1", Boot: 1, File: file})
-		require.NoError(t, err)
-		require.NoError(t, s.Start(NoClients{}))
-		return s
-	}
-	first := start()
-	require.False(t, first.LostState(0), "the data directory was empty")
-	second := start() // the first one has saved nothing
-	require.True(t, second.LostState(0))
-	require.NoError(t, second.Close())
-	third := start()
-	require.False(t, third.LostState(0), "the second one was closed in order")
-	require.NoError(t, third.Close())
-	require.NoError(t, first.Close())
+	simulated(t, func(t *testing.T) {
+		require.False(t, startWithFile(t, nil).LostState(0), "the data directory was empty")
+		second := startWithFile(t, []byte{}) // the last run has saved nothing
+		require.True(t, second.LostState(0))
+		require.NoError(t, second.Close())
+		require.False(t, startWithFile(t, second.onDisk(t)).LostState(0), "the second one was closed in order")
+	})
 }
 
 func TestCluster_ForgetsInstancesOnlyIfAllNodesCrash(t *testing.T) {

@@ -49,6 +49,7 @@
 //     messages or 64 MB wait for it; further ones are dropped, counted and sent again.
 //   - prove connects to the ports of dead nodes, once a second, ten times: a refused connection
 //     proves that the process is gone.
+//   - keepJournal appends the changes of all logs to the file of instances.
 //   - One for each living peer sends to it. A peer that reads nothing delays no other.
 //
 // Of Members, from Start to Close, which waits for them:
@@ -76,6 +77,10 @@
 // Metadata of a node, below 256 bytes: a version byte, now 1; a byte of flags (1 draining, 2
 // leaving, 4 voter, 8 knows copies); the boot id in 8 bytes; the HTTP, gRPC, peer and Raft ports
 // in 2 bytes each; the texts id and version of the program. Later releases may append fields.
+//
+// File of instances: a version byte, now 4; then records, each with its length in 4 bytes, its xxHash in 8, and a
+// message of package replica. An empty record marks a shutdown. The file is rewritten when it has doubled, or a log was
+// dropped. An empty file stands for a crash without a journal. Version 3 has only the parts of the node's own logs.
 //
 // Envelope of a message: a version byte, now 1; a byte of kind; the sender's boot id in 8 bytes;
 // the text of its name; the payload. The payloads of Store are described in package replica.

@@ -90,6 +90,9 @@ func (s *Store) tick() {
 			break
 		}
 	}
+	if s.journal != nil {
+		s.journal.wake()
+	}
 	if s.now().Sub(s.savedAt) >= bootInterval {
 		problem.ClockUnsaved.Set(s.log, problem.Self(), s.saveTime())
 	}

@@ -4,10 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
-	"os"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -28,7 +25,7 @@ type Config struct {
 	BootFile string
 	// Members are the nodes of the cluster; nil on a standalone node.
 	Members *Members
-	// File keeps the instances of this node between a shutdown and the next start. Empty: none.
+	// File keeps the instances for the next start. Empty: none.
 	File  string
 	Grace time.Duration // see [replica.Config]
 	// SilentGrace and StoppedGrace: see [replica.Config].
@@ -36,6 +33,8 @@ type Config struct {
 	// Contact reports whether this node is in contact with a Raft leader; see
 	// [replica.Config]. Nil: always.
 	Contact func() bool
+	// Overloaded: see [replica.Config].
+	Overloaded func() bool
 	// Refused reports whether the host of a dead member refuses connections to its ports.
 	// Then the process is dead, not partitioned. Nil: never.
 	Refused func(ctx context.Context, m Member) bool
@@ -82,6 +81,8 @@ type Store struct {
 	begin    time.Time
 	state    atomic.Int32 // created, started, closed
 	crashed  bool         // the last run did; set by Start
+	restored bool         // all logs were loaded from its journal; set by Start
+	journal  *journal     // nil: there is no file
 	loaded   atomic.Bool
 	sharers  atomic.Pointer[sharers]
 	draining atomic.Bool
@@ -130,6 +131,11 @@ func New(cfg Config) (*Store, error) {
 		core.Grace = cfg.Grace
 	}
 	core.SilentGrace, core.StoppedGrace = cfg.SilentGrace, cfg.StoppedGrace
+	core.Overloaded = cfg.Overloaded
+	if cfg.File != "" {
+		s.journal = &journal{path: cfg.File, next: s.nextRecord, wakeCh: make(chan struct{}, 1)}
+		s.data.Listen(func(consistency.ServiceChanged) { s.journal.wake() })
+	}
 	s.share()
 	s.core = replica.New(core, s.data, s.now())
 	s.ahead.Store(int64(s.core.Ahead()))
@@ -150,7 +156,9 @@ func (s *Store) Start(clients Clients) error {
 	if !s.state.CompareAndSwap(created, started) {
 		return nil
 	}
-	s.restore()
+	if s.journal != nil {
+		s.restore()
+	}
 	if s.cfg.Members != nil {
 		for _, m := range s.cfg.Members.Alive() {
 			if m.Name != s.cfg.Node {
@@ -162,44 +170,10 @@ func (s *Store) Start(clients Clients) error {
 	}
 	s.tick()
 	s.wg.Go(s.run)
+	if s.journal != nil {
+		s.wg.Go(s.keepJournal)
+	}
 	return nil
-}
-
-// restore loads the instances that the last run has saved. The file is empty while the node
-// runs, and so it is after a crash.
-func (s *Store) restore() {
-	if s.cfg.File == "" {
-		return
-	}
-	b, err := os.ReadFile(s.cfg.File)
-	switch {
-	case errors.Is(err, fs.ErrNotExist): // the first start
-		err = nil
-	case err == nil && len(b) == 0:
-		s.crashed = true
-	default:
-		if err == nil {
-			s.mu.Lock()
-			s.data.SetSource(consistency.SourceDisk)
-			err = s.core.Load(s.now(), b)
-			s.data.SetSource(consistency.SourceLive)
-			s.mu.Unlock()
-		}
-		s.crashed = err != nil
-	}
-	if err = errors.Join(err, os.WriteFile(s.cfg.File, nil, 0o600)); err != nil {
-		problem.Passing(s.log, "instances of the last run are not listed until their clients register again",
-			"file", s.cfg.File, "err", err)
-	}
-}
-
-// LostState implements [consistency.Ephemeral].
-func (s *Store) LostState(within time.Duration) bool {
-	if !s.crashed || s.cfg.Members == nil {
-		return s.crashed
-	}
-	since := s.TimeMs() - within.Milliseconds()
-	return !slices.ContainsFunc(s.cfg.Members.Alive(), func(m Member) bool { return m.Name != s.cfg.Node && int64(m.Boot) <= since }) //nolint:gosec // a time
 }
 
 // Close makes every further write fail with ErrClosed, waits a moment until the other nodes
@@ -210,20 +184,15 @@ func (s *Store) Close() error {
 	ran := s.state.Swap(closed) == started
 	if ran {
 		s.drain()
-		if s.cfg.File != "" {
-			s.mu.Lock()
-			b := s.core.Save()
-			s.mu.Unlock()
-			if err = os.WriteFile(s.cfg.File, b, 0o600); err != nil {
-				err = fmt.Errorf("save instances: %w", err)
-			}
-		}
 	}
 	s.mu.Lock() // no goroutine starts any more
 	s.cancel()
 	s.mu.Unlock()
 	s.wg.Wait()
 	if ran {
+		if s.journal != nil {
+			err = s.journal.close()
+		}
 		err = errors.Join(err, s.saveTime())
 	}
 	s.metrics.unregister(s.cfg.Metrics)

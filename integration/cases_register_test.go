@@ -356,7 +356,7 @@ func TestKind_WrongProviderAfterACrash(t *testing.T) {
 		right(quiet)
 		require.Equal(t, http.StatusBadRequest, wrong(disputed))
 		require.Equal(t, http.StatusOK, wrong(kept))
-		n.Kill(t)
+		killWithoutJournal(t, n)
 		require.NoError(t, n.Launch())
 		require.Eventually(rerun.Allowed(t), n.Ready, soon, 5*time.Millisecond)
 		require.Equal(t, http.StatusServiceUnavailable, wrong(quiet), "it has not been refused before")

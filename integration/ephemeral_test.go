@@ -196,7 +196,7 @@ func TestEphemeral_RestartOfASingleNodeIsNotSeen(t *testing.T) {
 	})
 }
 
-// After a crash clients keep the lists that they have, until the others had time to return.
+// After a crash without a journal, clients keep the lists that they have, until the others had time to return.
 func TestEphemeral_CrashOfASingleNodeShortensNoList(t *testing.T) {
 	Simulate(t, func(t *testing.T) {
 		n := StartNode(t)
@@ -211,7 +211,7 @@ func TestEphemeral_CrashOfASingleNodeShortensNoList(t *testing.T) {
 			addresses = append(addresses, fmt.Sprintf("10.0.0.%d:80", k))
 		}
 		provide(0, 10)
-		n.Kill(t)
+		killWithoutJournal(t, n)
 		require.NoError(t, n.Launch())
 		require.Eventually(rerun.Allowed(t), n.Ready, 20*time.Second, 10*time.Millisecond)
 		provide(0, 5)

@@ -17,6 +17,8 @@ type Config struct {
 	// Contact reports whether this node is in contact with a Raft leader, and so on the
 	// majority's side of a partition. It must not block.
 	Contact func() bool
+	// Overloaded reports whether this node makes clients wait. It must not block. Nil: never.
+	Overloaded func() bool
 	// Wake says that Next may have a message for a peer. It must not block.
 	Wake func(peer string)
 	// Owns reports whether the requests of an HTTP client are forwarded to this node.
@@ -63,12 +65,16 @@ type Core struct {
 	calmAt    time.Time // until then this node removes nothing
 	clock     clock
 
+	overloaded   bool      // this node makes clients wait
+	overloadedAt time.Time // any node last did
+
 	entries  map[uint64]*entry // by address hash
 	services map[naming.ServiceKey]*service
 	own      *log
 	logs     map[Origin]*log
 	ordered  []*log          // the same, the oldest first
 	dropped  map[Origin]bool // dead origins whose logs are no longer needed
+	ended    []Origin        // the latest of these whose process is known to have ended
 
 	peers    map[string]*peer
 	alive    []*peer
@@ -82,9 +88,10 @@ type Core struct {
 	waited               uint64    // number of the last wait
 	want                 time.Time // sync rounds must have begun at this time
 
-	begun   time.Time
-	loaded  bool   // this node has what its peers had when it started, or has waited long enough
-	repairs uint64 // logs that were fetched again because of a difference
+	begun     time.Time
+	loaded    bool   // this node has what its peers had when it started, or has waited long enough
+	restoring bool   // a journal is being replayed
+	repairs   uint64 // logs that were fetched again because of a difference
 
 	changes []consistency.Write // of the present call
 	found   []*entry            // of at
@@ -166,6 +173,9 @@ func (c *Core) Tick(now time.Time) (more bool) {
 	}
 	c.ticked, c.left = now, slice
 	c.contact()
+	if c.overloaded = c.cfg.Overloaded != nil && c.cfg.Overloaded(); c.overloaded {
+		c.noteOverload()
+	}
 	c.want = time.Time{}
 	c.load()
 	c.remove()
@@ -196,7 +206,8 @@ func (c *Core) load() {
 			return
 		}
 	}
-	c.loaded = true
+	c.loaded = !slices.ContainsFunc(c.ordered, func(l *log) bool { return l.restored && (l.dropping || l.outdated) }) ||
+		c.now.Sub(c.begun) >= c.cfg.Grace
 }
 
 // Node is the state of another node in the membership list.
@@ -234,8 +245,11 @@ func (c *Core) Observe(now time.Time, n Node) {
 	case !n.Alive:
 		c.died(n.Origin, n.Death) // perhaps it is known better why
 	}
-	for _, l := range c.ordered { // HTTP clients of dead nodes may be this node's now
-		if !l.alive && !l.outdated {
+	for _, l := range c.ordered {
+		if l.restored && n.Alive && l.Node == n.Node && l.Boot != n.Boot {
+			c.died(l.Origin, Restarted)
+		}
+		if !l.alive && !l.outdated { // its HTTP clients may be this node's now
 			l.reviewing, l.reviewed = true, 0
 		}
 	}

@@ -15,8 +15,8 @@
 // client, otherwise it is an orphan. Orphans exist for one reason: the client needs time to
 // register elsewhere.
 //
-// A standalone node runs the same code without peers. The log that it saved at a shutdown is
-// the log of a dead origin after the restart.
+// A standalone node runs the same code without peers. The logs in a node's [Journal] are those of
+// dead origins after a restart, so a blackout leaves orphans instead of short lists.
 //
 // # Invariants
 //
@@ -89,6 +89,8 @@
 //   - A round takes the grace period at most, six of them at the origin of an HTTP client.
 //   - When a node joins, and after a pause, all HTTP clients get a full heartbeat period: their
 //     heartbeats may have gone elsewhere.
+//   - While any node makes clients wait, these removals are postponed, for 3 min at most: the
+//     client may be waiting there.
 //   - A node that may not know who is alive removes nothing: for 6 s after a pause or a time
 //     without a Raft leader, and while it has no contact to one, for 20 grace periods at most.
 //     So a minority keeps the majority's instances. It shows those of connections that it lost as

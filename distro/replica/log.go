@@ -42,6 +42,7 @@ type log struct {
 	deadline time.Time // end of the grace period
 	why      Death
 	dropping bool
+	restored bool // it comes from the journal of an earlier run, and its origin has not been heard since
 	outdated bool // a new replica is transferred from the start
 
 	reviewing bool   // views are not up to date with its death or return

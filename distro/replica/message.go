@@ -24,12 +24,13 @@ type Message struct {
 	length, floor uint64
 	live, digest  uint64
 
-	clock    uint64 // the sender's hybrid logical time
-	position uint64 // how far the receiver's log has arrived at the sender
-	question bool   // the sender wants an answer
-	statuses []status
-	requests []request
-	parts    []part
+	clock      uint64 // the sender's hybrid logical time
+	position   uint64 // how far the receiver's log has arrived at the sender
+	question   bool   // the sender wants an answer
+	overloaded bool   // the sender makes clients wait
+	statuses   []status
+	requests   []request
+	parts      []part
 }
 
 // status is what the sender has of another origin's log.
@@ -207,7 +208,7 @@ func each[T any](c *codec, list *[]T, size int, element func(*T)) {
 // message is everything but the parts, which follow.
 func (c *codec) message(m *Message) {
 	c.uints(&m.from, &m.to, &m.number, &m.echo, &m.length, &m.floor, &m.clock, &m.position, &m.live, &m.digest)
-	c.flags(&m.question)
+	c.flags(&m.question, &m.overloaded)
 	each(c, &m.statuses, 4, func(s *status) {
 		c.text(&s.Node)
 		c.uints(&s.Boot, &s.length)

@@ -78,7 +78,10 @@ func (c *Core) remove() {
 // conclude acts on a client that no peer knows to be elsewhere.
 func (c *Core) conclude(w *wait) {
 	e, a := w.e, w.e.address()
-	switch {
+	switch postponed := c.afterOverload(w.lost, returnTime); {
+	case e.log == c.own && c.now.Before(postponed):
+		w.since = postponed
+		c.wait(e, w)
 	case w.mark:
 		c.write(e, a, e.instance.With(unhealthy), e.time, live, w.cause)
 	case !c.calm(): // without a majority nothing is removed
@@ -170,7 +173,7 @@ func (c *Core) contact() {
 func (c *Core) dropReplicas() {
 	for _, l := range slices.Clone(c.ordered) {
 		if n := c.logs[l.Origin]; l.outdated && l.deadline.IsZero() && (n == nil || n.complete() && n.length > 0) {
-			l.deadline = c.now
+			l.deadline, l.dropping = c.now, l.dropping || l.restored
 		}
 		if l.alive || l.deadline.IsZero() {
 			continue
@@ -196,6 +199,21 @@ func (c *Core) dropReplicas() {
 			clear(c.dropped)
 		}
 		c.dropped[l.Origin] = true
+		if l.why > Silent {
+			c.noteEnded(l.Origin)
+		}
+	}
+}
+
+// droppedByPeer ends the grace period of an origin that this node has not seen run. A log from an old journal goes
+// before the node serves, since its instances may have deregistered long ago.
+func (c *Core) droppedByPeer(o Origin) {
+	l := c.logs[o]
+	if l == nil || !c.now.Before(l.deadline) {
+		return
+	}
+	if l.restored || l.why == Unknown || l.Node == c.own.Node {
+		l.deadline, l.dropping = c.now, l.dropping || l.restored && !c.loaded
 	}
 }
 

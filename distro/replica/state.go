@@ -57,7 +57,8 @@ func (c *Core) Has(o Origin, length uint64) bool {
 	return l != nil && l.length >= length && l.complete() || p != nil && p.boot != o.Boot || o.Node == c.own.Node
 }
 
-// Save returns this node's log, and those of its earlier runs, for Load after a restart.
+// Save returns this node's log, and those of its earlier runs, for Load after a restart. It has the format
+// of release 0.5.0; nodes now keep a [Journal].
 func (c *Core) Save() []byte {
 	out := []byte{messageVersion}
 	for _, l := range c.ordered {

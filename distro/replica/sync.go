@@ -73,7 +73,7 @@ func (c *Core) compose(p *peer, send bool) []byte {
 	m := Message{
 		from: c.own.Boot, to: p.boot, number: p.number, echo: p.seen,
 		length: c.own.length, floor: c.own.floor, live: c.own.live, digest: c.own.digest, clock: c.clock.read(c.now),
-		question: p.question, requests: p.requests,
+		question: p.question, overloaded: c.overloaded, requests: p.requests,
 	}
 	if l := c.logs[Origin{p.name, p.boot}]; l != nil {
 		m.position = l.length
@@ -164,6 +164,9 @@ func (c *Core) Handle(now time.Time, from string, m *Message) {
 		return
 	}
 	c.clock.observe(now, m.clock)
+	if m.overloaded {
+		c.noteOverload()
+	}
 	if m.to == c.own.Boot && m.number > p.seen {
 		p.position = m.position
 	}
@@ -196,6 +199,7 @@ const maxRequests = 64
 // verify compares a replica with the origin's description of its log.
 func (c *Core) verify(p *peer, l *log, m *Message) {
 	l.meet(m.length)
+	l.restored = false
 	if l.length != m.length || !l.complete() {
 		return
 	}
@@ -227,9 +231,7 @@ func (c *Core) compare(p *peer, m *Message) {
 			o.reportedAt = c.now
 		}
 		if s.dropped {
-			if l := c.logs[s.Origin]; l != nil && (l.why == Unknown || l.Node == c.own.Node) && c.now.Before(l.deadline) {
-				l.deadline = c.now
-			}
+			c.droppedByPeer(s.Origin)
 			continue
 		}
 		if c.dropped[s.Origin] && !s.alive {
@@ -332,7 +334,7 @@ func (c *Core) merge(l *log, d *datum) {
 	to := live
 	switch {
 	case !d.tombstone:
-	case d.cause.Requested() || elsewhere(e, all):
+	case d.cause.Requested() || c.restoring || elsewhere(e, all):
 		to = removed
 	case e.state < unseen:
 		to = pending

@@ -176,7 +176,9 @@ func (s *scene) outage(begin, end func()) {
 	end()
 	s.logf("the servers are back")
 	for _, a := range s.apps {
-		a.outage = period{from, time.Now().Add(a.bound(listKey, allDown))}
+		if seconds(a.backoff) > graceOver {
+			a.outage = period{from, time.Now().Add(a.bound(listKey, allDown))}
+		}
 	}
 	s.use(s.t, s.node)
 	s.check(allDown)

@@ -78,7 +78,7 @@ type record struct {
 	port   int
 	lines  []line
 	claims []claim
-	outage period // from the end of the last node until the application must have recovered
+	outage period // in which its instance may be missing, because its SDK pauses for longer than the grace period
 }
 
 // violation is a broken invariant. For invariant 1, it belongs to the missing provider.
@@ -95,7 +95,7 @@ func judge(records []record, end time.Time) (found []violation) {
 	for _, r := range records {
 		for _, subscriber := range records {
 			for _, gap := range gaps(subscriber.lines, r.port, end) {
-				if r.outage.covers(gap) || subscriber.outage.covers(gap) {
+				if r.outage.covers(gap) {
 					continue
 				}
 				text := fmt.Sprintf("missing at %s from %s for %.1f s",

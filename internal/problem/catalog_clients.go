@@ -101,8 +101,14 @@ var (
 	})
 )
 
-// The faults of pushes and health checks.
+// The faults of admission, pushes and health checks.
 var (
+	ClientsWait = define(Kind{
+		Name: "clients-wait", Code: "overloaded", Delay: 30 * time.Second, // the start of a fleet passes by itself
+		Log:  "clients wait for more than a second, because the node lacks CPU time",
+		Text: "clients of {nodes} wait for more than a second[; most requests come from {client}]",
+		Fix:  "add CPUs or nodes, or reduce the requests; see docs/operate/sizing.md",
+	})
 	PushLate = define(Kind{ // one slow client can cause it; the alert RollcallPushesLate judges all pushes
 		Name: "push-late", Code: "overloaded", Notice: true,
 		Log:  "push is late: the client is slow, or the node needs a higher push.cpu or more CPUs",

@@ -80,7 +80,7 @@ var codes = []Code{
 	{api.ProblemHistoryQuota, warning, "previous versions that are always kept exceed `--appconfig-limit`"},
 	{"proposal-incomplete", warning, "an [approval](../use/approval.md) was interrupted, and has published only a part"},
 	{"approvers-missing", warning, "the role that approves the changes of a namespace has neither a user who may write there nor a binding"},
-	{"overloaded", warning, "a node cannot keep up with health checks, or uses 80% of its limit of open files; " +
+	{"overloaded", warning, "a node cannot keep up with its clients or health checks, or uses 80% of its limit of open files; " +
 		"late pushes are a notice"},
 	{api.ProblemProtected, warning, "the protection threshold gives unhealthy instances to clients"},
 	{api.ProblemUnhealthy, warning, "a service has unhealthy instances"},

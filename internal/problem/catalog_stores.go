@@ -55,6 +55,12 @@ var (
 		Text: "{nodes} cannot store the time, so clients may ignore changes after a restart: {detail}",
 		Fix:  fixDataDirectory + "; the write is repeated every minute",
 	})
+	InstancesUnsaved = define(Kind{
+		Name: "instances-unsaved", Code: "write-failed", Unless: []api.ProblemCode{api.ProblemNodeReadOnly},
+		Log:  "if all nodes crash, lists may be incomplete until clients have registered again",
+		Text: "{nodes} cannot store the instances, so lists may be incomplete after a crash of all nodes: {detail}",
+		Fix:  fixDataDirectory,
+	})
 	PeersUnsaved = define(Kind{
 		Name: "peers-unsaved", Code: "write-failed", Unless: []api.ProblemCode{api.ProblemNodeReadOnly},
 		Log:  "addresses of other nodes were not stored",

@@ -8,7 +8,7 @@ import (
 	"rollcall/consistency"
 )
 
-// After a crash, only the clients can restore their instances. For one heartbeat interval the
+// After a crash without a usable journal, only the clients can restore their instances. For one heartbeat interval the
 // registry takes registrations and heartbeats, but shows and pushes no lists, which would be too
 // short: clients keep those that they have.
 

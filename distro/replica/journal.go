@@ -1,0 +1,116 @@
+package replica
+
+import (
+	"slices"
+	"time"
+)
+
+// maxEnded is the number of dropped origins that a journal names.
+const maxEnded = 64
+
+// Journal tracks how much of each log a file holds. The file is treated like a peer: it gets the changes after its
+// positions, as messages. The zero value stands for an empty file.
+type Journal struct {
+	positions map[*log]journalPosition
+}
+
+type journalPosition struct {
+	length uint64 // all changes up to here are in the file
+	base   uint64 // the floor of the log when the file began to follow it
+}
+
+// NextRecord returns the next message for a journal, and whether more changes wait for further ones. changed is
+// false if the message holds nothing but the time. The message is nil if the file cannot be continued, because it
+// holds a log that has been dropped, or has missed tombstones.
+func (c *Core) NextRecord(now time.Time, j *Journal) (record []byte, changed, more bool) {
+	m := Message{clock: c.clock.read(now)}
+	if j.positions == nil {
+		j.positions, changed = make(map[*log]journalPosition), true
+		for _, o := range c.ended {
+			m.statuses = append(m.statuses, status{Origin: o, dropped: true})
+		}
+	}
+	for l, at := range j.positions {
+		if c.logs[l.Origin] != l || l.floor > max(at.length, at.base) {
+			return nil, false, false
+		}
+	}
+	record = m.encode()
+	for _, l := range c.ordered {
+		at, known := j.positions[l]
+		if l.outdated || !l.complete() || at.length == l.length {
+			continue
+		}
+		if !known {
+			at.base = l.floor
+		}
+		var part []byte
+		part, at.length = c.encodePart(l, at.length)
+		j.positions[l] = at
+		record, changed, more = append(record, part...), true, more || at.length < l.length
+	}
+	return record, changed, more
+}
+
+// Time returns when a message was made, by the clock that the nodes share.
+func (m *Message) Time() time.Time {
+	return time.UnixMilli(int64(m.clock >> counterBits)) //nolint:gosec // below maxTime
+}
+
+// Restore loads the records of a journal of an earlier run: the logs of this node, and optionally those of its peers.
+// Their instances are orphans, so they stay listed for the grace period. Call it before any write or message.
+func (c *Core) Restore(now time.Time, records [][]byte, ofPeers bool) error {
+	c.begin(now)
+	defer c.showRestored()
+	for _, record := range records {
+		m, err := Decode(record)
+		if err != nil {
+			return err
+		}
+		for _, s := range m.statuses {
+			c.dropped[s.Origin] = true
+			c.noteEnded(s.Origin)
+		}
+		for n := range m.parts {
+			if p := &m.parts[n]; ofPeers || p.Node == c.own.Node {
+				c.restorePart(p)
+			}
+		}
+	}
+	return nil
+}
+
+func (c *Core) restorePart(p *part) {
+	l := c.log(p.Origin)
+	if l == nil || l == c.own {
+		return
+	}
+	l.restored, c.restoring = true, true
+	l = c.apply(l, p)
+	// A crash may have cut the transfer short, and nobody will send the rest.
+	l.goal, l.backlog, l.floor = l.length, l.length, min(p.floor, l.length)
+	c.restoring, c.changes = false, nil // readers must not see the states in between
+}
+
+// showRestored writes the result of Restore to the table.
+func (c *Core) showRestored() {
+	for _, l := range c.ordered {
+		l.after(0, func(e *entry) bool {
+			if l.restored && e.listed {
+				c.review(e.address(), nil, e)
+			}
+			if len(c.changes) >= slice {
+				c.flush()
+			}
+			return true
+		})
+	}
+	c.flush()
+}
+
+// noteEnded records that the log of an origin was dropped, and that its process is known to have ended.
+func (c *Core) noteEnded(o Origin) {
+	if c.ended = append(c.ended, o); len(c.ended) > maxEnded {
+		c.ended = slices.Delete(c.ended, 0, 1)
+	}
+}

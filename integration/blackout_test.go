@@ -1,0 +1,48 @@
+package integration
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// killWithoutJournal kills a node as if its disk had been full.
+func killWithoutJournal(t *testing.T, n *Node) {
+	t.Helper()
+	n.Kill(t)
+	require.NoError(t, os.Truncate(filepath.Join(n.DataDir(), "instances"), 0))
+}
+
+func TestBlackout_ListsStayWhole_AndTheDeadLeaveAfterTheGracePeriod(t *testing.T) {
+	Simulate(t, func(t *testing.T) {
+		c, s := StartCluster(t, 3), newService(t)
+		const slow, dies, leaves = "10.0.0.1", "10.0.0.2", "10.0.0.3"
+		Connect(t, c.Nodes[0].GRPCAddr()).Register(t, s, Instance(slow, 80)).OK(t)
+		Connect(t, c.Nodes[1].GRPCAddr()).Register(t, s, Instance(dies, 80)).OK(t)
+		leaving := Connect(t, c.Nodes[2].GRPCAddr())
+		leaving.Register(t, s, Instance(leaves, 80)).OK(t)
+		<-time.After(time.Second)
+		leaving.Deregister(t, s, Instance(leaves, 80)).OK(t)
+		<-time.After(2 * time.Second)
+		for _, seconds := range []int{3, 40} { // until the second crash, and until the client is back
+			for _, n := range c.Nodes {
+				n.Kill(t)
+			}
+			<-time.After(2 * time.Second)
+			c.StartAll(t)
+			for range seconds {
+				for _, n := range c.Nodes {
+					requireHosts(t, n, s, slow+":80", dies+":80")
+				}
+				<-time.After(time.Second)
+			}
+		}
+		Connect(t, c.Nodes[2].GRPCAddr()).Register(t, s, Instance(slow, 80)).OK(t)
+		for _, n := range c.Nodes {
+			eventually(t, secs(10), hostsAre(t, n, s, slow+":80"))
+		}
+	})
+}
