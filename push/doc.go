@@ -16,6 +16,7 @@
 //     wait for a large one. Each turn reads the newest state.
 //   - All turns together stay within [Config].CPU. First pushes and repeats are not limited,
 //     and one turn never counts for more than 50 ms.
+//   - On a busy node, turns share the CPUs with the requests of clients; see [Engine.Pace].
 //
 // [Engine.Watch] reports which services exist, for Nacos's fuzzy watch, consoles and other
 // lists of all services.

@@ -57,6 +57,7 @@ type Engine struct {
 	byTransport map[string]int // number of subscriptions
 
 	failures []func(Failure) // set before Start
+	pace     func()          // likewise
 	schedule schedule
 	done     chan struct{}
 	wg       sync.WaitGroup
@@ -103,7 +104,8 @@ func New(cfg Config, log *slog.Logger, reg prometheus.Registerer) (*Engine, erro
 	e := &Engine{
 		cores: float64(cfg.CPU*runtime.GOMAXPROCS(0)) / 100,
 		log:   log.With("component", "push"), warn: rate.Sometimes{Interval: time.Minute},
-		cfg: cfg, started: time.Now(), seed: maphash.MakeSeed(), done: make(chan struct{}),
+		pace: runtime.Gosched,
+		cfg:  cfg, started: time.Now(), seed: maphash.MakeSeed(), done: make(chan struct{}),
 		topics: make(map[naming.ServiceKey]*topic), watches: make(map[Pattern]map[*Watch]struct{}), byTransport: make(map[string]int),
 	}
 	e.schedule.signal, e.schedule.timeouts = make(chan struct{}, 1), make(map[time.Duration]*fifo)
@@ -113,6 +115,10 @@ func New(cfg Config, log *slog.Logger, reg prometheus.Registerer) (*Engine, erro
 	e.metrics = newMetrics(reg)
 	return e, nil
 }
+
+// Pace sets the function with which the dispatcher waits for the CPUs after each millisecond of pushes. Call it before
+// Start.
+func (e *Engine) Pace(wait func()) { e.pace = wait }
 
 // Start starts the dispatcher, which reads services from the source.
 func (e *Engine) Start(source Source) error {

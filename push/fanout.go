@@ -15,10 +15,6 @@ const (
 
 	// turnCost is the work after which a fan-out yields to the other services.
 	turnCost = time.Millisecond
-	// yields is how often the dispatcher lets other goroutines run after a turn. Go resumes it after
-	// 61 others at most, and the pushes of a turn wake more than that. With one yield, a backlog would
-	// grow during each garbage collection, and every request would wait behind it.
-	yields = 4
 	// restFactor is the time from one fan-out of a service to the next, in multiples of its cost.
 	restFactor = 3
 	// maxRest limits that time.

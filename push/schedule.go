@@ -3,7 +3,6 @@ package push
 import (
 	"cmp"
 	"container/heap"
-	"runtime"
 	"sync"
 	"time"
 
@@ -151,9 +150,7 @@ func (e *Engine) dispatch() {
 			node.spend(now, min(time.Duration(float64(cost)/e.cores), burst)) // one huge list must not stall other services
 			if queued += cost; queued >= turnCost {
 				queued = 0
-				for range yields {
-					runtime.Gosched()
-				}
+				e.pace()
 			}
 			if len(f.todo) > 0 {
 				running = append(running, f)

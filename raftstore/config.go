@@ -33,6 +33,10 @@ type Config struct {
 	Logger  *slog.Logger          // nil discards
 	Metrics prometheus.Registerer // nil: none
 
+	// Lag returns how long this process has recently taken to notice a message. Timeouts grow with it. It must not block.
+	// Nil: no lag.
+	Lag func() time.Duration
+
 	// HeartbeatTimeout is the time without a message from the leader after which a
 	// follower starts an election; the library waits one to two times as long. The
 	// methods below derive other timeouts from it.
@@ -70,7 +74,7 @@ func (c *Config) leaseTimeout() time.Duration { return c.HeartbeatTimeout * 49 /
 
 // stallTimeout is the time after which a blocked disk write or log entry counts as a
 // stall.
-func (c *Config) stallTimeout() time.Duration { return 4 * c.HeartbeatTimeout }
+func (c *Config) stallTimeout() time.Duration { return times(4*c.stretch(), c.HeartbeatTimeout) }
 
 // staleAfter is the time without a leader after which a restarted node serves the state
 // that it has.

@@ -65,7 +65,7 @@ func (s *Store) confirmLeadership(term uint64) error {
 	} else if err != nil {
 		return fmt.Errorf("%w: %w", errNotAccepted, err)
 	}
-	timeoutCh := time.After(s.cfg.leaseTimeout())
+	timeoutCh := time.After(times(s.cfg.stretch(), s.cfg.leaseTimeout()))
 	for !c.majority(s.voters(), s.id, want) {
 		select {
 		case <-c.addedCh:

@@ -82,6 +82,9 @@
 // slow disk stalls. A leader that is stopped transfers leadership first, which takes
 // milliseconds.
 //
+// A node that lacks CPU time lengthens these timeouts by its own lag, up to eight times; see stretch.go. A leader
+// whose heartbeat goroutine does not run for a whole lease still steps down, since the library cannot change the lease.
+//
 // # Goroutines
 //
 //   - watch follows the membership and the leader, and sets Raft's timeouts, until Close.

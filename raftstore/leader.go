@@ -35,8 +35,11 @@ func (s *Store) watch(observationCh <-chan raft.Observation) {
 		s.updateLeader()
 		s.endConditions()
 		if next := s.role(current); next != current {
+			s.setTimeouts(next)
+			if current.stretch > 1 && next.leads {
+				s.raft.VerifyLeader() // sends heartbeats now; the first ones are timed by the longer timeout
+			}
 			current = next
-			s.setTimeouts(current)
 		}
 		wake(s.manageCh)
 		select {
@@ -87,8 +90,9 @@ func (s *Store) renewLedLocked() {
 
 // role is this node's Raft role, which selects its timeouts.
 type role struct {
-	solo  bool // the only voter
-	leads bool // leads, or led last
+	solo    bool // the only voter
+	leads   bool // leads, or led last
+	stretch int  // of the timeouts, because the node lags; 0 for the only voter
 }
 
 // leadFactor is the ratio between the timeouts of a leader and of a follower. The
@@ -101,7 +105,11 @@ const leadFactor = 2
 func (s *Store) role(previous role) role {
 	voters := s.voters()
 	l, _ := s.currentLeader()
-	return role{solo: len(voters) == 1 && voters[0] == s.id, leads: l.self || previous.leads && l.id == ""}
+	next := role{solo: len(voters) == 1 && voters[0] == s.id, leads: l.self || previous.leads && l.id == ""}
+	if !next.solo {
+		next.stretch = s.cfg.stretch()
+	}
+	return next
 }
 
 // setTimeouts sets the timeouts for a role. When a follower gets a shorter timeout, the
@@ -109,14 +117,19 @@ func (s *Store) role(previous role) role {
 // becomes the leader within milliseconds.
 func (s *Store) setTimeouts(r role) {
 	timeout := s.cfg.HeartbeatTimeout
+	stretched := times(r.stretch, timeout)
 	switch {
 	case r.solo:
 		timeout = s.cfg.leaseTimeout()
+	case r.leads && r.stretch > 1:
+		// A lagging leader needs frequent heartbeats. If it misses its lease, it stands again before its followers notice.
 	case r.leads:
 		timeout *= leadFactor
+	default:
+		timeout = max(timeout, stretched)
 	}
 	c := s.raft.ReloadableConfig()
-	c.HeartbeatTimeout, c.ElectionTimeout = timeout, timeout
+	c.HeartbeatTimeout, c.ElectionTimeout = timeout, max(timeout, stretched)
 	problem.RaftTimeouts.Set(s.log, problem.Self(), s.raft.ReloadConfig(c))
 }
 

@@ -19,6 +19,7 @@ type peerTransport struct {
 	raft.Transport
 	s             *Store
 	confirmations *confirmations
+	leases        leases
 
 	mu          sync.Mutex
 	unreachable map[raft.ServerID]chan struct{}              // servers that did not answer the last heartbeat; closed by the next answer
@@ -28,6 +29,7 @@ type peerTransport struct {
 func newPeerTransport(s *Store, in raft.Transport) *peerTransport {
 	return &peerTransport{
 		Transport: in, s: s, confirmations: newConfirmations(),
+		leases:      leases{answered: make(map[raft.ServerID]time.Time), sending: make(map[raft.ServerID]bool)},
 		unreachable: make(map[raft.ServerID]chan struct{}),
 		accepted:    make(map[raft.ServerID]*raft.AppendEntriesRequest),
 	}
@@ -68,7 +70,19 @@ func (t *peerTransport) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAd
 }
 
 func (t *peerTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	heartbeat := args.PrevLogEntry == 0 && len(args.Entries) == 0 && args.LeaderCommitIndex == 0
+	if isHeartbeat(args) && t.heartbeatInBackground(id, to, *args) {
+		resp.Term, resp.Success = args.Term, true
+		return nil
+	}
+	return t.send(id, to, args, resp)
+}
+
+func isHeartbeat(args *raft.AppendEntriesRequest) bool {
+	return args.PrevLogEntry == 0 && len(args.Entries) == 0 && args.LeaderCommitIndex == 0
+}
+
+func (t *peerTransport) send(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	heartbeat := isHeartbeat(args)
 	address := t.address(id, to)
 	if heartbeat && t.s.streams != nil {
 		address += heartbeatSuffix
@@ -83,6 +97,7 @@ func (t *peerTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, a
 	}
 	switch {
 	case heartbeat:
+		t.leases.record(id, err == nil && resp.Success)
 		t.recordHeartbeat(id, err)
 	case err != nil:
 		t.awaitHeartbeat(id)

@@ -34,6 +34,7 @@ func (n *Node) newGRPC(u *useCases) *grpcapi.Server {
 	cfg := n.cfg.grpc(u.tls)
 	cfg.Copies, cfg.Links = copySupport{u.members, n.persistent}, links.NewBoard(u.fanout)
 	cfg.Published, cfg.Closed = n.router.Store(true).Published, u.recipients.Closed
+	cfg.Admission = n.admission
 	return grpcapi.New(cfg, n.grpc, gate, n.registry, u.push, n.guard, n.log, n.metrics)
 }
 
@@ -44,6 +45,7 @@ func (n *Node) addFrontEnds(u *useCases, clients *grpcapi.Server, op operator, t
 	listeners := delivery.New(u.fanout, n.configs, n.router, transit)
 	gate := access.NewGate(n.guard, n.registry, httpapi.Backend{Registry: n.registry, Operator: op, Configs: n.configs, Listeners: listeners})
 	cfg := httpapi.Config{Version: n.version, Port: n.http.Addr().(*net.TCPAddr).Port, Console: n.cfg.consoleOnMainPort()}
+	cfg.Admission = n.admission
 	nacosAPI := httpapi.New(cfg, n.udp, gate, n.registry, u.push, n.guard, n.metrics, n.log)
 	n.add("udp", nacosAPI.Start, nacosAPI.Close)
 

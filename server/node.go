@@ -16,6 +16,7 @@ import (
 	"rollcall/raftstore"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/admission"
 	"rollcall/server/internal/config/transfer"
 	"rollcall/server/internal/frontend/dnsapi"
 	"rollcall/server/peers"
@@ -37,6 +38,7 @@ type Node struct {
 	udp        net.PacketConn
 	console    net.Listener // may be http; nil: the console is off
 
+	admission   *admission.Queue
 	persistent  *raftstore.Store
 	router      *consistency.Router
 	guard       *access.Guard
@@ -93,6 +95,9 @@ func (n *Node) build(levels *logLevels) error {
 	if err := n.openPorts(); err != nil {
 		return err
 	}
+	if err := n.newAdmission(); err != nil {
+		return err
+	}
 	s, err := n.openStores()
 	if err != nil {
 		return err
@@ -102,7 +107,7 @@ func (n *Node) build(levels *logLevels) error {
 		return err
 	}
 	clients := n.newGRPC(u)
-	transit := n.newTransit(s.ranBefore, s.members, clients, u.timers)
+	transit := n.newTransit(s, clients, u.timers)
 	op := n.newOperator(u, clients, levels)
 	n.addUseCases(u, clients)
 

@@ -58,7 +58,9 @@ func (n *Node) openStores() (_ *stores, err error) {
 		}
 		n.add("members", s.members.Start, s.members.Close)
 	}
-	s.ephemeral, err = distro.New(cfg.distro(s.network, s.boot, s.members, n.persistent, n.log, n.metrics))
+	ephemeral := cfg.distro(s.network, s.boot, s.members, n.persistent, n.log, n.metrics)
+	ephemeral.Overloaded = n.admission.Overloaded
+	s.ephemeral, err = distro.New(ephemeral)
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +76,9 @@ func (n *Node) openRaft(s *stores) (err error) {
 	if err := markLostData(n.cfg, n.log); err != nil {
 		return err
 	}
-	n.persistent, err = raftstore.New(n.cfg.raft(s.network, n.log, n.metrics))
+	cfg := n.cfg.raft(s.network, n.log, n.metrics)
+	cfg.Lag = n.admission.Lag
+	n.persistent, err = raftstore.New(cfg)
 	if _, listening := errors.AsType[*net.OpError](err); listening {
 		return fmt.Errorf("%w; choose another --raft-port", err)
 	}

@@ -13,7 +13,7 @@ import (
 
 // newTransit tells waits when this node or a peer has lost its clients. Peers also notice the restart of a node
 // that has lost its data directory, and with it the evidence that it ran before.
-func (n *Node) newTransit(ranBefore bool, members *distro.Members, clients *grpcapi.Server, wheel *timers.Wheel) *confirm.Transit {
+func (n *Node) newTransit(s *stores, clients *grpcapi.Server, wheel *timers.Wheel) *confirm.Transit {
 	interval := func() time.Duration { return time.Duration(n.registry.Switches().PushCacheMs) * time.Millisecond }
 	transit := confirm.NewTransit(confirm.Node{
 		Name: n.cfg.Node, QueryInterval: interval, Moved: clients.LastMove, Resumed: wheel.Resumed,
@@ -23,8 +23,8 @@ func (n *Node) newTransit(ranBefore bool, members *distro.Members, clients *grpc
 			return by
 		},
 	})
-	if members != nil {
-		members.Listen(func(e distro.Event) {
+	if s.members != nil {
+		s.members.Listen(func(e distro.Event) {
 			// A node of another release may not prepare its clients for its shutdown.
 			abrupt := e.Kind != distro.Left || e.Member.Version != n.version
 			switch {
@@ -36,8 +36,8 @@ func (n *Node) newTransit(ranBefore bool, members *distro.Members, clients *grpc
 		})
 	}
 	n.add("transit", func() error {
-		if ranBefore {
-			transit.Restarted(n.cfg.Node, n.presence.LostState(agent.FullSyncInterval))
+		if s.ranBefore {
+			transit.Restarted(n.cfg.Node, s.ephemeral.CrashedUnseen(agent.FullSyncInterval))
 		}
 		return nil
 	}, func() error { return nil })

@@ -40,6 +40,7 @@ func (n *Node) newUseCases(s *stores) (_ *useCases, err error) {
 	if err != nil {
 		return nil, err
 	}
+	u.push.Pace(n.admission.Pushes)
 	n.presence = presence.New(n.cfg.presence(), n.router, s.ephemeral, u.timers, &n.drain, n.log)
 	if err := n.newGuard(u); err != nil {
 		return nil, err

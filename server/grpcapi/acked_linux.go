@@ -25,6 +25,12 @@ func ackedAll(c net.Conn) bool {
 	return info != nil && info.Unacked == 0 && info.Notsent_bytes == 0
 }
 
+// hungUp reports whether a connection was closed by its client, even if its data has not been read yet.
+func hungUp(c net.Conn) bool {
+	info := tcpInfo(c)
+	return info != nil && info.State != unix.BPF_TCP_ESTABLISHED
+}
+
 // tcpInfo returns the state of a TCP connection in the kernel, or nil.
 func tcpInfo(c net.Conn) (info *unix.TCPInfo) {
 	socket, ok := c.(syscall.Conn)

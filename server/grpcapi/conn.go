@@ -25,6 +25,7 @@ import (
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/admission"
 	"rollcall/server/internal/agent"
 	"rollcall/server/internal/config/watch"
 	"rollcall/server/internal/frontend/web"
@@ -47,6 +48,7 @@ type conn struct {
 	tested    atomic.Bool   // after the setup of a client with [agent.SDK.Tested]
 	ready     chan struct{} // closed after the setup
 	stranger  stranger
+	line      admission.Line
 	grants
 
 	refusedByLoss sync.Once   // see resetAfterRestore
@@ -504,6 +506,9 @@ func (t transport) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo
 		return nil, nil, err
 	}
 	tracked := &trackedConn{Conn: rest, conn: c}
+	if !t.server.cfg.Admission.Connection(t.server.ctx, from, func() bool { return hungUp(raw) }) {
+		return nil, nil, errors.Join(errGone, tracked.Close())
+	}
 	if t.server.cfg.TLS != nil {
 		if web.FromSidecar(raw) {
 			via = access.FromProxy // plain text is for local callers only

@@ -36,7 +36,12 @@ func (s *Server) instance(ctx context.Context, c *call, body []byte) *wire.Paylo
 				return s.refuse(c, wire.TypeInstanceAnswer, err, nil)
 			}
 		}
-		if err := c.change(svc, func() error { return c.registry.Deregister(ctx, svc, c.id, k) }); err != nil {
+		deregister := func() error { return c.registry.Deregister(ctx, svc, c.id, k) }
+		err := c.change(svc, deregister)
+		if errors.Is(err, errGone) && c.naming { // the application has exited while the request waited
+			err = deregister()
+		}
+		if err != nil {
 			return s.refuse(c, wire.TypeInstanceAnswer, err, nil)
 		}
 	default:

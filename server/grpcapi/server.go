@@ -22,6 +22,7 @@ import (
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/admission"
 	"rollcall/server/internal/monitor/callers"
 	"rollcall/server/internal/monitor/links"
 	"rollcall/server/wire"
@@ -69,6 +70,8 @@ type Config struct {
 	Proxies   access.Proxies // may name the client of a connection
 	Copies    Copies         // nil: they are not supported
 	Links     *links.Board   // nil: links do not learn of each other
+
+	Admission *admission.Queue // nil: nothing waits
 
 	// NeedsName reports whether the certificate of the node with an address and main port lacks that address. Optional.
 	//
@@ -188,6 +191,7 @@ func unknownMethod(_ any, ss grpc.ServerStream) error {
 func (s *Server) Start() error {
 	s.wg.Go(s.reviewAccess)
 	s.wg.Go(func() {
+		s.awaitReadiness()
 		err := s.grpc.Serve(s.listener)
 		if err != nil && !errors.Is(err, grpc.ErrServerStopped) && !errors.Is(err, net.ErrClosed) {
 			problem.GRPCEnded.Set(s.log, problem.Self(), err)
@@ -230,7 +234,7 @@ func (s *Server) accept(raw net.Conn, from string, via access.Via) (*conn, error
 	c := &conn{
 		server: s, raw: raw, from: from, via: via, opened: time.Now(), ready: make(chan struct{}),
 		id:     fmt.Sprintf("%d_%s_%s", s.nextID(), ip, port),
-		wakeCh: make(chan struct{}, 1),
+		wakeCh: make(chan struct{}, 1), line: admission.NewLine(),
 	}
 	c.stall.stalled = c.closeStalled
 	c.touch()

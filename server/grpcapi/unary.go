@@ -149,7 +149,10 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 		return wire.Unregistered(), nil
 	}
 	q := &call{conn: c, requestType: typ, payload: p, outcome: errNotStored}
-	answer := s.answer(ctx, q)
+	answer := s.answerInTurn(ctx, q)
+	if answer == nil {
+		return nil, ctx.Err()
+	}
 	c.noteRequest(p.Type)
 	if changesInstances(p.Type) && (!q.accepted || c.hadRefusal.Load()) {
 		q.reportRegistration(answer)

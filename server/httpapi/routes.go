@@ -138,7 +138,12 @@ func (s *Server) serve(e *entry, w http.ResponseWriter, r *http.Request) {
 	basic := e.version == 0 || strings.HasPrefix(r.URL.Path, "/nacos/prometheus")
 	asked := access.Request{Permission: e.permission, Credentials: web.Credentials(r, q.params, basic), Describe: q.describe}
 	asked.Client = s.guard.ObservesClients() && q.isClientCall()
-	err = s.gate.Serve(r.Context(), asked, func(ctx context.Context, pass *access.Pass[Backend]) (err error) {
+	ctx, ok := s.awaitTurn(q, asked.Credentials.From)
+	if !ok {
+		unavailable("OVERLOADED").write(w) // for a caller that has closed only its own direction
+		return
+	}
+	err = s.gate.Serve(ctx, asked, func(ctx context.Context, pass *access.Pass[Backend]) (err error) {
 		q.ctx, q.pass, q.registry, q.operator, q.configs = ctx, pass, pass.Backend.Registry, pass.Backend.Operator, pass.Backend.Configs
 		result, err = q.result()
 		return err

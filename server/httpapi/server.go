@@ -17,6 +17,7 @@ import (
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/admission"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/config/transfer"
 	"rollcall/server/internal/frontend/web"
@@ -94,6 +95,8 @@ type Config struct {
 	Console bool   // the port also serves the web console
 	Version string // of Rollcall
 	Port    int    // of HTTP
+
+	Admission *admission.Queue // nil: nothing waits
 }
 
 // Server is the front end. Use [New].

@@ -35,6 +35,8 @@ export const clients: Record<string, string> = {
 
   'condition.push-late': '{nodes} 有推送延迟超过 1 秒',
   'fix.condition.push-late': '在日志中搜索 `push is late`；若不是客户端慢，请调高 `push.cpu` 或增加 CPU',
+  'condition.clients-wait': '{nodes} 的客户端等待超过一秒[；多数请求来自 {client}]',
+  'fix.condition.clients-wait': '增加 CPU 或节点，或减少请求；参见 `docs/operate/sizing.md`',
   'condition.checks-late': '{nodes} 的健康检查频率低于设定值：共 {targets} 个目标，每 {interval} 检查一次',
   'fix.condition.checks-late': '调高 `--check-rate`，或增加节点',
   'condition.list-too-large': '实例列表有 {size}，订阅者[（{agent}）]默认最多接收 {limit}；超出后其连接会中断',

@@ -15,6 +15,8 @@ export const stores: Record<string, string> = {
   'fix.condition.bootstrap-failed': dataDirectory,
   'condition.clock-unsaved': '{nodes} 无法保存时间，重启后客户端可能忽略变更：{detail:detail}',
   'fix.condition.clock-unsaved': `${dataDirectory}；写入每分钟重试一次`,
+  'condition.instances-unsaved': '{nodes} 无法保存实例，所有节点崩溃后实例列表可能不完整：{detail:detail}',
+  'fix.condition.instances-unsaved': dataDirectory,
   'condition.peers-unsaved': '{nodes} 无法保存其他节点的地址：{detail:detail}',
   'fix.condition.peers-unsaved': dataDirectory,
 

@@ -1,0 +1,28 @@
+// Package admission makes clients wait while a node is short of CPU time. It refuses nobody, because every kind of
+// refusal makes some SDK drop a registration, fail its start, or repeat its requests in a loop.
+//
+// # Rounds
+//
+// A [Queue] admits about two milliseconds of work for each CPU, and then waits until the process has caught up: until a
+// byte that it sends to itself has come through the network poller. That is one round. Raft, gossip, health checks,
+// heartbeats and acknowledgements do not pass the queue, so they wait for one round instead of all clients. On a node
+// with an idle CPU, a round takes microseconds.
+//
+// # Order
+//
+//   - Requests are admitted in the order of their arrival. A [Line] puts one request of a connection into the queue at
+//     a time, so a client with many requests in flight gets no more turns than others.
+//   - New gRPC connections are held before TLS while requests wait for long, so that admitted clients finish their
+//     start. The newest goes first, and one whose client has given up is closed without a handshake.
+//   - Pushes of changes get a fifth of a busy node. The changes that arrive meanwhile are merged.
+//
+// Each kind has a guaranteed share, so every wait ends.
+//
+// # Decisions
+//
+//   - Work is counted when it begins, and holds no slot. A slot would have to be returned around every wait for Raft,
+//     a peer, the disk or an identity provider.
+//   - The length of Go's run queue is no measure: a busy process polls its sockets only every 10 ms, so most of its
+//     backlog is in the kernel.
+//   - No rate is limited. A client in a loop can use the CPU time that nobody else wants.
+package admission
