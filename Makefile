@@ -316,6 +316,13 @@ bench-tables: build ## measure clusters of this build, RNACOS and NACOS (files o
 	$(GO) build -C integration -o ../bin/benchtables ./benchtables
 	exec bin/benchtables -rollcall bin/rollcall -runs '$(or $(RUNS),3)' \
 	  -rnacos '$(call home,$(RNACOS))' -nacos '$(call home,$(NACOS))' -nacos-no-delay '$(NACOS_NO_DELAY)'
+	$(MAKE) bench-overload
+
+.PHONY: bench-overload
+bench-overload: build ## the part of bench-tables with starts, blackouts and a flood (PREVIOUS=binary, ONLY=regexp)
+	$(GO) build -C integration -o ../bin/benchtables ./benchtables
+	exec bin/benchtables -overload -rollcall bin/rollcall -runs '$(or $(RUNS),3)' $(if $(ONLY),-only '$(value ONLY)') \
+	  -previous '$(call home,$(PREVIOUS))' -rnacos '$(call home,$(RNACOS))' -nacos '$(call home,$(NACOS))'
 
 .PHONY: bench-baseline
 bench-baseline: ## save the results of the last `make bench` for comparisons

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
@@ -128,6 +129,14 @@ func WithCallTime(d time.Duration) GRPCOption {
 	return func(c *Conn) { c.callTime = d }
 }
 
+// WithHandler passes the messages of the server to a function, instead of keeping them for [Conn.Next].
+func WithHandler(handle func(Message)) GRPCOption {
+	return func(c *Conn) { c.handle = handle }
+}
+
+// IsTimeout reports whether a call has got no answer in time.
+func IsTimeout(err error) bool { return status.Code(err) == codes.DeadlineExceeded }
+
 // WithLogin sends a token with each call.
 func WithLogin(token string) GRPCOption {
 	return func(c *Conn) { c.headers = map[string]string{"accessToken": token} }
@@ -151,6 +160,7 @@ type Conn struct {
 	answer   Fields // to pushes and the like; nil: none
 	alive    Fields // to ClientDetectionRequest; nil: none
 	callTime time.Duration
+	handle   func(Message)     // nil: messages are kept
 	headers  map[string]string // of each unary call
 
 	cc     *grpc.ClientConn
@@ -310,17 +320,17 @@ func (c *Conn) read(stream grpc.ClientStream) {
 			c.mu.Unlock()
 			return
 		}
-		var head struct {
-			RequestID string `json:"requestId"`
-		}
-		_ = json.Unmarshal(p.Body, &head)
-		m := Message{Type: p.Type, ClientIP: p.ClientIP, Body: p.Body, RequestID: head.RequestID, At: time.Now()}
+		m := Message{Type: p.Type, ClientIP: p.ClientIP, Body: p.Body, RequestID: gjson.GetBytes(p.Body, "requestId").Str, At: time.Now()}
 		answer := c.answer
 		if m.Type == "ClientDetectionRequest" {
 			answer = c.alive
 		}
 		if answer != nil {
 			_ = c.respond(m, answer)
+		}
+		if c.handle != nil {
+			c.handle(m)
+			continue
 		}
 		c.mu.Lock()
 		c.messages = append(c.messages, m)
@@ -375,7 +385,7 @@ func (c *Conn) TrySend(kind string, body any) error {
 func (c *Conn) Call(tb testing.TB, kind string, body any) Reply {
 	tb.Helper()
 	reply, err := c.TryCall(kind, body)
-	if status.Code(err) == codes.DeadlineExceeded {
+	if IsTimeout(err) {
 		tb = rerun.Allowed(tb)
 	}
 	require.NoError(tb, err, kind)

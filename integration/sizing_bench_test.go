@@ -5,7 +5,9 @@ package integration
 import (
 	"fmt"
 	"maps"
+	"net/http"
 	"os"
+	"runtime"
 	"testing"
 	"time"
 
@@ -56,30 +58,36 @@ func (x installation) measure(b *testing.B, name string) (measured need, memory 
 	b.Helper()
 	require.True(b, b.Run(name, func(b *testing.B) {
 		c := startSizedCluster(b, 3)
-		subscriptions := 3*x["instances"]/10 + x["subscriptions"]
-		c.hold("fill --connections %d --instances %d --subscribers %d", x["connections"], x["instances"], subscriptions)
-		c.await("rollcall_subscriptions", subscriptions)
-		c.await("rollcall_instances", 3*x["instances"])
-		var finishes []func()
-		for unit, scenario := range map[string]string{"changes": "register", "queries": "query", "heartbeats": "beat", "persistent": "grpc-persistent"} {
-			if x[unit] > 0 {
-				finishes = append(finishes, c.call(scenario, x[unit], sizingWarmUp+sizingTime))
-			}
-		}
-		if x["pushes"] > 0 {
-			c.hold("rollout --instances 10 --rate 10 --subscribers %d", x["pushes"]/10)
-		}
-		<-time.After(sizingWarmUp)
-		pushes, began := c.total("rollcall_push_sent_total"), time.Now()
-		measured, memory = c.watch(sizingTime)
-		pushes = (c.total("rollcall_push_sent_total") - pushes) / time.Since(began).Seconds()
-		require.InDelta(b, x["pushes"], pushes, float64(x["pushes"])/10, "pushes a second")
-		for _, finish := range finishes {
-			finish()
-		}
+		measured, memory = x.load(c)
 		b.ReportMetric(0, "ns/op")
 	}))
 	require.NotZero(b, memory, "-bench must select all parts")
+	return measured, memory
+}
+
+// load puts the load on a cluster, and returns what one node needs. The clients stay connected afterwards.
+func (x installation) load(c sizedCluster) (measured need, memory float64) {
+	subscriptions := len(c.Nodes)*x["instances"]/10 + x["subscriptions"]
+	c.hold("fill --connections %d --instances %d --subscribers %d", x["connections"], x["instances"], subscriptions)
+	c.await("rollcall_subscriptions", subscriptions)
+	c.await("rollcall_instances", len(c.Nodes)*x["instances"])
+	var finishes []func()
+	for unit, scenario := range map[string]string{"changes": "register", "queries": "query", "heartbeats": "beat", "persistent": "grpc-persistent"} {
+		if x[unit] > 0 {
+			finishes = append(finishes, c.call(scenario, x[unit], sizingWarmUp+sizingTime))
+		}
+	}
+	if x["pushes"] > 0 {
+		c.hold("rollout --instances 10 --rate 10 --subscribers %d", x["pushes"]/10)
+	}
+	<-time.After(sizingWarmUp)
+	pushes, began := c.total("rollcall_push_sent_total"), time.Now()
+	measured, memory = c.watch(sizingTime)
+	pushes = (c.total("rollcall_push_sent_total") - pushes) / time.Since(began).Seconds()
+	require.InDelta(c.b, x["pushes"], pushes, float64(x["pushes"])/10, "pushes a second")
+	for _, finish := range finishes {
+		finish()
+	}
 	return measured, memory
 }
 
@@ -115,9 +123,44 @@ func BenchmarkSizing(b *testing.B) {
 		{"connections": 6003, "instances": 250_000, "subscriptions": 100_000, "changes": 300, "pushes": 3000, "queries": 300, "heartbeats": 300, "persistent": 30},
 	} {
 		predicted := fixed.plus(1, x.sum(costs))
+		// The sizing page provisions twice the cores for each node, and the load generator needs as much as one node.
+		if cores := (3 + 1) * 2 * predicted[needCores]; cores > float64(runtime.NumCPU()) {
+			show(fmt.Sprintf("SKIP: %d instances need %.1f cores; predicted", x["instances"], cores), predicted)
+			continue
+		}
 		measured, memory := x.measure(b, fmt.Sprint("all-", x["instances"]))
 		show(fmt.Sprintf("predicted, %.0f MB resident", resident(predicted[needData])/1e6), predicted)
 		show(fmt.Sprintf("measured, %.0f MB resident", memory/1e6), measured)
+	}
+}
+
+// BenchmarkSizing_OneNode gives one node the data of the medium and the large size, and the clients that it has while
+// another one is down. The large size has a tenth of its rates. The node then takes a publication, and restarts after a
+// crash. Run it with -benchtime 1x.
+func BenchmarkSizing_OneNode(b *testing.B) {
+	for _, x := range []installation{
+		{"connections": 3001, "instances": 250_000, "subscriptions": 50_000, "changes": 300, "pushes": 1500, "queries": 150, "heartbeats": 150, "persistent": 30},
+		// One address may use a quarter of the open files, of which the benchmarks require 20,000.
+		{"connections": 4501, "instances": 1_000_000, "subscriptions": 200_000, "changes": 100, "pushes": 500, "queries": 50, "heartbeats": 50, "persistent": 10},
+	} {
+		b.Run(fmt.Sprint("instances=", x["instances"]), func(b *testing.B) {
+			c := startSizedCluster(b, 1)
+			measured, memory := x.load(c)
+			n, began := c.Nodes[0], time.Now()
+			form := Params{"dataId": "sizing", "group": "g", "content": "1", "accessToken": c.token}
+			require.Equal(b, "true", n.Do(b, http.MethodPost, "/nacos/v1/cs/configs", form).Body)
+			b.ReportMetric(time.Since(began).Seconds()*1000, "ms/publication")
+			n.Pause(b) // it must not notice the end of the clients
+			c.endLoad()
+			n.Kill(b)
+			began = time.Now()
+			require.NoError(b, n.Start())
+			b.ReportMetric(time.Since(began).Seconds(), "s/restart")
+			require.GreaterOrEqual(b, int(c.total("rollcall_instances")), x["instances"])
+			b.ReportMetric(0, "ns/op")
+			b.ReportMetric(measured[needCores], "cores")
+			b.ReportMetric(memory/1e6, "MB")
+		})
 	}
 }
 

@@ -27,6 +27,9 @@ type sizedCluster struct {
 	*Cluster
 	b       *testing.B
 	servers string
+	token   string
+	ctx     context.Context // of the load
+	endLoad context.CancelFunc
 }
 
 const sizingProfiles = "6060"
@@ -47,7 +50,8 @@ func startSizedCluster(b *testing.B, size int) sizedCluster {
 		})
 		servers = append(servers, token+"@"+n.Addr())
 	}
-	return sizedCluster{c, b, strings.Join(servers, ",")}
+	ctx, cancel := context.WithCancel(b.Context())
+	return sizedCluster{c, b, strings.Join(servers, ","), token, ctx, cancel}
 }
 
 // total returns the sum of a metric over the nodes.
@@ -72,7 +76,7 @@ func (c sizedCluster) await(metric string, want int) {
 func (c sizedCluster) start(args string, out io.Writer) *exec.Cmd {
 	path, err := binary.get()
 	require.NoError(c.b, err)
-	cmd := exec.CommandContext(c.b.Context(), path, strings.Fields("bench --quiet --server "+c.servers+" "+args)...) //nolint:gosec // the program under test
+	cmd := exec.CommandContext(c.ctx, path, strings.Fields("bench --quiet --server "+c.servers+" "+args)...) //nolint:gosec // the program under test
 	cmd.Env, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = cleanEnv(), out, os.Stderr, childAttr()
 	require.NoError(c.b, cmd.Start())
 	return cmd

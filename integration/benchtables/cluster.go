@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -26,6 +27,8 @@ type cluster struct {
 	dir       string // empty: this command has not started the nodes
 	generator string // the binary for `rollcall bench`
 	began     time.Time
+
+	earlierCPU time.Duration // of processes that were replaced
 }
 
 // startCluster starts new processes without data, unless the server is given by its addresses. It returns when each
@@ -65,10 +68,8 @@ func (c *cluster) launch(ctx context.Context, size int) (err error) {
 	if c.dir, err = os.MkdirTemp("", "benchtables-"); err != nil {
 		return err
 	}
-	ports := make([]int, size)
-	for k := range ports {
-		ports[k] = c.port + 2*k // a node may also use the port after each of its own
-		c.nodes = append(c.nodes, newNode("127.0.0.1", ports[k]))
+	for k := range size {
+		c.nodes = append(c.nodes, newNode("127.0.0.1", c.port+2*k)) // a node may also use the port after each of its own
 		if err := errors.Join(c.nodes[k].checkPorts(ctx), os.Mkdir(c.nodeDir(k), 0o700)); err != nil {
 			return err
 		}
@@ -77,8 +78,7 @@ func (c *cluster) launch(ctx context.Context, size int) (err error) {
 		return err
 	}
 	for k, n := range c.nodes {
-		args, env := c.settings(ports, k)
-		if n.process, err = startProcess(command(ctx, c.nodeDir(k), c.program, args, env)); err != nil {
+		if err := c.startNode(ctx, k); err != nil {
 			return err
 		}
 		if !c.joinsFirst {
@@ -89,6 +89,26 @@ func (c *cluster) launch(ctx context.Context, size int) (err error) {
 		}
 	}
 	return nil
+}
+
+// startNode starts a process for node k, with the data that it has.
+func (c *cluster) startNode(ctx context.Context, k int) (err error) {
+	var ports []int
+	for _, n := range c.nodes {
+		ports = append(ports, n.port)
+	}
+	args, env := c.settings(ports, k)
+	cmd := command(ctx, c.nodeDir(k), c.program, args, env)
+	if c.cpu != "" {
+		cmd = command(ctx, cmd.Dir, "taskset", append([]string{"--cpu-list", c.cpu, cmd.Path}, args...), env)
+	}
+	c.nodes[k].process, err = startProcess(cmd)
+	return err
+}
+
+// survivor returns a node that no scenario has ended.
+func (c *cluster) survivor() *node {
+	return c.nodes[slices.IndexFunc(c.nodes, func(n *node) bool { return !n.process.failed })]
 }
 
 func (c *cluster) nodeDir(k int) string { return filepath.Join(c.dir, strconv.Itoa(k+1)) }
@@ -172,7 +192,7 @@ func (c *cluster) usage() (cpu time.Duration, megabytes float64, err error) {
 		cpu += used
 		megabytes += float64(rss) / (1 << 20)
 	}
-	return cpu, megabytes, nil
+	return c.earlierCPU + cpu, megabytes, nil
 }
 
 // roles returns the leader and the followers.

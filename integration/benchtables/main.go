@@ -4,7 +4,8 @@
 // docs/reference/benchmarks.md and of both READMEs. `make bench-tables` runs it.
 //
 // The load comes from the clients of package integration and from `rollcall bench`. The value of each run is kept in
-// results.json. Without -rollcall, the command only writes the tables and the picture from that file.
+// results.json, or with -overload in overload.json. Without -rollcall, the command only writes the tables and the
+// picture from these files.
 //
 // A page marks each generated part with the lines <!-- benchtables: NAME --> and <!-- end -->.
 package main
@@ -25,13 +26,15 @@ import (
 
 // The files of the command, relative to the root of the repository.
 const (
-	resultsFile = "docs/reference/benchmarks/results.json"
-	pictureFile = "docs/reference/benchmarks/ratios.svg"
+	resultsFile  = "docs/reference/benchmarks/results.json"
+	overloadFile = "docs/reference/benchmarks/overload.json"
+	pictureFile  = "docs/reference/benchmarks/ratios.svg"
 )
 
 // options are the flags. A peer is a file or a list of addresses; empty: it is not measured.
 type options struct {
-	root, rollcall              string
+	root, rollcall, previous    string
+	overload                    bool // measure the overload scenes instead of the comparison
 	rnacos, nacos, nacosNoDelay string
 	runs                        int
 	only                        *regexp.Regexp // nil: everything
@@ -45,6 +48,8 @@ func main() {
 	flag.StringVar(&o.rnacos, "rnacos", "", "binary of r-nacos, or host:port of one or three nodes")
 	flag.StringVar(&o.nacos, "nacos", "", "nacos-server.jar of Nacos 2, or host:port of one or three nodes")
 	flag.StringVar(&o.nacosNoDelay, "nacos-no-delay", "", "host:port of three Nacos nodes without delays; a jar in -nacos provides them")
+	flag.BoolVar(&o.overload, "overload", false, "measure the overload scenes instead of the comparison")
+	flag.StringVar(&o.previous, "previous", "", "`binary` of the last release, for -overload")
 	flag.IntVar(&o.runs, "runs", 3, "runs of each measurement")
 	flag.Func("only", "measure only what matches a `regexp`, such as 'gRPC.* at Rollcall', and change no file", func(s string) (err error) {
 		o.only, err = regexp.Compile(s)
@@ -65,6 +70,9 @@ func main() {
 
 func run(ctx context.Context, o options, progress io.Writer) error {
 	path := filepath.Join(o.root, resultsFile)
+	if o.overload {
+		path = filepath.Join(o.root, overloadFile)
+	}
 	if o.measures && o.rollcall == "" {
 		return errors.New("a measurement needs the binary: add -rollcall bin/rollcall")
 	}
@@ -84,7 +92,12 @@ func run(ctx context.Context, o options, progress io.Writer) error {
 			return err
 		}
 	}
-	r, err := load(path)
+	return writePages(o, progress)
+}
+
+// writePages writes the picture and the tables from the saved results.
+func writePages(o options, progress io.Writer) error {
+	r, err := load(filepath.Join(o.root, resultsFile))
 	if err != nil {
 		return err
 	}
@@ -94,6 +107,10 @@ func run(ctx context.Context, o options, progress io.Writer) error {
 	for _, p := range pages() {
 		path := filepath.Join(o.root, p.path)
 		text, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		r, err := load(filepath.Join(o.root, p.results))
 		if err != nil {
 			return err
 		}

@@ -14,29 +14,31 @@ import (
 const root = "../.."
 
 func TestPages_HaveTheSavedResults(t *testing.T) {
-	r, err := load(filepath.Join(root, resultsFile))
-	require.NoError(t, err)
 	for _, p := range pages() {
+		r, err := load(filepath.Join(root, p.results))
+		require.NoError(t, err)
 		text, err := os.ReadFile(filepath.Join(root, p.path))
 		require.NoError(t, err)
 		filled, err := p.fill(string(text), r)
 		require.NoError(t, err)
-		require.Equal(t, filled, string(text), "%s differs from %s: run `go run -C integration ./benchtables -root ..`", p.path, resultsFile)
+		require.Equal(t, filled, string(text), "%s differs from %s: run `go run -C integration ./benchtables -root ..`", p.path, p.results)
 	}
 }
 
 func TestResults_AreOfACompleteRun(t *testing.T) {
-	r, err := load(filepath.Join(root, resultsFile))
-	require.NoError(t, err)
-	for _, m := range plan() {
-		for _, f := range m.figures {
-			require.Len(t, r.Values[f.label][rollcall], r.runs(m, rollcall), f.label)
+	for file, measurements := range map[string][]measurement{resultsFile: plan(), overloadFile: overloadPlan()} {
+		r, err := load(filepath.Join(root, file))
+		require.NoError(t, err)
+		for _, m := range measurements {
+			for _, f := range m.figures {
+				require.Len(t, r.Values[f.label][rollcall], r.runs(m, rollcall), f.label)
+			}
 		}
 	}
 }
 
 func TestFill_RefusesAPartWithoutItsEnd(t *testing.T) {
-	p := page{"page.md", map[string]func(*results) string{"a": func(*results) string { return "new\n" }}}
+	p := page{"page.md", "", map[string]func(*results) string{"a": func(*results) string { return "new\n" }}}
 	filled, err := p.fill("before\n<!-- benchtables: a -->\nold\n<!-- end -->\nafter\n", nil)
 	require.NoError(t, err)
 	require.Equal(t, "before\n<!-- benchtables: a -->\n\nnew\n\n<!-- end -->\nafter\n", filled)

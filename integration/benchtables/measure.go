@@ -49,12 +49,18 @@ func measure(ctx context.Context, o options, progress io.Writer) (_ *results, er
 	if err := t.check(ctx, all); err != nil {
 		return nil, err
 	}
-	// Single nodes come first, because they show within a minute that a server cannot start.
-	if err := t.ofNodes(ctx, all); err != nil {
+	ofClusters := clusterPlan()
+	if o.overload {
+		ofClusters = overloadPlan()
+		err = reserveCPU(ctx, all)
+	} else { // single nodes come first, because they show within a minute that a server cannot start
+		err = t.ofNodes(ctx, all)
+	}
+	if err != nil {
 		return nil, err
 	}
 	for run := 1; run <= o.runs; run++ {
-		if err := t.ofClusters(ctx, all, run); err != nil {
+		if err := t.ofClusters(ctx, all, run, ofClusters); err != nil {
 			return nil, err
 		}
 	}
@@ -83,14 +89,17 @@ func (t turns) includes(m measurement, s *server, nodes int) bool {
 // check finds the mistakes in the options that would otherwise show late, or not at all.
 func (t turns) check(ctx context.Context, all []*server) error {
 	var names []string
-	matches := t.only == nil
+	matches, measurements := t.only == nil, plan()
+	if t.overload {
+		measurements = overloadPlan()
+	}
 	for _, s := range all {
 		for _, addr := range s.addrs {
 			if err := nodeAt(addr).checkPeer(ctx); err != nil {
 				return fmt.Errorf("%s is %q: %w", s.name, addr, err)
 			}
 		}
-		for _, m := range plan() {
+		for _, m := range measurements {
 			if slices.Contains(m.servers, s.name) {
 				names = append(names, m.at(s))
 				matches = matches || t.only.MatchString(m.at(s))
@@ -140,8 +149,8 @@ func (t turns) ofNodes(ctx context.Context, all []*server) error {
 // ofClusters makes one run of each measurement of clusters. The servers alternate, so that a change in the speed of
 // the machine affects them alike, and each measurement gets new processes. Only Nacos makes all measurements in one
 // turn, since its start and its compiler take longer than they do.
-func (t turns) ofClusters(ctx context.Context, all []*server, run int) error {
-	for _, m := range clusterPlan() {
+func (t turns) ofClusters(ctx context.Context, all []*server, run int, measurements []measurement) error {
+	for _, m := range measurements {
 		for _, s := range all {
 			if s.jvm {
 				continue
@@ -155,7 +164,7 @@ func (t turns) ofClusters(ctx context.Context, all []*server, run int) error {
 		if !s.jvm {
 			continue
 		}
-		if err := t.ofCluster(ctx, s, run, clusterPlan()...); err != nil {
+		if err := t.ofCluster(ctx, s, run, measurements...); err != nil {
 			return err
 		}
 	}

@@ -80,6 +80,9 @@ func (p *process) kill() {
 
 // usage returns the CPU time of the process since its start, and its resident memory in bytes.
 func (p *process) usage() (cpu time.Duration, rss int, err error) {
+	if p.failed && p.hasExited() {
+		return p.cmd.ProcessState.UserTime() + p.cmd.ProcessState.SystemTime(), 0, nil
+	}
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.cmd.Process.Pid))
 	if err != nil {
 		return 0, 0, err

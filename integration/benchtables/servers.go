@@ -20,6 +20,7 @@ import (
 const (
 	rollcall   = "Rollcall"
 	unchecked  = "Rollcall, syntax check off"
+	previous   = "Rollcall, last release"
 	rnacos     = "r-nacos"
 	nacos      = "Nacos"
 	nacosTuned = "Nacos, tuned"
@@ -38,7 +39,8 @@ type server struct {
 	addrs   []string
 	program string // empty: it has addrs
 	jvm     bool
-	port    int // of the first node
+	port    int    // of the first node
+	cpu     string // that all nodes share; empty: they may use any
 
 	// settings returns the arguments and the environment of node k. It runs in a directory of its own.
 	settings func(ports []int, k int) (args, env []string)
@@ -48,6 +50,17 @@ type server struct {
 	joinsFirst bool
 	// leads reports whether a node is the leader for configurations.
 	leads func(context.Context, *node) (bool, error)
+	// termPath and termField locate the Raft term of configurations.
+	termPath, termField string
+}
+
+func (s *server) term(ctx context.Context, n *node) (int64, error) {
+	answer, err := n.get(ctx, s.termPath, nil)
+	term := gjson.GetBytes(answer, s.termField)
+	if err == nil && !term.Exists() {
+		err = fmt.Errorf("%s at %s has no field %s", s.termPath, n.addr(), s.termField)
+	}
+	return term.Int(), err
 }
 
 // isPeer reports whether the server is another one than Rollcall.
@@ -78,6 +91,7 @@ func servers(o options) ([]*server, error) {
 		name, given string
 		process     func(file string) *server
 	}{
+		{previous, o.previous, func(binary string) *server { return rollcallAt(previous, binary, 18858) }},
 		{rnacos, o.rnacos, func(binary string) *server { return rnacosAt(binary, 18868) }},
 		{nacos, o.nacos, func(jar string) *server { return nacosAt(nacos, jar, 18878) }},
 		{nacosTuned, o.nacosNoDelay, func(jar string) *server {
@@ -131,6 +145,7 @@ func rollcallAt(name, binary string, port int) *server {
 	const secret = "../secret"
 	return &server{
 		name: name, program: binary, port: port, prepare: []string{"secret", "new", "--file", secret},
+		termPath: "/rollcall/v1/nodes", termField: "nodes.#(self==true).term",
 		settings: func(ports []int, k int) (args, env []string) {
 			args = []string{"server", "--bind", "127.0.0.1", "--port", strconv.Itoa(ports[k]), "--data-dir", "data"}
 			if len(ports) > 1 {
@@ -150,6 +165,7 @@ func rollcallAt(name, binary string, port int) *server {
 func rnacosAt(binary string, port int) *server {
 	return &server{
 		name: rnacos, program: binary, port: port, joinsFirst: true,
+		termPath: "/nacos/v1/raft/metrics", termField: "current_term",
 		settings: func(ports []int, k int) (args, env []string) {
 			env = []string{
 				"RNACOS_SDK_HOST=127.0.0.1", "RNACOS_CONSOLE_HOST=127.0.0.1", "RNACOS_HTTP_PORT=" + strconv.Itoa(ports[k]),
@@ -171,6 +187,7 @@ func rnacosAt(binary string, port int) *server {
 func nacosAt(name, jar string, port int, properties ...string) *server {
 	return &server{
 		name: name, program: "java", jvm: true, port: port,
+		termPath: "/nacos/v1/core/cluster/self", termField: "data.extendInfo.raftMetaData.metaDataMap.nacos_config.term",
 		settings: func(ports []int, k int) (args, env []string) {
 			mode := []string{"-Dnacos.standalone=true"}
 			if len(ports) > 1 {

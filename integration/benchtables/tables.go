@@ -12,8 +12,9 @@ import (
 
 // page is a Markdown file with generated parts.
 type page struct {
-	path  string
-	parts map[string]func(*results) string
+	path    string
+	results string // the file with their values
+	parts   map[string]func(*results) string
 }
 
 func pages() []page {
@@ -22,9 +23,10 @@ func pages() []page {
 		parts[m.table] = func(r *results) string { return table(r, m.table) }
 	}
 	return []page{
-		{"docs/reference/benchmarks.md", parts},
-		{"README.md", map[string]func(*results) string{"headlines": func(r *results) string { return headlines(r, english) }}},
-		{"README.zh.md", map[string]func(*results) string{"headlines": func(r *results) string { return headlines(r, chinese) }}},
+		{"docs/reference/benchmarks.md", resultsFile, parts},
+		{"docs/reference/benchmarks.md", overloadFile, map[string]func(*results) string{"overload": overloadTables}},
+		{"README.md", resultsFile, map[string]func(*results) string{"headlines": func(r *results) string { return headlines(r, english) }}},
+		{"README.zh.md", resultsFile, map[string]func(*results) string{"headlines": func(r *results) string { return headlines(r, chinese) }}},
 	}
 }
 
@@ -44,9 +46,9 @@ func (p page) fill(text string, r *results) (string, error) {
 
 func build(r *results) string {
 	var names []string
-	for _, s := range []string{rollcall, rnacos, nacos} {
+	for _, s := range []string{rollcall, previous, rnacos, nacos} {
 		if version, measured := r.Versions[s]; measured {
-			names = append(names, strings.TrimSpace(s+" "+version))
+			names = append(names, strings.TrimSpace(strings.Replace(s, previous, rollcall, 1)+" "+version))
 		}
 	}
 	text := fmt.Sprintf("| | |\n|---|---|\n| servers | %s |\n| machine | %s |\n| date | %s |\n| runs of each measurement | %d |\n",
@@ -81,6 +83,31 @@ func table(r *results, name string) string {
 	return text
 }
 
+// overloadTables returns a row for each scene and server, the flood, and the facts of the run.
+func overloadTables(r *results) string {
+	var b strings.Builder
+	b.WriteString("| scene | server |")
+	for _, f := range sceneFigures() {
+		fmt.Fprintf(&b, " %s |", f.label)
+	}
+	b.WriteString("\n|---|---|" + strings.Repeat("--:|", len(sceneFigures())) + "\n")
+	for _, m := range overloadPlan() {
+		name := m.name
+		for _, s := range m.servers {
+			if m.table != "overload" || r.Values[m.figures[0].label][s] == nil {
+				continue
+			}
+			fmt.Fprintf(&b, "| %s | %s |", name, s)
+			for _, f := range m.figures {
+				fmt.Fprintf(&b, " %s |", cell(r.Values[f.label][s], f.unit, r.runs(m, s), english))
+			}
+			b.WriteString("\n")
+			name = ""
+		}
+	}
+	return b.String() + "\n" + table(r, "flood") + "\n" + build(r)
+}
+
 // measured returns all figures that have a value as one table.
 func measured(r *results) string {
 	return grid(r, rows(func(_ measurement, f figure) bool { return r.Values[f.label] != nil }), english)
@@ -93,7 +120,7 @@ type row struct {
 }
 
 func rows(include func(measurement, figure) bool) (all []row) {
-	for _, m := range plan() {
+	for _, m := range slices.Concat(plan(), overloadPlan()) {
 		for _, f := range m.figures {
 			if include(m, f) {
 				all = append(all, row{f, m})
@@ -137,7 +164,7 @@ func headlines(r *results, in language) string {
 
 // grid returns the rows with a column for Rollcall, and for each other server that has one of their figures.
 func grid(r *results, rows []row, in language) string {
-	servers := slices.DeleteFunc([]string{rollcall, unchecked, rnacos, nacos, nacosTuned}, func(s string) bool {
+	servers := slices.DeleteFunc([]string{rollcall, previous, unchecked, rnacos, nacos, nacosTuned}, func(s string) bool {
 		return s != rollcall && !slices.ContainsFunc(rows, func(f row) bool { return r.Values[f.label][s] != nil })
 	})
 	var b strings.Builder
