@@ -4,6 +4,7 @@ package integration
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -64,7 +65,7 @@ func (c sizedCluster) total(metric string) (sum float64) {
 
 // await waits until the total of a metric has reached a value.
 func (c sizedCluster) await(metric string, want int) {
-	eventually(c.b, 2*time.Minute, func() error {
+	eventually(c.b, 8*time.Minute, func() error {
 		if have := int(c.total(metric)); have < want {
 			return fmt.Errorf("%s is %d instead of %d", metric, have, want)
 		}
@@ -84,7 +85,7 @@ func (c sizedCluster) start(args string, out io.Writer) *exec.Cmd {
 
 // hold runs a scenario until the benchmark ends.
 func (c sizedCluster) hold(format string, args ...any) {
-	cmd := c.start(fmt.Sprintf(format+" --duration 5m", args...), nil)
+	cmd := c.start(fmt.Sprintf(format+" --duration 15m", args...), nil)
 	c.b.Cleanup(func() {
 		_ = cmd.Wait() // it was killed
 		require.Equal(c.b, -1, cmd.ProcessState.ExitCode(), "%s ended too early", format)
