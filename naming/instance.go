@@ -39,6 +39,9 @@ type Instance struct {
 	Healthy   bool
 	Enabled   bool
 	Ephemeral bool
+	// SelfRegistered is set if an ephemeral instance was registered from its own IP address, so that nodes may probe
+	// it. Unreachable is set if it is unhealthy because of those probes. Clients see neither, and Equal ignores them.
+	SelfRegistered, Unreachable bool `json:"-"`
 }
 
 // NewInstance returns an instance with the defaults of the protocol: weight 1,

@@ -112,6 +112,8 @@ type Config struct {
 	CheckAllow    string `koanf:"check-allow" kind:"list" doc:"networks whose addresses are checked, separated by commas; empty: all but those that are never checked, such as 169.254.0.0/16"`
 	CheckDeny     string `koanf:"check-deny" kind:"list" doc:"networks whose addresses are not checked, separated by commas"`
 
+	CheckEphemeral bool `koanf:"check-ephemeral" doc:"in a cluster, open a TCP connection to each ephemeral instance that registers its own address, and again when a node is lost, so that dead instances leave traffic within seconds"`
+
 	AppConfigLimit      int           `koanf:"appconfig-limit" unit:"MB" doc:"maximum size of all configurations that applications store here, in MB; the newest five previous versions of each may exceed it"`
 	AppConfigVersions   int           `koanf:"appconfig-versions" doc:"maximum number of previous versions of each configuration; 0: 100, and always the newest five of the main content"`
 	AppConfigVersionAge time.Duration `koanf:"appconfig-version-age" words:"never" doc:"time after its replacement at which a previous version of a configuration is dropped, or never; 0: 30 days, but the newest five of the main content are kept"`
@@ -180,7 +182,7 @@ func DefaultConfig() Config {
 		FuzzyPatterns: 20, FuzzyMatches: 500,
 		ShutdownTimeout: 10 * time.Second,
 		MoveRate:        100,
-		CheckRate:       5000, CheckInFlight: 4096,
+		CheckRate:       5000, CheckInFlight: 4096, CheckEphemeral: true,
 		AppConfigLimit: int(appconfig.DefaultLimits().Bytes >> 20),
 		Limit:          defaultLimits(),
 		Push:           push.DefaultConfig(),

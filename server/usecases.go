@@ -108,6 +108,7 @@ func (n *Node) addUseCases(u *useCases, connections registry.Connections) {
 	n.add("timers", u.timers.Start, u.timers.Close)
 	n.add("registry", func() error { return n.registry.Start(connections) }, n.registry.Close)
 	n.add("checks", u.checker.Start, u.checker.Close)
+	n.addReach(u.stores)
 	n.add("configurations", n.configs.Start, n.configs.Close)
 	n.add("secrets", func() error { return u.secrets.start(n.guard, n.configs) }, u.secrets.close)
 	n.add("seed", func() error { return n.seed.Start(n.configs, n.router) }, n.seed.Close)

@@ -101,6 +101,9 @@
 // and then ignores the replicas that others still have. It tells them that it did, which counts
 // for those that have never seen the origin run.
 //
+// Until then, probes can mark an instance as unhealthy: only one for which nobody vouches, and only at a node that has
+// reached it before and is in contact with a leader. See reach.go.
+//
 // # HTTP clients
 //
 // They send requests and heartbeats to any node. Rendezvous hashing says where those are

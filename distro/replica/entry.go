@@ -25,6 +25,7 @@ type entry struct {
 	state     state
 	cause     consistency.Cause
 	silence   silence
+	reach     reach
 	http      bool // the client sends heartbeats over HTTP, to any node
 	listed    bool // readers see it
 }
@@ -61,6 +62,9 @@ func (e *entry) attached() bool { return e.state == live && e.log.alive }
 
 // shown returns what readers get of an entry.
 func (e *entry) shown() *naming.Instance {
+	if e.reach == unreachable {
+		return e.instance.With(failsProbes)
+	}
 	if e.state == absent {
 		return e.instance.With(unhealthy)
 	}

@@ -45,6 +45,8 @@ type log struct {
 	restored bool // it comes from the journal of an earlier run, and its origin has not been heard since
 	outdated bool // a new replica is transferred from the start
 
+	scanned uint64 // NewTargets has visited the entries up to here
+
 	reviewing bool   // views are not up to date with its death or return
 	reviewed  uint64 // they are up to here
 }
@@ -115,6 +117,9 @@ func (l *log) put(e *entry, a address, seq uint64, to state) {
 		}
 	}
 	e.seq, e.state = seq, to
+	if to == removed {
+		e.reach = unprobed
+	}
 	if seq == 0 {
 		return
 	}

@@ -236,7 +236,8 @@ func (c *codec) datum(d *datum, last uint64) {
 	plain, named, claiming := i.Weight == 1 || d.tombstone, i.ID != "", d.claims != nil
 	same := len(i.Metadata) > 0 && maps.Equal(i.Metadata, c.metadata)
 	described := len(i.Metadata) > 0 && !same
-	c.flags(&d.tombstone, &d.http, &i.Healthy, &i.Enabled, &i.Ephemeral, &plain, &named, &same, &described, &claiming)
+	c.flags(&d.tombstone, &d.http, &i.Healthy, &i.Enabled, &i.Ephemeral, &plain, &named, &same, &described, &claiming,
+		&i.SelfRegistered, &i.Unreachable)
 	step, later, cause := d.seq-last, d.time-c.time, uint64(d.cause)
 	later = later<<1 ^ -(later >> 63) // zigzag, since it may be earlier
 	c.uints(&step, &later, &cause)

@@ -237,6 +237,9 @@ func (c *Core) examine() {
 		for _, e := range l.first(l.reviewed, c.left) {
 			c.left--
 			l.reviewed = e.seq
+			if e.attached() && e.reach == unreachable {
+				c.showReach(e, reached, consistency.CauseReturned)
+			}
 			a := e.address()
 			c.review(a, seen(c.at(a)), nil)
 			if !l.alive {

@@ -37,6 +37,7 @@ type simClient struct {
 func (c *simClient) instance() *naming.Instance {
 	i := naming.NewInstance(c.ip, 80)
 	i.Metadata = map[string]string{"gen": strconv.Itoa(c.gen), "content": strconv.Itoa(c.content)}
+	i.SelfRegistered = true
 	return &i
 }
 

@@ -158,8 +158,25 @@ func (n *simNode) tick() {
 		for n.core.Tick(n.time()) {
 		}
 		n.expire()
+		if n.now%(2*time.Second) < Tick {
+			n.probe()
+		}
 	}
 	n.at(Tick, n.tick)
+}
+
+// hasRoute reports whether no firewall stands between the node and the port of a client.
+func (n *simNode) hasRoute(c *simClient) bool { return (n.id+c.id)%4 != 0 }
+
+// probe connects to all targets of the node.
+func (n *simNode) probe() {
+	for _, t := range append(n.core.NewTargets(), n.core.Unconfirmed()...) {
+		c, was := n.byAddr[t.IP], t.e.marked()
+		n.core.Probed(n.time(), t, c.alive && n.hasRoute(c))
+		if !was && t.e.marked() && (c.alive || !n.hasRoute(c)) {
+			n.fail("%s has marked %s, which it can reach or has never reached", n.name, t.IP)
+		}
+	}
 }
 
 // pause stops the process for a while.

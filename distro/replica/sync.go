@@ -334,6 +334,7 @@ func (c *Core) merge(l *log, d *datum) {
 	to := live
 	switch {
 	case !d.tombstone:
+		e.reach = min(e.reach, reached) // a registration ends a mark
 	case d.cause.Requested() || c.restoring || elsewhere(e, all):
 		to = removed
 	case e.state < unseen:

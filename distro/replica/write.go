@@ -64,7 +64,7 @@ func (c *Core) Heartbeat(now time.Time, svc naming.ServiceKey, publisher string)
 		return i
 	}
 	if !i.Healthy {
-		i = i.With(func(i *naming.Instance) { i.Healthy = true })
+		i = i.With(healthy)
 	}
 	a := c.service(svc).at(i.Key())
 	e := c.enter(c.own, a, publisher, i)

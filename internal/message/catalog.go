@@ -244,6 +244,8 @@ var catalog = map[string]string{
 	"health.connection":           "registered over a gRPC connection",
 	"health.copy":                 "{health} where it is registered",
 	"health.heartbeat":            "its heartbeats have not timed out",
+	"health.orphan-unreachable":   "its node {node} is lost, and this node could reach it before and no longer can",
+	"health.silent-unreachable":   "its heartbeats have stopped, and {node} could reach it before and no longer can",
 	"health.no-heartbeat":         "no heartbeat for {duration}",
 	"health.no-heartbeat-known":   "no heartbeat for at least {duration}",
 	"health.registered-unhealthy": "registered as unhealthy",

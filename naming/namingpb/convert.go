@@ -27,7 +27,7 @@ func FromInstance(i *naming.Instance) *Instance {
 	}
 	m := &Instance{
 		Id: i.ID, Ip: i.IP, Port: uint32(i.Port), Cluster: i.Cluster, Weight: i.Weight,
-		Healthy: i.Healthy, Enabled: i.Enabled, Ephemeral: i.Ephemeral,
+		Healthy: i.Healthy, Enabled: i.Enabled, Ephemeral: i.Ephemeral, SelfRegistered: i.SelfRegistered,
 	}
 	if len(i.Metadata) > 0 {
 		m.Metadata = make([]string, 0, 2*len(i.Metadata))
@@ -45,7 +45,7 @@ func (x *Instance) Instance() *naming.Instance {
 	}
 	i := &naming.Instance{
 		ID: x.Id, IP: x.Ip, Port: int(x.Port), Cluster: x.Cluster, Weight: x.Weight,
-		Healthy: x.Healthy, Enabled: x.Enabled, Ephemeral: x.Ephemeral,
+		Healthy: x.Healthy, Enabled: x.Enabled, Ephemeral: x.Ephemeral, SelfRegistered: x.SelfRegistered,
 	}
 	if len(x.Metadata) > 1 {
 		i.Metadata = make(map[string]string, len(x.Metadata)/2)

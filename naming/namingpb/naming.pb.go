@@ -84,18 +84,19 @@ func (x *ServiceKey) GetName() string {
 }
 
 type Instance struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Ip            string                 `protobuf:"bytes,2,opt,name=ip,proto3" json:"ip,omitempty"`
-	Port          uint32                 `protobuf:"varint,3,opt,name=port,proto3" json:"port,omitempty"`
-	Cluster       string                 `protobuf:"bytes,4,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	Weight        float64                `protobuf:"fixed64,5,opt,name=weight,proto3" json:"weight,omitempty"`
-	Healthy       bool                   `protobuf:"varint,6,opt,name=healthy,proto3" json:"healthy,omitempty"`
-	Enabled       bool                   `protobuf:"varint,7,opt,name=enabled,proto3" json:"enabled,omitempty"`
-	Ephemeral     bool                   `protobuf:"varint,8,opt,name=ephemeral,proto3" json:"ephemeral,omitempty"`
-	Metadata      []string               `protobuf:"bytes,9,rep,name=metadata,proto3" json:"metadata,omitempty"` // key, value, key, value and so on, sorted by key: cheaper than a map
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Id             string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Ip             string                 `protobuf:"bytes,2,opt,name=ip,proto3" json:"ip,omitempty"`
+	Port           uint32                 `protobuf:"varint,3,opt,name=port,proto3" json:"port,omitempty"`
+	Cluster        string                 `protobuf:"bytes,4,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Weight         float64                `protobuf:"fixed64,5,opt,name=weight,proto3" json:"weight,omitempty"`
+	Healthy        bool                   `protobuf:"varint,6,opt,name=healthy,proto3" json:"healthy,omitempty"`
+	Enabled        bool                   `protobuf:"varint,7,opt,name=enabled,proto3" json:"enabled,omitempty"`
+	Ephemeral      bool                   `protobuf:"varint,8,opt,name=ephemeral,proto3" json:"ephemeral,omitempty"`
+	Metadata       []string               `protobuf:"bytes,9,rep,name=metadata,proto3" json:"metadata,omitempty"`                                     // key, value, key, value and so on, sorted by key: cheaper than a map
+	SelfRegistered bool                   `protobuf:"varint,10,opt,name=self_registered,json=selfRegistered,proto3" json:"self_registered,omitempty"` // only of ephemeral instances, so it is never stored
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Instance) Reset() {
@@ -191,6 +192,13 @@ func (x *Instance) GetMetadata() []string {
 	return nil
 }
 
+func (x *Instance) GetSelfRegistered() bool {
+	if x != nil {
+		return x.SelfRegistered
+	}
+	return false
+}
+
 var File_naming_namingpb_naming_proto protoreflect.FileDescriptor
 
 const file_naming_namingpb_naming_proto_rawDesc = "" +
@@ -200,7 +208,7 @@ const file_naming_namingpb_naming_proto_rawDesc = "" +
 	"ServiceKey\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\"\xde\x01\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\"\x87\x02\n" +
 	"\bInstance\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x0e\n" +
 	"\x02ip\x18\x02 \x01(\tR\x02ip\x12\x12\n" +
@@ -210,7 +218,9 @@ const file_naming_namingpb_naming_proto_rawDesc = "" +
 	"\ahealthy\x18\x06 \x01(\bR\ahealthy\x12\x18\n" +
 	"\aenabled\x18\a \x01(\bR\aenabled\x12\x1c\n" +
 	"\tephemeral\x18\b \x01(\bR\tephemeral\x12\x1a\n" +
-	"\bmetadata\x18\t \x03(\tR\bmetadataB\x1aZ\x18rollcall/naming/namingpbb\x06proto3"
+	"\bmetadata\x18\t \x03(\tR\bmetadata\x12'\n" +
+	"\x0fself_registered\x18\n" +
+	" \x01(\bR\x0eselfRegisteredB\x1aZ\x18rollcall/naming/namingpbb\x06proto3"
 
 var (
 	file_naming_namingpb_naming_proto_rawDescOnce sync.Once

@@ -7,6 +7,7 @@ import (
 
 	"rollcall/naming"
 	"rollcall/server/internal/frontend/nacos"
+	"rollcall/server/internal/reach"
 	"rollcall/server/wire"
 )
 
@@ -24,7 +25,8 @@ func (s *Server) instance(ctx context.Context, c *call, body []byte) *wire.Paylo
 		if q.Instance == nil {
 			return wire.ErrorAnswer(400, 400, "Instance can not be null.")
 		}
-		if err := c.change(svc, func() error { return c.registry.Register(ctx, svc, c.id, q.Instance.Naming(true)) }); err != nil {
+		i := reach.Verify(q.Instance.Naming(true), c.from, c.via)
+		if err := c.change(svc, func() error { return c.registry.Register(ctx, svc, c.id, i) }); err != nil {
 			return s.refuseInstance(c, err)
 		}
 		c.publisher.Store(c.pass.Caller())
@@ -104,7 +106,7 @@ func (s *Server) batchInstance(ctx context.Context, c *call, body []byte) *wire.
 		if i == nil {
 			return wire.Failed(wire.TypeBatchAnswer, fmt.Sprintf("Param check invalid:instances[%d] is null.", n), nil)
 		}
-		instances = append(instances, i.Naming(true))
+		instances = append(instances, reach.Verify(i.Naming(true), c.from, c.via))
 	}
 	err := c.change(svc, func() error { return c.registry.RegisterBatch(ctx, svc, c.id, instances) })
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"rollcall/server/internal/agent"
 	"rollcall/server/internal/frontend/nacos"
 	"rollcall/server/internal/frontend/web"
+	"rollcall/server/internal/reach"
 	"rollcall/server/wire"
 )
 
@@ -204,7 +205,7 @@ func (s *Server) register(q *request) (any, error) {
 	if !i.Ephemeral {
 		q.pass.Audit()
 	}
-	if err := q.registry.RegisterAddress(q.Context(), svc, i); err != nil {
+	if err := q.registry.RegisterAddress(q.Context(), svc, reach.Verify(i, q.from, q.via)); err != nil {
 		return nil, err
 	}
 	s.endRefusal(q, svc, i)
@@ -586,7 +587,7 @@ func (s *Server) heartbeat(q *request, svc naming.ServiceKey) (any, error) {
 		if full.IP, err = naming.RegisteredIP(q.registry, svc, full.IP, full.Port); err != nil {
 			return nil, err
 		}
-		ip, port = full.IP, full.Port
+		ip, port, full = full.IP, full.Port, reach.Verify(full, q.from, q.via)
 	}
 	result, err := q.registry.Beat(q.Context(), svc, ip, port, full)
 	if err != nil {

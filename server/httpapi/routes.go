@@ -22,6 +22,8 @@ type request struct {
 	w     http.ResponseWriter
 	guard *access.Guard
 	entry *entry
+	from  string // address of the client
+	via   access.Via
 
 	// Set when the request has passed the gate.
 	pass     *access.Pass[Backend]
@@ -138,7 +140,8 @@ func (s *Server) serve(e *entry, w http.ResponseWriter, r *http.Request) {
 	basic := e.version == 0 || strings.HasPrefix(r.URL.Path, "/nacos/prometheus")
 	asked := access.Request{Permission: e.permission, Credentials: web.Credentials(r, q.params, basic), Describe: q.describe}
 	asked.Client = s.guard.ObservesClients() && q.isClientCall()
-	ctx, ok := s.awaitTurn(q, asked.Credentials.From)
+	q.from, q.via = asked.Credentials.From, asked.Credentials.Via
+	ctx, ok := s.awaitTurn(q)
 	if !ok {
 		unavailable("OVERLOADED").write(w) // for a caller that has closed only its own direction
 		return

@@ -21,6 +21,9 @@ func describe(s *naming.Service, published, effective *naming.Instance, protecte
 		Copy: published.IsCopy(), InstanceValues: valuesOf(effective), Published: valuesOf(published), Override: overrideOf(s.OverrideOf(published)),
 		Health: api.Health{Healthy: effective.Healthy, Protected: protected && effective.Enabled && !effective.Healthy},
 	}
+	if published.Unreachable {
+		i.Health.Cause = api.HealthCheckFailed
+	}
 	if !i.Ephemeral {
 		i.Health.Check = s.ClusterOf(i.Cluster).Checker.Type
 	}
@@ -75,6 +78,10 @@ func explainEphemeral(i *api.Instance, now time.Time) (text *api.Message) {
 	timeout := max((&naming.Instance{Metadata: i.Metadata}).BeatTimeout(), naming.MinBeatTime)
 	last := cmp.Or(i.LastHeartbeat, i.Registered)
 	switch {
+	case h.Cause == api.HealthCheckFailed && i.Connection != "":
+		text = message.New("health.orphan-unreachable", "node", i.Node)
+	case h.Cause == api.HealthCheckFailed:
+		text = message.New("health.silent-unreachable", "node", i.Node)
 	case i.Copy && i.Connection != "":
 		h.Cause, text = api.HealthRegistered, message.New("health.copy", "health", naming.HealthWord(h.Healthy))
 	case h.Healthy && i.Connection != "":

@@ -50,6 +50,9 @@ func (l *Log) describe(it *item) *api.Event {
 		e.Cause, e.Text = "snapshot", "a restored backup or the leader's snapshot differs"
 	}
 	e.ID = idOf(c.Service.Namespace, c.Service.Group, c.Service.Name, c.Publisher, e.Cluster, e.Address, c.Collection, c.Version.Time, c.Version.Node, uint8(c.Version.Step))
+	if e.Kind == api.EventHealthy && c.Version.Step == consistency.StepMarked { // the end of a mark has the version of the mark
+		e.ID = idOf(e.ID, e.Kind)
+	}
 	return &e
 }
 
@@ -81,6 +84,9 @@ func (l *Log) describeInstance(e *api.Event, c *consistency.Change) {
 		e.Kind = healthKind(c.After.Healthy)
 		if c.Cause == consistency.CauseHeartbeatExpired {
 			e.Text = fmt.Sprint("no heartbeat for ", max(l.heartbeats.Effective(c.Service, c.Before).BeatTimeout(), naming.MinBeatTime))
+		}
+		if c.After.Unreachable {
+			e.Text = cmp.Or(e.Text, "its node "+c.Version.Node+" is lost") + ", and " + c.Actor + " could reach it before and no longer can"
 		}
 	default:
 		e.Kind = api.EventChanged

@@ -240,6 +240,8 @@ export const templates: Record<string, string> = {
   'health.connection': '通过 gRPC 连接注册',
   'health.copy': '在源注册中心{health:word}',
   'health.heartbeat': '心跳未超时',
+  'health.orphan-unreachable': '所在节点 {node} 已失联，本节点此前能连接该实例，现在无法连接',
+  'health.silent-unreachable': '心跳已停止，{node} 此前能连接该实例，现在无法连接',
   'health.no-heartbeat': '已有 {duration:duration}没有心跳',
   'health.no-heartbeat-known': '至少 {duration:duration}没有心跳',
   'health.registered-unhealthy': '注册时即为不健康',

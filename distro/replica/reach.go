@@ -1,0 +1,129 @@
+package replica
+
+import (
+	"slices"
+	"time"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+// reach is what this node's probes have shown about an entry.
+type reach uint8
+
+const (
+	unprobed    reach = iota
+	learning          // NewTargets has returned it
+	reached           // this node has connected to it
+	unreachable       // an orphan to which it no longer can; only this node shows it as unhealthy
+)
+
+// scanLimit is the number of entries of each log that one call of NewTargets visits.
+const scanLimit = 100 * slice
+
+// Target is an instance to which this node may open a connection.
+type Target struct {
+	IP   string
+	Port int
+	e    *entry
+}
+
+func (e *entry) target() Target { return Target{e.instance.IP, e.instance.Port, e} }
+
+func (e *entry) mayBeProbed() bool { return !e.state.tombstone() && e.instance.SelfRegistered }
+
+func (e *entry) wasReached() bool { return e.mayBeProbed() && e.reach >= reached }
+
+func (e *entry) marked() bool { return e.reach == unreachable || e.instance.Unreachable }
+
+// NewTargets returns each instance once that has appeared, and that this node has not reached yet.
+func (c *Core) NewTargets() (targets []Target) {
+	for _, l := range c.ordered {
+		for _, e := range l.first(l.scanned, scanLimit) {
+			switch l.scanned = e.seq; {
+			case !e.mayBeProbed() || e.reach != unprobed:
+			case slices.ContainsFunc(c.at(e.address()), (*entry).wasReached): // its client has moved
+				e.reach = reached
+			default:
+				e.reach = learning
+				targets = append(targets, e.target())
+			}
+		}
+	}
+	return targets
+}
+
+// NeedsProbe reports whether a result of NewTargets is still registered, and has not been reached.
+func (c *Core) NeedsProbe(t Target) bool { return t.e.mayBeProbed() && t.e.reach == learning }
+
+// Unconfirmed returns the instances that this node has reached, and for which nobody vouches because a node is lost.
+func (c *Core) Unconfirmed() (targets []Target) {
+	if !slices.ContainsFunc(c.ordered, c.isLost) {
+		return nil
+	}
+	for _, l := range c.ordered {
+		if l.alive && l != c.own {
+			continue
+		}
+		l.after(0, func(e *entry) bool {
+			if c.unconfirmed(e) {
+				targets = append(targets, e.target())
+			}
+			return true
+		})
+	}
+	return targets
+}
+
+func (c *Core) isLost(l *log) bool { return !l.alive && !l.outdated }
+
+func (c *Core) unconfirmed(e *entry) bool {
+	switch {
+	case !e.wasReached() || e.http && e.log != c.own: // the owner of an HTTP client decides for all nodes
+		return false
+	case e.marked():
+		return true
+	case !e.listed || !e.instance.Healthy:
+		return false
+	case e.http:
+		return e.silence != heard
+	}
+	return c.isLost(e.log) && !c.reported(c.run(e.log.Origin))
+}
+
+// Probed takes a verdict: a target has accepted a connection, or has failed to several times in a row.
+func (c *Core) Probed(now time.Time, t Target, reachable bool) {
+	c.begin(now)
+	defer c.flush()
+	switch e := t.e; {
+	case reachable && c.NeedsProbe(t):
+		e.reach = reached
+	case !c.unconfirmed(e) || e.marked() != reachable: // nothing changes
+	case reachable && e.http:
+		c.write(e, e.address(), e.instance.With(healthy), e.time, live, consistency.CauseCheckPassed)
+	case reachable:
+		c.showReach(e, reached, consistency.CauseCheckPassed)
+	case !c.calm() || !c.cfg.Contact(): // this node may be the one that is cut off
+	case e.http:
+		c.write(e, e.address(), e.instance.With(failsProbes), e.time, live, consistency.CauseHeartbeatExpired)
+	default:
+		c.showReach(e, unreachable, consistency.CauseNodeLost)
+	}
+}
+
+// showReach marks an orphan, or ends its mark.
+func (c *Core) showReach(e *entry, to reach, cause consistency.Cause) {
+	a, first := e.address(), len(c.changes)
+	before := seen(c.at(a))
+	e.reach = to
+	c.review(a, before, e)
+	for n := first; n < len(c.changes); n++ {
+		if w := &c.changes[n]; w.Publisher == e.publisher && w.Instance != nil {
+			w.Cause, w.Step, w.Actor, w.Source = cause, consistency.StepMarked, c.own.Node, consistency.SourceLive
+		}
+	}
+}
+
+func healthy(i *naming.Instance) { i.Healthy, i.Unreachable = true, false }
+
+func failsProbes(i *naming.Instance) { i.Healthy, i.Unreachable = false, true }

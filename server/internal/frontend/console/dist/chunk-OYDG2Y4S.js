@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-ENSXENK6.js";import"./chunk-BYCIJDCG.js";import"./chunk-6P764XTB.js";import"./chunk-GZGYWXAM.js";import"./chunk-Z2BT6ABU.js";import"./chunk-GCDCTXHU.js";import"./chunk-SL7Y6SMV.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

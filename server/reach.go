@@ -1,0 +1,37 @@
+package server
+
+import (
+	"net/netip"
+	"slices"
+
+	"rollcall/distro"
+	"rollcall/naming"
+	"rollcall/server/internal/probe"
+	"rollcall/server/internal/reach"
+)
+
+// addReach adds the probes of ephemeral instances. A standalone node has no peer to lose, and makes none.
+func (n *Node) addReach(s *stores) {
+	if s.members == nil || !n.cfg.CheckEphemeral {
+		return
+	}
+	limits := n.cfg.checks(s.members)
+	guard := probe.Guard{Allow: limits.Allow, Deny: append(limits.Deny, n.cfg.proxies()...), Loopback: limits.Loopback}
+	guard.NodePort = func(a netip.AddrPort) bool {
+		return limits.NodePort(a) || slices.ContainsFunc(s.members.Alive(), func(m distro.Member) bool {
+			return m.IP == a.Addr().String() && (m.HTTPPort == int(a.Port()) || m.GRPCPort == int(a.Port()))
+		})
+	}
+	sockets, tcp := probe.New(guard.Permit, 0), probe.SettingsOf(naming.Checker{Type: naming.CheckTCP, Timeout: reach.Timeout})
+	prober := reach.New(reach.Config{
+		Rate: limits.Rate, InFlight: limits.InFlight / 2, Overloaded: n.admission.Overloaded,
+		Enabled: func() bool { return n.registry.Switches().HealthCheckEnabled },
+		Connect: func(a netip.AddrPort) probe.Class {
+			return sockets.Probe(probe.Endpoint{Host: a.Addr().String(), Port: a.Port(), Settings: tcp}).Class
+		},
+	}, s.ephemeral)
+	n.add("reach", prober.Start, func() error {
+		sockets.Close()
+		return prober.Close()
+	})
+}
