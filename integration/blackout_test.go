@@ -46,3 +46,18 @@ func TestBlackout_ListsStayWhole_AndTheDeadLeaveAfterTheGracePeriod(t *testing.T
 		}
 	})
 }
+
+func TestBlackout_DeregistrationsApplyAtOnce(t *testing.T) {
+	Simulate(t, func(t *testing.T) {
+		n, s := StartNode(t), newService(t)
+		for _, ip := range []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"} {
+			Connect(t, n.GRPCAddr()).Register(t, s, Instance(ip, 80)).OK(t)
+		}
+		<-time.After(time.Second)
+		n.Kill(t)
+		n.Restart(t)
+		Connect(t, n.GRPCAddr()).Deregister(t, s, Instance("10.0.0.1", 80)).OK(t)
+		n.RequireTool(t, "instance", "deregister", s.Name, "10.0.0.2:80")
+		requireHosts(t, n, s, "10.0.0.3:80")
+	})
+}

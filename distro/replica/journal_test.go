@@ -134,3 +134,15 @@ func TestCore_AnOverloadedPeerPostponesRemovals_ForALimitedTime(t *testing.T) {
 		})
 	}
 }
+
+func TestJournal_TheGracePeriodBeginsWithALeader(t *testing.T) {
+	g, d := groupOf(t, asIs, "n1"), make(disks)
+	g.fill("n1", 0, 1)
+	d.save(g)
+	d.blackout(g, "n1")
+	elected := g.now.Add(20 * time.Second)
+	g.cores["n1"].cfg.Contact = func() bool { return g.now.After(elected) }
+	g.always(19*time.Second+grace, 1, "n1")
+	g.pass(2 * time.Second)
+	require.Zero(t, g.shows("n1"))
+}

@@ -17,18 +17,21 @@ const (
 func (c *Core) noteOverload() {
 	c.overloadedAt = c.now
 	for _, l := range c.ordered {
-		if !l.alive && c.now.Before(l.deadline) {
-			l.deadline = later(l.deadline, c.afterOverload(l.lostAt, cmp.Or(c.cfg.StoppedGrace, c.cfg.Grace)))
-		}
+		c.restartGrace(l)
 	}
 }
 
-// afterOverload returns the end of a period that begins with the end of the last overload, for a client that was lost
-// at a time.
-func (c *Core) afterOverload(lost time.Time, period time.Duration) time.Time {
-	end, latest := c.overloadedAt.Add(period), lost.Add(longestPostponement)
-	if end.After(latest) {
+// restartGrace lets the grace period of a dead origin begin again, unless it is over.
+func (c *Core) restartGrace(l *log) {
+	if !l.alive && c.now.Before(l.deadline) {
+		l.deadline = later(l.deadline, postpone(l.lostAt, c.now.Add(cmp.Or(c.cfg.StoppedGrace, c.cfg.Grace))))
+	}
+}
+
+// postpone limits the time until which a lost client is awaited.
+func postpone(lost, until time.Time) time.Time {
+	if latest := lost.Add(longestPostponement); until.After(latest) {
 		return latest
 	}
-	return end
+	return until
 }

@@ -78,7 +78,7 @@ func (c *Core) remove() {
 // conclude acts on a client that no peer knows to be elsewhere.
 func (c *Core) conclude(w *wait) {
 	e, a := w.e, w.e.address()
-	switch postponed := c.afterOverload(w.lost, returnTime); {
+	switch postponed := postpone(w.lost, c.overloadedAt.Add(returnTime)); {
 	case e.log == c.own && c.now.Before(postponed):
 		w.since = postponed
 		c.wait(e, w)
@@ -165,6 +165,11 @@ func (c *Core) contact() {
 	}
 	if c.now.Sub(c.contactAt) >= missed {
 		c.calmAt = c.now.Add(2 * missed)
+		for _, l := range c.ordered {
+			if l.restored { // a starting node admits no clients without a leader
+				c.restartGrace(l)
+			}
+		}
 	}
 	c.contactAt = c.now
 }
@@ -206,14 +211,14 @@ func (c *Core) dropReplicas() {
 }
 
 // droppedByPeer ends the grace period of an origin that this node has not seen run. A log from an old journal goes
-// before the node serves, since its instances may have deregistered long ago.
+// at once, since its instances may have deregistered long ago.
 func (c *Core) droppedByPeer(o Origin) {
 	l := c.logs[o]
 	if l == nil || !c.now.Before(l.deadline) {
 		return
 	}
 	if l.restored || l.why == Unknown || l.Node == c.own.Node {
-		l.deadline, l.dropping = c.now, l.dropping || l.restored && !c.loaded
+		l.deadline, l.dropping = c.now, l.dropping || l.restored
 	}
 }
 

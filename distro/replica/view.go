@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"slices"
 
 	"rollcall/consistency"
@@ -71,6 +72,11 @@ func (o *entry) follows(e *entry) bool {
 	return o.claims != nil && slices.Contains(*o.claims, hashText(0, e.publisher))
 }
 
+// deregisters reports whether o is the request of the client of e to remove it.
+func (o *entry) deregisters(e *entry) bool {
+	return o.state == removed && o.cause.Requested() && o.follows(e)
+}
+
 // claim returns what a new registration of a publisher claims: the other publishers of the
 // address. They are named, because a time would also cover registrations that this node
 // has never seen. Copies and own registrations do not claim each other, and a copy claims only orphans.
@@ -88,6 +94,18 @@ func claim(publisher string, i *naming.Instance, all []*entry) *[]uint64 {
 		return nil
 	}
 	return new(out) // a copy, so that the common case allocates nothing
+}
+
+// claimOrphans returns the claims of a deregistration that finds no registration of its own: the earlier ones, and the
+// orphans of its address.
+func claimOrphans(tombstone *entry, all []*entry) *[]uint64 {
+	claims := tombstone.claims
+	for _, e := range all {
+		if e.listed && !e.attached() && !e.http && (!e.instance.IsCopy() || e.publisher == tombstone.publisher) {
+			claims = new(append(slices.Clone(*cmp.Or(claims, new([]uint64))), hashText(0, e.publisher)))
+		}
+	}
+	return claims
 }
 
 // seen returns what clients see at an address.
@@ -155,8 +173,8 @@ func (c *Core) describe(e *entry, i *naming.Instance, changed *entry) consistenc
 	if e.log.outdated || changed != nil && changed.seq <= changed.log.backlog {
 		w.Source = consistency.SourceCatchUp
 	}
-	if i == nil && changed != nil && changed.publisher == e.publisher {
-		e = changed // an HTTP client has deregistered, perhaps at another node
+	if i == nil && changed != nil && (changed.publisher == e.publisher || changed.deregisters(e)) {
+		e = changed // the client has deregistered, perhaps at another node
 	}
 	w.Instance, w.Version, w.Cause = i, e.version(), e.cause
 	node := e.log.Node

@@ -131,6 +131,8 @@ func (c *Core) write(e *entry, a address, i *naming.Instance, said uint64, to st
 	before := seen(all)
 	if to == live {
 		e.claims = claim(e.publisher, i, all)
+	} else if e.state == removed && !e.http { // the client has not registered again since it lost its node
+		e.claims = claimOrphans(e, all)
 	}
 	c.own.length++
 	c.own.put(e, a, c.own.length, to)

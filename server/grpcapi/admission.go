@@ -1,6 +1,7 @@
 package grpcapi
 
 import (
+	"bytes"
 	"context"
 	"time"
 
@@ -13,23 +14,28 @@ func (s *Server) answerInTurn(ctx context.Context, c *call) *wire.Payload {
 	if c.permission == access.Open { // a late health check would cost the connection
 		return s.answer(ctx, c)
 	}
-	// A change of ephemeral instances is applied also if its caller stops waiting, because it may be a deregistration.
-	// It keeps its place in the line until then, so that the next one cannot overtake it.
-	ordered := (c.payload.Type == wire.TypeInstance || c.payload.Type == wire.TypeBatchInstance) && ctx.Err() == nil
-	c.line.Enter()
-	s.cfg.Admission.Request(ctx, c.from)
-	if ordered {
-		defer c.line.Leave()
-		return s.answer(context.WithoutCancel(ctx), c)
+	if ctx.Err() == nil && mayDeregister(c.payload) { // an application that exits does not repeat it
+		ctx = context.WithoutCancel(ctx)
 	}
-	c.line.Leave()
-	switch {
-	case ctx.Err() == nil:
-		return s.answer(ctx, c)
-	case c.payload.Type == wire.TypePersistentInstance:
-		return s.answer(context.WithoutCancel(ctx), c)
+	if !c.line.Enter(ctx) {
+		return nil
 	}
-	return nil
+	admitted := s.cfg.Admission.Request(ctx, c.from)
+	if c.payload.Type == wire.TypeInstance || c.payload.Type == wire.TypeBatchInstance {
+		defer c.line.Leave() // the next change must not overtake this one
+	} else {
+		c.line.Leave()
+	}
+	if !admitted {
+		return nil
+	}
+	c.touch() // a client that waits for this node is not silent
+	return s.answer(ctx, c)
+}
+
+// mayDeregister reports whether a request can remove an instance. A batch removes those that it omits.
+func mayDeregister(p *wire.Payload) bool {
+	return p.Type == wire.TypeBatchInstance || changesInstances(p.Type) && bytes.Contains(p.JSON(), []byte(wire.DeregisterInstance))
 }
 
 // startHold is the longest time for which a starting node leaves connections in the queue of its port.

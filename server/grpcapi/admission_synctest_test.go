@@ -55,11 +55,24 @@ func TestAdmission_HealthChecksDoNotWait_AndChangesKeepTheirOrder(t *testing.T) 
 }
 
 func TestAdmission_AppliesTheDeregistrationOfAClientThatHasExited(t *testing.T) {
-	whileOverloaded(t, func(t *testing.T, c *client, _ func()) {
+	whileOverloaded(t, func(t *testing.T, c *client, resume func()) {
 		c.post(t.Context(), deregisterFirst)
 		require.Len(t, c.n.hosts(service("a")), 1)
 		require.NoError(t, c.Close())
 		synctest.Wait()
+		resume()
+		require.Empty(t, c.n.hosts(service("a")))
+	})
+}
+
+func TestAdmission_DropsARegistrationThatHasTimedOut(t *testing.T) {
+	whileOverloaded(t, func(t *testing.T, c *client, resume func()) {
+		impatient, giveUp := context.WithCancel(t.Context())
+		c.post(t.Context(), deregisterFirst)
+		c.post(impatient, registerA)
+		giveUp()
+		synctest.Wait()
+		resume()
 		require.Empty(t, c.n.hosts(service("a")))
 	})
 }

@@ -3,6 +3,7 @@ package grpcapi
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 
 	"rollcall/internal/copies"
 	"rollcall/naming"
@@ -31,6 +32,7 @@ func (c *call) reportRegistration(answer *wire.Payload) {
 	switch {
 	case c.accepted:
 		r.End(c.server.log)
+	case errors.Is(c.failure, errGone) && c.isClosed(): // nobody was refused
 	case q.Type != wire.DeregisterInstance && !c.isLink(): // a link reports what it leaves out
 		c.hadRefusal.Store(true)
 		r.Report(c.server.log, cmp.Or(c.failure, errorIn(answer)), c.pass.Allow)

@@ -142,6 +142,7 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 		s.separation.strayCall(c, p.ClientIP)
 	}
 	if !served {
+		s.cfg.Admission.Request(ctx, c.from) // clients repeat a refused request at once
 		switchesTwice := slices.ContainsFunc(metadata.ValueFromIncomingContext(ctx, "user-agent"), agent.SwitchesTwice)
 		if switchesTwice || p.Type == wire.TypeHealthCheck && c.abandoned() {
 			return wire.ErrorAnswer(500, 500, "Connection is unregistered."), nil

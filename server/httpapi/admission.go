@@ -9,7 +9,7 @@ import (
 )
 
 // awaitTurn waits until the node admits a request, and returns the context in which to serve it. Heartbeats and
-// administration do not wait. ok is false for a read whose caller has gone.
+// administration do not wait. ok is false if the caller has gone.
 func (s *Server) awaitTurn(q *request) (ctx context.Context, ok bool) {
 	ctx, publishes := q.Context(), q.entry.permission == access.Publish
 	heartbeat := publishes && (strings.HasSuffix(q.entry.path, "/beat") || q.Method == http.MethodPost && !q.registers())
@@ -20,5 +20,5 @@ func (s *Server) awaitTurn(q *request) (ctx context.Context, ok bool) {
 	if publishes && q.Method == http.MethodDelete { // an application that exits does not repeat its deregistration
 		return context.WithoutCancel(ctx), true
 	}
-	return ctx, admitted || q.Method != http.MethodGet
+	return ctx, admitted
 }

@@ -71,6 +71,9 @@ func (r *Registry) deregister(ctx context.Context, p consistency.Publication, ep
 			gone = append(gone, i)
 		}
 	}
+	if len(published) == 0 && ephemeral && !p.Heartbeats {
+		return r.deregisterOrphan(ctx, p, k)
+	}
 	if len(gone) == 0 {
 		if p.Publisher != k.Address() || r.explain(svc, k) || len(published) > 0 || !ephemeral {
 			return nil
@@ -99,6 +102,17 @@ func (r *Registry) deregister(ctx context.Context, p consistency.Publication, ep
 		r.dropOverrides(ctx, svc, gone, p.Cause)
 	}
 	return nil
+}
+
+// deregisterOrphan serves a client that has reconnected, and deregisters before it has registered again. The store ends
+// the instance only if its former connection is lost.
+func (r *Registry) deregisterOrphan(ctx context.Context, p consistency.Publication, k naming.InstanceKey) error {
+	i, connected := r.holder(p.Service, k)
+	if !connected {
+		return nil
+	}
+	p.Gone = []*naming.Instance{i}
+	return r.router.Publish(ctx, true, p)
 }
 
 // dropOverrides removes the overrides of deregistered instances: a new process on the old

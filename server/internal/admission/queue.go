@@ -179,8 +179,15 @@ type Line chan struct{}
 // NewLine returns an empty line.
 func NewLine() Line { return make(Line, 1) }
 
-// Enter waits until all earlier requests have left.
-func (l Line) Enter() { l <- struct{}{} }
+// Enter waits until all earlier requests have left, and returns false if ctx ends first.
+func (l Line) Enter(ctx context.Context) bool {
+	select {
+	case l <- struct{}{}:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
 
 // Leave lets the next request proceed.
 func (l Line) Leave() { <-l }

@@ -33,8 +33,7 @@ func underLoad(t *testing.T, wait time.Duration, oneConnection bool, test func(t
 				line = NewLine()
 			}
 			clients.Go(func() {
-				for ctx.Err() == nil {
-					line.Enter()
+				for ctx.Err() == nil && line.Enter(ctx) {
 					q.Request(ctx, crowdIP+":1")
 					line.Leave()
 				}
