@@ -88,10 +88,9 @@ type Core struct {
 	waited               uint64    // number of the last wait
 	want                 time.Time // sync rounds must have begun at this time
 
-	begun     time.Time
-	loaded    bool   // this node has what its peers had when it started, or has waited long enough
-	restoring bool   // a journal is being replayed
-	repairs   uint64 // logs that were fetched again because of a difference
+	begun   time.Time
+	loaded  bool   // this node has what its peers had when it started, or has waited long enough
+	repairs uint64 // logs that were fetched again because of a difference
 
 	changes []consistency.Write // of the present call
 	found   []*entry            // of at

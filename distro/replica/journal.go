@@ -85,11 +85,11 @@ func (c *Core) restorePart(p *part) {
 	if l == nil || l == c.own {
 		return
 	}
-	l.restored, c.restoring = true, true
+	l.restored = true
 	l = c.apply(l, p)
 	// A crash may have cut the transfer short, and nobody will send the rest.
 	l.goal, l.backlog, l.floor = l.length, l.length, min(p.floor, l.length)
-	c.restoring, c.changes = false, nil // readers must not see the states in between
+	c.changes = nil // readers must not see the states in between
 }
 
 // showRestored writes the result of Restore to the table.

@@ -146,3 +146,20 @@ func TestJournal_TheGracePeriodBeginsWithALeader(t *testing.T) {
 	g.pass(2 * time.Second)
 	require.Zero(t, g.shows("n1"))
 }
+
+func TestJournal_AnOldRemovalNeedsNoLeader(t *testing.T) {
+	g, d := groupOf(t, asIs, "n1", "n2"), make(disks)
+	g.fill("n2", 0, 2)
+	d.save(g)
+	g.die("n1", Refused)
+	g.lose("n2", "c0")
+	g.pass(2 * grace)
+	d.save(g)
+	d.blackout(g, "n1")
+	g.cores["n1"].cfg.Contact = func() bool { return false }
+	g.pass(2 * missed)
+	require.NoError(t, g.start("n2", 12, asIs).Restore(g.now, d["n2"].records, true))
+	g.join(g.names...)
+	g.pass(time.Second)
+	require.Equal(t, 1, g.shows("n1"))
+}

@@ -335,7 +335,7 @@ func (c *Core) merge(l *log, d *datum) {
 	switch {
 	case !d.tombstone:
 		e.reach = min(e.reach, reached) // a registration ends a mark
-	case d.cause.Requested() || c.restoring || elsewhere(e, all):
+	case d.cause.Requested() || l.restored || elsewhere(e, all):
 		to = removed
 	case e.state < unseen:
 		to = pending
