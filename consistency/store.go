@@ -104,3 +104,10 @@ type Ephemeral interface {
 	// has been running for longer than within.
 	LostState(within time.Duration) bool
 }
+
+// ProbeTarget is an ephemeral instance to which this node may open a connection.
+type ProbeTarget struct {
+	IP   string
+	Port int
+	Ref  any // by which the store that has returned the target finds the instance
+}

@@ -21,14 +21,9 @@ const (
 // scanLimit is the number of entries of each log that one call of NewTargets visits.
 const scanLimit = 100 * slice
 
-// Target is an instance to which this node may open a connection.
-type Target struct {
-	IP   string
-	Port int
-	e    *entry
+func (e *entry) target() consistency.ProbeTarget {
+	return consistency.ProbeTarget{IP: e.instance.IP, Port: e.instance.Port, Ref: e}
 }
-
-func (e *entry) target() Target { return Target{e.instance.IP, e.instance.Port, e} }
 
 func (e *entry) mayBeProbed() bool { return !e.state.tombstone() && e.instance.SelfRegistered }
 
@@ -37,7 +32,7 @@ func (e *entry) wasReached() bool { return e.mayBeProbed() && e.reach >= reached
 func (e *entry) marked() bool { return e.reach == unreachable || e.instance.Unreachable }
 
 // NewTargets returns each instance once that has appeared, and that this node has not reached yet.
-func (c *Core) NewTargets() (targets []Target) {
+func (c *Core) NewTargets() (targets []consistency.ProbeTarget) {
 	for _, l := range c.ordered {
 		for _, e := range l.first(l.scanned, scanLimit) {
 			switch l.scanned = e.seq; {
@@ -54,10 +49,13 @@ func (c *Core) NewTargets() (targets []Target) {
 }
 
 // NeedsProbe reports whether a result of NewTargets is still registered, and has not been reached.
-func (c *Core) NeedsProbe(t Target) bool { return t.e.mayBeProbed() && t.e.reach == learning }
+func (c *Core) NeedsProbe(t consistency.ProbeTarget) bool {
+	e := t.Ref.(*entry)
+	return e.mayBeProbed() && e.reach == learning
+}
 
 // Unconfirmed returns the instances that this node has reached, and for which nobody vouches because a node is lost.
-func (c *Core) Unconfirmed() (targets []Target) {
+func (c *Core) Unconfirmed() (targets []consistency.ProbeTarget) {
 	if !slices.ContainsFunc(c.ordered, c.isLost) {
 		return nil
 	}
@@ -92,10 +90,10 @@ func (c *Core) unconfirmed(e *entry) bool {
 }
 
 // Probed takes a verdict: a target has accepted a connection, or has failed to several times in a row.
-func (c *Core) Probed(now time.Time, t Target, reachable bool) {
+func (c *Core) Probed(now time.Time, t consistency.ProbeTarget, reachable bool) {
 	c.begin(now)
 	defer c.flush()
-	switch e := t.e; {
+	switch e := t.Ref.(*entry); {
 	case reachable && c.NeedsProbe(t):
 		e.reach = reached
 	case !c.unconfirmed(e) || e.marked() != reachable: // nothing changes

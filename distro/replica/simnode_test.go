@@ -171,9 +171,9 @@ func (n *simNode) hasRoute(c *simClient) bool { return (n.id+c.id)%4 != 0 }
 // probe connects to all targets of the node.
 func (n *simNode) probe() {
 	for _, t := range append(n.core.NewTargets(), n.core.Unconfirmed()...) {
-		c, was := n.byAddr[t.IP], t.e.marked()
+		c, was := n.byAddr[t.IP], t.Ref.(*entry).marked()
 		n.core.Probed(n.time(), t, c.alive && n.hasRoute(c))
-		if !was && t.e.marked() && (c.alive || !n.hasRoute(c)) {
+		if !was && t.Ref.(*entry).marked() && (c.alive || !n.hasRoute(c)) {
 			n.fail("%s has marked %s, which it can reach or has never reached", n.name, t.IP)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"time"
 
-	"rollcall/distro/replica"
+	"rollcall/consistency"
 	"rollcall/server/internal/probe"
 )
 
@@ -24,11 +24,11 @@ type attempt struct {
 }
 
 type waiting struct {
-	replica.Target
+	consistency.ProbeTarget
 	due time.Time
 }
 
-func (a *attempt) add(targets ...replica.Target) {
+func (a *attempt) add(targets ...consistency.ProbeTarget) {
 	if a == nil {
 		return
 	}
@@ -75,7 +75,7 @@ func (p *Prober) learn(ctx context.Context) {
 func (p *Prober) takeDue(a *attempt, r recent) batch {
 	targets, now := make(batch), time.Now()
 	for len(a.waiting) > 0 && !a.waiting[0].due.After(now) && len(targets) < max(1, p.cfg.Rate/learningShare) {
-		t := a.waiting[0].Target
+		t := a.waiting[0].ProbeTarget
 		a.waiting[0], a.waiting = waiting{}, a.waiting[1:]
 		switch address := addressOf(t); {
 		case !p.store.NeedsProbe(t):

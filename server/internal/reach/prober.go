@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/time/rate"
 
-	"rollcall/distro/replica"
+	"rollcall/consistency"
 	"rollcall/server/internal/probe"
 )
 
@@ -22,12 +22,12 @@ const (
 	learningShare = 10
 )
 
-// Store lists the targets and takes the verdicts; see [replica.Core].
+// Store lists the targets and takes the verdicts; see package replica.
 type Store interface {
-	NewTargets() []replica.Target
-	NeedsProbe(t replica.Target) bool
-	Unconfirmed() []replica.Target
-	Probed(t replica.Target, reachable bool)
+	NewTargets() []consistency.ProbeTarget
+	NeedsProbe(t consistency.ProbeTarget) bool
+	Unconfirmed() []consistency.ProbeTarget
+	Probed(t consistency.ProbeTarget, reachable bool)
 }
 
 // Config of a Prober.
@@ -66,13 +66,13 @@ func (p *Prober) Close() error {
 }
 
 // batch has the targets that share each probe.
-type batch map[netip.AddrPort][]replica.Target
+type batch map[netip.AddrPort][]consistency.ProbeTarget
 
-func addressOf(t replica.Target) netip.AddrPort {
+func addressOf(t consistency.ProbeTarget) netip.AddrPort {
 	return netip.AddrPortFrom(parseIP(t.IP), uint16(t.Port)) //nolint:gosec // validated by the registry
 }
 
-func (b batch) add(t replica.Target) { b[addressOf(t)] = append(b[addressOf(t)], t) }
+func (b batch) add(t consistency.ProbeTarget) { b[addressOf(t)] = append(b[addressOf(t)], t) }
 
 // check is the goroutine that probes unconfirmed instances.
 func (p *Prober) check(ctx context.Context) {
@@ -102,7 +102,7 @@ func (p *Prober) check(ctx context.Context) {
 	})
 }
 
-func (p *Prober) report(targets []replica.Target, reachable bool) {
+func (p *Prober) report(targets []consistency.ProbeTarget, reachable bool) {
 	for _, t := range targets {
 		p.store.Probed(t, reachable)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/distro/replica"
+	"rollcall/consistency"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/internal/probe"
@@ -22,7 +22,7 @@ const (
 
 // script is a store and a network. It opens no socket.
 type script struct {
-	fresh, unconfirmed []replica.Target
+	fresh, unconfirmed []consistency.ProbeTarget
 	results            []probe.Class // of the next probes; the last one repeats
 	off                bool
 
@@ -31,15 +31,17 @@ type script struct {
 	verdicts []bool
 }
 
-func (s *script) NewTargets() (targets []replica.Target) {
+func (s *script) NewTargets() (targets []consistency.ProbeTarget) {
 	targets, s.fresh = s.fresh, nil
 	return targets
 }
 
-func (s *script) NeedsProbe(t replica.Target) bool { return t.Port != gonePort }
-func (s *script) Unconfirmed() []replica.Target    { return s.unconfirmed }
+func (s *script) NeedsProbe(t consistency.ProbeTarget) bool { return t.Port != gonePort }
+func (s *script) Unconfirmed() []consistency.ProbeTarget    { return s.unconfirmed }
 
-func (s *script) Probed(_ replica.Target, reachable bool) { s.verdicts = append(s.verdicts, reachable) }
+func (s *script) Probed(_ consistency.ProbeTarget, reachable bool) {
+	s.verdicts = append(s.verdicts, reachable)
+}
 
 func (s *script) run(t *testing.T, d time.Duration) {
 	t.Helper()
@@ -60,9 +62,9 @@ func (s *script) run(t *testing.T, d time.Duration) {
 	})
 }
 
-func at(ports ...int) (targets []replica.Target) {
+func at(ports ...int) (targets []consistency.ProbeTarget) {
 	for _, port := range ports {
-		targets = append(targets, replica.Target{IP: host, Port: port})
+		targets = append(targets, consistency.ProbeTarget{IP: host, Port: port})
 	}
 	return targets
 }
