@@ -99,7 +99,8 @@
 // The replica of a dead origin is dropped as a whole after its grace period (30 s; 3 min if the
 // node only does not answer), unless a peer reports that it runs. Each node does this by itself,
 // and then ignores the replicas that others still have. It tells them that it did, which counts
-// for those that have never seen the origin run.
+// for those that have never seen the origin run. A tombstone that still hides an orphan moves into
+// the node's own log.
 //
 // Until then, probes can mark an instance as unhealthy: only one for which nobody vouches, and only at a node that has
 // reached it before and is in contact with a leader. See reach.go.

@@ -163,3 +163,17 @@ func TestJournal_AnOldRemovalNeedsNoLeader(t *testing.T) {
 	g.pass(time.Second)
 	require.Equal(t, 1, g.shows("n1"))
 }
+
+func TestCore_ADeregisteredOrphanStaysHidden_WhenItsTombstoneGoesFirst(t *testing.T) {
+	g := groupOf(t, func(cfg *Config) { cfg.Owns = func(string) bool { return false } }, "n1", "n2", "n3")
+	g.publish("n3", "first", host(1))
+	g.http("n3", host(2))
+	g.pass(time.Second)
+	g.die("n3", Silent)
+	g.publish("n2", "second", host(1))
+	g.publish("n2", "second")
+	g.deregister("n2", host(2))
+	g.pass(time.Second)
+	g.die("n2", Left)
+	g.always(2*silentGrace, 0, "n1")
+}

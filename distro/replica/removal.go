@@ -226,11 +226,27 @@ func (c *Core) droppedByPeer(o Origin) {
 func (c *Core) lose(e *entry) {
 	a := e.address()
 	before := seen(c.at(a))
+	if before == nil && e.state == removed && !e.log.outdated {
+		c.inheritTombstone(e, a)
+	}
 	e.log.put(e, a, 0, removed)
 	e.cause = consistency.CauseNodeLost
 	e.epoch++
 	c.review(a, before, nil)
 	c.drop(e, a)
+}
+
+// inheritTombstone copies a tombstone of a dead origin into this node's log if it still hides an orphan, whose grace
+// period may be longer.
+func (c *Core) inheritTombstone(e *entry, a address) {
+	hides := func(o *entry) bool { return o.state < unseen && !o.log.alive && ended(o, []*entry{e}) }
+	if e.http && !e.cause.Requested() || !slices.ContainsFunc(c.at(a), hides) {
+		return
+	}
+	if own := c.enter(c.own, a, e.publisher, e.instance); own.time <= e.time {
+		own.http, own.claims = e.http, e.claims
+		c.write(own, a, e.instance, e.time, removed, e.cause)
+	}
 }
 
 // examine brings views up to date with origins that died or came back, a part at a time.
