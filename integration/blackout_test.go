@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// killWithoutJournal kills a node as if its disk had been full.
+// killWithoutJournal kills a node as if its disk had been full. Only its clients can then bring instances back.
 func killWithoutJournal(t *testing.T, n *Node) {
 	t.Helper()
 	n.Kill(t)

@@ -247,7 +247,7 @@ func TestC101_ClientDiedWhileTheServerWasDown(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			// After a crash it is absent at once. After a shutdown its heartbeats have to expire.
+			// The node lists it again, until its heartbeats have expired.
 			within(t, secs(4+3), func() time.Duration {
 				n := StartNode(t)
 				dead, alive := newService(t), newService(t)

@@ -91,7 +91,7 @@ func TestC141_FullRestart(t *testing.T) {
 		f.PublishAll([]string{"a", "b", "c", "d", "e"}, 200, c.Nodes...)
 		f.Complete(t, secs(20), c.Nodes...)
 		for _, node := range c.Nodes {
-			node.Kill(t)
+			killWithoutJournal(t, node)
 		}
 		c.StartAll(t)
 		f.Complete(t, secs(20), c.Nodes...)

@@ -176,7 +176,7 @@ func TestC131_EveryoneComesBackAfterARestart(t *testing.T) {
 		for round := range 3 {
 			pause(t, time.Duration(random.IntN(1500))*time.Millisecond)
 			if random.IntN(2) == 0 || round == 2 {
-				n.Kill(t)
+				killWithoutJournal(t, n)
 			} else {
 				n.Stop(t)
 			}

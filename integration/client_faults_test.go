@@ -199,7 +199,7 @@ func TestClient_KilledAndRestartedServer(t *testing.T) {
 			if round == 1 {
 				n.Stop(t)
 			} else {
-				n.Kill(t)
+				killWithoutJournal(t, n)
 			}
 			n.Restart(t)
 			c.complete(backWithin, n)

@@ -44,7 +44,7 @@ func TestRuntimes_ContextPath(t *testing.T) {
 
 					env = slices.Concat(program.env, env, []string{"SERVERS=" + n.Addr(), "SERVICE=" + name, "MODE=one"})
 					converse(t, filepath.Dir(program.path), env, "restart", func() {
-						n.Kill(t)
+						killWithoutJournal(t, n)
 						require.NoError(t, n.Start())
 					})
 				})

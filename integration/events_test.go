@@ -103,7 +103,7 @@ func TestEvents_SurviveAKillWithoutDuplicates(t *testing.T) {
 		}
 		return nil
 	})
-	n.Kill(t)
+	killWithoutJournal(t, n)
 	require.NoError(t, n.Launch())
 	eventually(t, time.Minute, func() error { // lists are refused for longer
 		if _, text, code := n.Tool(t, "events"); code != 0 {

@@ -160,6 +160,7 @@ type Conn struct {
 	answer   Fields // to pushes and the like; nil: none
 	alive    Fields // to ClientDetectionRequest; nil: none
 	callTime time.Duration
+	dial     func(ctx context.Context, network, addr string) (net.Conn, error)
 	handle   func(Message)     // nil: messages are kept
 	headers  map[string]string // of each unary call
 
@@ -201,6 +202,7 @@ func TryDial(addr string, options ...GRPCOption) (*Conn, error) {
 		arrived: make(chan struct{}, 1),
 
 		callTime: callTime,
+		dial:     socket.Dial,
 	}
 	for _, o := range options {
 		o(c)
@@ -280,7 +282,7 @@ func (c *Conn) dialOnce(ctx context.Context, addr string) (net.Conn, error) {
 	if used {
 		return nil, errors.New("the connection is gone")
 	}
-	conn, err := socket.Dial(ctx, "tcp", addr)
+	conn, err := c.dial(ctx, "tcp", addr)
 	if err != nil {
 		return nil, err
 	}

@@ -19,11 +19,11 @@ type openPort struct {
 	accepted atomic.Int64
 }
 
-func listenAsApplication(t *testing.T, ip string) *openPort {
-	t.Helper()
-	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", net.JoinHostPort(ip, "0"))
-	require.NoError(t, err)
-	t.Cleanup(func() { _ = l.Close() })
+func listenAsApplication(tb testing.TB, ip string) *openPort {
+	tb.Helper()
+	l, err := new(net.ListenConfig).Listen(tb.Context(), "tcp", net.JoinHostPort(ip, "0"))
+	require.NoError(tb, err)
+	tb.Cleanup(func() { _ = l.Close() })
 	p := &openPort{Listener: l, number: l.Addr().(*net.TCPAddr).Port}
 	go func() {
 		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {

@@ -120,7 +120,7 @@ func runSteps(t *testing.T, folder, mode string, env func([]*Node) []string, opt
 		node.awaitStatus(t, 200, Params{"username": "runtime", "password": login})
 	}
 	fault := func() {
-		nodes[0].Kill(t)
+		killWithoutJournal(t, nodes[0])
 		if want == "restart" {
 			require.NoError(t, nodes[0].Start())
 		}

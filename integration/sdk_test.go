@@ -315,7 +315,7 @@ func sdkRestart(t *testing.T, make sdkMaker) {
 	w.await(t, patience, has("10.0.0.1:1"))
 	for round := range 2 {
 		if round == 0 {
-			n.Kill(t)
+			killWithoutJournal(t, n)
 		} else {
 			n.Stop(t)
 		}

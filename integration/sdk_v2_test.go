@@ -220,7 +220,7 @@ func TestSDKv2_BatchAfterRestart(t *testing.T) {
 	}
 	require.NoError(t, done(c.BatchRegisterInstance(p)))
 	w.await(t, soon, has(addrs...))
-	n.Kill(t)
+	killWithoutJournal(t, n)
 	n.Restart(t)
 	eventually(t, secs(60), hostsAre(t, n, s, addrs...))
 	c.CloseClient()
