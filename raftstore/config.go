@@ -33,9 +33,9 @@ type Config struct {
 	Logger  *slog.Logger          // nil discards
 	Metrics prometheus.Registerer // nil: none
 
-	// Lag returns how long this process has recently taken to notice a message. Timeouts grow with it. It must not block.
+	// Process reports how long it has recently taken to notice a message. Timeouts grow with that. Lag must not block.
 	// Nil: no lag.
-	Lag func() time.Duration
+	Process interface{ Lag() time.Duration }
 
 	// HeartbeatTimeout is the time without a message from the leader after which a
 	// follower starts an election; the library waits one to two times as long. The

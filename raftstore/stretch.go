@@ -18,8 +18,8 @@ const (
 // It is a power of two, because each change restarts the timer of an election.
 func (c *Config) stretch() int {
 	factor := 1
-	if c.Lag != nil {
-		for need := lagsPerTimeout * c.Lag(); factor < maxStretch && times(factor, c.HeartbeatTimeout) < need; {
+	if c.Process != nil {
+		for need := lagsPerTimeout * c.Process.Lag(); factor < maxStretch && times(factor, c.HeartbeatTimeout) < need; {
 			factor *= 2
 		}
 	}

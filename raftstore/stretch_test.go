@@ -17,12 +17,14 @@ type delayedTransport struct {
 	delay *atomic.Int64
 }
 
+func (d delayedTransport) Lag() time.Duration { return time.Duration(d.delay.Load()) }
+
 func (delayedTransport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
 	return nil, raft.ErrPipelineReplicationNotSupported
 }
 
 func (d delayedTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	<-time.After(time.Duration(d.delay.Load()))
+	<-time.After(d.Lag())
 	return d.Transport.AppendEntries(id, to, args, resp)
 }
 
@@ -34,8 +36,8 @@ func TestStretch_LaggingNodesKeepTheirLeader_ButNotWithoutAMajority(t *testing.T
 	simulation.Run(t, func(t *testing.T) {
 		var lag atomic.Int64
 		c := startCluster(t, 3, func(cfg *Config) {
-			cfg.Lag = func() time.Duration { return time.Duration(lag.Load()) }
-			cfg.Transport = delayedTransport{cfg.Transport, &lag}
+			slow := delayedTransport{cfg.Transport, &lag}
+			cfg.Transport, cfg.Process = slow, slow
 		})
 		lead := c.leader()
 		<-time.After(time.Second)

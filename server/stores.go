@@ -77,7 +77,7 @@ func (n *Node) openRaft(s *stores) (err error) {
 		return err
 	}
 	cfg := n.cfg.raft(s.network, n.log, n.metrics)
-	cfg.Lag = n.admission.Lag
+	cfg.Process = n.admission
 	n.persistent, err = raftstore.New(cfg)
 	if _, listening := errors.AsType[*net.OpError](err); listening {
 		return fmt.Errorf("%w; choose another --raft-port", err)

@@ -33,6 +33,7 @@ export const manualPages: Record<string, string> = {
   'docs/operate/failures.md': 'Failures and recovery',
   'docs/operate/proxy.md': 'Run behind a proxy or load balancer',
   'docs/operate/revocation.md': 'End access',
+  'docs/operate/sizing.md': 'Size a cluster',
   'docs/reference/limits.md': 'Limits and timeouts',
   'docs/use/health-checks.md': 'Health checks',
 }

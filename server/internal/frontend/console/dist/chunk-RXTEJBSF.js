@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-ZQCY47MN.js";import"./chunk-KQQBXC6M.js";import"./chunk-5FI4E7UD.js";import"./chunk-OKCYVB6Q.js";import"./chunk-UWUJEME5.js";import"./chunk-J5LIWTU2.js";import"./chunk-KKI5NEX4.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
