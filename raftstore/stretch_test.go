@@ -47,14 +47,14 @@ func TestStretch_LaggingNodesKeepTheirLeader_ButNotWithoutAMajority(t *testing.T
 		require.NoError(t, lead.Publish(t.Context(), publication(service(1), host(1))))
 		require.Equal(t, term, lead.raft.CurrentTerm())
 
-		lag.Store(int64(time.Minute)) // the followers are silent, although heartbeats seem to succeed
+		lag.Store(int64(10 * time.Second)) // the followers are silent, although heartbeats seem to succeed
 		<-time.After(time.Second)
 		require.Error(t, lead.confirmLeadership(term))
 		<-time.After(time.Second)
-		require.NotEqual(t, raft.Leader, lead.raft.State())
+		require.False(t, lead.raft.State() == raft.Leader && lead.raft.CurrentTerm() == term, "it may only win a new election")
 
 		lag.Store(0)
-		<-time.After(2 * time.Minute)
+		<-time.After(20 * time.Second)
 		follower := c.follower()
 		require.Equal(t, follower.cfg.HeartbeatTimeout, follower.raft.ReloadableConfig().HeartbeatTimeout)
 	})
