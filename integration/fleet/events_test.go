@@ -171,6 +171,7 @@ func killAll(s *scene) {
 func (s *scene) outage(begin, end func()) {
 	s.launchAll()
 	from := time.Now()
+	markers := s.markers()
 	s.changeDuring(begin)
 	<-time.After(seconds(20))
 	end()
@@ -181,6 +182,11 @@ func (s *scene) outage(begin, end func()) {
 		}
 	}
 	s.use(s.t, s.node)
+	// The writer registers again, as an SDK does. Its last markers would otherwise stay for the grace period.
+	for port := markers[0] + 1; port <= s.markers()[0]; port++ {
+		markers = append(markers, port)
+	}
+	require.NoError(s.t, s.register(markers...))
 	s.check(allDown)
 	s.requireWhole()
 	s.check(returned)
