@@ -3,7 +3,6 @@ package grpcapi
 import (
 	"bytes"
 	"context"
-	"time"
 
 	"rollcall/server/access"
 	"rollcall/server/wire"
@@ -36,24 +35,4 @@ func (s *Server) answerInTurn(ctx context.Context, c *call) *wire.Payload {
 // mayDeregister reports whether a request can remove an instance. A batch removes those that it omits.
 func mayDeregister(p *wire.Payload) bool {
 	return p.Type == wire.TypeBatchInstance || changesInstances(p.Type) && bytes.Contains(p.JSON(), []byte(wire.DeregisterInstance))
-}
-
-// startHold is the longest time for which a starting node leaves connections in the queue of its port.
-const startHold = 5 * time.Second
-
-// awaitReadiness delays the first connections until the node can serve them. After a blackout, the whole fleet would
-// otherwise connect, be refused and connect again several times a second, and leave no CPU time for the election.
-func (s *Server) awaitReadiness() {
-	if s.cfg.Admission == nil {
-		return
-	}
-	ctx, cancel := context.WithTimeout(s.ctx, startHold)
-	defer cancel()
-	for s.gate.Ready() != nil {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(10 * time.Millisecond):
-		}
-	}
 }

@@ -191,7 +191,6 @@ func unknownMethod(_ any, ss grpc.ServerStream) error {
 func (s *Server) Start() error {
 	s.wg.Go(s.reviewAccess)
 	s.wg.Go(func() {
-		s.awaitReadiness()
 		err := s.grpc.Serve(s.listener)
 		if err != nil && !errors.Is(err, grpc.ErrServerStopped) && !errors.Is(err, net.ErrClosed) {
 			problem.GRPCEnded.Set(s.log, problem.Self(), err)

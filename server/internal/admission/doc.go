@@ -24,5 +24,7 @@
 //     a peer, the disk or an identity provider.
 //   - The length of Go's run queue is no measure: a busy process polls its sockets only every 10 ms, so most of its
 //     backlog is in the kernel.
+//   - A starting node refuses connections instead of holding them. After an outage, the Python SDK can make two attempts
+//     at once. If both succeed together, it loses its listeners for good.
 //   - No rate is limited. A client in a loop can use the CPU time that nobody else wants.
 package admission
