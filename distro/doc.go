@@ -5,7 +5,7 @@
 //
 // # Invariants
 //
-//   - Nothing here waits for a disk or another node: ephemeral registration and discovery work
+//   - No read or write waits for a disk or another node: ephemeral registration and discovery work
 //     without a quorum, and on a single node.
 //   - A node name belongs to one process at a time. Processes differ in their boot id. It is
 //     larger at each start, by the clock and by what is on disk. A machine with an empty disk

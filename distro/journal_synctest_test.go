@@ -48,7 +48,7 @@ func TestJournal_AfterACrash(t *testing.T) {
 			listed int
 		}{
 			"whole":       {whole, 2},
-			"cut off":     {whole[:len(whole)-1], 1},
+			"truncated":   {whole[:len(whole)-1], 1},
 			"zeros":       {slices.Concat(first, make([]byte, 100)), 1},
 			"damaged":     {damaged, 0},
 			"only a head": {whole[:5], 0},

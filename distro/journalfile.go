@@ -25,7 +25,7 @@ func frame(record []byte) []byte {
 }
 
 // readJournal returns the records that follow the version byte, and whether they end with a shutdown. It ignores a
-// last record that a crash has cut off, or has left filled with zeros.
+// last record that a crash has truncated, or has left filled with zeros.
 func readJournal(b []byte) (records [][]byte, shutDown bool, err error) {
 	for len(b) >= recordHeader {
 		size, sum := binary.BigEndian.Uint32(b), binary.BigEndian.Uint64(b[4:])

@@ -101,7 +101,7 @@ func (c *Core) Probed(now time.Time, t consistency.ProbeTarget, reachable bool) 
 		c.write(e, e.address(), e.instance.With(healthy), e.time, live, consistency.CauseCheckPassed)
 	case reachable:
 		c.showReach(e, reached, consistency.CauseCheckPassed)
-	case !c.calm() || !c.cfg.Contact(): // this node may be the one that is cut off
+	case !c.calm() || !c.cfg.Contact(): // this node may be the one that is partitioned
 	case e.http:
 		c.write(e, e.address(), e.instance.With(failsProbes), e.time, live, consistency.CauseHeartbeatExpired)
 	default:

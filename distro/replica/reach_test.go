@@ -57,11 +57,11 @@ func TestReach_MarksAnOrphanWhereItWasReached_UntilSomethingVouchesForIt(t *test
 
 func TestReach_MarksNothingInDoubt(t *testing.T) {
 	for name, event := range map[string]func(*group){
-		"the origin is alive":  func(*group) {},
-		"a peer sees it":       func(g *group) { g.drop = cut("n3", "n1"); g.observe("n1", "n3", false, Silent) },
-		"this node is cut off": func(g *group) { g.die("n3", Silent); g.cores["n1"].cfg.Contact = func() bool { return false } },
-		"this node was paused": func(g *group) { g.die("n3", Silent); g.stop("n1"); g.pass(missed); g.resume("n1") },
-		"another has claimed":  func(g *group) { g.publish("n3", "c", host(1)); g.pass(time.Second); g.die("n3", Silent) },
+		"the origin is alive":     func(*group) {},
+		"a peer sees it":          func(g *group) { g.drop = cut("n3", "n1"); g.observe("n1", "n3", false, Silent) },
+		"this node has no leader": func(g *group) { g.die("n3", Silent); g.cores["n1"].cfg.Contact = func() bool { return false } },
+		"this node was paused":    func(g *group) { g.die("n3", Silent); g.stop("n1"); g.pass(missed); g.resume("n1") },
+		"another has claimed":     func(g *group) { g.publish("n3", "c", host(1)); g.pass(time.Second); g.die("n3", Silent) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := reachedAtN3(t)
