@@ -97,7 +97,9 @@ func TestServices_FailingOrder_BeginsWithAnEmptiedServiceThatHasCallers(t *testi
 	for _, name := range []string{"b-unused", "d-called"} {
 		require.NoError(t, n.registry.DeregisterAddress(t.Context(), key(name), true, i.Key()))
 	}
-	wait(t, func() bool { return len(n.router.Records(naming.ServiceKey{}, "outages")) > 0 })
+	wait(t, func() bool { // the order must not change between two pages
+		return askAboutCallers[api.ServiceList](t, n, "services?sort=failing").Items[0].Service == "d-called"
+	})
 	require.Equal(t, []string{"d-called", "c-unhealthy", "a-sound", "b-unused"},
 		listedAs(t, n, "services?sort=failing", func(s api.ServiceRow) string { return s.Service }))
 }
@@ -115,9 +117,7 @@ func TestServices_FailingOrder_KeepsAnExpiredServiceUntilItsOutageIsDismissed(t 
 	names := func(query string) []string {
 		return listedAs(t, n, "services?"+query, func(s api.ServiceRow) string { return s.Service })
 	}
-	wait(t, func() bool {
-		return len(n.router.Records(naming.ServiceKey{}, "outages")) > 0 && len(names("sort=name")) == 1
-	})
+	wait(t, func() bool { return len(names("sort=name")) == 1 && len(names("sort=failing")) == 2 })
 
 	require.Equal(t, []string{"lost", "kept"}, names("sort=failing"))
 	for _, filter := range []string{"state=empty", "q=los", "group=OLD"} {
