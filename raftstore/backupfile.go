@@ -24,6 +24,9 @@ func ReadBackup(r io.Reader) (*BackupFile, error) {
 // Content returns all records. Instances are not among them.
 func (f *BackupFile) Content() []consistency.Record { return f.image.records }
 
+// Audit returns the audit in the file, like [Store.Audit].
+func (f *BackupFile) Audit() []*AuditLine { return f.image.lines }
+
 // SetContent replaces all records.
 func (f *BackupFile) SetContent(records []consistency.Record) { f.image.records = records }
 

@@ -1,12 +1,14 @@
 package backup
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -15,32 +17,91 @@ import (
 
 const suffix = ".snapshot"
 
-// directory has the daily files of one cluster, and perhaps other files.
+// series is a part of the names of files. Each series keeps its own newest files.
+type series string
+
+const (
+	daily         series = ""
+	beforeRestore series = "-before-restore-"
+	beforeKeys    series = "-before-keys-"
+)
+
+// directory has the backups of one cluster, and perhaps other files.
 type directory struct{ path, cluster string }
 
 func (d directory) prefix() string { return "rollcall-" + d.cluster + "-" }
 
-// name returns the name of the file for the day of a time.
-func (d directory) name(t time.Time) string {
-	return d.prefix() + t.UTC().Format(time.DateOnly) + suffix
+// name returns the name of a file for the day of a time. Only the series daily has no log index in its names.
+func (d directory) name(t time.Time, of series, index uint64) string {
+	name := d.prefix() + t.UTC().Format(time.DateOnly)
+	if of != daily {
+		name += string(of) + strconv.FormatUint(index, 10)
+	}
+	return name + suffix
 }
 
-// list returns the daily files up to the day of a time, the newest first.
-func (d directory) list(now time.Time) (files []fs.FileInfo, _ error) {
+// entry is a backup in a directory.
+type entry struct {
+	fs.FileInfo
+	day   time.Time
+	index uint64
+}
+
+// list returns the files of a series up to the day of a time, the newest first.
+func (d directory) list(now time.Time, of series) (files []entry, _ error) {
 	entries, err := os.ReadDir(d.path)
 	if err != nil {
 		return nil, err
 	}
-	for _, e := range slices.Backward(entries) {
-		day, err := time.Parse(time.DateOnly, strings.TrimSuffix(strings.TrimPrefix(e.Name(), d.prefix()), suffix))
-		if err != nil || e.Name() != d.name(day) || day.After(now) || !e.Type().IsRegular() {
+	for _, e := range entries {
+		date, number := strings.TrimSuffix(strings.TrimPrefix(e.Name(), d.prefix()), suffix), "0"
+		if of != daily {
+			date, number, _ = strings.Cut(date, string(of))
+		}
+		day, errDay := time.Parse(time.DateOnly, date)
+		index, errIndex := strconv.ParseUint(number, 10, 64)
+		ours := errDay == nil && errIndex == nil && e.Name() == d.name(day, of, index) && e.Type().IsRegular()
+		if !ours || day.After(now) {
 			continue
 		}
 		if file, err := e.Info(); err == nil { // or another node has just removed it
-			files = append(files, file)
+			files = append(files, entry{file, day, index})
 		}
 	}
+	slices.SortFunc(files, func(a, b entry) int { return cmp.Or(b.day.Compare(a.day), cmp.Compare(b.index, a.index)) })
 	return files, nil
+}
+
+// prune keeps the newest files of each series, and none of a day whose daily file is no longer kept.
+func (d directory) prune(now time.Time) error {
+	var oldest time.Time
+	for _, of := range []series{daily, beforeRestore, beforeKeys} {
+		files, err := d.list(now, of)
+		if err != nil {
+			return err
+		}
+		if of == daily && len(files) >= kept {
+			oldest = files[kept-1].day
+		}
+		for n, file := range files {
+			if n < kept && !file.day.Before(oldest) {
+				continue
+			}
+			if err := d.remove(file.Name()); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// keep gives a second name to a file that is about to be replaced, unless another node has already done so.
+func (d directory) keep(name, as string) error {
+	from, to := filepath.Join(d.path, name), filepath.Join(d.path, as)
+	if err := os.Link(from, to); err == nil || errors.Is(err, fs.ErrExist) {
+		return nil
+	}
+	return os.Rename(from, to) // not every file system has hard links
 }
 
 // read passes the content of a file to a function.

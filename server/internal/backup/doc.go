@@ -1,8 +1,10 @@
-// Package backup keeps a daily snapshot of the cluster in a directory.
+// Package backup keeps snapshots of the cluster in a directory.
 //
-// The directory is the only state. It must have a file for the present day in UTC, whose name has the ID of the cluster
-// and the date. So a restart neither repeats nor skips a backup, nodes can share a directory, and the files of other
-// clusters and of users are never touched.
+// The directory has one file for each day in UTC, whose name has the ID of the cluster and the date. A node compares
+// the [State] in the file of the present day with that of the cluster. It replaces the file at once after a restore or
+// a change of keys, and keeps the previous content under another name. After other changes it replaces the file within
+// an hour. Because the files are the only record, a restart skips no backup, and nodes can share a directory. The files
+// of other clusters and of users are never touched.
 //
 // A snapshot is written to a temporary file, read back and verified, and then renamed. Old files are removed only
 // after that.
@@ -13,6 +15,7 @@
 //
 // # Decisions
 //
+//   - A cluster without data saves nothing. It may have lost its disks, and its file would look like the newest backup.
 //   - The directory is not created. If it is missing, a volume may not be mounted, and the backups would silently go
 //     to another disk.
 //   - A fault of the directory never stops a node: serving clients matters more.

@@ -20,15 +20,36 @@ import (
 const (
 	kept     = 7
 	interval = 5 * time.Second // between two checks of the directory, and the longest wait of Close
+	// renewal is the time between two saves of ordinary changes. It leaves ten minutes of the hour for a large snapshot.
+	renewal = 50 * time.Minute
 )
 
-// ErrNoCluster is the reason for not saving the state of a cluster that has no ID.
-var ErrNoCluster = errors.New("the cluster has not formed yet")
+// ErrEmpty is the error of [Source.Verify] for a snapshot without data of users.
+var ErrEmpty = errors.New("the cluster has no data")
 
 var (
 	errDataLost = errors.New("the persistent data was lost, and is not restored yet")
 	errRunning  = errors.New("the directory or the cluster does not answer")
 )
+
+// State identifies the content of a cluster or of a snapshot.
+type State struct {
+	Index   uint64 // of the last write
+	Restore string // changes with each restore
+	Keys    string // changes with each key that is added, encrypted again or removed
+}
+
+// keptIn returns the series that must keep a snapshot of this state when one of a later state replaces it. The result
+// is daily if it need not be kept.
+func (s State) keptIn(later State) series {
+	switch {
+	case s.Restore != later.Restore:
+		return beforeRestore
+	case s.Keys != later.Keys:
+		return beforeKeys
+	}
+	return daily
+}
 
 // Source is the persistent data of a cluster.
 type Source interface {
@@ -36,23 +57,30 @@ type Source interface {
 	IDs() (cluster, node string)
 	// DataLost reports whether the cluster is missing its data.
 	DataLost() bool
+	// State returns the state that this node has applied.
+	State() State
 	// Save writes a snapshot with all acknowledged writes.
 	Save(ctx context.Context, w io.Writer) error
 	// Inspect returns a *naming.InvalidError if a snapshot is damaged.
-	Inspect(r io.Reader) error
-	// Verify is Inspect that also fails unless the secret of the cluster decrypts the snapshot.
-	Verify(r io.Reader) error
+	Inspect(r io.Reader) (State, error)
+	// Verify is Inspect that also fails unless the secret of the cluster decrypts the snapshot, and with [ErrEmpty].
+	Verify(r io.Reader) (State, error)
 }
 
-// Schedule writes the daily snapshots of one node.
+// Schedule writes the snapshots of one node.
 type Schedule struct {
 	dir    string
 	node   string
 	source Source
 	log    *slog.Logger
 
-	intact fs.FileInfo  // the file that was last found intact; only the goroutine uses it
-	last   atomic.Int64 // when the newest file was written, in Unix seconds
+	// Only the goroutine uses these.
+	intact  fs.FileInfo // the file that was last found intact
+	content State       // of that file
+	savedAt time.Time   // when this process last saved
+	empty   *State      // the last state that had no data
+
+	last atomic.Int64 // when the newest file was written, in Unix seconds
 
 	stop   context.CancelFunc
 	doneCh chan struct{}
@@ -126,7 +154,7 @@ func isOfDirectory(err error) bool {
 	return ofPath || ofRename
 }
 
-// round makes sure that the directory has an intact file for the day, and then removes the old ones.
+// round renews the file of the day if that is due, and then removes the old ones.
 func (s *Schedule) round(ctx context.Context, now time.Time) error {
 	cluster, node := s.source.IDs()
 	d := directory{s.dir, cluster}
@@ -134,35 +162,49 @@ func (s *Schedule) round(ctx context.Context, now time.Time) error {
 	switch {
 	case err != nil:
 		return err
+	case cluster == "": // other problems say why the cluster does not form
+		return nil
 	case s.source.DataLost():
 		return errDataLost
-	case cluster == "":
-		return ErrNoCluster
 	}
-	done, err := s.hasToday(d, files, now)
+	saved, exists, err := s.today(d, files, now)
 	if err != nil {
 		return err
 	}
-	if !done {
-		if err := d.write(d.name(now), node, func(w io.Writer) error { return s.save(ctx, w) }, s.source.Verify); err != nil {
-			return err
-		}
-		s.log.Info("backup saved", "file", filepath.Join(s.dir, d.name(now)))
-		if files, err = s.list(d, now); err != nil {
-			return err
-		}
+	current := s.source.State()
+	if s.empty != nil && *s.empty == current {
+		return nil
 	}
-	for _, old := range files[min(len(files), kept):] {
-		if err := d.remove(old.Name()); err != nil {
-			return err
-		}
+	outdated := saved != current && now.Sub(s.savedAt) >= renewal
+	if exists && !outdated && saved.keptIn(current) == daily {
+		return d.prune(now)
 	}
-	return nil
+	name := d.name(now, daily, 0)
+	err = d.write(name, node, func(w io.Writer) error { return s.save(ctx, w) }, func(r io.Reader) error {
+		written, err := s.source.Verify(r)
+		if of := saved.keptIn(written); err == nil && exists && of != daily {
+			return d.keep(name, d.name(now, of, saved.Index))
+		}
+		return err
+	})
+	if errors.Is(err, ErrEmpty) {
+		s.empty = &current
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	s.savedAt, s.intact = now, nil
+	s.log.Info("backup saved", "file", filepath.Join(s.dir, name))
+	if _, err = s.list(d, now); err != nil {
+		return err
+	}
+	return d.prune(now)
 }
 
-// list is [directory.list], and updates the metric.
-func (s *Schedule) list(d directory, now time.Time) ([]fs.FileInfo, error) {
-	files, err := d.list(now)
+// list returns the daily files, and updates the metric.
+func (s *Schedule) list(d directory, now time.Time) ([]entry, error) {
+	files, err := d.list(now, daily)
 	if len(files) > 0 {
 		s.last.Store(files[0].ModTime().Unix())
 	} else {
@@ -171,25 +213,28 @@ func (s *Schedule) list(d directory, now time.Time) ([]fs.FileInfo, error) {
 	return files, err
 }
 
-// hasToday reports whether the first of some files is that of the day, and intact. It reads a file once.
-func (s *Schedule) hasToday(d directory, files []fs.FileInfo, now time.Time) (bool, error) {
-	if len(files) == 0 || files[0].Name() != d.name(now) {
-		return false, nil
+// today returns the state in the first of some files, if it is that of the day and intact. It reads a file once.
+func (s *Schedule) today(d directory, files []entry, now time.Time) (saved State, exists bool, err error) {
+	if len(files) == 0 || files[0].Name() != d.name(now, daily, 0) {
+		return saved, false, nil
 	}
 	file := files[0]
 	if s.intact != nil && s.intact.ModTime().Equal(file.ModTime()) && s.intact.Size() == file.Size() {
-		return true, nil
+		return s.content, true, nil
 	}
-	err := d.read(file.Name(), s.source.Inspect)
+	err = d.read(file.Name(), func(r io.Reader) (err error) {
+		saved, err = s.source.Inspect(r)
+		return err
+	})
 	if _, damaged := errors.AsType[*naming.InvalidError](err); damaged {
 		problem.Passing(s.log, "the backup of the day is damaged, and is written again", "err", err)
-		return false, nil
+		return saved, false, nil
 	}
 	if err != nil {
-		return false, err
+		return saved, false, err
 	}
-	s.intact = file
-	return true, nil
+	s.intact, s.content = file, saved
+	return saved, true, nil
 }
 
 // save checks for lost data again after the snapshot, because a node may learn of the loss only from the leader's

@@ -2,11 +2,13 @@ package backup
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strconv"
 	"sync"
 	"syscall"
 	"testing"
@@ -22,10 +24,11 @@ import (
 
 const day = 24 * time.Hour
 
-// faults are what is wrong with a source.
+// faults are what is wrong with a source, and its state.
 type faults struct {
 	lost, hangs  bool
 	save, verify error
+	data         State
 }
 
 // fixture is a schedule and its source. The clock starts at midnight of 2000-01-01.
@@ -67,21 +70,39 @@ func (f *fixture) Save(ctx context.Context, w io.Writer) error {
 	f.mu.Lock()
 	f.saves++
 	f.mu.Unlock()
-	_, err := io.WriteString(w, "snapshot")
-	return errors.Join(err, v.save)
+	return errors.Join(json.NewEncoder(w).Encode(v.data), v.save)
 }
 
-func (*fixture) Inspect(r io.Reader) error {
-	content, err := io.ReadAll(r)
-	if string(content) != "snapshot" {
-		return &naming.InvalidError{Text: "damaged"}
-	}
-	return err
-}
-
-func (f *fixture) Verify(r io.Reader) error {
+func (f *fixture) State() State {
 	v, _ := f.state()
-	return errors.Join(f.Inspect(r), v.verify)
+	return v.data
+}
+
+func (*fixture) Inspect(r io.Reader) (s State, _ error) {
+	if json.NewDecoder(r).Decode(&s) != nil {
+		return s, &naming.InvalidError{Text: "damaged"}
+	}
+	return s, nil
+}
+
+func (f *fixture) Verify(r io.Reader) (State, error) {
+	v, _ := f.state()
+	s, err := f.Inspect(r)
+	return s, errors.Join(err, v.verify)
+}
+
+func (f *fixture) saved(name string) (s State) {
+	content, err := os.ReadFile(filepath.Join(f.dir, name))
+	require.NoError(f.t, err)
+	require.NoError(f.t, json.Unmarshal(content, &s))
+	return s
+}
+
+// change sets the state of the source, and lets some time pass.
+func (f *fixture) change(v faults, wait time.Duration) {
+	f.set(v)
+	time.Sleep(wait)
+	synctest.Wait()
 }
 
 func (f *fixture) start() {
@@ -128,7 +149,7 @@ func TestSchedule_KeepsTheNewestSevenDays_AndAllOtherFiles(t *testing.T) {
 			"1999-01-01", "1999-01-01.snapshot", "rollcall-c1-1999-01-01", "rollcall-c1-1999-01-01.snapshot.gz",
 			"rollcall-c1-1999-1-1.snapshot", "rollcall-c2-1999-01-01.snapshot", "rollcall-c1-2099-01-01.snapshot",
 		}
-		f.put("snapshot", append(days(-9, -1), others...)...)
+		f.put("{}", append(days(-9, -1), others...)...)
 		f.put("snap", ".rollcall-c1-n1.tmp") // of a crash
 		time.Sleep(day - time.Minute)
 		f.start()
@@ -145,7 +166,7 @@ func TestSchedule_KeepsTheNewestSevenDays_AndAllOtherFiles(t *testing.T) {
 func TestSchedule_AfterARestart_WritesOnlyAFileThatIsDamaged(t *testing.T) {
 	t.Parallel()
 	run(t, func(t *testing.T, f *fixture) {
-		f.put("snapshot", days(0, 0)...)
+		f.put("{}", days(0, 0)...)
 		f.start()
 		_, saves := f.state()
 		require.Zero(t, saves)
@@ -154,7 +175,7 @@ func TestSchedule_AfterARestart_WritesOnlyAFileThatIsDamaged(t *testing.T) {
 		f.put("snap", days(0, 0)...)
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		require.NoError(t, directory{path: f.dir}.read(days(0, 0)[0], f.Inspect))
+		require.Zero(t, f.saved(days(0, 0)[0]))
 	})
 }
 
@@ -168,7 +189,7 @@ func TestSchedule_AFaultIsAProblem_AndChangesNoFile(t *testing.T) {
 		"the cluster does not answer":   {hangs: true},
 	} {
 		run(t, func(t *testing.T, f *fixture) {
-			f.put("snapshot", days(-9, -1)...)
+			f.put("{}", days(-9, -1)...)
 			f.set(fault)
 			f.start()
 			time.Sleep(2 * time.Minute)
@@ -181,4 +202,55 @@ func TestSchedule_AFaultIsAProblem_AndChangesNoFile(t *testing.T) {
 			require.Equal(t, days(-6, 0), f.names())
 		})
 	}
+}
+
+func TestSchedule_SavesAChangeWithinAnHour_AndNothingWithoutOne(t *testing.T) {
+	t.Parallel()
+	run(t, func(t *testing.T, f *fixture) {
+		f.start()
+		for index := range uint64(3) {
+			f.change(faults{data: State{Index: index}}, time.Minute)
+		}
+		f.change(faults{data: State{Index: 3}}, 57*time.Minute)
+		require.Equal(t, State{Index: 3}, f.saved(days(0, 0)[0]))
+		time.Sleep(time.Hour)
+		_, saves := f.state()
+		require.Equal(t, 2, saves)
+		require.Equal(t, days(0, 0), f.names())
+	})
+}
+
+func TestSchedule_SavesARestoreOrNewKeysAtOnce_AndKeepsTheBackupBefore(t *testing.T) {
+	t.Parallel()
+	run(t, func(t *testing.T, f *fixture) {
+		const expired = "rollcall-c1-1999-12-25-before-keys-1.snapshot"
+		f.put("{}", append(days(-7, -1), expired)...)
+		f.start()
+		require.NotContains(t, f.names(), expired)
+		for n := range uint64(12) {
+			state := State{Index: n + 1, Restore: "a", Keys: strconv.FormatUint(n, 10)}
+			f.change(faults{data: state}, interval)
+			require.Equal(t, state, f.saved(days(0, 0)[0]))
+		}
+		require.Zero(t, f.saved("rollcall-c1-2000-01-01-before-restore-0.snapshot"))
+		require.Equal(t, "10", f.saved("rollcall-c1-2000-01-01-before-keys-11.snapshot").Keys)
+		require.Len(t, f.names(), kept+1+kept)
+	})
+}
+
+func TestSchedule_AnEmptyStateIsNoBackup(t *testing.T) {
+	t.Parallel()
+	run(t, func(t *testing.T, f *fixture) {
+		f.put("{}", days(-7, -1)...)
+		f.set(faults{verify: ErrEmpty})
+		f.start()
+		f.change(faults{verify: ErrEmpty}, 2*time.Minute)
+		require.Equal(t, days(-7, -1), f.names())
+		require.Empty(t, f.status().Problems)
+
+		f.change(faults{data: State{Index: 1}}, interval)
+		f.change(faults{data: State{Index: 2, Restore: "empty"}, verify: ErrEmpty}, time.Minute)
+		require.Equal(t, days(-6, 0), f.names())
+		require.Equal(t, State{Index: 1}, f.saved(days(0, 0)[0]))
+	})
 }
