@@ -81,7 +81,7 @@ func New(env *cli.Env) *cobra.Command {
 	section("Configurations and namespaces:",
 		appconfig.Command(env), appconfig.Proposal(env), namespace.Command(env))
 	section("Run a cluster:",
-		demo.Command(env), initialize.Command(env),
+		demo.Command(env), initialize.Command(env), initialize.PrepareNode(),
 		server.Command(env), server.Settings(env), cluster.Secret(env), cluster.Node(env), cluster.Snapshot(env),
 		cluster.Switch(env), webhook.Command(env), cluster.Healthcheck(env), benchmark.Command(env), benchmark.Limit(env))
 	section("Move from Nacos, or join two sites:",

@@ -34,11 +34,11 @@ func fileValues(path string) (givenValues, error) {
 	if err != nil {
 		return nil, fmt.Errorf("config: %w", err)
 	}
-	return yamlValues(path, text)
+	return Parse(path, text)
 }
 
-// yamlValues returns the values in the text of a file, and all its faults.
-func yamlValues(name, text string) (givenValues, error) {
+// Parse returns the values in the text of a file by key, and all its faults.
+func Parse(name, text string) (map[string]any, error) {
 	top, err := yamlfile.Parse(name, text)
 	if err != nil {
 		return nil, err

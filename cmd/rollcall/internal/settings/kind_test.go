@@ -42,7 +42,7 @@ func checkSources(t *testing.T, c inputtest.Case, s Setting) {
 	err := c.Give(flag)
 	check("--"+s.flag(), givenValues{s.Key: flag.value}, err)
 	if text := c.Texts[0]; len(c.Texts) == 1 && text != "" && text != "\xff" {
-		values, err := yamlValues("node.yaml", s.Key+": "+strconv.Quote(text))
+		values, err := Parse("node.yaml", s.Key+": "+strconv.Quote(text))
 		check(s.Key, values, err)
 		values, err = variableValues(input.Variables{s.Env(): text})
 		check(s.Env(), values, err)

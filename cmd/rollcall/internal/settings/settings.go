@@ -90,6 +90,17 @@ func settingsOf(prefix string, parent []int, v reflect.Value) []Setting {
 	return out
 }
 
+// Changed returns the keys and values of the settings that differ from their defaults, as attributes for a log. It
+// leaves out deprecated settings, among which is the only one that holds a secret.
+func Changed(cfg server.Config) (attributes []any) {
+	for _, s := range All() {
+		if value := s.field(&cfg).Interface(); value != s.Default {
+			attributes = append(attributes, s.Key, fmt.Sprint(value))
+		}
+	}
+	return attributes
+}
+
 // Warnings are the notes about settings that are accepted.
 type Warnings struct{ Deprecated, Doubtful []string }
 

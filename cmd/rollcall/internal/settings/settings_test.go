@@ -235,7 +235,7 @@ func FuzzSettings(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		values, err := yamlValues("node.yaml", text)
+		values, err := Parse("node.yaml", text)
 		if err != nil {
 			require.True(t, strings.HasPrefix(err.Error(), "node.yaml"), err)
 			return

@@ -16,7 +16,7 @@ import (
 
 // Command returns the command init.
 func Command(env *cli.Env) *cobra.Command {
-	var name string
+	var name, tls string
 	c := cli.Plain(cli.Spec{
 		Name:  "init",
 		Args:  []cli.Arg{cli.Arg{Name: "HOST"}.Repeated()},
@@ -26,11 +26,15 @@ print the commands that start the cluster. The directory has the settings and th
 a script that installs them, the administrator's password, and a Prometheus job.
 
 Name three or five machines that have the deb or the rpm, by DNS name or IP address. The command
-itself connects to none of them, and overwrites nothing.`,
+itself connects to none of them, and overwrites nothing.
+
+The nodes refuse plain text by default. Most applications that were written for Nacos use plain text:
+for them, add --tls optional. Their passwords and configurations then cross the network unencrypted.`,
 		Example: `  rollcall init n1 n2 n3
+  rollcall init --tls optional n1 n2 n3
   rollcall init --cluster staging 10.0.0.1 10.0.0.2 10.0.0.3`,
 		Run: func(c *cobra.Command, hosts []string) error {
-			p, err := newPlan(name, hosts)
+			p, err := newPlan(name, tls, hosts)
 			if err != nil {
 				return cli.Usage(err)
 			}
@@ -49,6 +53,8 @@ itself connects to none of them, and overwrites nothing.`,
 	})
 	cli.StringFlag(c.Flags(), input.Text, &name, "cluster", "production",
 		"name of the cluster, its directory and its context")
+	cli.StringFlag(c.Flags(), input.Word, &tls, "tls", "require", "require: clients must use TLS; optional: they may also use plain text")
+	cli.CompleteFlag(c, "tls", cli.Words("require", "optional"))
 	return c
 }
 

@@ -60,11 +60,12 @@ func TestInit_PrintsTheCommandsOfTheGuide_AndNoSecret(t *testing.T) {
 func TestInit_WritesValidFiles_ForEachKindOfHost(t *testing.T) {
 	sh := start(t)
 	sh.OK("context", "add", "other", "--server", "127.0.0.1:1")
-	sh.Expect("init --cluster null N1.example.com 192.0.2.2 FD00:0::3 n_4 5n", 0, "`rollcall context use null`")
+	sh.Expect("init --tls optional --cluster null N1.example.com 192.0.2.2 FD00:0::3 n_4 5n", 0, "`rollcall context use null`")
 
-	var settings struct{ Cluster string }
+	var settings struct{ Cluster, TLS string }
 	require.NoError(t, yaml.Unmarshal([]byte(read(t, "null/rollcall.yaml")), &settings))
 	require.Equal(t, "null", settings.Cluster)
+	require.Equal(t, "optional", settings.TLS)
 	require.NotContains(t, read(t, "null/rollcall.yaml"), "bootstrap-expect")
 	require.Contains(t, read(t, "null/install.sh"), "bootstrap-expect: 5")
 	here := strings.NewReplacer("/etc/rollcall", "null", "/var/lib/rollcall", "data", "/var/log/rollcall", "null",
@@ -108,6 +109,7 @@ func TestInit_BadInput_IsRefusedWithItsRule(t *testing.T) {
 		"n1 n2 192.0.2.300":       "a DNS name or an IP address, such as",
 		"n1 n2 n3;id":             "a DNS name or an IP address, such as",
 		"n1 n2 -- -n3":            "a DNS name or an IP address, such as",
+		"n1 n2 n3 --tls off":      `tls is "off"`,
 		"n1 n2 n3 --cluster ../x": `cluster is "../x"`,
 	} {
 		sh.Expect("init "+line, 2, rule)

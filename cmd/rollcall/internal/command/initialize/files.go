@@ -61,7 +61,7 @@ func writeFiles(dir string, p plan) error {
 			return err
 		}
 	}
-	return nil
+	return os.Mkdir(filepath.Join(dir, "files"), 0o700)
 }
 
 func newPassword() string {

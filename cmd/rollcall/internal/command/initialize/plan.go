@@ -15,6 +15,7 @@ import (
 // plan describes the new cluster to the templates. Its values are safe in a shell without quotes.
 type plan struct {
 	Name  string
+	TLS   string // the setting
 	Hosts []string
 }
 
@@ -24,8 +25,11 @@ var (
 	endsInDigit = regexp.MustCompile(`(^|\.)\d+$`) // no DNS name ends in a label of digits
 )
 
-func newPlan(name string, hosts []string) (plan, error) {
-	p := plan{Name: name}
+func newPlan(name, tls string, hosts []string) (plan, error) {
+	p := plan{Name: name, TLS: tls}
+	if tls != "require" && tls != "optional" {
+		return p, fmt.Errorf("tls is %q: it must be require, or optional for clients that use plain text", tls)
+	}
 	if !clusterName.MatchString(name) {
 		return p, fmt.Errorf("cluster is %q: it must begin with a letter, and have at most 63 lower-case letters, "+
 			"digits and hyphens, such as staging", name)

@@ -1,67 +1,118 @@
-#!/bin/sh
+#!/usr/bin/env sh
 # Installs nodes of the cluster {{.Name}} on machines that have the package. Written by `rollcall init`.
 #
 #   install.sh --new HOST...       starts the first {{len .Hosts}} nodes, which form a new cluster
 #   install.sh --restore HOST...   does the same after a loss of data: the cluster waits for `rollcall snapshot restore`
 #   install.sh HOST...             adds or replaces machines, or distributes a changed secret
+#   install.sh --apply HOST...     applies changed settings and files, and restarts the nodes in turn
 #
-# It copies rollcall.yaml and secret from its own directory, starts the nodes, and waits until the cluster is safe.
-# A member of a cluster keeps its settings and is not restarted, so you can run the script again after an error.
+# It copies rollcall.yaml, secret, files/* and files/HOST/* from its own directory to /etc/rollcall. Without --apply, a
+# member of a cluster gets only the secret, and is not restarted. You can run the script again after any error.
+! grep -q "$(printf '\r')" "$0" || { echo "$0 has Windows line ends (CRLF): save it with LF" >&2 && exit 2; } # hides the CR
 set -eu
 
-# These texts run as root on a machine. $settings and $secret are in base64.
+# These texts run as root on a machine. `rollcall prepare-node` reads the files there, with the parser of a node.
 prologue='
   set -eu
+  umask 077
   fail() {
     echo "$host: $*" >&2
     exit 1
   }
   cd /etc/rollcall 2>/dev/null && id rollcall >/dev/null 2>&1 || fail "install the deb or the rpm first"
-  data=$(sed -n "s/^data-dir: *\([^ ]*\).*/\1/p" rollcall.yaml | tr -d "\042\047")
-  data=${data:-/var/lib/rollcall}
+  work=$(mktemp -d .install-XXXXXX)
+  mkdir $work/files $work/previous $work/added
+  undo=
+  trap "set +e; \$undo; rm -r $work" EXIT
+  trap "exit 1" HUP INT PIPE TERM
+
+  receive() { printf %s "$2" | base64 -d >"$work/$1"; }
+  prepare() {
+    rollcall prepare-node --help >/dev/null 2>&1 || fail "nothing was changed, because this script needs 0.6.0: upgrade the package"
+    rollcall prepare-node "$PWD" $work "$@" || fail "nothing was changed"
+  }
+  running() { [ "$(systemctl is-active rollcall)" = active ]; }
+  read_state() {
+    state=$(prepare state)
+    [ $state != empty ] || ! running ||
+      fail "nothing was changed, because a node runs whose data is not in the data-dir of $PWD/rollcall.yaml: correct that file"
+  }
   node_is() { [ "$(rollcall node get --context= --jq "$1" 2>/dev/null)" = true ]; }
   unjoined=".cluster == \"\" and .lastIndex == 0"
+  install_files() {
+    for file in $work/files/*; do
+      name=${file##*/}
+      case $name in
+      rollcall.yaml | installed.yaml) chmod 644 "$file" ;;
+      *) chown rollcall: "$file" ;;
+      esac
+      if [ -e "./$name" ]; then cp -Pp "./$name" $work/previous; else : >"$work/added/$name"; fi
+      mv "$file" .
+    done
+  }
 '
 check_unused='
-  [ ! -e "$data/raft" ] || node_is ".dataLost == true or ($unjoined)" ||
+  read_state
+  [ $state = empty ] || node_is ".dataLost == true or ($unjoined)" ||
     fail "nothing was changed, because this node may belong to a cluster, which the others would join." \
-      "Stop the nodes on all hosts, move $data away on each, and run this script again"
+      "Stop the nodes on all hosts, move the contents of their data directories away, and run this script again"
 '
 install_node='
-  umask 077
-  trap "rm -f secret.new" EXIT
-  printf %s "$secret" | base64 -d >secret.new
-  shares_secret() { grep -sxFf secret.new secret | grep -q "^[^#]"; }
-  ! shares_secret || [ ! -e "$data/raft" ] || systemctl start rollcall || true # only a running node tells its state
-  if [ ! -e "$data/raft" ] || node_is "$unjoined"; then
-    old=$(cat rollcall.yaml)
-    printf %s "$settings" | base64 -d >rollcall.yaml
-    for key in node advertise; do
-      if ! grep -q "^$key:" rollcall.yaml && own=$(echo "$old" | grep "^$key:"); then
-        echo "$own" >>rollcall.yaml
-        echo "$host: kept the line \"$own\" in /etc/rollcall/rollcall.yaml"
-      fi
-    done
-    chmod 644 rollcall.yaml
+  read_state
+  [ $state != member ] || systemctl start rollcall || true # only a running node tells whether it has joined
+  if [ $state = empty ] || node_is "$unjoined"; then
+    prepare install "$@"
+    install_files
     verb=restart result="installed the settings and the secret"
-  elif shares_secret; then
+  elif [ $state = member ]; then
     verb=start result="installed the secret; a node with data keeps its settings"
   else
-    fail "nothing was changed, because the node has data in $data and none of the secrets in your file." \
+    fail "nothing was changed, because the node has data and none of the secrets in your file." \
       "Check the host and the file. If the data is not needed, stop the node and move the data away"
   fi
-  chown rollcall: secret.new
-  mv secret.new secret
+  [ ! -e secret ] || cmp -s secret $work/secret || cat secret >"$(mktemp secret.replaced-XXXXXX)"
+  chown rollcall: $work/secret
+  mv $work/secret secret
   systemctl enable --quiet rollcall
   systemctl $verb rollcall || fail "the node did not start: see journalctl -u rollcall"
   echo "$host: $result"
 '
-await_cluster='
+check_member='
+  read_state
+  [ $state = member ] || fail "nothing was changed, because this machine has no node with one of the secrets in your file." \
+    "Check the host, or install it without --apply"
+  prepare apply
+'
+await_safety='
   status=$(rollcall status --context= --wait 2m) || {
     echo "$status" >&2
     fail "the cluster is not safe. Apply the fixes above, or see journalctl -u rollcall on each machine," \
-      "and run this script again. The first start of a cluster needs --new"
+      "and run this script again$advice"
   }
+'
+apply_settings='
+  put_back() {
+    for file in $work/added/*; do rm -f "./${file##*/}"; done
+    for file in $work/previous/*; do mv "$file" .; done
+    [ $# = 0 ] || systemctl restart rollcall
+    echo "$host: the previous settings and files are back in place" >&2
+  }
+  undo=put_back
+  install_files
+  sudo -u rollcall rollcall settings validate --config "$PWD/rollcall.yaml" >/dev/null ||
+    fail "the node would not start with your settings and files"
+  if running; then
+    '$await_safety'
+    [ "$(rollcall status --context= --wait 2m --jq ".mayFail > 0 or (.nodes | length) == 1")" = true ] ||
+      fail "the cluster would lose its quorum during the restart: add a node first"
+  fi
+  undo="put_back and restart"
+  systemctl restart rollcall || fail "the node did not start: see journalctl -u rollcall"
+  '$await_safety'
+  undo=
+  echo "$host: applied the settings and restarted"
+'
+await_cluster=$await_safety'
   want=$(rollcall secret fingerprint /etc/rollcall/secret)
   tries=0 # nodes read the secret file every 5 seconds
   until [ "$(rollcall node list --context= --jq "[.[].secrets | values] | unique | .[][]")" = "$want" ]; do
@@ -73,46 +124,62 @@ await_cluster='
 '
 # The first nodes can form a cluster. If all of them lose their data, it must not start empty.
 guard_data='
-  grep -q "^await-restore:" rollcall.yaml || echo "await-restore: true" >>rollcall.yaml
+  prepare guard
+  install_files
 '
 await_leader='
   formed="any(.role == \"leader\") and (map(select(.voter)) | length) >= {{len .Hosts}}"
   tries=0 # the cluster is not safe before the restore
   until [ "$(rollcall node list --context= --jq "$formed" 2>/dev/null)" = true ]; do
     tries=$((tries + 1))
-    [ $tries -le 120 ] || fail "the nodes have not formed a cluster: see journalctl -u rollcall on each machine"
+    [ $tries -le 120 ] || fail "the nodes have not formed a cluster: $(rollcall status --context= 2>&1)"
     sleep 1
   done
   echo "$host: in the cluster; continue with rollcall snapshot restore"
 '
 
 usage() {
-  printf '%s\n' "$1" "usage: $0 [--new | --restore] HOST..." >&2
+  printf '%s\n' "$1" "usage: $0 [--new | --restore | --apply] HOST..." >&2
   exit 2
 }
 
 # remote SCRIPT runs on $host. It sends everything on standard input, which keeps the secret out of process lists.
 remote() {
-  printf '%s\n' "host=$host" "$prologue" "{ $1 } </dev/null" | ssh "$host" sudo sh || {
-    [ $? != 255 ] || echo "$host: ssh has failed; run this script again when the machine is reachable" >&2
+  printf '%s\n' "host=$host advice='$advice'" "set -- $lines" "$prologue" "{ $1 } </dev/null" | ssh "$host" sudo sh || {
+    [ $? != 255 ] || echo "$host: ssh has failed; run this script again when the machine is reachable." \
+      "If you have replaced the machine, first forget its old key with: ssh-keygen -R $host" >&2
     exit 1
   }
 }
 
-# set_line 'KEY: VALUE' replaces a line of $settings, because a node refuses a repeated key.
-set_line() { settings=$(printf '%s\n' "$settings" | sed "/^${1%%:*}:/d" && echo "$1"); }
+# send SCRIPT is remote for a script that needs the files of this directory.
+send() {
+  files=
+  attach "$dir/rollcall.yaml" rollcall.yaml
+  attach "$dir/secret" secret
+  for file in "$dir"/files/* "$dir/files/$host"/*; do
+    [ -f "$file" ] || continue
+    case ${file##*/} in
+    rollcall.yaml | installed.yaml | secret | *\'*) usage "$file has a reserved name, or a quote in its name: rename it" ;;
+    esac
+    attach "$file" "files/${file##*/}"
+  done
+  remote "$files $1"
+}
+
+attach() {
+  content=$(base64 <"$1")
+  files="$files receive '$2' '$content';"
+}
 
 dir=$(dirname "$0")
-settings=$(cat "$dir/rollcall.yaml")
-check= await=$await_cluster
+check= step=$install_node await=$await_cluster lines= advice=
 case ${1-} in
---new) await=$await_cluster$guard_data ;;
---restore) check=$check_unused await=$await_leader && set_line 'await-restore: true' ;;
+--new) await=$await_cluster$guard_data lines="'bootstrap-expect: {{len .Hosts}}'" && shift ;;
+--restore) check=$check_unused await=$await_leader lines="'bootstrap-expect: {{len .Hosts}}' 'await-restore: true'" && shift ;;
+--apply) check=$check_member step=$check_member$apply_settings await= && shift ;;
+*) advice='. The first start of a cluster needs --new' ;;
 esac
-if [ "${1-}" = --new ] || [ "${1-}" = --restore ]; then
-  set_line 'bootstrap-expect: {{len .Hosts}}'
-  shift
-fi
 [ $# -gt 0 ] || usage 'HOST is missing'
 for host; do
   case $host in
@@ -121,9 +188,9 @@ for host; do
   esac
 done
 rollcall secret fingerprint "$dir/secret" >/dev/null # a damaged file must not reach a node
-files="settings='$(printf '%s\n' "$settings" | base64)' secret='$(base64 <"$dir/secret")'"
 
-[ -z "$check" ] || for host; do remote "$check"; done
-for host; do remote "$files $install_node"; done
+[ -z "$check" ] || for host; do send "$check"; done
+for host; do send "$step"; done
+[ -n "$await" ] || exit 0
 echo 'waiting for the cluster'
 for host; do remote "$await"; done

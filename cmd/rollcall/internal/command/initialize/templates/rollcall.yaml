@@ -4,5 +4,6 @@ join: {{yaml .Gossip}}
 secret-file: /etc/rollcall/secret
 data-dir: /var/lib/rollcall
 backup-dir: /var/backups/rollcall
-tls: require
+# require: clients must use TLS. optional: they may also use plain text.
+tls: {{.TLS}}
 audit-log: /var/log/rollcall/audit.log
