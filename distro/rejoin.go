@@ -158,6 +158,7 @@ func (m *Members) rejoin() {
 type attempts struct {
 	next   map[string]time.Time // earliest time of the next attempt, by address
 	logged map[string]time.Time // time of the last log line, by address
+	failed map[string]bool      // the addresses that have failed in the present round
 	file   peerFile
 }
 
@@ -180,6 +181,7 @@ func (m *Members) round(a *attempts) time.Duration {
 	m.mu.Lock()
 	list, unconfirmed := m.list, !m.confirmed || m.refused != nil || before.claim != nil
 	m.mu.Unlock()
+	a.failed = make(map[string]bool)
 	targets, configured := m.targets(a, unconfirmed)
 	answered := 0
 	var stray error
@@ -221,6 +223,7 @@ func (m *Members) round(a *attempts) time.Duration {
 	}
 	wg.Wait()
 	m.reportRefusals(refusals)
+	problem.JoinUnanswered.EndIf(m.log, func(about problem.Subject) bool { return !a.failed[about.Name] })
 	m.mu.Lock()
 	m.stray = stray
 	m.mu.Unlock()
@@ -327,9 +330,13 @@ func (m *Members) targets(a *attempts, all bool) (found []string, configured map
 	return found, configured
 }
 
-// logFailure logs why an address could not be joined, at most once per logInterval. It is no condition:
-// a healthy cluster can have the addresses of nodes that were replaced.
+// logFailure logs why an address could not be joined, at most once per logInterval. It is a condition only until
+// this node belongs to a cluster: a healthy cluster can have the addresses of nodes that were replaced.
 func (m *Members) logFailure(a *attempts, addr string, err error) {
+	if m.cfg.Network != nil && m.cfg.Network.Cluster() == "" {
+		a.failed[addr] = true
+		problem.JoinUnanswered.Set(m.log, problem.Named(addr), err, "address", addr)
+	}
 	if time.Since(a.logged[addr]) < logInterval {
 		m.log.Debug("join failed", "address", addr, "err", err)
 		return

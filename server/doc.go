@@ -24,6 +24,6 @@
 //
 //   - With --pprof, one serves profiles; net/http adds its own for the connections.
 //   - One reads the secret file again, and one the files of TLS, the audit log, providers and webhooks.
-//   - One refreshes the conditions, and one waits for a fatal error.
+//   - One refreshes the conditions, one tests the gRPC ports of the peers, and one waits for a fatal error.
 //   - All others belong to the parts; see their documentation.
 package server

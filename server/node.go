@@ -114,6 +114,7 @@ func (n *Node) build(levels *logLevels) error {
 	n.watchFailures(n.persistent.Failed(), n.seed.Failed())
 	n.watchFiles()
 	n.watchState(op.Self)
+	n.watchGRPCPorts(op.Nodes)
 	n.scheduleBackups(op.backups)
 	n.metrics.MustRegister(newMonitor(n.registry, u.push, u.checker))
 

@@ -32,6 +32,7 @@ var catalog = map[string]string{
 	"cluster.no-history":         "lost and restarting instances are not reported for the callers at {nodes}, because of an older release",
 	"cluster.untracked":          "an older version runs on {nodes}, and does not report callers that have no instance",
 	"cluster.raft-untested":      "an older version runs on {nodes}, and cannot test whether it reaches the Raft ports of the other voters",
+	"cluster.two-voters":         "the cluster has only two voters, and loses its quorum when either of them fails or restarts",
 	"cluster.incomplete":         "no report from {nodes}: problems of the subscribers and health checks there are unknown",
 
 	"cluster.unknown-condition": "a newer version reports {kind}[ of {subject}] at {nodes}[: {detail}]",
@@ -134,11 +135,13 @@ var catalog = map[string]string{
 	"fix.reconnect-voters":    "start or reconnect {nodes}; if they are gone for good, see " + recovery,
 	"fix.reconnect-no-quorum": "start or reconnect {node}; no node can be removed without a quorum, see " + recovery,
 	"fix.regain-quorum":       "this needs a quorum: start the voting nodes with their data, or see " + recovery,
-	"fix.reconnect-or-remove": "start or reconnect {node}; if it is gone for good, run `rollcall node remove {node}`",
-	"fix.bootstrap":           "start all nodes of --bootstrap-expect, and check --join",
-	"fix.await-election":      "wait for the election; if this lasts, check the Raft ports and the disks of the nodes",
-	"fix.free-disks":          "free disk space on the read-only nodes, or repair their disks",
-	"fix.free-disk":           "free disk space on {node}; for a damaged log, see docs/operate/failures.md",
+	"fix.reconnect-or-remove": "start or reconnect {node}; if it is gone for good, replace its machine, or run " +
+		"`rollcall node remove {node}` and add another node",
+	"fix.add-third-node": "add a third node; see docs/operate/cluster.md",
+	"fix.bootstrap":      "start all nodes of --bootstrap-expect, and check --join",
+	"fix.await-election": "wait for the election; if this lasts, check the Raft ports and the disks of the nodes",
+	"fix.free-disks":     "free disk space on the read-only nodes, or repair their disks",
+	"fix.free-disk":      "free disk space on {node}; for a damaged log, see docs/operate/failures.md",
 	"fix.restore": "restore a backup with `rollcall snapshot restore FILE`; " +
 		"to put the directory back or to continue without the data, see docs/operate/failures.md#lost-data",
 	"fix.start-others":       "start the other nodes; if none has the data, see docs/operate/failures.md#lost-data",

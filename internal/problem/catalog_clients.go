@@ -51,6 +51,12 @@ var (
 		Text: "client {client}[ ({agent})] cannot subscribe: {detail}",
 		Fix:  revokedFix,
 	})
+	RequestsRefused = define(Kind{
+		Name: "requests-refused", Code: "access-lost", Delay: 10 * time.Second, // an SDK may log in again
+		Log:  "the requests of a connected client keep being refused",
+		Text: "client {client}[ ({agent})] is connected, but its requests are refused: {detail}",
+		Fix:  "find out from its log why it cannot log in; after a rotation of the CA, give it the new CA and restart it",
+	})
 	PublisherRevoked = define(Kind{
 		Name: "publisher-revoked", Code: "access-lost", Log: "the publisher of an instance has lost access",
 		Text: "{instance} is still registered, but its publisher[ {user}] has lost access: {detail}",

@@ -34,14 +34,16 @@ var codes = []Code{
 	{api.ProblemNodeNoVote, degraded, "a new node is not a voter yet"},
 	{api.ProblemNodeSecret, degraded, "a secret file is invalid, or does not decrypt the stored credentials"},
 	{"port-closed", degraded, "a node has stopped listening on a port, cannot open it, or has reached its limit of open files"},
-	{"reload-failed", degraded, "a node cannot use its certificate, audit, provider or webhook files, and " +
+	{"reload-failed", degraded, "a node cannot use its settings, certificate, audit, provider or webhook files, and " +
 		"would fail after a restart"},
 
 	{api.ProblemNodeRemoved, warning, "a node was [removed automatically](../operate/cluster.md#removed-nodes) " +
 		"and may still serve clients"},
 	{"node-duplicate", warning, "two nodes have the same name or ID"},
 	{"other-cluster", warning, "a second cluster runs with the same secret, such as the one from before a recovery"},
-	{"join-refused", warning, "an address in `--join` has the wrong port, or refuses this node"},
+	{"join-refused", warning, "an address in `--join` has the wrong port, refuses this node, or does not answer a new node"},
+	{"two-voters", warning, "the cluster has two voters, so it loses its quorum when either fails"},
+	{"port-blocked", warning, "other nodes reach the HTTP port of a node, but not its gRPC port"},
 	{"standalone", warning, "the settings suggest a cluster, but the node runs alone"},
 	{"write-failed", warning, "a node cannot store data in the background, such as snapshots or events"},
 	{"backup-old", warning, "a node cannot save the [daily backup](../operate/backup.md#schedule-backups) in its " +

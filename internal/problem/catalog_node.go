@@ -33,6 +33,19 @@ var (
 		Fix:  "let the node write that file; entries go to the previous one until then",
 	})
 	// ProvidersUnread shows no detail, because the error can quote a password from the file.
+	SettingsUnread = define(Kind{
+		Name: "settings-unread", Code: "reload-failed", Delay: replaceTime,
+		Log: "the settings file is not valid", Level: slog.LevelError,
+		Text: "{nodes} would not start again with the settings in {subject}",
+		Fix:  "correct the file; the log of the node and `rollcall settings validate` show the cause",
+	})
+	GRPCBlocked = define(Kind{
+		Name: "grpc-blocked", Code: "port-blocked", Delay: 25 * time.Second, // three tests
+		Unless: []api.ProblemCode{"port-closed", api.ProblemNodeNotReady},
+		Log:    "the gRPC port of a peer does not answer",
+		Text:   "{peer} answers {nodes} at its HTTP port, but not at its gRPC port {address}, which Nacos 2.x and 3.x clients need",
+		Fix:    "open {address} in the firewall, for the same sources as the HTTP port",
+	})
 	ProvidersUnread = define(Kind{
 		Name: "providers-unread", Code: "reload-failed", Delay: replaceTime,
 		Log: "the files of the identity providers are not valid", Level: slog.LevelError,

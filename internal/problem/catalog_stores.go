@@ -137,6 +137,12 @@ var (
 		Fix: "find out which cluster has the current data; stop the nodes of the other one, move their data " +
 			"directories away, and remove their addresses from the clients",
 	})
+	JoinUnanswered = define(Kind{
+		Name: "join-unanswered", Code: "join-refused", Delay: joinDelay,
+		Log:  "an address to join does not answer",
+		Text: "{nodes} has not joined a cluster, and {subject} does not answer: {detail}",
+		Fix:  "start the node there, open its gossip port for TCP and UDP, or correct `--join`",
+	})
 	JoinWrongPort = define(Kind{
 		Name: "join-wrong-port", Code: "join-refused",
 		Log:  "an address to join has the wrong port",

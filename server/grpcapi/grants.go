@@ -13,7 +13,8 @@ import (
 type grants struct {
 	reader    atomic.Pointer[access.Caller]       // nil before the first subscription
 	publisher atomic.Pointer[access.Caller]       // nil before the first ephemeral instance
-	refusal   atomic.Pointer[access.RefusedError] // of a subscription, until a request is accepted
+	refusal   atomic.Pointer[access.RefusedError] // the last one, until a request is accepted
+	expired   atomic.Int32                        // requests with a token that is no longer valid, since the last accepted one
 	reviewed  reviewed                            // belongs to [Server.reviewAccess]
 }
 
@@ -29,16 +30,24 @@ func (g *grants) present(caller *access.Caller) {
 	}
 	if g.refusal.Load() != nil {
 		g.refusal.Store(nil)
+		g.expired.Store(0)
 	}
 }
 
-// noteRefusal remembers a subscription that the gate has refused, as it does when a revoked client reconnects.
+// noteRefusal remembers a subscription that the gate has refused, as it does when a revoked client reconnects. It also
+// counts the requests of a client that has been served and can no longer log in.
 func (c *call) noteRefusal(err error) {
+	why, refused := access.Refused(err)
+	if !refused || why.Busy {
+		return
+	}
+	if served := c.reader.Load() != nil || c.publisher.Load() != nil; served && !why.Known {
+		c.refusal.Store(why)
+		c.expired.Add(1)
+	}
 	switch c.payload.Type {
 	case wire.TypeSubscribeService, wire.TypeFuzzyWatch, wire.TypeConfigListen:
-		if why, refused := access.Refused(err); refused && !why.Busy {
-			c.refusal.Store(why)
-		}
+		c.refusal.Store(why)
 	}
 }
 

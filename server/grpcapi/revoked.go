@@ -1,6 +1,7 @@
 package grpcapi
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -49,7 +50,9 @@ func (s *Server) reviewAccess() {
 			c.askForToken()
 			c.review(found)
 		}
-		for _, k := range []*problem.Kind{problem.SubscriberRevoked, problem.SubscriberRefused, problem.PublisherRevoked} {
+		for _, k := range []*problem.Kind{
+			problem.SubscriberRevoked, problem.SubscriberRefused, problem.RequestsRefused, problem.PublisherRevoked,
+		} {
 			k.EndIf(s.log, func(about problem.Subject) bool { return !found[finding{k, about}] })
 		}
 	}
@@ -77,7 +80,13 @@ func (c *conn) review(found map[finding]bool) {
 		k.Set(c.server.log, about, err, append(args, "client", c.from, "agent", c.agent())...)
 	}
 	now := reviewed{c.reader.Load().Renewed(), c.publisher.Load().Renewed(), c.server.guard.Changes()}
-	if why := c.refusal.Load(); why != nil && now.reader == nil {
+	// The node renews the access of a connection by itself, so that stays valid while the client cannot log in.
+	caller := cmp.Or(now.reader, now.publisher)
+	switch why := c.refusal.Load(); {
+	case why == nil:
+	case c.expired.Load() > 1 && caller != nil && caller.May(access.LoggedIn, naming.ServiceKey{}):
+		raise(problem.RequestsRefused, problem.Named(c.id), why)
+	case now.reader == nil && c.expired.Load() == 0:
 		raise(problem.SubscriberRefused, problem.Named(c.id), why)
 	}
 	if now == c.reviewed {

@@ -89,3 +89,22 @@ func TestAccess_OfAListener_EndsWithItsSession(t *testing.T) {
 		problemtest.AwaitEnd(t, n.status, "access-lost")
 	})
 }
+
+func TestAccess_OfAClientThatCannotLogInAgain_IsAWarning(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		t.Helper()
+		secret := n.secure(t)
+		const listen = `{"configListenContexts":[{"group":"g","dataId":"b","md5":""}]}`
+		c := n.join(t)
+		c.accepted(t, secret, wire.TypeConfigListen, listen)
+		for range 2 {
+			time.Sleep(15 * time.Second)
+			require.Empty(t, problemtest.Find(n.status(), "access-lost"), "one refusal may precede a new login")
+			c.with(t, map[string]string{"accessToken": "outdated"}, wire.TypeConfigQuery, `{"group":"g","dataId":"b"}`)
+		}
+		require.Contains(t, problemtest.Await(t, n.status, "access-lost").Text, "its requests are refused")
+		require.NotEmpty(t, n.status().Problems)
+		c.accepted(t, secret, wire.TypeConfigListen, listen)
+		problemtest.AwaitEnd(t, n.status, "access-lost")
+	})
+}

@@ -24,6 +24,15 @@ func incompleteProblems(missing []string, nodes []api.NodeState) []api.Problem {
 	return []api.Problem{p}
 }
 
+// twoVoters warns of a cluster of two working nodes. While one of them is down, a worse problem says so.
+func twoVoters(nodes []api.NodeState) []api.Problem {
+	members := slices.DeleteFunc(slices.Clone(nodes), func(n api.NodeState) bool { return n.Removed })
+	if len(members) != 2 || !votes(members[0]) || !votes(members[1]) {
+		return nil
+	}
+	return []api.Problem{message.Problem("two-voters", message.New("cluster.two-voters"), message.New("fix.add-third-node"))}
+}
+
 // markOlder adds the nodes that are known to be older to the problem of mixed versions. Versions such as "devel" have no order.
 func markOlder(problems []api.Problem, shares []fanout.Answer[share]) {
 	var older []string

@@ -184,7 +184,7 @@ func (r *Reporter) gather(ctx context.Context, reader Reader, maxPortAge time.Du
 	notices, settings := observing(shares)
 	g.mayFail, g.settings = max(v.MayFail-lostTolerance(gaps), 0), settings
 	judged := described(slices.Concat(
-		v.Problems, incompleteProblems(g.missing, g.nodes), untrackedProblems(shares), ports.warnings(),
+		v.Problems, twoVoters(g.nodes), incompleteProblems(g.missing, g.nodes), untrackedProblems(shares), ports.warnings(),
 		stoppingSwitches(r.from.Registry.SharedSwitches()), limitProblems(r.nearLimits()), historyProblems(r.from.Configs),
 		r.drainProblems(visible, began), files, switchProblems(shares), unjudgedProblems(shares), notices,
 	))

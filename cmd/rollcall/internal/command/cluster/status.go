@@ -3,9 +3,11 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -89,7 +91,9 @@ func awaitSafety(t *cli.Tool, c *cobra.Command, limit time.Duration) error {
 		ctx, cancel := context.WithTimeout(c.Context(), statusTimeout)
 		s, err := clusterStatus(ctx, t)
 		cancel()
-		safeSince, refusedSince = heldSince(safeSince, asked, s.Safe), heldSince(refusedSince, asked, client.Lasting(err))
+		_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+		lasting := client.Lasting(err) || untrusted || errors.Is(err, http.ErrSchemeMismatch)
+		safeSince, refusedSince = heldSince(safeSince, asked, s.Safe), heldSince(refusedSince, asked, lasting)
 		hold, reason := statusInterval, s.Summary
 		if !s.complete {
 			hold = legacyStateAge
@@ -101,13 +105,16 @@ func awaitSafety(t *cli.Tool, c *cobra.Command, limit time.Duration) error {
 		case s.Safe && asked.Sub(safeSince) >= hold:
 			return printStatus(t, c, s)
 		case s.Safe:
-		case err != nil && client.Lasting(err) && asked.Sub(refusedSince) >= statusTimeout:
+		case lasting && asked.Sub(refusedSince) >= statusTimeout:
 			return err // not at once: a node that starts may not know the login yet
 		case time.Now().After(deadline) && err != nil:
 			return fmt.Errorf("the state of the cluster is unknown after %s: %w", cli.ShortDuration(limit), err)
 		case time.Now().After(deadline):
 			err := fmt.Errorf("the cluster is not safe after %s: do not stop another node", cli.ShortDuration(limit))
 			return errors.Join(printStatus(t, c, s), err)
+		case reason != reported && lasting: // also in a script
+			reported = reason
+			c.PrintErrln("waiting:", reason)
 		case reason != reported:
 			reported = reason
 			t.Progress(c, "waiting: %s", reason)

@@ -1,6 +1,8 @@
 package server
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -53,6 +55,7 @@ func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings settings.
 		return err
 	}
 	log = problem.Attach(log)
+	log.Info("settings that differ from their defaults", slog.Group("settings", settings.Changed(cfg)...))
 	limitMemory(log)
 	reportSettings(log, cfg, warnings, env.Variables.Get)
 	limitGarbage()
@@ -68,6 +71,13 @@ func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings settings.
 	if err := notifySystemd(c.Context()); err != nil {
 		problem.Passing(log, "systemd was not told of the start", "err", err)
 	}
+	ctx, stopWatching := context.WithCancel(c.Context())
+	defer stopWatching()
+	path := cmp.Or(c.Flag("config").Value.String(), env.Variables[settings.EnvPrefix+"CONFIG"])
+	go watchSettings(ctx, log, path, cfg, func() (server.Config, error) {
+		next, _, err := loadSettings(env, c)
+		return next, err
+	})
 	stopWaiting := whenReady(node, func() {
 		paceCollector(c.Context())
 		announceFirstStart(env, c, node)

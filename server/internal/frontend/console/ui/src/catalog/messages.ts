@@ -37,6 +37,7 @@ export const templates: Record<string, string> = {
   'cluster.no-history': '{nodes} 运行的是旧版本，不会为其调用方报告丢失或反复重启的实例',
   'cluster.untracked': '{nodes} 运行的是旧版本，不会报告没有可用实例的调用方',
   'cluster.raft-untested': '{nodes} 运行的是旧版本，无法检测能否连接其他投票节点的 Raft 端口',
+  'cluster.two-voters': '集群只有两个投票节点，任一节点故障或重启都会失去多数派',
   'cluster.incomplete': '未收到 {nodes} 的报告，无法得知其上的订阅者和健康检查是否有问题',
   'cluster.unknown-condition': '{nodes} 上的新版本报告了 {kind}[（{subject}）][：{detail:detail}]',
 
@@ -132,7 +133,8 @@ export const templates: Record<string, string> = {
   'fix.reconnect-voters': `启动 {nodes} 或恢复其网络；若已无法恢复，参见${recovery}`,
   'fix.reconnect-no-quorum': `启动 {node} 或恢复其网络；没有多数派时无法移除节点，参见${recovery}`,
   'fix.regain-quorum': `需先恢复多数派：用原有数据启动各投票节点，或参见${recovery}`,
-  'fix.reconnect-or-remove': '启动 {node} 或恢复其网络；若已无法恢复，执行 `rollcall node remove {node}`',
+  'fix.reconnect-or-remove': '启动 {node} 或恢复其网络；若已无法恢复，更换该机器，或执行 `rollcall node remove {node}` 并添加其他节点',
+  'fix.add-third-node': '添加第三个节点；参见 docs/operate/cluster.md',
   'fix.bootstrap': '启动 `--bootstrap-expect` 要求的全部节点，并检查 `--join`',
   'fix.await-election': '等待选举完成；若一直如此，检查各节点的 Raft 端口和磁盘',
   'fix.free-disks': '清理只读节点的磁盘空间，或修复其磁盘',

@@ -29,6 +29,7 @@ export function fill(template: string, textOf: (name: string, format: string) =>
 /** The titles of the pages of the manual that messages refer to. */
 export const manualPages: Record<string, string> = {
   'docs/operate/backup.md': 'Back up and restore',
+  'docs/operate/cluster.md': 'Operate a cluster',
   'docs/operate/failing-service.md': 'A service is failing',
   'docs/operate/failures.md': 'Failures and recovery',
   'docs/operate/proxy.md': 'Run behind a proxy or load balancer',

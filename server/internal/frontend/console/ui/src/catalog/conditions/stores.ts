@@ -43,6 +43,8 @@ export const stores: Record<string, string> = {
   'fix.condition.join-wrong-port': '修正 {nodes} 的 `--join`',
   'condition.join-other-cluster': cannotJoin,
   'fix.condition.join-other-cluster': '从 {nodes} 的 `--join` 中删除该地址，或停止该地址上的节点',
+  'condition.join-unanswered': '{nodes} 尚未加入集群，且 {subject} 没有响应：{detail:detail}',
+  'fix.condition.join-unanswered': '启动该地址上的节点，开放其 gossip 端口的 TCP 和 UDP，或修正 `--join`',
   'condition.join-wrong-secret': cannotJoin,
   'fix.condition.join-wrong-secret': '让所有节点使用相同的密钥，或修正 {nodes} 的 `--join`',
 }

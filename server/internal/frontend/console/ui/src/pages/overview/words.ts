@@ -43,6 +43,8 @@ export const titles = messages({
   'reload-failed': ['A file cannot be reloaded', '文件无法重新加载'],
   'node-duplicate': ['Two nodes have one name or ID', '节点名称或 ID 重复'],
   'other-cluster': ['A second cluster is running', '存在另一个集群'],
+  'two-voters': ['The cluster tolerates no failure', '集群无法容忍任何故障'],
+  'port-blocked': ['A gRPC port is blocked', 'gRPC 端口被阻断'],
   'join-refused': ['A node cannot join', '节点无法加入'],
   standalone: ['A node runs alone', '节点以单机模式运行'],
   'write-failed': ['Background writes fail', '后台写入失败'],
