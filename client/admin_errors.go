@@ -69,6 +69,10 @@ func (c *Admin) refusal(status int, header http.Header, text []byte) error {
 	}
 	if strings.HasSuffix(message, unknownUser) {
 		e.advice = loginAdvice
+		if header.Get(api.ErrorHeader) != "" { // the legacy endpoints of a node use the words of Nacos
+			e.text = "the credentials are missing, wrong or expired."
+			return e
+		}
 	} else if rule, ok := strings.CutPrefix(message, unknownUser+" "); ok && strings.HasSuffix(rule, "log in") {
 		message = rule + " with `rollcall login USER`" // the caller has named no user
 	}

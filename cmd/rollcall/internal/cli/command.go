@@ -33,6 +33,8 @@ type Spec struct {
 	// Reads marks a command that changes nothing, so that it can be suggested for a mistaken verb such as show.
 	// A name such as list or get implies it.
 	Reads bool
+	// Lists marks a noun that lists things without a verb. It also accepts "list" and "ls" before its arguments.
+	Lists bool
 	// Offline marks a command that calls no server: no context is read for it.
 	Offline bool
 	// OneNode marks a command that concerns the node that it calls, unless an argument names another. It
@@ -90,7 +92,10 @@ func (t *Tool) run(c *cobra.Command, s *Spec, args []string) error {
 		return err
 	}
 	if s.beginsWithVerb(c, args) && !s.Args[0].InUse(c.Context(), args[0]) {
-		return s.mistakenVerb(c, args)
+		if !s.beginsWithList(args) {
+			return s.mistakenVerb(c, args)
+		}
+		args = args[1:]
 	}
 	if wait := waitOf(c); wait != nil && t.OnTerminal() {
 		wait.useTerminalDefault()
@@ -143,7 +148,11 @@ func build(s *Spec, run func(*cobra.Command, []string) error) *cobra.Command {
 	c.Args = func(c *cobra.Command, typed []string) (err error) {
 		args, err = s.readArgs(c, typed)
 		if err != nil && s.beginsWithVerb(c, typed) && s.checkCount(typed[1:]) == nil {
-			return s.mistakenVerb(c, typed)
+			if !s.beginsWithList(typed) {
+				return s.mistakenVerb(c, typed)
+			}
+			typed = typed[1:]
+			args, err = s.readArgs(c, typed)
 		}
 		if err != nil && meansSubcommand(typed) {
 			return unknownCommand(c, typed[0])

@@ -69,6 +69,11 @@ func (s *Spec) beginsWithVerb(c *cobra.Command, args []string) bool {
 		len(s.Args) > 0 && s.Args[0].InUse != nil && !isVerb(s.Name) && (s.Reads || topLevel)
 }
 
+// beginsWithList reports whether the command can run without the verb with which its arguments begin.
+func (s *Spec) beginsWithList(args []string) bool {
+	return s.Lists && (args[0] == "list" || args[0] == "ls") && s.checkCount(args[1:]) == nil
+}
+
 // mistakenVerb returns the error for arguments that begin with a verb. It suggests the command without it.
 func (s *Spec) mistakenVerb(c *cobra.Command, args []string) error {
 	text := fmt.Sprintf("unknown command %q for %q", args[0], c.CommandPath())

@@ -29,7 +29,7 @@ func TestCommandTree_MistakenVerbIsNoName(t *testing.T) {
 	})
 	require.Subset(t, lines, []string{"checks", "clients", "events", "subscribers", "graph", "explain", "watch", "audit", "appconfig history"})
 	for _, line := range lines {
-		for _, verb := range []string{"list", "ls", "Show"} {
+		for _, verb := range []string{"get", "Show"} {
 			sh.Expect(line+" "+verb, 2, "; did you mean rollcall "+line)
 			sh.Expect(line+" "+verb+" orders", 2, "; did you mean rollcall "+line+" orders?")
 		}
@@ -41,6 +41,12 @@ func TestCommandTree_MistakenVerbIsNoName(t *testing.T) {
 	} {
 		sh.Expect(line, 2, "did you mean "+meant+"?")
 	}
+	for _, line := range []string{"checks list", "clients ls", "events list", "audit list"} {
+		sh.Expect(line, 0, "")
+	}
+	sh.Expect("checks list shop", 0, "in the service shop")
+	sh.Expect("subscribers list", 2, "did you mean rollcall subscribers SERVICE?")
+	sh.Expect("watch list orders", 2, "did you mean rollcall watch orders?")
 	sh.Expect("checks reset", 2, `unknown command "reset"`)
 	sh.Expect("checks shop", 0, "in the service shop")
 	sh.Expect("checks -- lst", 0, "in the service lst")

@@ -50,7 +50,7 @@ func TestLogin_IsValidUnderEverySpelling_AndForNoStranger(t *testing.T) {
 
 	_, other := clitest.Start(t)
 	err = sh.Run("user", "list", "--server", other.HTTPAddr()).Err
-	require.ErrorContains(t, err, "user not found!", "a token would be refused for its signature")
+	require.ErrorContains(t, err, "the credentials are missing, wrong or expired", "a token would be refused for its signature")
 
 	var tokens atomic.Int32
 	spy := func(next http.Handler) string {

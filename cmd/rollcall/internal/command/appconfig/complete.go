@@ -4,8 +4,10 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"rollcall/api"
 	"rollcall/client"
@@ -16,7 +18,18 @@ import (
 // versionFlag adds a flag that names a version of the configuration in the first argument. Its completion offers the
 // versions of the main content, the newest first.
 func versionFlag(t *cli.Tool, c *cobra.Command, into *int64, name, usage string) {
-	c.Flags().Int64Var(into, name, 0, usage)
+	alias := strings.TrimSuffix(name, "number") + "version"
+	if name == "to" {
+		alias = "to-version"
+	}
+	c.Flags().Int64Var(into, name, 0, usage+" (also --"+alias+")")
+	others := c.Flags().GetNormalizeFunc()
+	c.Flags().SetNormalizeFunc(func(flags *pflag.FlagSet, typed string) pflag.NormalizedName {
+		if typed == alias {
+			typed = name
+		}
+		return others(flags, typed)
+	})
 	versions := t.Completion(func(ctx context.Context, cl *client.Admin, args []string, _ string) ([]string, error) {
 		if len(args) == 0 {
 			return nil, nil

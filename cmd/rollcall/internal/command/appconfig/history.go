@@ -19,6 +19,7 @@ func newHistory(t *cli.Tool) *cobra.Command {
 	const short = "List the versions of a configuration, also after its removal"
 	c := t.Command(cli.Spec{
 		Name:     "history",
+		Lists:    true,
 		Args:     []cli.Arg{dataIDArg(t)},
 		Short:    short,
 		Keywords: []string{"log", "versions"},

@@ -27,6 +27,7 @@ func newListeners(t *cli.Tool) *cobra.Command {
 	l := &listenersCommand{tool: t, wait: newListenerWait(t)}
 	c := t.Command(cli.Spec{
 		Name:  "listeners",
+		Lists: true,
 		Args:  []cli.Arg{dataIDArg(t).Optional()},
 		Short: "Show the clients that listen to a configuration, and whether they have its content",
 		Reads: true,

@@ -28,6 +28,7 @@ func Audit(env *cli.Env) *cobra.Command {
 	var operators bool
 	c := t.Top(cli.Spec{
 		Name:  "audit",
+		Lists: true,
 		Args:  []cli.Arg{t.ServiceArg().Optional()},
 		Short: "Show who changed what, and when",
 		Reads: true,

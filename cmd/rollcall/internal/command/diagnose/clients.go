@@ -19,6 +19,7 @@ func Clients(env *cli.Env) *cobra.Command {
 	var q api.ClientsQuery
 	c := t.Top(cli.Spec{
 		Name:    "clients",
+		Lists:   true,
 		Args:    []cli.Arg{cli.Arg{Name: "ID", InUse: cli.NeverAVerb}.Optional()},
 		Short:   "List the clients of all nodes, or show what one publishes and subscribes to",
 		Reads:   true,

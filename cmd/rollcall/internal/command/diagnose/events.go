@@ -36,6 +36,7 @@ func Events(env *cli.Env) *cobra.Command {
 	var q api.EventQuery
 	c := t.Top(cli.Spec{
 		Name:     "events",
+		Lists:    true,
 		Args:     []cli.Arg{t.ServiceArg().Optional(), t.AddressArg().Named("IP[:PORT]").Optional()},
 		Short:    "Show what has happened to instances, services, configurations and nodes, and why",
 		Keywords: []string{"log", "logs"},

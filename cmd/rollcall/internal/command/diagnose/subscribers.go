@@ -24,6 +24,7 @@ func Subscribers(env *cli.Env) *cobra.Command {
 	var svc naming.ServiceKey
 	c := t.Top(cli.Spec{
 		Name:    "subscribers",
+		Lists:   true,
 		Args:    []cli.Arg{t.ServiceArg()},
 		Short:   "Show who is subscribed to a service, and who has its newest list",
 		Reads:   true,

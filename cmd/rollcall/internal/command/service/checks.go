@@ -21,6 +21,7 @@ func Checks(env *cli.Env) *cobra.Command {
 	var svc naming.ServiceKey
 	c := t.Top(cli.Spec{
 		Name:  "checks",
+		Lists: true,
 		Args:  []cli.Arg{t.ServiceArg().Optional()},
 		Short: "Show, configure and try the health checks of persistent instances",
 		Reads: true,
