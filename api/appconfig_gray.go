@@ -29,6 +29,9 @@ type ConfigReleaseChange struct {
 	DataKey *string    `json:"dataKey,omitempty"` // required beside an encrypted content
 	ConfigWrite
 	Force bool `json:"force,omitempty"` // publish a content with a syntax error
+	// Extends is [PickedAddresses.Extends]. It is a condition like IfNumber, which takes precedence, and also refuses to
+	// replace different content of another author.
+	Extends *int64 `json:"extends,omitempty"`
 }
 
 // ConfigRuleMatchQuery is the query of GET /rollcall/v1/config/release/match. It has one field of a
@@ -60,7 +63,7 @@ type PickedAddresses struct {
 	Addresses string `json:"addresses"` // for [ConfigRule]
 	Count     int    `json:"count"`     // of the listeners' addresses that it selects
 	Of        int    `json:"of"`        // all addresses of listeners
-	// Extends is the version of the live release for addresses, or 0. Send it as IfNumber with the rule.
+	// Extends is the version of the live release for addresses, or 0. Send it with the rule.
 	Extends int64 `json:"extends"`
 }
 

@@ -8,7 +8,7 @@ data-dir: /var/lib/rollcall
 #bind: 0.0.0.0
 #port: 8848
 
-# Saves a snapshot every day, and keeps the newest seven.
+# Saves a snapshot within an hour of each change, and keeps those of seven days.
 #backup-dir: /var/backups/rollcall
 
 # Without these three settings the node is standalone. For a cluster, set them on

@@ -280,9 +280,42 @@ func (g *guardedNode) requireNoChange(t *testing.T, c guardedWrite, k naming.Ser
 		if token == "" && strings.Contains(c.request, "/proposal/") {
 			want = "^40[13] "
 		}
+		reported := g.unapproved()
 		require.Regexp(t, want, g.try(t, token, c, k), "%s sends %s", caller, c.body)
+		if c.want == isRefused && !strings.Contains(c.request, "/rollcall/") {
+			require.Equal(t, reported+1, g.unapproved(), "an SDK does not show the refusal, so the report must")
+		}
 	}
 	require.Equal(t, before, g.state(t, k))
+}
+
+// unapproved returns the number of writes in the report of refused callers that lacked approval.
+func (g *guardedNode) unapproved() (count int) {
+	for _, r := range g.guard.Report() {
+		if r.Reason == "approval required" && strings.Contains(r.Service, "shared") {
+			count += r.Count
+		}
+	}
+	return count
+}
+
+func TestRelease_AShare_ReplacesNoContentOfAnotherAuthorUnlessConfirmed(t *testing.T) {
+	t.Parallel()
+	g, _ := startGuardedNode(t, authEnforce, nil)
+	anna, ben := g.admin, g.addUser(t, "ben", access.RoleAdmin)
+	for _, step := range []struct{ token, fields, want string }{
+		{anna, `"content":"a","extends":0`, "^200 "},
+		{anna, `"content":"b","extends":1`, "^200 "},
+		{ben, `"content":"b","extends":2`, "^200 "},
+		{ben, `"content":"c","extends":2`, "^409 .*by root.*--if-number 2"},
+		{anna, `"content":"c","extends":1`, "^409 "},
+		{ben, `"content":"c","extends":2,"ifNumber":2`, "^200 "},
+	} {
+		require.Regexp(t, step.want, g.send(t, step.token, attempt{
+			method: http.MethodPut, target: "/rollcall/v1/config/release?dataId=a", contentType: "application/json",
+			body: `{"rule":{"addresses":"127.0.0.9"},` + step.fields + "}",
+		}), step.fields)
+	}
 }
 
 // requireUndoes requires that a case writes one version, which publishes no new content.

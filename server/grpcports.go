@@ -2,7 +2,7 @@ package server
 
 import (
 	"context"
-	"sync"
+	"log/slog"
 	"time"
 
 	"rollcall/api"
@@ -15,28 +15,23 @@ const portsInterval = 10 * time.Second
 
 // watchGRPCPorts reports the peers whose HTTP port answers this node, while their gRPC port does not. A firewall may
 // close both to other nodes, but clients that reach one also need the other.
-func (n *Node) watchGRPCPorts(nodes func() []api.NodeState) {
-	ctx, cancel := context.WithCancel(context.Background())
-	var wg sync.WaitGroup
-	watch := func() {
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(portsInterval):
-			}
-			blocked := make(map[problem.Subject]bool)
-			for _, peer := range nodes() {
-				if !peer.Self && peer.Ready && !accepts(ctx, peer.GRPCAddress) && accepts(ctx, peer.Address) {
-					about := problem.Subject{Node: peer.Name}
-					blocked[about] = true
-					problem.GRPCBlocked.Raise(n.log, about, "peer", peer.Name, "address", peer.GRPCAddress)
-				}
-			}
-			problem.GRPCBlocked.EndIf(n.log, func(about problem.Subject) bool { return !blocked[about] })
+func watchGRPCPorts(ctx context.Context, log *slog.Logger, nodes func() []api.NodeState) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(portsInterval):
 		}
+		blocked := make(map[problem.Subject]bool)
+		for _, peer := range nodes() {
+			if !peer.Self && peer.Ready && !accepts(ctx, peer.GRPCAddress) && accepts(ctx, peer.Address) {
+				about := problem.Subject{Node: peer.Name}
+				blocked[about] = true
+				problem.GRPCBlocked.Raise(log, about, "peer", peer.Name, "address", peer.GRPCAddress)
+			}
+		}
+		problem.GRPCBlocked.EndIf(log, func(about problem.Subject) bool { return !blocked[about] })
 	}
-	n.add("gRPC ports", func() error { wg.Go(watch); return nil }, func() error { cancel(); wg.Wait(); return nil })
 }
 
 // accepts reports whether a TCP connection to an address succeeds.

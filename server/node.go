@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -112,9 +113,9 @@ func (n *Node) build(levels *logLevels) error {
 	n.addUseCases(u, clients)
 
 	n.watchFailures(n.persistent.Failed(), n.seed.Failed())
-	n.watchFiles()
+	n.run("files", n.watchFiles)
 	n.watchState(op.Self)
-	n.watchGRPCPorts(op.Nodes)
+	n.run("gRPC ports", func(ctx context.Context) { watchGRPCPorts(ctx, n.log, op.Nodes) })
 	n.scheduleBackups(op.backups)
 	n.metrics.MustRegister(newMonitor(n.registry, u.push, u.checker))
 
@@ -231,3 +232,18 @@ func (n *Node) HTTPAddr() string { return n.http.Addr().String() }
 
 // GRPCAddr returns the address of gRPC for clients.
 func (n *Node) GRPCAddr() string { return n.grpc.Addr().String() }
+
+// run adds a part that works until its context ends. Its close waits for that.
+func (n *Node) run(name string, work func(context.Context)) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var wg sync.WaitGroup
+	start := func() error {
+		wg.Go(func() { work(ctx) })
+		return nil
+	}
+	n.add(name, start, func() error {
+		cancel()
+		wg.Wait()
+		return nil
+	})
+}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"sync"
 	"time"
 
 	"rollcall/internal/problem"
@@ -38,27 +37,22 @@ func (n *Node) Reload() {
 
 // watchFiles reads the files periodically, so that an unusable one is reported before it fails the next start. While
 // one is unusable it reads them every second: a replacement in several steps then ends before it is reported.
-func (n *Node) watchFiles() {
-	ctx, cancel := context.WithCancel(context.Background())
-	var wg sync.WaitGroup
-	watch := func() {
-		for read := time.Now(); ; {
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(time.Second):
-			}
-			if time.Since(read) < filesInterval && !n.hasUnusableFile() {
-				continue
-			}
-			read = time.Now()
-			for _, f := range n.files {
-				_ = f.reload()
-			}
-			n.checkProviders()
+func (n *Node) watchFiles(ctx context.Context) {
+	for read := time.Now(); ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(time.Second):
 		}
+		if time.Since(read) < filesInterval && !n.hasUnusableFile() {
+			continue
+		}
+		read = time.Now()
+		for _, f := range n.files {
+			_ = f.reload()
+		}
+		n.checkProviders()
 	}
-	n.add("files", func() error { wg.Go(watch); return nil }, func() error { cancel(); wg.Wait(); return nil })
 }
 
 func (n *Node) hasUnusableFile() bool {

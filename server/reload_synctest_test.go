@@ -25,7 +25,7 @@ func TestFiles_UnusableOne_IsFoundWithoutASignal(t *testing.T) {
 		n := &Node{cfg: cfg, log: log}
 		_, err := n.openAudit()
 		require.NoError(t, err)
-		n.watchFiles()
+		n.run("files", n.watchFiles)
 		require.NoError(t, n.parts[1].start())
 		defer func() { require.NoError(t, n.Close()) }()
 

@@ -46,6 +46,7 @@ func TestGate(t *testing.T) {
 			scripts[script{setup, name}] = exitCodesOnly(steps, rewritten)
 		}
 	}
+	scripts[script{"binary", "pipelines.md"}] = readSteps(t, "testdata/pipelines.md")
 	list, err := os.ReadFile(correctedFile)
 	require.NoError(t, err)
 	require.NoError(t, correct(scripts, string(list)), correctedFile)

@@ -45,7 +45,10 @@ func Exempt(k naming.ServiceKey, except string) bool {
 
 // RequiredError refuses a change that can only be proposed. It is a [*naming.InvalidError] too, because Nacos clients
 // answer a refused permission by logging in again.
-type RequiredError struct{ Namespace, Approvers string }
+type RequiredError struct {
+	Namespace, Approvers string
+	Config               naming.ServiceKey
+}
 
 func (e *RequiredError) Error() string {
 	return fmt.Sprintf("changes in %s need approval by a member of %s. Propose the change in the Rollcall console, "+

@@ -101,7 +101,7 @@ var codes = []Code{
 
 	{api.ProblemAuthObserve, notice, "a node runs with `--auth observe-clients` or `observe`"},
 	{"setting", notice, "a setting is deprecated or doubtful, or a password is weak"},
-	{"callers-refused", notice, "requests are refused for their credentials, or because of a proxy"},
+	{"callers-refused", notice, "requests are refused for their credentials, for lack of approval, or because of a proxy"},
 	{"client-mistake", notice, "a client asks for something that cannot work"},
 	{"repeated-warning", notice, "a warning has been logged in three successive periods of five minutes"},
 }

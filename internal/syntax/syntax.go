@@ -35,6 +35,7 @@ type Error struct {
 	Line, Column int
 	Message      string
 	Warning      bool // Spring Boot cannot load the YAML, but other programs may: no reason to refuse it
+	Template     bool // with Warning: no parser reads the YAML before its placeholders are replaced
 }
 
 func (e *Error) Error() string { return e.Place() + ": " + e.Message }

@@ -26,7 +26,7 @@ func checkYAML(ctx context.Context, text string) *Error {
 	}
 	switch other := checkLiteralYAML(ctx, masked); {
 	case other == nil || other.Warning:
-		err.Warning = true
+		err.Warning, err.Template = true, true
 	case other.Line > err.Line || other.Line == err.Line && other.Column > err.Column:
 		return other // it is the reason for the refusal
 	}

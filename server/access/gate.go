@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 
+	"rollcall/internal/approval"
 	"rollcall/internal/panics"
 	"rollcall/naming"
 )
@@ -124,8 +125,21 @@ func (g *Gate[B]) Serve(ctx context.Context, r Request, handler func(context.Con
 	}
 	if err = handler(ctx, p); err == nil {
 		p.noteRequest(ctx)
+	} else {
+		p.reportUnapproved(err)
 	}
 	return err
+}
+
+// reportUnapproved lists a write that needs approval among the refused callers, because SDKs only return false.
+func (p *Pass[B]) reportUnapproved(err error) {
+	const reason = "approval required"
+	if e, ok := errors.AsType[*approval.RequiredError](err); ok {
+		d, from := p.request.Describe(), p.request.Credentials.From
+		attempt := Attempt{Permission: WriteConfig, Service: e.Config, From: from, Agent: d.Agent, Request: d.Name}
+		p.guard.report.add(p.Caller().Name, reason, attempt, false)
+		p.guard.refusals.Add(reason, from)
+	}
 }
 
 // Pass belongs to one request that has passed a [Gate]. It is not safe for concurrent use.

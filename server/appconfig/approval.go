@@ -39,7 +39,7 @@ func (s *Store) authorize(d *draft, w Write) error {
 }
 
 func (s *Store) approvalRequired(k naming.ServiceKey) error {
-	return &approval.RequiredError{Namespace: k.Namespace, Approvers: s.approvalOf(k).Approvers}
+	return &approval.RequiredError{Namespace: k.Namespace, Approvers: s.approvalOf(k).Approvers, Config: k}
 }
 
 // undoes reports whether a draft needs no approval because it is an urgent repair: the stop of a gray release, or the

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"unicode"
 
+	"rollcall/api"
+	"rollcall/internal/hint"
 	"rollcall/naming"
 	"rollcall/server/internal/config/gray"
 )
@@ -133,7 +135,8 @@ func (s *Store) Stop(ctx context.Context, k naming.ServiceKey, name string, w Wr
 }
 
 // Promote makes the content of a gray release the main content and ends the release, in one step. It
-// fails with [ErrNoRelease]. The conditions of the write refer to the main content.
+// fails with [ErrNoRelease]. The conditions of the write refer to the main content. Without one, it fails with an
+// [*api.Error] if the promotion would discard a change of the main content.
 func (s *Store) Promote(ctx context.Context, k naming.ServiceKey, name string, w Write) (Result, error) {
 	w.Rule = Rule{}
 	return s.change(ctx, k, w, func(c *snapshot, main *Version) (*Version, error) {
@@ -145,6 +148,39 @@ func (s *Store) Promote(ctx context.Context, k naming.ServiceKey, name string, w
 		if err != nil {
 			return nil, err
 		}
-		return v.republished(Promoted, main), nil
+		if confirmed := w.IfNumber != nil || w.IfMD5 != ""; !confirmed && main != nil {
+			err = c.checkPromotion(v, main)
+		}
+		return v.republished(Promoted, main), err
 	})
+}
+
+// checkPromotion returns a conflict if the main content differs from each content that a release has had, and from
+// the main content at its start. An edit of the release keeps that start, because it need not include the change.
+func (c *snapshot) checkPromotion(release, main *Version) error {
+	history, err := c.history()
+	if err != nil {
+		return err
+	}
+	first, known := release, []string{release.MD5()}
+	for _, v := range history {
+		if v.Number == first.Replaces {
+			first, known = v, append(known, v.MD5())
+		}
+		precedes := v.Number < first.Number && (first.Replaces == 0 || v.ModifiedMs <= first.CreatedMs) // the start may be dropped
+		if precedes && v.Rule == (Rule{}) {
+			known = append(known, v.MD5())
+			break
+		}
+	}
+	if slices.Contains(known, main.MD5()) {
+		return nil
+	}
+	return &api.Error{
+		Code: api.CodeConflict, Reason: string(naming.RuleConflict), Field: "ifNumber",
+		Text: fmt.Sprintf("the main content of %s has changed since the gray release began, and a promotion would discard "+
+			"version %d", c.key.Name, main.Number),
+		Hint: fmt.Sprintf("compare them with %s --from-number %d --to-number %d; if the release has all that you need, "+
+			"add --if-number %[2]d (in the API: ifNumber)", hint.Config("diff", c.key), main.Number, release.Number),
+	}
 }

@@ -92,8 +92,8 @@ type check struct {
 	fault  *syntax.Error
 }
 
-// checkSyntax returns the fault of a content, or a [*SyntaxError] if the mode refuses it. No mode refuses a
-// warning. Content that the client has encrypted is not checked.
+// checkSyntax returns the fault of a content, or a [*SyntaxError] if the mode refuses it. Among warnings,
+// only a template is refused, and only by the mode of the namespace. Content that the client has encrypted is not checked.
 func (s *Store) checkSyntax(ctx context.Context, k naming.ServiceKey, c, before *Config, w Write) (*syntax.Error, error) {
 	mode, format := cmp.Or(w.Syntax, s.SyntaxMode(k.Namespace)), formatOf(k, c, before, w)
 	if mode == SyntaxOff || format == "" || c.Encrypted(k) {
@@ -107,6 +107,10 @@ func (s *Store) checkSyntax(ctx context.Context, k naming.ServiceKey, c, before 
 		*w.checked = check{format, sum, fault}
 	}
 	fault := w.checked.fault
+	if fault != nil && fault.Template && mode == SyntaxRefuse && s.SyntaxMode(k.Namespace) == SyntaxRefuse {
+		fault = new(*fault)
+		fault.Warning = false
+	}
 	if fault == nil || fault.Warning || mode != SyntaxRefuse {
 		return fault, nil
 	}

@@ -183,6 +183,12 @@ func publishRelease(q *request, name api.ConfigName, c api.ConfigReleaseChange) 
 	if w.Syntax = appconfig.SyntaxRefuse; c.Force {
 		w.Syntax = appconfig.SyntaxWarn
 	}
+	if c.Extends != nil && c.IfNumber == nil {
+		w.IfNumber = c.Extends
+		if err := q.checkTakeover(k, w, c.Content); err != nil {
+			return out, err
+		}
+	}
 	main, err := q.Backend.Configs.Get(q.Context(), k)
 	if err != nil {
 		return out, err
@@ -197,6 +203,27 @@ func publishRelease(q *request, name api.ConfigName, c api.ConfigReleaseChange) 
 	out.Release = w.Rule.Name()
 	out.ConfigChanged, err = q.configAfter(k, w, result, err)
 	return out, err
+}
+
+// checkTakeover returns a conflict if a write would replace different content of another author in a gray release.
+func (q *request) checkTakeover(k naming.ServiceKey, w appconfig.Write, content string) error {
+	if err := q.Require(access.ReadConfig, k); err != nil { // the result tells about the content
+		return err
+	}
+	if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil { // another node may have picked the share
+		return err
+	}
+	live, err := q.Backend.Configs.Release(q.Context(), k, w.Rule.Name())
+	if live == nil || live.Content == content || cmp.Or(live.User, live.From) == cmp.Or(w.User, w.From) {
+		return err
+	}
+	return &api.Error{
+		Code: api.CodeConflict, Reason: string(naming.RuleConflict), Field: "ifNumber",
+		Text: fmt.Sprintf("%s has the gray release %s by %s, version %d, whose content this would replace",
+			k.Name, w.Rule.Name(), cmp.Or(live.User, live.From), live.Number),
+		Hint: fmt.Sprintf("read it with %s %s; to replace it, add --if-number %d (in the API: ifNumber)",
+			hint.Config("gray get", k), w.Rule.Name(), live.Number),
+	}
 }
 
 // strictRule returns a rule in its usual spelling. Unlike Nacos's calls it refuses what can match no client.

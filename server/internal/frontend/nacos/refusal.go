@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"rollcall/consistency"
+	"rollcall/internal/approval"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )
@@ -21,7 +22,12 @@ type Answer struct {
 	Param bool
 	// Wrapped is the text in the form that the protocol uses for runtime errors.
 	Wrapped string
+
+	unapproved error // see Unwrap
 }
+
+// Unwrap returns the [*approval.RequiredError] behind the answer, if any, so that the gate can report it.
+func (a Answer) Unwrap() error { return a.unapproved }
 
 func (a Answer) Error() string { return a.Text }
 
@@ -57,6 +63,9 @@ var faults = map[naming.Fault]struct{ status, code int }{ //nolint:gochecknoglob
 // Refusal translates an error of the core into the answer to the client.
 func Refusal(err error) Answer {
 	out := Answer{Status: http.StatusInternalServerError, Code: wire.CodeServerError, Text: Text(err)}
+	if e, ok := errors.AsType[*approval.RequiredError](err); ok {
+		out.unapproved = e
+	}
 	var invalid *naming.InvalidError
 	switch {
 	case errors.As(err, &out):

@@ -63,7 +63,7 @@ func namedRelease(t *cli.Tool, args []string) (k naming.ServiceKey, name string)
 type endRelease func(*client.Admin, context.Context, naming.ServiceKey, string, api.ConfigWrite) (api.ConfigReleaseChanged, error)
 
 func newGrayEnd(t *cli.Tool, verb, done, short string, end endRelease) *cobra.Command {
-	var w api.ConfigWrite
+	w := writeOptions{tool: t}
 	wait := newListenerWait(t)
 	c := t.Command(cli.Spec{
 		Name:    verb,
@@ -74,13 +74,18 @@ func newGrayEnd(t *cli.Tool, verb, done, short string, end endRelease) *cobra.Co
 		Check:   wait.check,
 		Call: checkingNamespace(t, func(c *cobra.Command, cl *client.Admin, args []string) error {
 			k, name := namedRelease(t, args)
-			return changeRelease(c, cl, k, done, wait, func() (api.ConfigReleaseChanged, error) { return end(cl, c.Context(), k, name, w) })
+			return changeRelease(c, cl, k, done, wait, func() (api.ConfigReleaseChanged, error) {
+				return end(cl, c.Context(), k, name, w.options(c))
+			})
 		}),
 	})
-	c.Flags().StringVar(&w.Note, "note", "", "the reason for the change, for the history")
 	wait.addFlag(c)
-	if verb == "promote" { // a stop needs no approval
-		proposeFlag(t, c, &w.Propose)
+	if verb == "promote" {
+		c.Long += "\n\nIf the main content has changed since the release began, the promotion would discard that change.\n" +
+			"Confirm it with --if-number and the version of the main content."
+		w.flags(c)
+	} else { // a stop needs no approval
+		c.Flags().StringVar(&w.note, "note", "", "reason for the change, which the history shows")
 	}
 	return c
 }
@@ -104,6 +109,11 @@ func changeRelease(
 	}
 	if !result.Changed {
 		done = "unchanged:"
+	} else if result.DryRun {
+		done = "dry run: would have " + done
+	}
+	if result.ApprovalRequired {
+		mentionApproval(c, k.Namespace)
 	}
 	err = printWithoutProposal(wait.tool, c, result, func(w io.Writer) {
 		cli.Printf(w, "%s %s of %s, version %d\n", done, strings.TrimSpace("gray release "+result.Release), configText(k), result.Number)

@@ -1,6 +1,7 @@
 package appconfig
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -20,6 +21,7 @@ func newGraySet(t *cli.Tool) *cobra.Command {
 	var addresses, tags, labels []string
 	var dataKey string
 	var percent int
+	w := writeOptions{tool: t}
 	wait := newListenerWait(t)
 	c := t.Command(cli.Spec{
 		Name:  "set",
@@ -28,7 +30,8 @@ func newGraySet(t *cli.Tool) *cobra.Command {
 		Long: `Publish the content of a file, or of standard input, for some clients.
 
 --percent picks that share of the addresses of the present listeners, at least one, and writes an address rule. A larger
-share keeps the addresses of the live release, and one that would drop some is refused.`,
+share keeps the addresses of the live release, and one that would drop some is refused. To replace the content of
+another user's release, confirm its version with --if-number.`,
 		Example: `  rollcall appconfig gray set shop.yaml ./shop.yaml --percent 10 --wait
   rollcall appconfig gray set shop.yaml ./shop.yaml --address 10.0.0.7,10.0.1.0/24
   rollcall appconfig gray set shop.yaml --label zone=a --wait < shop.yaml`,
@@ -52,17 +55,11 @@ share keeps the addresses of the live release, and one that would drop some is r
 		Call: checkingNamespace(t, func(c *cobra.Command, cl *client.Admin, args []string) error {
 			k := keyOf(t, args[0])
 			return changeRelease(c, cl, k, "published", wait, func() (result api.ConfigReleaseChanged, err error) {
-				var match api.ConfigRuleMatch
+				change.ConfigWrite = w.options(c)
 				if percent > 0 {
-					match, err = pickShare(c, cl, k, percent)
-					if err != nil {
-						return result, err
-					}
-					change.Rule.Addresses, change.IfNumber = match.Picked.Addresses, &match.Picked.Extends
-				}
-				result, err = cl.SetRelease(c.Context(), k, change)
-				if err == nil && percent > 0 {
-					mentionShare(c, match)
+					result, err = setShare(c, cl, k, percent, change)
+				} else {
+					result, err = cl.SetRelease(c.Context(), k, change)
 				}
 				if err == nil && !change.Propose {
 					noteMissingMain(c, cl, k)
@@ -76,11 +73,10 @@ share keeps the addresses of the live release, and one that would drop some is r
 	f.StringArrayVar(&addresses, "address", nil, "for the clients at these addresses and networks, separated by commas; can be repeated")
 	f.StringArrayVar(&tags, "tag", nil, "for the clients with this tag")
 	f.StringArrayVar(&labels, "label", nil, "for the clients with the label KEY=VALUE; can be repeated, and all must match")
-	f.StringVar(&change.Note, "note", "", "the reason for the change, for the history")
 	f.BoolVar(&change.Force, "force", false, "publish the content even if it has a syntax error")
 	f.StringVar(&dataKey, "data-key", "", "encryptedDataKey of content that is encrypted for clients; empty: it is plain text")
 	wait.addFlag(c)
-	proposeFlag(t, c, &change.Propose)
+	w.flags(c)
 	return c
 }
 
@@ -90,6 +86,30 @@ func noteMissingMain(c *cobra.Command, cl *client.Admin, k naming.ServiceKey) {
 		cli.Printf(c.ErrOrStderr(), "note: %s has no main content, so all other clients get none. If the name is wrong, use %s\n",
 			configText(k), hint.Config("gray stop", k))
 	}
+}
+
+// setShare publishes a gray release for a share of the listeners.
+func setShare(
+	c *cobra.Command, cl *client.Admin, k naming.ServiceKey, percent int, change api.ConfigReleaseChange,
+) (result api.ConfigReleaseChanged, err error) {
+	match, err := pickShare(c, cl, k, percent)
+	if err != nil {
+		return result, err
+	}
+	change.Rule.Addresses, change.Extends = match.Picked.Addresses, &match.Picked.Extends
+	result, err = cl.SetRelease(c.Context(), k, change)
+	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeInvalid && e.Field == "extends" { // release 0.5.0
+		change.IfNumber, change.Extends = cmp.Or(change.IfNumber, change.Extends), nil
+		result, err = cl.SetRelease(c.Context(), k, change)
+	}
+	if err != nil {
+		return result, err
+	}
+	mentionShare(c, match)
+	if result.Changed && match.Picked.Extends != 0 {
+		cli.Printf(c.ErrOrStderr(), "note: this replaces version %d of the gray release, and keeps its addresses\n", match.Picked.Extends)
+	}
+	return result, nil
 }
 
 // pickShare returns the address rule for a share of the listeners.

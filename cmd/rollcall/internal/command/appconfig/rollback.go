@@ -35,8 +35,8 @@ lists the versions.
 Without --to, the command goes one step back. Repeating it goes further back, and never returns to the version
 that was rolled back. A removed configuration gets its last content again. Gray releases stay as they are.
 
-The command needs --to where one step back is unclear: if the newest change has published or stopped a gray
-release, or has created the configuration. To undo a gray release, use rollcall appconfig gray stop.
+The command needs --to where one step back is unclear: if a gray release was published after the main
+content, or the configuration was just created. To undo a gray release, use rollcall appconfig gray stop.
 
 The command changes nothing and fails if somebody else publishes in the meantime.`,
 		Example: `  rollcall appconfig rollback shop.yaml --wait
@@ -107,18 +107,22 @@ func (r *rollbackCommand) run(c *cobra.Command, cl *client.Admin, args []string)
 // stepBack returns the version that undoes the newest change. It fails unless that change has replaced or removed
 // the main content, because the rollback would otherwise undo an older change for all clients.
 func stepBack(k naming.ServiceKey, history []api.ConfigState, live api.ConfigState) (int64, error) {
-	const refused = "nothing was changed, because the newest change of %s, version %d, %s. To roll the main content back, " +
+	const refused = "nothing was changed, because the newest publication of %s, version %d, %s. To roll the main content back, " +
 		"name a version with --to: see %s"
 	newest, all := api.ConfigState{}, hint.Config("history --all", k)
-	if len(history) > 0 {
-		newest = history[0]
+	for _, s := range history {
+		// Neither a stop nor an ended release with the main content has given clients anything else.
+		if s.Release == "" || s.Live || s.Bytes > 0 && s.MD5 != live.MD5 {
+			newest = s
+			break
+		}
 	}
 	switch {
 	case newest.Release != "" && newest.Live:
 		what := fmt.Sprintf("is the gray release %s. To end it, use %s %[1]s", newest.Release, hint.Config("gray stop", k))
 		return 0, fmt.Errorf(refused, k.Name, newest.Number, what, all)
 	case newest.Release != "":
-		return 0, fmt.Errorf(refused, k.Name, newest.Number, "has stopped the gray release "+newest.Release, all)
+		return 0, fmt.Errorf(refused, k.Name, newest.Number, "was the gray release "+newest.Release+", which has ended", all)
 	case live.Number == 0 && newest.Bytes > 0: // the mark of its removal is no longer kept
 		return newest.Number, nil
 	}

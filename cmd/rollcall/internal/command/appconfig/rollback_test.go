@@ -67,11 +67,12 @@ func TestAppConfig_Rollback_NeverGuesses(t *testing.T) {
 	for _, c := range []struct{ id, steps, refusal, content string }{
 		{"live", "set;set;gray set --tag x", "use rollcall appconfig gray stop live -n public tag_x", "2"},
 		{"changed", "set;set;gray set --tag x;gray set --tag x", "version 4, is the gray release tag_x", "2"},
-		{"stopped", "set;set;gray set --tag x;gray stop", "has stopped the gray release tag_x", "2"},
+		{"stopped", "set;set;gray set --tag x;gray stop", "was the gray release tag_x", "2"},
+		{"canary", "set;gray set --tag x;set;gray stop", "", "1"},
 		{"anew", "set;remove;set", "no previous version", "3"},
 		{"promotedAnew", "set;remove;gray set --tag x;gray promote", "no previous version", "3"},
 		{"removedGray", "set;remove;gray set --tag x;remove", "no previous version", ""},
-		{"promoted", "set;gray set --tag x;set;gray set --tag x;gray promote", "", "3"},
+		{"promoted", "set;gray set --tag x;set;gray set --tag x;gray promote --if-number 3", "", "3"},
 		{"removed", "set;set;gray set --tag x;remove", "", "2"},
 	} {
 		for n, step := range strings.Split(c.steps, ";") {
@@ -98,4 +99,26 @@ func TestAppConfig_Rollback_AFailedWaitSaysHowToWaitAgain(t *testing.T) {
 	_, report := connectListener(t, node, "a")
 	report("2")
 	require.ErrorContains(t, runLine(sh, "", "rollback a --wait=1ms").Err, "use rollcall appconfig listeners --wait a -n public")
+}
+
+func TestAppConfig_GrayPromote_DiscardsNoChangeUnlessConfirmed(t *testing.T) {
+	t.Parallel()
+	sh, _ := clitest.Start(t)
+	// A letter is a content. A capital one is published as the gray release. The value is the version that would be lost.
+	for steps, lost := range map[string]int{"aB": 0, "aBb": 0, "aBca": 0, "aBbC": 0, "B": 0, "aBc": 3, "aBcD": 3, "Bc": 2, "caBc": 4} {
+		for step := range strings.SplitSeq(steps, "") {
+			if content := strings.ToLower(step); content == step {
+				outputOf(sh, content, "set "+steps)
+			} else {
+				outputOf(sh, content, "gray set --tag x "+steps)
+			}
+		}
+		promote := "gray promote " + steps
+		if lost != 0 {
+			require.ErrorContains(t, runLine(sh, "", promote).Err, fmt.Sprint("add --if-number ", lost), steps)
+			promote += fmt.Sprint(" --if-version ", lost)
+		}
+		require.Contains(t, outputOf(sh, "", promote+" --dry-run"), "would have promoted")
+		outputOf(sh, "", promote)
+	}
 }

@@ -69,12 +69,21 @@ func TestAppConfigSyntax_DecidesAboutBrokenFiles(t *testing.T) {
 	require.NotContains(t, exits(t, sh, 0, "list", "-n", "prod", "-o", "json").Out, "broken")
 }
 
-// Release 0.3.0 stores and exports these contents, also from a namespace that refuses syntax errors.
-func TestAppConfig_Apply_OnlyWarnsOfYAMLPlaceholders(t *testing.T) {
+func TestAppConfig_YAMLPlaceholders_AreAWarningUnlessTheNamespaceRefuses(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)
-	outputOf(sh, "", "syntax refuse")
-	out := outputOf(sh, "", "apply "+configDir(t, "a.yaml", "version: @project.version@\n", "b.yaml", "hosts: [${a}, ${b}]\n"))
+	dir := configDir(t, "a.yaml", "version: @project.version@\n", "b.yaml", "hosts: [${a}, ${b}]\n")
+	out := outputOf(sh, "", "apply "+dir)
 	require.Contains(t, out, "a.yaml: not valid yaml for Spring Boot, line 1, column 10")
 	require.Contains(t, out, "2 created")
+
+	outputOf(sh, "", "syntax refuse")
+	outputOf(sh, "", "apply "+dir) // it is unchanged
+	const broken = "password: @Kettle@42\n"
+	for _, line := range []string{"set a.yaml", "gray set a.yaml --tag x", "apply " + configDir(t, "c.yaml", broken)} {
+		require.Error(t, runLine(sh, broken, line).Err, line)
+		outputOf(sh, broken, line+" --force")
+	}
+	outputOf(sh, "", "gray promote a.yaml")
+	outputOf(sh, "", "rollback a.yaml --to 1")
 }
