@@ -1,5 +1,3 @@
-. "$REPOSITORY/integration/manual/testdata/change-settings.sh"
-
 # balancer: runs HAProxy with the file of the page on a fourth machine, which becomes rollcall.example.com.
 balancer() {
   local hosts

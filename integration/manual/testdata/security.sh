@@ -1,5 +1,3 @@
-. "$REPOSITORY/integration/manual/testdata/change-settings.sh"
-
 # another_machine: continues with the cluster's CA, but without the context and the login.
 another_machine() { cp production/ca.pem . && export XDG_CONFIG_HOME=$PWD/another-machine; }
 

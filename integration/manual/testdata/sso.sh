@@ -1,5 +1,3 @@
-. "$REPOSITORY/integration/manual/testdata/change-settings.sh"
-
 base64url() { openssl base64 -A | tr '+/' '-_' | tr -d =; }
 
 # issue_token: writes the public key ci.pem, and job.jwt with its signature.
@@ -14,10 +12,8 @@ issue_token() {
 
 # add_recipes: adds the other providers of the page, so that one restart is enough. Their hosts and files become local ones.
 add_recipes() {
-  local node
   sed -n '/^```yaml/,/^```$/{/^```/!p}' "$REPOSITORY/docs/operate/sso.md" |
     sed -E 's#://[a-z0-9.]+#://127.0.0.1#g; s#(ca-file:).*#\1 /etc/rollcall/ca.pem#' |
     sed -E 's#((secret|password|token)-file:).*#\1 /etc/rollcall/provider-secret#' >>providers.yaml
-  echo secret >provider-secret
-  for node in n1 n2 n3; do scp providers.yaml provider-secret production/ca.pem $node:/etc/rollcall/ || return; done
+  mkdir -p production/files && cp production/ca.pem production/files && echo secret >production/files/provider-secret
 }

@@ -1,1 +1,0 @@
-. "$REPOSITORY/integration/manual/testdata/change-settings.sh"
