@@ -86,7 +86,7 @@ func TestApproval_NeverTurnedOn_LeavesTheDirectoryToRelease040(t *testing.T) {
 	require.Equal(t, "a: 2", readConfig(t, n, "app.yaml").Body)
 }
 
-// This is the way back that docs/operate/upgrade.md describes.
+// This is the way back that docs/reference/old-upgrades.md describes.
 func TestApproval_TurnedOff_GivesABackupForRelease040(t *testing.T) {
 	_, release := BuildRevision(t, FourthRelease) // before the parallel tests begin
 	t.Parallel()
