@@ -7,7 +7,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 # cp follows the symbolic links of the Helm chart, which a zip file for Windows cannot have.
 find -L LICENSE NOTICE CHANGELOG.md README*.md docs deploy examples/*/ -type f ! -name '*_test.*' ! -path deploy/alerts.go \
-  -exec cp --parents --no-preserve=mode -t "$out" {} +
+  ! -path '*/target/*' -exec cp --parents --no-preserve=mode -t "$out" {} +
 
 cd "$out"
 grep -rEo --include='*.md' '\]\(\.\./[^)#]+' . | sort -u | while IFS=: read -r page link; do

@@ -1,6 +1,6 @@
 package differential
 
-// kind is a row of docs/reference/nacos.md, with the patterns of the differences that it explains. A difference
+// kind is a row of docs/contribute/protocol/differences.md, with the patterns of the differences that it explains. A difference
 // reads "call [exists or new] parameter change: what differs".
 type kind struct {
 	subject  string

@@ -89,7 +89,7 @@ func TestNacos(t *testing.T) {
 	for _, k := range accepted() {
 		t.Logf("%4d %s", r.found[k.subject], k.subject)
 		if r.found[k.subject] == 0 && !strings.Contains(flag.Lookup("test.run").Value.String(), "/") {
-			t.Errorf("%q no longer occurs: remove it here and from docs/reference/nacos.md", k.subject)
+			t.Errorf("%q no longer occurs: remove it here and from docs/contribute/protocol/differences.md", k.subject)
 		}
 	}
 }
@@ -235,7 +235,7 @@ func (r *run) accept(line string) bool {
 }
 
 func TestAccepted_AreDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../docs/reference/nacos.md")
+	page, err := os.ReadFile("../../docs/contribute/protocol/differences.md")
 	require.NoError(t, err)
 	for _, k := range accepted() {
 		require.Contains(t, string(page), "\n| "+k.subject+" |")

@@ -10,7 +10,7 @@
 // Over gRPC the test is an unknown client, and also compares the keys and JSON types of all answers. TestNacos/minute
 // compares the messages that both servers send unasked with each other and with a recording.
 //
-// A difference fails the test unless it is of an accepted kind. Each kind is a row of docs/reference/nacos.md, and
+// A difference fails the test unless it is of an accepted kind. Each kind is a row of docs/contribute/protocol/differences.md, and
 // a full run also fails if a kind no longer occurs.
 //
 // # How to run it

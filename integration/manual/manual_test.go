@@ -106,11 +106,24 @@ func readSteps(t *testing.T, path string) []step {
 // startPage starts a shell with the functions that the source tree has for a page.
 func startPage(t *testing.T, binary, root, name string) *shell {
 	t.Helper()
+	if name == "tutorial.md" {
+		buildTutorial(t, root)
+	}
 	sh := startShell(t, binary, root)
 	own := filepath.Join(root, "integration", "manual", "testdata", strings.TrimSuffix(name, "md")+"sh")
 	sh.do(t, step{command: fmt.Sprintf(`ip link set lo up && hostname n1 &&
 		. "$REPOSITORY/integration/manual/testdata/prelude.sh" && if [ -e %q ]; then . %[1]q; fi`, own)})
 	return sh
+}
+
+// buildTutorial runs the tutorial's Maven command outside the page, which has no network.
+func buildTutorial(t *testing.T, root string) {
+	t.Helper()
+	if os.Getenv("ROLLCALL_LONG") == "" {
+		t.Skip("SKIP: the tutorial downloads Spring and starts two JVMs; ROLLCALL_LONG=1 runs it")
+	}
+	out, err := exec.CommandContext(t.Context(), "mvn", "-q", "-f", root+"/examples/spring", "package").CombinedOutput()
+	require.NoError(t, err, "%s", out)
 }
 
 // shell is the bash of one page.

@@ -69,7 +69,7 @@ func TestGate(t *testing.T) {
 
 // successor returns the present name of a page of the last release. Empty its table after a release.
 func successor(released string) string {
-	return cmp.Or(map[string]string{}[released], released)
+	return cmp.Or(map[string]string{"behavior.md": "instances.md"}[released], released)
 }
 
 // withoutMistakes corrects a command of the last release that fails by chance, with any server. Empty its list after a release.

@@ -13,7 +13,8 @@ import (
 type Code struct {
 	Name     api.ProblemCode
 	Severity api.Severity
-	Meaning  string // Markdown for docs/reference/problems.md
+	// Cause and Fix are Markdown for docs/reference/problems.md. They cover all kinds of the code.
+	Cause, Fix string
 }
 
 // Codes returns all codes, worst first. The caller must not modify them.

@@ -12,96 +12,361 @@ const (
 // codes is in the order of `rollcall status`. Degraded means that maintenance must stop, and a warning is worth waking
 // somebody for. A fault that a caller without permission can cause is a notice.
 var codes = []Code{
-	{api.ProblemNoQuorum, failing, "no majority of the voters responds; start them, or " +
-		"[recover](../operate/backup.md#recover-from-a-lost-majority)"},
-	{api.ProblemNoLeader, failing, "no leader is elected"},
-	{api.ProblemNoWritableQuorum, failing, "too few voters can write to their logs"},
-	{api.ProblemUndecryptable, failing, "a node lacks the secret of stored data"},
+	{
+		api.ProblemNoQuorum, failing,
+		"no majority of the voters responds",
+		"start or reconnect them; if their disks are lost, [recover the " +
+			"cluster](../operate/failures.md#recover-from-a-lost-majority)",
+	},
+	{
+		api.ProblemNoLeader, failing,
+		"no leader is elected",
+		"wait for the election, then check the Raft ports and the disks; in a new cluster, start all nodes and check " +
+			"`join`",
+	},
+	{
+		api.ProblemNoWritableQuorum, failing,
+		"too few voters can write to their logs",
+		"free disk space on the read-only nodes, or repair their disks",
+	},
+	{
+		api.ProblemUndecryptable, failing,
+		"a node lacks the secret of stored data",
+		"[add that secret](../operate/failures.md#repair-a-missing-or-wrong-secret); if only one configuration is " +
+			"affected, publish it again",
+	},
 
-	{api.ProblemDeadVoter, degraded, "a node is down or was replaced, and still counts for the quorum"},
-	{api.ProblemDataLost, degraded, "the `raft` directory [was lost](../operate/failures.md#lost-data) on all nodes"},
-	{api.ProblemNodeDown, degraded, "a non-voting member does not respond"},
-	{api.ProblemNodeAhead, degraded, "a follower's log is longer than the leader's"},
-	{api.ProblemNodeReadOnly, degraded, "a disk is full, or a log is [damaged](../operate/failures.md#damaged-log)"},
-	{"node-stalled", degraded, "a disk does not answer, or a log entry is not applied"},
-	{api.ProblemNodeNoLeader, degraded, "a node cannot reach the leader"},
-	{api.ProblemNodeLagging, degraded, "a follower is more than 250 log entries behind, or stays behind"},
-	{api.ProblemNodesDisagree, degraded, "a replica of ephemeral instances is wrong, or more than a second late"},
-	{api.ProblemNodeUnreachable, degraded, "a port has been unreachable for a minute, or only some peers reach the " +
-		"node or its Raft port"},
-	{api.ProblemNodeNotReady, degraded, "a node is [starting, draining or " +
-		"stopping](../operate/failures.md#nodes-that-do-not-become-ready)"},
-	{api.ProblemNodeNoVote, degraded, "a new node is not a voter yet"},
-	{api.ProblemNodeSecret, degraded, "a secret file is invalid, or does not decrypt the stored credentials"},
-	{"port-closed", degraded, "a node has stopped listening on a port, cannot open it, or has reached its limit of open files"},
-	{"reload-failed", degraded, "a node cannot use its settings, certificate, audit, provider or webhook files, and " +
-		"would fail after a restart"},
+	{
+		api.ProblemDeadVoter, degraded,
+		"a node is down or was replaced, and still counts for the quorum",
+		"start the node, or [replace its machine](../operate/cluster.md#replace-a-machine); after a replacement, wait",
+	},
+	{
+		api.ProblemDataLost, degraded,
+		"the `raft` directory [was lost](../operate/failures.md#lost-data) on all nodes",
+		"put the directory back, or restore a backup",
+	},
+	{
+		api.ProblemNodeDown, degraded,
+		"a non-voting member does not respond",
+		"start the node, or [remove it](../operate/cluster.md#removed-nodes)",
+	},
+	{
+		api.ProblemNodeAhead, degraded,
+		"a follower's log is longer than the leader's",
+		"save its data with `rollcall snapshot save --stale`; `status` says whether to wait or to reset the node",
+	},
+	{
+		api.ProblemNodeReadOnly, degraded,
+		"a disk is full, or a log is [damaged](../operate/failures.md#damaged-log)",
+		"free disk space, or replace the log",
+	},
+	{
+		"node-stalled", degraded,
+		"a disk does not answer, or a log entry is not applied",
+		"check the disk; if it works, restart the node",
+	},
+	{
+		api.ProblemNodeNoLeader, degraded,
+		"a node cannot reach the leader",
+		"wait if it has just started; otherwise check its Raft port",
+	},
+	{
+		api.ProblemNodeLagging, degraded,
+		"a follower is more than 250 log entries behind, or stays behind",
+		"wait; if the lag grows, check its disk and network",
+	},
+	{
+		api.ProblemNodesDisagree, degraded,
+		"a replica of ephemeral instances is wrong, or more than a second late",
+		"open the gossip ports for TCP; if it lasts, restart the node and [report a " +
+			"bug](../operate/troubleshooting.md#report-a-bug)",
+	},
+	{
+		api.ProblemNodeUnreachable, degraded,
+		"a port has been unreachable for a minute, or only some peers reach the node or its Raft port",
+		"[open that port](../start/production.md#open-the-ports) between all nodes",
+	},
+	{
+		api.ProblemNodeNotReady, degraded,
+		"a node is [starting, draining or stopping](../operate/failures.md#nodes-that-do-not-become-ready)",
+		"wait, or end a drain with `rollcall node undrain`",
+	},
+	{
+		api.ProblemNodeNoVote, degraded,
+		"a new node is not a voter yet",
+		"wait until it has caught up",
+	},
+	{
+		api.ProblemNodeSecret, degraded,
+		"a secret file is invalid, or does not decrypt the stored credentials",
+		"[repair the file](../operate/failures.md#repair-a-missing-or-wrong-secret) before the node restarts",
+	},
+	{
+		"port-closed", degraded,
+		"a node has stopped listening on a port, cannot open it, or has reached its limit of open files",
+		"restart the node, free the port, or raise the limit",
+	},
+	{
+		"reload-failed", degraded,
+		"a node cannot use its settings, certificate, audit, identity provider or webhook files, and would fail after a " +
+			"restart",
+		"correct the file; the log and `rollcall settings validate` show the cause",
+	},
 
-	{api.ProblemNodeRemoved, warning, "a node was [removed automatically](../operate/cluster.md#removed-nodes) " +
-		"and may still serve clients"},
-	{"node-duplicate", warning, "two nodes have the same name or ID"},
-	{"other-cluster", warning, "a second cluster runs with the same secret, such as the one from before a recovery"},
-	{"join-refused", warning, "an address in `--join` has the wrong port, refuses this node, or does not answer a new node"},
-	{"two-voters", warning, "the cluster has two voters, so it loses its quorum when either fails"},
-	{"port-blocked", warning, "other nodes reach the HTTP port of a node, but not its gRPC port"},
-	{"standalone", warning, "the settings suggest a cluster, but the node runs alone"},
-	{"write-failed", warning, "a node cannot store data in the background, such as snapshots or events"},
-	{"backup-old", warning, "a node cannot save the [daily backup](../operate/backup.md#schedule-backups) in its " +
-		"`--backup-dir`"},
-	{"webhook-failing", warning, "the receiver of a [webhook](../operate/webhooks.md) has confirmed no message for five minutes, " +
-		"or the webhook selects a namespace that cannot exist"},
-	{"webhooks-differ", warning, "the nodes have different [webhooks](../operate/webhooks.md)"},
-	{"record-unreadable", warning, "a stored namespace or switch cannot be read"},
-	{api.ProblemProvidersDiffer, warning, "the nodes have different [identity providers](../operate/sso.md); " +
-		"their secret, CA and key files are not compared"},
-	{api.ProblemProviderDown, warning, "the last contact of a node with an [identity " +
-		"provider](../operate/sso.md#when-a-provider-is-down), or with one of its LDAP servers, has failed"},
-	{api.ProblemLinkGone, warning, "the last [link](link.md) from another registry has gone, and " +
-		"services with callers lack the instances that it had copied"},
-	{"link-silent", warning, "a connected link has not [reported](link.md#problems-of-a-link) " +
-		"for 30 seconds"},
-	{"link-failing", warning, "a registry does not answer a link, or refuses it"},
-	{"link-incomplete", warning, "a link leaves out an instance or a configuration"},
-	{api.ProblemNoInstances, warning, "a service with callers has [no instance in " +
-		"traffic](#failing-services)"},
-	{api.ProblemInstancesLost, warning, "a service with callers has [lost most of its " +
-		"instances](#failing-services); a notice if that may be a scale-down"},
-	{api.ProblemInstancesRestarting, warning, "an instance of a service with callers [keeps ending and " +
-		"returning](#failing-services)"},
-	{"registration-refused", warning, "a client [could not register](../use/services.md#refused-registrations) an " +
-		"instance; a notice if it lacks permission, or until the third attempt"},
-	{"access-lost", warning, "a connected client has [lost access](../operate/revocation.md#find-affected-clients): " +
-		"it receives no changes, or its instances are still registered"},
-	{api.ProblemIncomplete, warning, "a node sent no report, or runs an older release; its subscribers, health " +
-		"checks or Raft connections are unknown"},
-	{api.ProblemSwitch, warning, "`pushEnabled` or `check` is off, `overriddenServerStatus` is not `UP`, or " +
-		"`limitedUrlMap` blocks paths"},
-	{api.ProblemLimit, warning, "80% of a [limit](limits.md) or of the configuration quota is used"},
-	{"list-too-large", warning, "the list of a service has reached 80% of the [message limit](limits.md#size-of-a-list) " +
-		"of a subscriber"},
-	{api.ProblemHistoryQuota, warning, "previous versions that are always kept exceed `--appconfig-limit`"},
-	{"proposal-incomplete", warning, "an [approval](../use/approval.md) was interrupted, and has published only a part"},
-	{"approvers-missing", warning, "the role that approves the changes of a namespace has neither a user who may write there nor a binding"},
-	{"overloaded", warning, "a node cannot keep up with its clients or health checks, or uses 80% of its limit of open files; " +
-		"late pushes are a notice"},
-	{api.ProblemProtected, warning, "the protection threshold gives unhealthy instances to clients"},
-	{api.ProblemUnhealthy, warning, "a service has unhealthy instances"},
-	{api.ProblemCheckMisconfigured, warning, "a [health check](../use/health-checks.md) cannot run with its settings"},
-	{api.ProblemCheckUnreachable, warning, "a health check has never reached its instance, and is ignored"},
-	{api.ProblemCheckDisputed, warning, "only some nodes reach an instance, which is listed as healthy"},
-	{"check-harmful", warning, "a health check can harm its target"},
-	{api.ProblemOldDrain, warning, "a drain without an end time is over an hour old"},
-	{api.ProblemDNSName, warning, "several services share a [DNS name](../use/dns.md)"},
-	{api.ProblemDNSNamespace, warning, "a namespace in `--dns-namespaces` has had no service, and may be misspelled"},
-	{api.ProblemCertificate, warning, "the certificate of `--tls-cert` is not valid, or expires within 14 days " +
-		"and a sixth of its lifetime; a notice during a [rotation of the CA](../operate/keys.md#rotate-the-ca)"},
-	{api.ProblemAuditLog, warning, "a node cannot write to its `--audit-log` file"},
-	{api.ProblemLocalSwitch, warning, "a node overrides a cluster-wide switch"},
-	{api.ProblemMixedVersions, warning, "an upgrade is not finished"},
+	{
+		api.ProblemNodeRemoved, warning,
+		"a node was [removed automatically](../operate/cluster.md#removed-nodes) and may still serve clients",
+		"reconnect it, or make sure that it is stopped and run `rollcall node remove`",
+	},
+	{
+		"node-duplicate", warning,
+		"two nodes have the same name or ID",
+		"give one another name; if its data directory is a copy, start it with an empty one",
+	},
+	{
+		"other-cluster", warning,
+		"a second cluster runs with the same secret, such as the one from before a recovery",
+		"find out which one has the current data; stop the nodes of the other, and move their data away",
+	},
+	{
+		"join-refused", warning,
+		"an address in `--join` has the wrong port, refuses this node, or does not answer a new node",
+		"list the gossip ports in `join`, open them for TCP and UDP, and give all nodes the same secret",
+	},
+	{
+		"two-voters", warning,
+		"the cluster has two voters, so it loses its quorum when either fails",
+		"[add a third node](../operate/cluster.md#add-a-node)",
+	},
+	{
+		"port-blocked", warning,
+		"other nodes reach the HTTP port of a node, but not its gRPC port",
+		"open the gRPC port for the same sources as the HTTP port",
+	},
+	{
+		"standalone", warning,
+		"the settings suggest a cluster, but the node runs alone",
+		"[set up a cluster](../start/production.md), or remove the setting that suggests one",
+	},
+	{
+		"write-failed", warning,
+		"a node cannot store data in the background, such as snapshots or events",
+		"check the free space and the permissions of `data-dir`, and the disk of the leader",
+	},
+	{
+		"backup-old", warning,
+		"a node cannot save the [daily backup](../operate/backup.md#schedule-backups) in its `--backup-dir`",
+		"make sure that the directory exists, has space and is writable by the node, and that the cluster has a quorum",
+	},
+	{
+		"webhook-failing", warning,
+		"the receiver of a [webhook](../operate/webhooks.md) has confirmed no message for five minutes, or the webhook " +
+			"selects a namespace that cannot exist",
+		"repair the receiver or the file, and run `rollcall webhook test`",
+	},
+	{
+		"webhooks-differ", warning,
+		"the nodes have different [webhooks](../operate/webhooks.md)",
+		"give all nodes the same file, URLs and secrets",
+	},
+	{
+		"record-unreadable", warning,
+		"a stored namespace or switch cannot be read",
+		"set the namespace again, or run `rollcall switch reset`",
+	},
+	{
+		api.ProblemProvidersDiffer, warning,
+		"the nodes have different [identity providers](../operate/sso.md); their secret, CA and key files are not " +
+			"compared",
+		"restart them with the same version and `providers-file`",
+	},
+	{
+		api.ProblemProviderDown, warning,
+		"the last contact of a node with an [identity provider](../operate/sso.md#when-a-provider-is-down), or with one " +
+			"of its LDAP servers, has failed",
+		"find the cause with `rollcall auth test` and in the node's log",
+	},
+	{
+		api.ProblemLinkGone, warning,
+		"the last [link](link.md) from another registry has gone, and services with callers lack the instances that it " +
+			"had copied",
+		"start the link again, or run `rollcall service dismiss` for retired services",
+	},
+	{
+		"link-silent", warning,
+		"a connected link has not [reported](link.md#problems-of-a-link) for 30 seconds",
+		"restart the link if it hangs, or renew its credentials",
+	},
+	{
+		"link-failing", warning,
+		"a registry does not answer a link, or refuses it",
+		"check that registry, the network, and the link's credentials at both sides",
+	},
+	{
+		"link-incomplete", warning,
+		"a link leaves out an instance or a configuration",
+		"correct the item, or the limit or permission that refuses it; make a configuration equal at both sides",
+	},
+	{
+		api.ProblemNoInstances, warning,
+		"a service with callers has [no instance in traffic](diagnostics.md#failing-services)",
+		"[find out what changed](../operate/failing-service.md), and bring an instance back; dismiss a retired service",
+	},
+	{
+		api.ProblemInstancesLost, warning,
+		"a service with callers has [lost most of its instances](diagnostics.md#failing-services); a notice if that may be a scale-down",
+		"[find out what changed](../operate/failing-service.md); after a scale-down, run `rollcall service dismiss`",
+	},
+	{
+		api.ProblemInstancesRestarting, warning,
+		"an instance of a service with callers [keeps ending and returning](diagnostics.md#failing-services)",
+		"[find out what changed](../operate/failing-service.md), and check the logs and the network of the process",
+	},
+	{
+		"registration-refused", warning,
+		"a client [could not register](../use/services.md#refused-registrations) an instance; a notice if it lacks " +
+			"permission, or until the third attempt",
+		"remove the cause that `rollcall explain SERVICE` shows, and restart the application unless it retries",
+	},
+	{
+		"access-lost", warning,
+		"a connected client has [lost access](../operate/revocation.md#find-affected-clients): it receives no changes, or " +
+			"its instances are still registered",
+		"restore its permission, restart it with valid credentials and the current CA, or stop it",
+	},
+	{
+		api.ProblemIncomplete, warning,
+		"a node sent no report, or runs an older release; its subscribers, health checks or Raft connections are unknown",
+		"run `status` again; then check the load, the peer port and the version of that node",
+	},
+	{
+		api.ProblemSwitch, warning,
+		"`pushEnabled` or `check` is off, `overriddenServerStatus` is not `UP`, or `limitedUrlMap` blocks paths",
+		"run `rollcall switch reset` when you no longer need the value",
+	},
+	{
+		api.ProblemLimit, warning,
+		"80% of a [limit](limits.md) or of the configuration quota is used",
+		"remove what you do not need, or raise the limit",
+	},
+	{
+		"list-too-large", warning,
+		"the list of a service has reached 80% of the [message limit](limits.md#size-of-a-list) of a subscriber",
+		"shorten the metadata, split the service, or raise the limit of the SDK",
+	},
+	{
+		api.ProblemHistoryQuota, warning,
+		"previous versions that are always kept exceed `--appconfig-limit`",
+		"raise that limit, remove configurations, or lower `appconfig-versions`",
+	},
+	{
+		"proposal-incomplete", warning,
+		"an [approval](../use/approval.md) was interrupted, and has published only a part",
+		"run `rollcall proposal approve` again, or `rollcall proposal reject`",
+	},
+	{
+		"approvers-missing", warning,
+		"the role that approves the changes of a namespace has neither a user who may write there nor a binding",
+		"give the role a member, or choose another with `rollcall namespace set --approvers`",
+	},
+	{
+		"overloaded", warning,
+		"a node cannot keep up with its clients or health checks, or uses 80% of its limit of open files; late pushes are " +
+			"a notice",
+		"[find the bottleneck](../operate/troubleshooting.md#find-out-why-a-cluster-is-slow); for health checks, raise " +
+			"`check-rate`",
+	},
+	{
+		api.ProblemProtected, warning,
+		"the protection threshold gives unhealthy instances to clients",
+		"repair the instances; `rollcall explain SERVICE` shows the causes",
+	},
+	{
+		api.ProblemUnhealthy, warning,
+		"a service has unhealthy instances",
+		"repair or deregister them; `rollcall explain SERVICE` shows the causes",
+	},
+	{
+		api.ProblemCheckMisconfigured, warning,
+		"a [health check](../use/health-checks.md) cannot run with its settings",
+		"correct the check, or allow its address; `rollcall checks SERVICE` shows the cause",
+	},
+	{
+		api.ProblemCheckUnreachable, warning,
+		"a health check has never reached its instance, and is ignored",
+		"let the nodes reach the instance, or turn the check off",
+	},
+	{
+		api.ProblemCheckDisputed, warning,
+		"only some nodes reach an instance, which is listed as healthy",
+		"find those nodes with `rollcall checks probe`, and check the network of the others",
+	},
+	{
+		"check-harmful", warning,
+		"a health check can harm its target",
+		"use [the type `mysql`](../use/health-checks.md#check-mysql) for a MySQL server",
+	},
+	{
+		api.ProblemOldDrain, warning,
+		"a drain without an end time is over an hour old",
+		"stop the instance, or run `rollcall instance undrain`",
+	},
+	{
+		api.ProblemDNSName, warning,
+		"several services share a [DNS name](../use/dns.md)",
+		"rename one of them, or deregister its instances",
+	},
+	{
+		api.ProblemDNSNamespace, warning,
+		"a namespace in `--dns-namespaces` has had no service, and may be misspelled",
+		"compare the setting with the IDs in `rollcall namespace list`",
+	},
+	{
+		api.ProblemCertificate, warning,
+		"the certificate of `--tls-cert` is not valid, or expires within 14 days and a sixth of its lifetime; a notice " +
+			"during a [rotation of the CA](../operate/keys.md#rotate-the-ca)",
+		"[renew the certificate](../operate/tls.md#move-to-your-own-certificates), or finish the rotation",
+	},
+	{
+		api.ProblemAuditLog, warning,
+		"a node cannot write to its `--audit-log` file",
+		"free disk space; the next written entry ends the warning",
+	},
+	{
+		api.ProblemLocalSwitch, warning,
+		"a node overrides a cluster-wide switch",
+		"run `rollcall switch reset SWITCH --local` with that node as `--server`",
+	},
+	{
+		api.ProblemMixedVersions, warning,
+		"an upgrade is not finished",
+		"[upgrade](../operate/upgrade.md) the remaining nodes",
+	},
 
-	{api.ProblemAuthObserve, notice, "a node runs with `--auth observe-clients` or `observe`"},
-	{"setting", notice, "a setting is deprecated or doubtful, or a password is weak"},
-	{"callers-refused", notice, "requests are refused for their credentials, for lack of approval, or because of a proxy"},
-	{"client-mistake", notice, "a client asks for something that cannot work"},
-	{"repeated-warning", notice, "a warning has been logged in three successive periods of five minutes"},
+	{
+		api.ProblemAuthObserve, notice,
+		"a node runs with `--auth observe-clients` or `observe`",
+		"[remove the setting](../operate/security.md#secure-a-running-cluster) when all clients have credentials",
+	},
+	{
+		"setting", notice,
+		"a setting is deprecated or doubtful, or a password is weak",
+		"change the setting as the message advises, or run `rollcall user password`",
+	},
+	{
+		"callers-refused", notice,
+		"requests are refused for their credentials, for lack of approval, or because of a proxy",
+		"find the clients and the reasons with `rollcall auth report`",
+	},
+	{
+		"client-mistake", notice,
+		"a client asks for something that cannot work",
+		"correct the application as the message advises, or publish the configuration that it lacks",
+	},
+	{
+		"repeated-warning", notice,
+		"a warning has been logged in three successive periods of five minutes",
+		"find its cause in the node's log",
+	},
 }

@@ -32,7 +32,6 @@ var (
 		Text: "{nodes} cannot open the file of --audit-log, and would not start again: {detail}",
 		Fix:  "let the node write that file; entries go to the previous one until then",
 	})
-	// ProvidersUnread shows no detail, because the error can quote a password from the file.
 	SettingsUnread = define(Kind{
 		Name: "settings-unread", Code: "reload-failed", Delay: replaceTime,
 		Log: "the settings file is not valid", Level: slog.LevelError,
@@ -46,6 +45,7 @@ var (
 		Text:   "{peer} answers {nodes} at its HTTP port, but not at its gRPC port {address}, which Nacos 2.x and 3.x clients need",
 		Fix:    "open {address} in the firewall, for the same sources as the HTTP port",
 	})
+	// ProvidersUnread shows no detail, because the error can quote a password from the file.
 	ProvidersUnread = define(Kind{
 		Name: "providers-unread", Code: "reload-failed", Delay: replaceTime,
 		Log: "the files of the identity providers are not valid", Level: slog.LevelError,

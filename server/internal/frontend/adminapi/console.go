@@ -7,7 +7,7 @@ import (
 
 func consoleRoutes() []route {
 	return []route{
-		call("POST", "console/link", access.Admin, "A token that logs one browser in as the operator; it needs the operator's token", newConsoleLink),
+		call("POST", "console/link", access.Admin, "A token that logs one browser in with all permissions; it needs operator-token", newConsoleLink),
 	}
 }
 

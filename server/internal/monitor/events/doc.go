@@ -1,5 +1,5 @@
 // Package events records what has happened to instances, services, configurations and nodes, and why.
-// docs/reference/problems.md describes it for users.
+// docs/reference/diagnostics.md describes it for users.
 //
 // Every node records the changes that it applies, so the cause of a removal outlives the node that saw
 // it. Facts of one node, such as failed pushes, are recorded there. Nothing is replicated: a query asks

@@ -16,6 +16,31 @@
 //
 // Callers are known only to their node, so each node reports the services that have callers there.
 //
+// # Evidence
+//
+// An application is known to deregister if it has deregistered at least three instances, and nearly all that have
+// ended. A publication counts if the instances received it at most a minute before they left. It makes a warning of
+//
+//   - a crash of most instances, even if the application is not known to deregister;
+//   - a crash of half of them, if those are at least two;
+//   - the deregistration of most instances;
+//   - an instance that departs, returns, and departs again within two minutes, with no further publication in between.
+//
+// Except in the first case, it does not count if most of its recipients are healthy, or if a deployment has added
+// instances in between. An instance that ends with its node is lost only just after a publication, when its grace
+// period is over.
+//
+// A publication is a suspect, whose undo is suggested, only if all of the following apply. Package overview checks
+// the last two.
+//
+//   - Most failed instances crashed within a minute of it, and had not crashed in the ten minutes before it.
+//   - Unless they are restarting, they outnumber the recipients that still run. An application that is known to be
+//     killed at each stop must have been down for a minute.
+//   - Most of its recipients are not healthy.
+//   - The same evidence points at no other configuration.
+//   - It is still in effect and has replaced an earlier version. It is neither a rollback, nor the successor of a
+//     version with which instances had crashed.
+//
 // # Restarts
 //
 // A starting node copies the history of a peer, or else reads its own file. The time since the file was written is

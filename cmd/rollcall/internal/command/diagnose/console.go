@@ -15,7 +15,7 @@ func Console(env *cli.Env) *cobra.Command {
 	t.AsOperator = true
 	return t.Top(cli.Spec{
 		Name:     "console",
-		Short:    "Print a link that opens the web console as the operator",
+		Short:    "Print a link that opens the web console with all permissions",
 		Keywords: []string{"dashboard", "ui"},
 		Long: `Print a link that opens the web console with all permissions. It works once, within ten
 minutes. Run the command on the machine of a node, where it can read the data directory.`,

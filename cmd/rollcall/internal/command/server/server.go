@@ -146,6 +146,6 @@ func announceFirstStart(env *cli.Env, c *cobra.Command, node *server.Node) {
 		return
 	}
 	if link := node.FirstStartLink(); link != "" {
-		env.Progress(c, "\nOpen the console as the operator:\n\n    %s\n\n%s\n\"rollcall console\" prints a new one.\n", link, cli.LinkAdvice)
+		env.Progress(c, "\nOpen the console with all permissions:\n\n    %s\n\n%s\n\"rollcall console\" prints a new one.\n", link, cli.LinkAdvice)
 	}
 }
