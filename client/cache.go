@@ -25,6 +25,8 @@ type cache struct {
 	stored   map[naming.ServiceKey]*Service // lists of the disk cache at the start; read only
 	redo     refresher
 
+	graceForUnseenOnly bool // see clienthook.Hooks
+
 	mu       sync.Mutex
 	entries  map[naming.ServiceKey]*entry
 	failover map[naming.ServiceKey]*Service // shown in place of other lists; nil: failover is off
@@ -63,9 +65,10 @@ type entry struct {
 
 	// During the grace period after a reconnect, live also has the instances that are
 	// missing at the server.
-	newest     *Service    // list of the server; nil: no grace period
-	graceTimer *time.Timer // nil: no grace period
-	expired    bool        // the grace period ends with the next list
+	newest     *Service           // list of the server; nil: no grace period
+	unseen     []*naming.Instance // in no list since the reconnect
+	graceTimer *time.Timer        // nil: no grace period
+	expired    bool               // the grace period ends with the next list
 }
 
 // sourceServer is the source of a list that is not from a file.
@@ -248,9 +251,12 @@ func (e *entry) acceptLocked(s *Service, session uint64) {
 		e.endGraceLocked()
 	}
 	if e.graceTimer != nil {
-		e.newest = s
-		merged := *s
-		merged.Instances = union(s.Instances, e.live.Instances)
+		e.newest, e.unseen = s, missingIn(s.Instances, e.unseen)
+		merged, protected := *s, e.live.Instances
+		if e.cache.graceForUnseenOnly {
+			protected = e.unseen
+		}
+		merged.Instances = union(s.Instances, protected)
 		s = &merged
 	}
 	e.setLocked(s)
@@ -283,7 +289,7 @@ func (e *entry) startGraceLocked() {
 	if e.newest == nil {
 		e.newest = e.live
 	}
-	e.expired = false
+	e.unseen, e.expired = e.live.Instances, false
 	e.graceTimer = time.AfterFunc(e.cache.cfg.GracePeriod, e.expire)
 }
 
@@ -308,7 +314,7 @@ func (e *entry) endGraceLocked() {
 	if e.graceTimer != nil {
 		e.graceTimer.Stop()
 	}
-	e.graceTimer, e.newest, e.expired = nil, nil, false
+	e.graceTimer, e.newest, e.unseen, e.expired = nil, nil, nil, false
 }
 
 // showLocked publishes the current list and notifies the subscriptions.

@@ -81,6 +81,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 		c.auth = other.client.auth
 	}
 	c.cache = newCache(cfg, c.notifier)
+	c.cache.graceForUnseenOnly = hooks.GraceForUnseenOnly
 	c.redo = newRedoService(cfg, log, c.cache, c.metrics)
 	c.connector = newConnector(c, servers)
 	if cfg.CacheDir != "" {

@@ -67,6 +67,25 @@ func TestEntry_GracePeriodAfterReconnect(t *testing.T) {
 	})
 }
 
+func TestEntry_GracePeriodForUnseenOnly(t *testing.T) {
+	e := newEntry(func(c *Config) { c.GracePeriod = time.Hour })
+	defer e.cache.close()
+	e.cache.graceForUnseenOnly = true
+	for n, step := range []struct {
+		session       uint64
+		listed, shown []int
+	}{
+		{1, []int{1, 2, 3, 4}, []int{1, 2, 3, 4}},
+		{2, []int{1}, []int{1, 2, 3, 4}},
+		{2, []int{2, 3, 5}, []int{2, 3, 4, 5}}, // 1 was in the first list
+		{2, []int{3}, []int{3, 4}},             // 2 had returned, and 5 was new
+		{3, nil, []int{3, 4}},                  // the next reconnect protects 3 again
+	} {
+		e.push(list(int64(n), step.listed...), step.session)
+		require.Equal(t, step.shown, ports(e.shown.Load().service.Instances), "step %d", n)
+	}
+}
+
 func TestPattern_GracePeriodAfterReconnect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := DefaultConfig()

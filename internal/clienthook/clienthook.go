@@ -24,6 +24,8 @@ type Hooks struct {
 	Admit func(abilities map[string]bool) error
 	// QuietTime is the time without a push after which the client asks for a list again.
 	QuietTime time.Duration
+	// GraceForUnseenOnly limits the grace period to the instances that the server has not listed since the reconnect.
+	GraceForUnseenOnly bool
 	// TokenOf is a client with the same servers and credentials, whose token the new one shares; nil: none.
 	TokenOf Client
 	// NewToken returns the replacement for a token that a server has refused; nil: there is none.

@@ -13,6 +13,8 @@
 //   - The copies of a service are one batch. An instance that a side refuses is left out of it.
 //   - While a side does not answer, its last lists are valid for [Config.Keep]. Then they count as empty.
 //     The same applies to a list whose pushes a node withholds. The states are in state.go.
+//   - After a reconnect, a grace period keeps the instances that the side has not listed again. Unlike an application,
+//     a link does not keep those that it has seen since: that would undo a deregistration for all callers at the other side.
 //   - An outdated list expires early if another link from the same origin is current for its service. The links learn
 //     that from the Rollcall side that gets the copies (namespace.cover).
 //   - If a copy cannot be withdrawn for [Config.Keep], the link closes the connection that holds it.

@@ -137,6 +137,22 @@ func (r *running) awaitLine(t testing.TB, text string) {
 	}, text)
 }
 
+func TestRun_AfterAReconnect_DeregistrationCrossesWithItsList(t *testing.T) {
+	t.Parallel()
+	sites, cfg := twoSites(t)
+	here, there := sites[link.Here], sites[link.There]
+	there.set(t, "orders", 1)
+	start(t, cfg)
+	here.await(t, "orders", "1'")
+	there.Drop()
+	there.set(t, "orders", 1, 2)
+	here.await(t, "orders", "1' 2'")
+	there.set(t, "orders", 1)
+	there.set(t, "orders", 1, 3)
+	eventually(t, func() bool { return strings.HasSuffix(here.shows("orders"), "3'") })
+	require.Equal(t, "1' 3'", here.shows("orders"))
+}
+
 func TestRun_TwoLinks_StoppedInstancesLeaveBothSides(t *testing.T) {
 	t.Parallel()
 	sites, cfg := twoSites(t)

@@ -75,7 +75,7 @@ func (l *link) connect(ctx context.Context, side Side, namespace string) (*conne
 	cfg.CallTimeout, cfg.ConnectTimeout, cfg.HealthTimeout = attemptTimeout, 5*time.Second, 5*time.Second
 	cfg.Calls = 4
 	abilities := map[string]bool{copies.Ability: true, copies.ReportAbility: l.readers[side] == nil && l.reportsTo(side)}
-	hooks := &clienthook.Hooks{Abilities: abilities, QuietTime: quietTime, NewToken: r.NewToken}
+	hooks := &clienthook.Hooks{Abilities: abilities, QuietTime: quietTime, GraceForUnseenOnly: true, NewToken: r.NewToken}
 	if l.readers[side] != nil {
 		hooks.TokenOf = l.readers[side].hooks
 	}
