@@ -140,12 +140,14 @@ func (r rules) difference(lists [2]instances, k naming.InstanceKey) (kind, text 
 		only, at = here, Here
 	}
 	switch {
+	case at == Here && persistent(only) && (!r.oneWay || slices.ContainsFunc(lists[There], persistent)):
+		return KindPersistent, "persistent here, missing there; run rollcall migrate for the fix"
 	case r.oneWay && (at == Here) != only.IsCopy(): // here's own instances, and the copies of other links there
 		return "", ""
 	case only.IsCopy():
 		return KindStale, fmt.Sprintf("a copy %s, but not listed %s", at, at.Other())
 	case !only.Ephemeral:
-		return KindPersistent, fmt.Sprintf("persistent %s, missing %s; copy it with rollcall migrate", at, at.Other())
+		return KindPersistent, "persistent there, missing here; copy it with rollcall migrate"
 	case slices.ContainsFunc(lists[at.Other()], persistent):
 		return KindPersistent, fmt.Sprintf("registered %s, missing %s, where the service is persistent", at, at.Other())
 	}

@@ -129,15 +129,11 @@ func (r rules) plan(svc naming.ServiceKey, lists [2]instances, previous plan, no
 	return p
 }
 
-// leavesOut reports whether a side lacks instances of the other because one of them is persistent.
+// leavesOut reports whether a service has persistent instances, and its lists differ.
 func (r rules) leavesOut(lists [2]instances) bool {
-	for _, to := range sides() {
-		closed := slices.ContainsFunc(lists[to], persistent)
-		for _, i := range lists[to.Other()] {
-			if (closed || !i.Ephemeral) && !i.IsCopy() && (to == Here || !r.oneWay) && lists[to].find(i.Key()) == nil {
-				return true
-			}
-		}
-	}
-	return false
+	all := slices.Concat(lists[:]...)
+	return slices.ContainsFunc(all, persistent) && slices.ContainsFunc(all, func(i *naming.Instance) bool {
+		kind, _ := r.difference(lists, i.Key())
+		return kind == KindPersistent || kind == KindChanged
+	})
 }

@@ -64,7 +64,12 @@ func TestPlan(t *testing.T) {
 		{rules: nacos, there: "a!", leftOut: true},
 		{rules: nacos, here: "a!", there: "a!"},
 		{rules: nacos, here: "a", there: "b!", leftOut: true},
+		{rules: nacos, here: "a!", there: "a0!", leftOut: true},
+		{rules: nacos, here: "a!", there: "a", leftOut: true},
+		{rules: nacos, here: "a!", leftOut: true},
 		{rules: rules{oneWay: true}, here: "a!"},
+		{rules: rules{oneWay: true}, here: "a!", there: "a0!", leftOut: true},
+		{rules: rules{oneWay: true}, here: "a! b!", there: "a!", leftOut: true},
 	} {
 		lists := [2]instances{parse(c.here), parse(c.there)}
 		requireCopies(t, c.rules.plan(orders(), lists, plan{}, time.Time{}), c.toHere, c.toThere, c)
@@ -116,6 +121,7 @@ func TestDifference(t *testing.T) {
 		{false, "a", "", "missing registered here, missing there"},
 		{false, "a'", "", "stale a copy here, but not listed there"},
 		{false, "", "a!", "persistent persistent there, missing here; copy it with rollcall migrate"},
+		{false, "a!", "", "persistent persistent here, missing there; run rollcall migrate for the fix"},
 		{false, "b!", "a", "persistent registered there, missing here, where the service is persistent"},
 		{true, "a", "", " "},
 		{true, "", "a", "missing registered there, missing here"},

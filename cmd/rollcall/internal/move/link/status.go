@@ -144,7 +144,7 @@ func (s *service) survey(v *survey) {
 	defer s.mu.Unlock()
 	v.Services++
 	if s.leftOut {
-		line := s.link.nameOf(s.key) + " (persistent; copy it with rollcall migrate)"
+		line := s.link.nameOf(s.key) + " (persistent, and the sides differ; run rollcall migrate)"
 		v.leftOut = append(v.leftOut, fault{problem.LinkPersistent, problem.Service(s.key), line, nil})
 	}
 	for _, side := range sides() {
