@@ -24,11 +24,11 @@ that namespace, and no users. Run it as an administrator of both servers.
 
 It then reads both servers again and compares them. It lists each difference with its fix, and exits with
 1 if something is different or could not be checked. --dry-run only compares, and exits with 1 if a run
-would leave a difference. Notices about clients and about data that only the target has do not count.
+would leave a difference. Notices about clients and about data that was added at the target do not count.
 
 --from keeps what was changed in Rollcall, and lists it. It creates new users and roles; for any other
-change of users, roles and passwords it prints the command that aligns them. It also lists the running
-instances that Rollcall would refuse.
+change of users, roles and passwords, and for a removed persistent instance, it prints the command that
+aligns them. It also lists the running instances that Rollcall would refuse.
 
 An instance that is disabled at Nacos, or has the weight 0, stays so when it moves: run the command again
 before such an instance moves. Nacos does not show which metadata an operator has set: name those keys

@@ -56,6 +56,37 @@ func TestMigrate_Repeated_KeepsWhatOperatorsHaveSet(t *testing.T) {
 	to.OK("instance", "set", "orders", "-n", "shop", "127.0.0.1:1", "--clear")
 }
 
+func TestMigrate_PersistentInstanceRemovedAtTheSource_IsAnObstacle(t *testing.T) {
+	t.Parallel()
+	from, to := startNacos(t), startSide(t)
+	removed := []string{"clusterName=east&port=3", "serviceName=emptied", "serviceName=gone&groupName=G", "namespaceId=gone&port=2"}
+	for _, query := range append(removed, "port=1") {
+		from.write("POST", "instance", query)
+	}
+	to.write("POST", "instance", "serviceName=own")
+	to.migrate(0, "--from", from.url)
+	from.write("POST", "instance", "namespaceId=second") // stands for a second source
+	to.migrate(0, "--from", from.url, "-n", "second")
+	for n, query := range append(removed, "namespaceId=second") {
+		from.write("DELETE", "instance", query)
+		if n >= 2 {
+			from.write("DELETE", "service", query)
+		}
+	}
+	to.align(from.url, "east: it was removed at the source", "emptied", "G@@gone", "db 127.0.0.1:2")
+
+	from.write("POST", "instance", "clusterName=west") // a change of the cluster is no removal
+	to.migrate(0, "--from", from.url, "--dry-run")
+	to.migrate(0, "--from", from.url)
+
+	to.write("DELETE", "instance", "clusterName=west")
+	_, text := to.migrate(1, "--to", from.url)
+	require.Regexp(t, "different: .*db .* it was removed in Rollcall", text)
+	from.write("DELETE", "instance", "clusterName=west")
+	from.write("DELETE", "instance", "serviceName=own") // it was only ever copied back
+	to.align(from.url, "own .* it was removed at the source")
+}
+
 func TestMigrate_DryRun_ListsWhatTheTargetWouldRefuse(t *testing.T) {
 	t.Parallel()
 	from := startNacos(t)

@@ -47,6 +47,7 @@ func (r *run) syncNamespaces(ctx context.Context) []string {
 	ids := []string{r.Namespace}
 	if r.Namespace == "" {
 		ids = slices.Concat(slices.Collect(maps.Keys(want)), r.usedNamespaces(ctx), []string{naming.DefaultNamespace})
+		ids = append(ids, r.vanishedNamespaces(ctx, ids)...)
 	} else if _, created := want[r.Namespace]; !created && r.Namespace != naming.DefaultNamespace && r.isUnused(ctx, r.Namespace) {
 		r.abort(fmt.Errorf("%s has no namespace %s: --namespace takes the id of a namespace, not its name", r.source.address, r.Namespace))
 		return nil
@@ -70,6 +71,32 @@ func (r *run) syncNamespaces(ctx context.Context) []string {
 		}
 	}
 	return valid
+}
+
+// itemNamespace marks the baseline of a namespace whose persistent instances a run without --namespace has found at
+// the source. Other namespaces can be from a second source. It is stored, and so must not change.
+const itemNamespace = "namespace"
+
+// vanishedNamespaces returns the namespaces of Rollcall that the source had in a previous run, and no longer lists.
+// They can still have its persistent instances.
+func (r *run) vanishedNamespaces(ctx context.Context, listed []string) (ids []string) {
+	if r.Back {
+		return nil
+	}
+	all, err := r.here.namespacesOfRollcall(ctx)
+	if err != nil {
+		r.abort(err)
+	}
+	for _, id := range all {
+		switch {
+		case slices.Contains(listed, id):
+		case r.loadBaseline(ctx, id).shared(false, itemNamespace):
+			ids = append(ids, id)
+		default:
+			delete(r.baselines, id) // saving it would drop its entries as unused
+		}
+	}
+	return ids
 }
 
 // isUnused reports whether the source is known to have neither services nor configurations in a namespace.

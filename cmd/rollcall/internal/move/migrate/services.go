@@ -3,6 +3,8 @@ package migrate
 import (
 	"cmp"
 	"context"
+	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -28,6 +30,20 @@ func (r *run) syncServices(ctx context.Context, namespace string, only map[strin
 	keys = slices.DeleteFunc(keys, func(k naming.ServiceKey) bool { return only != nil && !only[k.Grouped()] })
 	each(ctx, r, "services", keys, func(k naming.ServiceKey) {
 		if err := r.syncService(ctx, k, listed[k]); err != nil {
+			r.unreadable(Subject{kindServices, namespace, k.Grouped()}, err)
+		}
+	})
+	if r.writing {
+		return
+	}
+	for _, k := range keys {
+		delete(listed, k)
+	}
+	each(ctx, r, "services of the target", slices.Collect(maps.Keys(listed)), func(k naming.ServiceKey) {
+		switch have, err := r.target.readService(ctx, k); {
+		case err == nil:
+			r.findRemoved(service{}, have)
+		case !errors.Is(err, errors.ErrUnsupported): // 404: it has expired since the list
 			r.unreadable(Subject{kindServices, namespace, k.Grouped()}, err)
 		}
 	})
@@ -69,6 +85,7 @@ func (r *run) syncService(ctx context.Context, k naming.ServiceKey, listed bool)
 		}
 	}
 	r.checkAdmission(want, have)
+	r.findRemoved(want, have)
 	switch {
 	case len(want.copies) > 0 && len(want.instances) == 0 && !want.configured(): // only a link has created it at the source
 		return r.syncOverrides(ctx, want, have)
@@ -156,9 +173,36 @@ func (r *run) syncInstances(ctx context.Context, want, have service) {
 			return r.target.api.SetHealth(ctx, want.key, i)
 		})
 	}
-	for k := range have.instances {
-		if _, known := want.instances[k]; !known {
-			r.find(instanceSubject(kindInstances, want.key, k), ResultNotice, "it is only at the target", "deregister it there if it is obsolete")
+}
+
+// findRemoved reports the persistent instances that only the target has. One that both sides have had is an obstacle.
+func (r *run) findRemoved(want, have service) {
+	svc, base := have.key, r.baselines[have.key.Namespace]
+	addresses := make(map[string]bool)
+	for k := range want.instances {
+		addresses[k.Address()] = true
+	}
+	for k, i := range have.instances {
+		if i.Ephemeral {
+			continue
+		}
+		s := instanceSubject(kindInstances, svc, k)
+		_, atSource := want.instances[k]
+		base.shared(atSource && r.Namespace == "", itemNamespace)
+		switch known := base.get(s) != ""; {
+		case atSource:
+			if r.Back && !known { // in the other direction, keeps records it with its values
+				base.shared(true, s)
+			}
+		case !known, r.DryRun && addresses[k.Address()]: // a registration in another cluster replaces it
+			r.find(s, ResultNotice, "it is only at the target", "deregister it there if it is obsolete")
+		case r.Back:
+			r.find(s, ResultDifferent, "it was removed in Rollcall", removeAtNacos)
+		default:
+			deregister := r.command("instance deregister", svc.Grouped(), cli.HostPort(k.IP, k.Port),
+				"-n", svc.Namespace, "--cluster", k.Cluster)
+			r.find(s, ResultDifferent, "it "+removedAtSource+", and is still registered in Rollcall",
+				"register it at the source again if it is still in use, or run "+deregister)
 		}
 	}
 }
