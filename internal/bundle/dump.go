@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"rollcall/internal/attribute"
@@ -95,8 +96,12 @@ func (d dialect) read(text string, o Options) (*Bundle, error) {
 		const guess = "line %d patches a table that the file does not create, so it applies only to the rows of the file"
 		b.Guesses = append(b.Guesses, fmt.Sprintf(guess, s.patch))
 	}
+	rows, err := b.newestRows(s.rows)
+	if err != nil {
+		return nil, err
+	}
 	doubtful := 0
-	for _, r := range b.mergeDefaultNamespaces(s.rows) {
+	for _, r := range rows {
 		content := []byte(r.get("content").text)
 		f, err := r.file(content)
 		if err != nil {
@@ -123,28 +128,34 @@ func (d dialect) read(text string, o Options) (*Bundle, error) {
 	return b, nil
 }
 
-// mergeDefaultNamespaces leaves one row for each configuration. Nacos 2 stores the default namespace as an empty
-// text, and Nacos 3 copies those rows to "public".
-func (b *Bundle) mergeDefaultNamespaces(rows []*row) (merged []*row) {
+// newestRows leaves one row for each configuration. The default namespace can have rows under both "" and "public",
+// and the version of Nacos decides which of them it updates. It fails unless each other content is known to be older.
+func (b *Bundle) newestRows(rows []*row) ([]*row, error) {
 	const mostNamed = 10
-	places := make(map[rowKey]int, len(rows))
+	newest := make(map[rowKey]*row, len(rows))
 	for _, r := range rows {
 		k := r.key().withDefaults()
-		n, twice := places[k]
-		if !twice {
-			places[k], merged = len(merged), append(merged, r)
-			continue
-		}
-		other := r
-		if r.key().tenant == defaultNamespace {
-			merged[n], other = r, merged[n]
-		}
-		if other.get("content").text != merged[n].get("content").text && len(b.Guesses) < mostNamed {
-			b.Guesses = append(b.Guesses, fmt.Sprintf("%s has two contents, in the namespaces '' and public: line %d is used, and line %d is not",
-				printable.Text(k.group+"/"+k.dataID), merged[n].line, other.line))
+		if other := newest[k]; other == nil || r.supersedes(other) {
+			newest[k] = r
 		}
 	}
-	return merged
+	for _, r := range rows {
+		k := r.key().withDefaults()
+		used := newest[k]
+		if r.get("content").text == used.get("content").text {
+			continue
+		}
+		name := printable.Text(k.group + "/" + k.dataID)
+		if at := r.modified(); at.IsZero() || at.Equal(used.modified()) {
+			return nil, faultf(ErrDuplicate, "line %d: %s has another content in line %d, and gmt_modified does not show "+
+				"which is newer. Remove the row that your applications do not read", r.line, name, used.line)
+		}
+		if len(b.Guesses) < mostNamed {
+			const guess = "%s has two contents, in the namespaces '' and public: line %d is used, and line %d is not"
+			b.Guesses = append(b.Guesses, fmt.Sprintf(guess, name, used.line, r.line))
+		}
+	}
+	return slices.DeleteFunc(rows, func(r *row) bool { return newest[r.key().withDefaults()] != r }), nil
 }
 
 func (k rowKey) withDefaults() rowKey {

@@ -3,6 +3,7 @@ package bundle
 import (
 	"slices"
 	"strings"
+	"time"
 )
 
 // nacosColumns are the columns of config_info in the Nacos schema. The last one came with Nacos 2.1.
@@ -27,6 +28,7 @@ type row struct {
 	columns  []string // shared with other rows
 	values   []value
 	deleted  bool
+	edited   bool // an UPDATE has set its content
 	ifAbsent bool // see [File.IfAbsent]
 }
 
@@ -45,6 +47,22 @@ func (r *row) set(column string, v value) {
 		return
 	}
 	r.columns, r.values = append(slices.Clip(r.columns), column), append(r.values, v)
+}
+
+// modified returns the time of the content, or zero if the file does not show it.
+func (r *row) modified() time.Time {
+	for _, layout := range []string{"2006-1-2 15:4:5", "2006-1-2T15:4:5", "2006-1-2"} {
+		if at, err := time.Parse(layout, r.get("gmt_modified").text); err == nil && !r.edited {
+			return at
+		}
+	}
+	return time.Time{}
+}
+
+// supersedes reports whether a row is newer than another. In a tie it prefers the row that Nacos 3 reads.
+func (r *row) supersedes(other *row) bool {
+	order := r.modified().Compare(other.modified())
+	return order > 0 || order == 0 && r.key().tenant == defaultNamespace
 }
 
 // rowKey is the unique key of config_info.

@@ -408,6 +408,7 @@ func (s *script) edit(remove bool) {
 				s.spend(len(v.text))
 			}
 			r.set(p.column, v)
+			r.edited = r.edited || p.column == "content"
 		}
 		if !remove {
 			s.index(r)

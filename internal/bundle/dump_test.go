@@ -120,14 +120,25 @@ func TestRead_Dump_WithoutSchema_HasTheColumnsOfNacos(t *testing.T) {
 	}
 }
 
-func TestRead_Dump_BothSpellingsOfPublic(t *testing.T) {
+func TestRead_Dump_TwoRowsOfOneConfiguration(t *testing.T) {
 	t.Parallel()
-	b, err := readDump(`INSERT INTO config_info (tenant_id, data_id, group_id, content) VALUES
-		('','a','G','same'), ('public','a','G','same'), ('','b','G','old'), ('public','b','G','new'),
-		('public','c','G','new'), ('','c','G','old');`)
+	const head = "INSERT INTO config_info (tenant_id, data_id, group_id, content, gmt_modified) VALUES "
+	b, err := readDump(head + `('','a','G','same',NULL), ('public','a','G','same',NULL),
+		('','b','G','old','2022-01-01'), ('public','b','G','new','2022-01-01 00:00:00.5'),
+		('public','c','G','new','2022-10-01'), ('','c','G','old','2022-9-1'),
+		('public','d','G','old','2022-01-01T09:00:00'), ('','d','G','new','2022-01-01 10:00:00'),
+		('','e',NULL,'old','2022-01-01'), ('public','e','','older','2022-01-01'), ('','e','DEFAULT_GROUP','new','2025-01-01');`)
 	require.NoError(t, err)
-	require.Equal(t, []string{"G/a=same", "G/b=new", "G/c=new"}, contents(t, b))
-	require.Len(t, b.Guesses, 2)
+	require.ElementsMatch(t, []string{"G/a=same", "G/b=new", "G/c=new", "G/d=new", "DEFAULT_GROUP/e=new"}, contents(t, b))
+	require.Len(t, b.Guesses, 5)
+
+	for _, end := range []string{
+		"'2022-01-01');", "NULL);", "NOW());", "'0000-00-00 00:00:00');",
+		"'2021-01-01'); UPDATE config_info SET content = '3' WHERE tenant_id = '';",
+	} {
+		_, err := readDump(head + "('public','a','G','1','2022-01-01'), ('','a','G','2'," + end)
+		require.ErrorIs(t, err, bundle.ErrDuplicate, end)
+	}
 }
 
 func TestRead_Dump_OfSomeRows_IsNoReasonToPrune(t *testing.T) {
