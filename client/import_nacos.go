@@ -28,7 +28,8 @@ func (c *Admin) Nacos(ctx context.Context) (out NacosAccounts, err error) {
 func (c *Admin) NacosReader(namespace string) *NacosReader {
 	patient, h := *c, *c.http
 	h.Timeout, patient.http = nacosTimeout, &h
-	return nacos.New(patient.CallNacos).Reader(&nacos.Transport{Call: patient.callNacos, RPC: c.configRPC}, namespace)
+	transport := &nacos.Transport{Server: c.base.Host, Call: patient.callNacos, RPC: c.configRPC}
+	return nacos.New(patient.CallNacos).Reader(transport, namespace)
 }
 
 // NacosConfigs reads the configurations of a namespace of a Nacos server that are not known yet, and calls

@@ -59,6 +59,8 @@ func (c Config) decrypted() bool {
 
 // Transport has the further calls that configurations need.
 type Transport struct {
+	// Server identifies the server, whose readers take turns to list.
+	Server string
 	// Call is a [Call] with the names and values of headers.
 	Call func(ctx context.Context, method, path string, form url.Values, into any, headers ...string) error
 	// RPC makes one gRPC request about a configuration.

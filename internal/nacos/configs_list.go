@@ -23,10 +23,13 @@ type listing struct {
 	sums   map[naming.ServiceKey]string // as listeners know them; those of encrypted contents are not their stamps
 }
 
-func searchConfigs[T any](c *Client, d dialect, search, tenant, group string) list[T] {
+func searchConfigs[T any](call Call, d dialect, search, tenant, group string) list[T] {
 	query := d.configForm(tenant, naming.ServiceKey{Group: group})
 	query.Set("search", search)
-	return list[T]{c, d.pick(configsV1, configsV3+"/list"), query, pageSize}
+	if d == v3 {
+		call = retryBusy(call)
+	}
+	return list[T]{New(call), d.pick(configsV1, configsV3+"/list"), query, pageSize}
 }
 
 // List returns the configurations, each with a stamp that changes with its content. The first list is complete.
@@ -58,8 +61,12 @@ func (r *Reader) listTenant(ctx context.Context, d dialect, tenant string, last 
 	key := func(c Config) naming.ServiceKey {
 		return naming.ServiceKey{Namespace: r.namespace, Group: cmp.Or(c.GroupName, c.Group), Name: c.DataID}
 	}
+	call := r.client.call
+	if d == v3 {
+		call = inTurn(r.transport.Server, call)
+	}
 	var rows []Config
-	switch l := searchConfigs[Config](r.client, d, "accurate", tenant, r.group); {
+	switch l := searchConfigs[Config](call, d, "accurate", tenant, r.group); {
 	case last.stamps == nil:
 		rows, err = l.all(ctx, func(c Config) any { return key(c) })
 	case d == v1 && r.refresh(ctx, l, tenant, last):

@@ -92,7 +92,7 @@ func (c *Client) NamespacesOfServices(ctx context.Context) ([]string, error) {
 // NamespacesOfConfigs returns the namespaces that have configurations. It downloads all contents from Nacos 2.
 func (c *Client) NamespacesOfConfigs(ctx context.Context) (ids []string, err error) {
 	type row struct{ Tenant, NamespaceID, Group, GroupName, DataID string }
-	rows, err := searchConfigs[row](c, c.dialect(), "blur", "*", "").all(ctx, itself)
+	rows, err := searchConfigs[row](c.call, c.dialect(), "blur", "*", "").all(ctx, itself)
 	for _, r := range rows {
 		ids = append(ids, cmp.Or(r.Tenant, r.NamespaceID))
 	}

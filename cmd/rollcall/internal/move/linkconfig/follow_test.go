@@ -150,7 +150,7 @@ func TestTask_Failure_HasTheAddressOfItsSide(t *testing.T) {
 	p := newPair(t)
 	p.cfg.Follow = false
 	task := p.start(p.behind(func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
-		w.WriteHeader(http.StatusServiceUnavailable)
+		w.WriteHeader(http.StatusBadGateway)
 	}))
 	clitest.Eventually(t, func() bool { return !errors.Is(task.Ready(), link.ErrStarting) })
 	require.ErrorContains(t, task.Ready(), "of Dubbo: nacos1:8848,nacos2:8848: list the configurations: ")
