@@ -11,16 +11,7 @@ import (
 	"rollcall/internal/simulation"
 )
 
-func TestOverview_TwoVoters_AreAWarningThatKeepsTheClusterSafe(t *testing.T) {
-	simulation.Run(t, func(t *testing.T) {
-		leader, _ := startPair(t)
-		status := statusOf(t, leader)
-		require.Equal(t, api.SeverityWarning, problemtest.Await(t, status, "two-voters").Severity)
-		wait(t, func() bool { return status().Safe })
-	})
-}
-
-func TestOverview_NamesAnAddressToJoin_UntilTheClusterHasFormed(t *testing.T) {
+func TestOverview_NamesAnAddressToJoin_UntilTwoVotersHaveFormedACluster(t *testing.T) {
 	simulation.Run(t, func(t *testing.T) {
 		start := func(name, ip string) *Node {
 			cfg := DefaultConfig()
@@ -36,6 +27,8 @@ func TestOverview_NamesAnAddressToJoin_UntilTheClusterHasFormed(t *testing.T) {
 		require.Contains(t, problemtest.Await(t, status, "join-refused").Text, "127.0.1.3:7847 does not answer")
 		start("n2", "127.0.1.2")
 		problemtest.AwaitEnd(t, status, "join-refused")
+		require.Equal(t, api.SeverityWarning, problemtest.Await(t, status, "two-voters").Severity)
+		wait(t, func() bool { return status().Safe })
 	})
 }
 

@@ -3,6 +3,7 @@ package reach
 import (
 	"context"
 	"net/netip"
+	"slices"
 	"time"
 
 	"rollcall/consistency"
@@ -56,6 +57,9 @@ func (p *Prober) learn(ctx context.Context) {
 		}
 		if now := time.Now(); now.After(r.until) {
 			r = recent{now.Add(window), make(map[netip.AddrPort]bool), make(map[netip.Addr]int)}
+			for a := first; a != nil; a = a.next { // this bounds the queues by the number of instances
+				a.waiting = slices.DeleteFunc(a.waiting, func(w waiting) bool { return !p.store.NeedsProbe(w.ProbeTarget) })
+			}
 		}
 		first.add(p.store.NewTargets()...)
 		for a := first; a != nil; a = a.next {

@@ -127,7 +127,7 @@ func TestCommandTree_UnknownTargetsExitWith1(t *testing.T) {
 		"appconfig gray set": 2, // it needs a rule
 
 		"appconfig syntax": 0, // its argument is a value, and names no target
-		"bench":            2, "help": 2, "context add": 2, "init": 2,
+		"bench":            2, "help": 2, "context add": 2, "init": 2, "prepare-node": 2,
 	}
 	eachCommand(newRoot(t), func(c *cobra.Command, path []string) {
 		want, special := exceptions[strings.Join(path, " ")]

@@ -29,7 +29,7 @@ func TestCommandTree_MistakenVerbIsNoName(t *testing.T) {
 	})
 	require.Subset(t, lines, []string{"checks", "clients", "events", "subscribers", "graph", "explain", "watch", "audit", "appconfig history"})
 	for _, line := range lines {
-		for _, verb := range []string{"get", "Show"} {
+		for _, verb := range []string{"view", "Show"} {
 			sh.Expect(line+" "+verb, 2, "; did you mean rollcall "+line)
 			sh.Expect(line+" "+verb+" orders", 2, "; did you mean rollcall "+line+" orders?")
 		}

@@ -145,7 +145,7 @@ func (s *service) survey(v *survey) {
 	v.Services++
 	if s.leftOut {
 		line := s.link.nameOf(s.key) + " (persistent, and the sides differ; run rollcall migrate)"
-		v.leftOut = append(v.leftOut, fault{problem.LinkPersistent, problem.Service(s.key), line, nil})
+		v.leftOut = append(v.leftOut, fault{problem.LinkPersistent, problem.Service(s.key), line, []any{"name", s.key.Name}})
 	}
 	for _, side := range sides() {
 		d := &s.sides[side]
