@@ -82,6 +82,14 @@ production() {
     -username admin -password "$(<production/password)")
 }
 
+# restart_together: makes `install.sh --apply` restart all nodes at once, which is quicker than the rolling restart that
+# docs/operate/cluster.md tests. The script still validates and installs the files, and waits for the cluster.
+restart_together() {
+  sed -i -e 's/^  if running; then$/  if false; then # together/' \
+    -e 's/^for host; do send "$step"; done$/all=; for host; do send "$step" \& all="$all $!"; done; for p in $all; do wait $p; done # together/' \
+    production/install.sh && [ "$(grep -c '# together$' production/install.sh)" = 2 ]
+}
+
 # machines: makes the shell the workstation at 10.57.0.10, and creates n1 to n3. stand-in.sh has their commands.
 machines() {
   local n name
