@@ -62,6 +62,9 @@ type ProposalsQuery struct {
 	State string `query:"state"`
 	// Waiting selects the proposals of other authors that the caller can approve now.
 	Waiting bool `query:"waiting"`
+	// DataID selects the proposals that change one configuration; empty: all.
+	DataID string `query:"dataId"`
+	Group  string `query:"group"` // of DataID; empty: the default one
 	Page
 }
 

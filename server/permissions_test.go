@@ -185,8 +185,9 @@ func (p *worldPair) worthGuessing(e *endpoint) bool {
 func (p *worldPair) exchange(t *testing.T, endpoint string, request attempt) {
 	t.Helper()
 	a, b := p.a.ask(t, request), p.b.ask(t, request)
-	// One node may have begun the next bucket of a timeline. A leak would last.
-	for end := time.Now().Add(nodeWait); strings.HasSuffix(endpoint, "/timeline") && !p.reported[endpoint] && time.Now().Before(end) &&
+	// One node may have begun the next bucket of a timeline, or gathered its problems again. A leak would last.
+	timed := strings.HasSuffix(endpoint, "/timeline") || strings.HasSuffix(endpoint, "/problems")
+	for end := time.Now().Add(nodeWait); timed && !p.reported[endpoint] && time.Now().Before(end) &&
 		p.volatile.ReplaceAllString(a, "_") != p.volatile.ReplaceAllString(b, "_"); {
 		a, b = p.a.ask(t, request), p.b.ask(t, request)
 	}

@@ -1,6 +1,7 @@
 package proposal
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -60,7 +61,10 @@ func (s *Store) Pending(namespace string) int {
 
 func (s *Store) selects(c Caller, q api.ProposalsQuery, p *proposal) bool {
 	pending := s.pending(p)
+	named := func(i item) bool { return i.DataID == q.DataID && i.Group == cmp.Or(q.Group, naming.DefaultGroup) }
 	switch {
+	case q.DataID != "" && !slices.ContainsFunc(p.Items, named):
+		return false
 	case q.State != "" && q.State != p.state() && (q.State != api.ProposalOpen || !pending):
 		return false
 	case q.Waiting:

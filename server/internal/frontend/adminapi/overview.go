@@ -12,6 +12,7 @@ import (
 func overviewRoutes() []route {
 	return []route{
 		call("GET", "overview", access.ReadOperator, "Problems with their fixes, counts, nodes, and the largest users; needs no quorum", getOverview, anytime),
+		call("GET", "problems", access.ReadService, "Problems of all readable services and configurations, up to 10 seconds old", listProblems),
 		call("GET", "service/problems", access.ReadService, "Problems of a service, up to 10 seconds old", serviceProblems),
 		call("GET", "config/problems", access.ReadConfig, "Problems of a configuration, up to 10 seconds old", configProblems),
 		call("PUT", "mute", access.WriteOperator, "Turn the warnings with a code, or those of one subject, into notices for some time", muteProblem),

@@ -17,6 +17,11 @@ func (q *request) problemReader() overview.Reader {
 	return overview.Reader{Services: q.Visible(), Configs: q.Backend.Accounts.ListedConfigs(q.Caller(), "")}
 }
 
+func listProblems(q *request, _, _ none) (api.List[api.Problem], error) {
+	all := q.Backend.Overview.Latest.Readable(q.problemReader())
+	return api.List[api.Problem]{Items: all, Total: len(all)}, nil
+}
+
 func serviceProblems(q *request, name api.ServiceName, _ none) (api.List[api.Problem], error) {
 	k, err := q.allowedService(name)
 	if err != nil {

@@ -114,6 +114,19 @@ func TestProposal_NeedsAnotherAccountWithTheRole(t *testing.T) {
 	n.as(t, "admin", "POST proposal/reject?id="+other, `{"reason":"nobody is left"}`)
 }
 
+func TestProposals_AreSelectedByConfiguration(t *testing.T) {
+	n := newTeam(t)
+	ids := make(map[string]string)
+	for _, name := range []string{"dataId=a.yaml", "dataId=b.yaml", "dataId=a.yaml&group=PAY"} {
+		ids[name] = n.propose(t, "shop", "PATCH config?namespace=shop&"+name, changeOfA)
+	}
+	for name, id := range ids {
+		list := parsed[api.List[api.Proposal]](t, n.as(t, "lead", "GET proposals?namespace=shop&"+name, ""))
+		require.Len(t, list.Items, 1, name)
+		require.Equal(t, id, list.Items[0].ID, name)
+	}
+}
+
 func TestProposal_ShowsContentsOnlyToReaders(t *testing.T) {
 	n := newTeam(t)
 	require.NoError(t, n.backend.Accounts.AddRule(t.Context(), "blind", "shop:*:*", "w"))

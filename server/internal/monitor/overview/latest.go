@@ -84,9 +84,18 @@ func (l *Latest) load() []finding {
 
 // About returns the problems and notices of a service or configuration, worst first.
 func (l *Latest) About(subject problem.Subject, reader Reader) []api.Problem {
+	return l.list(reader, func(s problem.Subject) bool { return s.Key == subject.Key && s.Config == subject.Config })
+}
+
+// Readable is About for all services and configurations that the reader may see. It has no problem of the cluster.
+func (l *Latest) Readable(reader Reader) []api.Problem {
+	return l.list(reader, func(s problem.Subject) bool { return s.Key.Namespace != "" && s.Key.Name != "" })
+}
+
+func (l *Latest) list(reader Reader, selects func(problem.Subject) bool) []api.Problem {
 	var found []finding
 	for _, f := range l.load() {
-		if f.about.Key == subject.Key && f.about.Config == subject.Config && reader.sees(f.about) {
+		if selects(f.about) && reader.sees(f.about) {
 			found = append(found, f)
 		}
 	}

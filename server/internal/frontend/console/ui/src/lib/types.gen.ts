@@ -58,9 +58,10 @@ export interface Routes {
   'GET nodes': { query: {  }; body: undefined; result: Nodes }
   'GET overrides': { query: { namespace?: string; group?: string; service?: string }; body: undefined; result: ListOfAddressOverride }
   'GET overview': { query: {  }; body: undefined; result: Overview }
+  'GET problems': { query: {  }; body: undefined; result: ListOfProblem }
   'GET proof': { query: { nonce: string }; body: undefined; result: Proof }
   'GET proposal': { query: { id: string; contents?: boolean; size?: number; after?: string }; body: undefined; result: ProposalReview }
-  'GET proposals': { query: { namespace?: string; state?: string; waiting?: boolean; size?: number; after?: string }; body: undefined; result: ListOfProposal }
+  'GET proposals': { query: { namespace?: string; state?: string; waiting?: boolean; dataId?: string; group?: string; size?: number; after?: string }; body: undefined; result: ListOfProposal }
   'GET providers': { query: {  }; body: undefined; result: ListOfProvider }
   'GET refusals': { query: {  }; body: undefined; result: ListOfRefusal }
   'GET refused': { query: { consistent?: boolean }; body: undefined; result: Array<Refused> | null }
