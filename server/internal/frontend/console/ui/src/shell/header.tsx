@@ -45,7 +45,7 @@ export function Header() {
         {allowed.length > 0 && <HeaderSearch />}
         <div class="tools row">
           {may('configuration write') && <WaitingCount />}
-          {may('operator read') && <ProblemCount />}
+          {sectionOf('overview')?.allowed() && <ProblemCount />}
           {may('operator read') && <NodeSummary />}
           <span data-language>
             <Button kind="quiet" onClick={() => language.set(language.get() === 'en' ? 'zh' : 'en')}>

@@ -48,7 +48,7 @@ export const sections: Section[] = [
   {
     name: 'overview',
     key: 'o',
-    allowed: () => may('operator read'),
+    allowed: (where) => may('operator read') || may('service read', where),
     pages: { overview: OverviewPage },
   },
   {

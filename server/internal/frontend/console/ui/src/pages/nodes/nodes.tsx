@@ -105,7 +105,7 @@ export function NodesPage() {
   )
 }
 
-function Tolerance({ of: { problems, mayFail } }: { of: Overview }) {
+function Tolerance({ of: { problems, mayFail } }: { of: Partial<Overview> }) {
   if (problems?.some((p) => /^no-(quorum|leader|writable-quorum)$/.test(p.code))) return <Status tone="bad">{t.stopped}</Status>
   return <>{mayFail ? t.mayFail(mayFail) : t.noneMayFail}</>
 }

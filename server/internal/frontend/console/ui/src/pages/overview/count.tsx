@@ -1,12 +1,13 @@
 import { useEffect } from 'preact/hooks'
 import { Badge } from '../../kit/display'
+import { call } from '../../lib/api'
 import { atom, useAtom } from '../../lib/atom'
 import { number, plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
-import { type Liveness, useQuery } from '../../lib/query'
+import { type Liveness, useLoad } from '../../lib/query'
 import { href } from '../../lib/router'
-import { useOutdated, visit } from '../../lib/session'
-import type { Problem } from '../../lib/types.gen'
+import { may, useOutdated, visit } from '../../lib/session'
+import type { Overview, Problem } from '../../lib/types.gen'
 import { bySubject, toneOf } from './problems'
 
 const t = messages({
@@ -16,9 +17,17 @@ const t = messages({
 const latest = atom<Problem[]>([])
 visit.watch(() => latest.set([]))
 
+/** The overview of a user who may not read the state of the cluster. */
+async function readProblems(signal: AbortSignal): Promise<Partial<Overview>> {
+  const all = (await call('GET problems', {}, undefined, signal)).items ?? []
+  return { problems: all.filter((p) => p.severity !== 'notice'), notices: all.filter((p) => p.severity === 'notice') }
+}
+
 /** Reads the overview. The header shows the count of the latest one, so that it agrees with the page. */
 export function useOverview(liveness: Liveness) {
-  const overview = useQuery('GET overview', {}, liveness)
+  const whole = may('operator read')
+  const read: typeof readProblems = whole ? (signal) => call('GET overview', {}, undefined, signal) : readProblems
+  const overview = useLoad(whole ? 'overview' : 'problems', read, liveness)
   useEffect(() => {
     if (overview.data) latest.set(overview.data.problems ?? [])
   }, [overview.data])

@@ -4,7 +4,7 @@ import { messages } from '../../lib/i18n'
 import { useQuery } from '../../lib/query'
 import { href, usePlace } from '../../lib/router'
 import { may, useOutdated } from '../../lib/session'
-import type { Overview } from '../../lib/types.gen'
+import type { ListOfNamespace, Overview } from '../../lib/types.gen'
 
 const t = messages({
   services: ['Services', '服务'],
@@ -15,14 +15,14 @@ const t = messages({
   within: [(n: string) => `${n} in this namespace`, (n) => `当前命名空间 ${n} 个`],
 })
 
-/** The sizes of the whole cluster. Each link leads to a page that shows the same number. */
-export function Figures({ of: { counts, nodes } }: { of: Overview }) {
+/** The sizes of the whole cluster, or without those, of this namespace. Each link leads to a page that shows the same number. */
+export function Figures({ of: { counts, nodes }, usage }: { of: Partial<Overview>; usage?: ListOfNamespace }) {
   const { namespace } = usePlace()
-  const usage = useQuery('GET namespaces', { size: 500 }, { every: 3000 }).data
   const here = usage?.items?.find((n) => n.id === namespace)
-  const clients = useQuery('GET clients', { size: 1 }, { every: 5000 }).data
+  const clients = useQuery('GET clients', !!nodes && { size: 1 }, { every: 5000 }).data
   const outdated = useOutdated()
   const counted = (kind: 'services' | 'instances' | 'configurations', page: string) => {
+    if (!counts) return here && <Figure title={t[kind]} figure={number(here[kind])} link={href(page)} />
     const spread = usage && (!!usage.next || usage.items?.some((n) => n.id !== namespace && n[kind] > 0))
     const share = spread && here && <a href={href(page)}>{t.within(number(here[kind]))}</a>
     const link = spread ? href('settings', { tab: 'namespaces' }) : href(page)
@@ -33,16 +33,20 @@ export function Figures({ of: { counts, nodes } }: { of: Overview }) {
       {may('service read') && counted('services', 'services')}
       {may('service read') && counted('instances', 'services')}
       {may('configuration read') && counted('configurations', 'configurations')}
-      <Figure
-        title={t.clients}
-        figure={clients ? number(clients.total) + (clients.missing ? '+' : '') : '–'}
-        link={href('clients')}
-      />
-      <Figure
-        title={t.nodes}
-        figure={`${outdated ? '?' : nodes?.filter((n) => n.ready).length} / ${nodes?.length}`}
-        link={href('nodes')}
-      />
+      {nodes && (
+        <Figure
+          title={t.clients}
+          figure={clients ? number(clients.total) + (clients.missing ? '+' : '') : '–'}
+          link={href('clients')}
+        />
+      )}
+      {nodes && (
+        <Figure
+          title={t.nodes}
+          figure={`${outdated ? '?' : nodes.filter((n) => n.ready).length} / ${nodes.length}`}
+          link={href('nodes')}
+        />
+      )}
     </div>
   )
 }

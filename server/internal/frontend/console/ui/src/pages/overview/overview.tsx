@@ -2,9 +2,11 @@ import './overview.css'
 import { cli, curl } from '../../kit/commands'
 import { Status } from '../../kit/display'
 import { Card, Page } from '../../kit/layout'
+import { NamespaceBadge } from '../../kit/namespace'
 import { Await } from '../../kit/notice'
 import { plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
+import { useQuery } from '../../lib/query'
 import { href, usePlace } from '../../lib/router'
 import { may, useOutdated } from '../../lib/session'
 import type { Overview } from '../../lib/types.gen'
@@ -18,10 +20,10 @@ import { bySubject, ProblemCards, toneOf } from './problems'
 const t = messages({
   title: ['Overview', '概览'],
   fine: ['Everything is all right', '一切正常'],
+  fineHere: ['No problems in your services and configurations', '你的服务和配置没有问题'],
   notices: [(n: number) => `No problems, but ${plural(n, 'notice', 'notices')}`, (n) => `没有问题，但有 ${n} 条提示`],
   unknown: ['The present state is unknown', '当前状态未知'],
   problems: [(n: number) => `${plural(n, 'problem needs', 'problems need')} attention`, (n) => `${n} 个问题需要处理`],
-  about: ['Problems and numbers of all namespaces', '全部命名空间的问题和统计'],
   latest: ['Latest events', '最新事件'],
   all: ['All events', '全部事件'],
 })
@@ -30,23 +32,33 @@ export function OverviewPage() {
   const { namespace } = usePlace()
   const seesServices = may('service read', { namespace })
   const overview = useOverview({ topics: seesServices ? ['services'] : [], every: 3000 })
+  const usage = useQuery('GET namespaces', { size: 500 }, { every: 3000 }).data
+  const empty = overview.data?.counts ? !overview.data.counts.services : usage?.items?.every((n) => !n.services)
   return (
-    <Page title={t.title} about={t.about} commands={[cli(['status']), curl('overview')]}>
+    <Page title={t.title} commands={may('operator read') ? [cli(['status']), curl('overview')] : [curl('problems')]}>
       <Await query={overview}>
         {(report) => (
           <>
             <Problems of={report} />
-            {seesServices && report.counts.services > 0 && (
+            {seesServices && empty === false && (
               <NamespaceMap problems={[...(report.problems ?? []), ...(report.notices ?? [])]} />
             )}
-            <Figures of={report} />
-            {seesServices && !report.counts.services && (
+            <Figures of={report} usage={usage} />
+            {seesServices && empty && (
               <Card flush>
                 <NoServices />
               </Card>
             )}
             {seesServices && (
-              <Card flush title={t.latest} actions={<a href={href('events')}>{t.all}</a>}>
+              <Card
+                flush
+                title={
+                  <>
+                    {t.latest} <NamespaceBadge id={namespace} />
+                  </>
+                }
+                actions={<a href={href('events')}>{t.all}</a>}
+              >
                 <EventList query={{ namespace, size: 8 }} compact />
               </Card>
             )}
@@ -57,12 +69,13 @@ export function OverviewPage() {
   )
 }
 
-function Problems({ of: report }: { of: Overview }) {
+function Problems({ of: report }: { of: Partial<Overview> }) {
   const problems = report.problems ?? []
   const notices = report.notices ?? []
   const listed = [...problems, ...notices]
   const outdated = useOutdated()
-  const summary = problems.length ? t.problems(bySubject(problems).length) : notices.length ? t.notices(notices.length) : t.fine
+  const fine = report.nodes ? t.fine : t.fineHere
+  const summary = problems.length ? t.problems(bySubject(problems).length) : notices.length ? t.notices(notices.length) : fine
   return (
     <div class="stack problems">
       <p class="verdict" role="status">
