@@ -30,17 +30,17 @@ func TestIncident_FromTheOverviewToTheRollback(t *testing.T) {
 	b := open(t, n, "services")
 	b.sees("orders 2 / 2 1 restarting")
 	b.visit("service?name=orders")
-	b.sees("Instances keep restarting", "Changed before: orders.yaml version 2", "Sent to 1 of 1 lost", "3 restarts")
-	b.sees("Listens to orders.yaml")
+	b.sees("Instances keep restarting", "Changed before: orders.yaml version 2", "3 restarts")
+	b.sees("Listens to orders.yaml", "Lowest to highest Not observed")
 	b.check("incident")
 	eval[bool](b, "document.querySelector('[role=slider]').focus(), true")
 	b.press(kb.Home)
-	b.sees("Not observed")
+	b.sees(": Not observed")
 	b.press(kb.End)
 	b.sees(": 2 in traffic")
 	b.click("3 restarts")
 	b.sees("Connection lost")
-	for _, link := range []string{"orders.yaml version 2", "Diff"} {
+	for _, link := range []string{"css=.changed a", "css=.marks [data-kind=publication]"} {
 		b.visit("service?name=orders")
 		b.sees("Changed before", "Listens to") // both move the links
 		b.click(link)
@@ -85,10 +85,10 @@ func TestIncident_Batch_HasOnlyTheRollbackOfOneChange(t *testing.T) {
 	crash(t, caller, 0, p)
 
 	b := open(t, n, "overview")
-	b.sees("orders.yaml version 2 In a batch of 2")
+	b.sees("orders.yaml version 2")
 	b.check("incident-batch")
-	require.True(t, b.offers("Roll back…"))
-	require.False(t, b.offers("Undo all 2…"))
+	const buttons = "[...document.querySelectorAll('.problems :is(button, .button)')].map((e) => e.innerText)"
+	require.Equal(t, []string{"Roll back…"}, eval[[]string](b, buttons))
 }
 
 func TestIncident_Repair_IsNotOfferedForUndo(t *testing.T) {
@@ -103,7 +103,7 @@ func TestIncident_Repair_IsNotOfferedForUndo(t *testing.T) {
 	crash(t, caller, 0, p)
 
 	b := open(t, n, "overview")
-	b.sees("Changed before: orders.yaml version 3")
+	b.sees("Changed before: orders.yaml version 3", "Sent to 1 of 1 lost")
 	require.True(t, b.offers("Diff"))
 	require.False(t, b.offers("Roll back…"))
 }
@@ -148,4 +148,18 @@ func TestIncident_PromotedGrayRelease_IsRolledBack(t *testing.T) {
 	b.click("Publish")
 	b.sees("Version 4 is published")
 	require.Equal(t, "pool: 16", storedConfig(t, n, "", "orders.yaml"))
+}
+
+func TestIncident_DeveloperOfOneNamespace_HasTheOverview(t *testing.T) {
+	t.Parallel()
+	n := integration.StartNode(t)
+	register(t, n, "safe", 8080, integration.Params{"namespaceId": "vault", "healthy": "false"})
+	n.RequireTool(t, "role", "allow", "team", "rw", "public:*:*")
+	apps := shop{n, n.AddApplication(t, "shop", "team")}
+	crash(t, apps.provide(t, "checkout", "orders"), 0, apps.startOrders(t, 1))
+	b := openAs(t, n, "team", "services")
+	b.click("1 problem")
+	b.sees("1 problem needs attention", "orders No instances", "Instances 1 Configurations 0 Latest events")
+	b.lacks("Loading…")
+	require.NotRegexp(t, "vault|permission|[Nn]ode", b.text())
 }

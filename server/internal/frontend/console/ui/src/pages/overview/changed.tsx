@@ -1,4 +1,4 @@
-import { Badge, Text, Time } from '../../kit/display'
+import { Badge, Text } from '../../kit/display'
 import { actorText } from '../../kit/text'
 import { duration, number, plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
@@ -14,7 +14,6 @@ const t = messages({
   promoted: [(n: number) => `Promoted as version ${n}`, (n) => `已全量发布为版本 ${n}`],
   gray: ['Gray release', '灰度发布'],
   replaced: ['No longer live', '已不再生效'],
-  sameAddress: ['at the same address', '按相同地址匹配'],
   by: [(who: string) => `by ${who}`, (who) => `由 ${who} 发布`],
   lead: [(time: string) => `${time} earlier`, (time) => `早于故障 ${time}`],
   share: [(n: string, all: string) => `${n} of ${all}`, (n, all) => `${n}/${all}`],
@@ -26,15 +25,20 @@ const t = messages({
   healthy: [(n: number) => `also to ${plural(n, 'healthy service')}`, (n) => `另有 ${number(n)} 个健康的服务收到`],
   diff: ['Diff', '查看差异'],
   back: ['Roll back…', '回滚…'],
-  batch: [(n: string) => `In a batch of ${n}`, (n) => `同批共 ${n} 个`],
   stop: ['Stop…', '停止灰度…'],
 })
 
-/** The publications that preceded the problems of one service, each once. */
+/** Returns the change whose undo the server advises. */
+export const suspectOf = (problems: Problem[]) => problems.flatMap((p) => p.changedBefore?.items ?? []).find((c) => c.suspect)
+
+const withoutAddress = (actor: string) => actor.replace(/@([\d.]+|[^@]*:[^@]*)$/, '')
+
+/** The publications that preceded the problems of one service, each once. A suspect is shown alone. */
 export function ChangedBefore({ of }: { of: Problem[] }) {
   const all = of.flatMap((p) => p.changedBefore?.items ?? [])
   const keyOf = (c: PrecedingChange) => configLink(c, { b: c.version })
-  const changes = all.filter((c, n) => all.findIndex((other) => keyOf(other) === keyOf(c)) === n)
+  const suspect = suspectOf(of)
+  const changes = suspect ? [suspect] : all.filter((c, n) => all.findIndex((other) => keyOf(other) === keyOf(c)) === n)
   if (!changes.length) return null
   return (
     <div class="changed">
@@ -64,36 +68,32 @@ function Change({ of: c }: { of: PrecedingChange }) {
   const undo = offered ? undoOf(c) : undefined
   const stopped = c.removed && c.release // its clients went back to the main content
   const after = stopped ? 'live' : c.removed ? 0 : c.version
+  const diff = configLink(c, { tab: 'history', a: c.replaces ?? 0, b: after })
   return (
     <div class="row">
       <div>
         <div class="row">
           <span class="muted">{t.title}</span>
           <strong>
-            <a href={configLink(c)}>
-              <Text>{c.dataId}</Text>
-            </a>{' '}
-            {t.version(c.version)}
+            <a href={diff}>
+              <Text>{c.dataId}</Text> {t.version(c.version)}
+            </a>
           </strong>
           {c.removed && <Badge>{stopped ? t.stopped : t.removed}</Badge>}
           {c.release && <Badge tone="info">{t.gray}</Badge>}
-          {c.batch && <Badge tone="warn">{t.batch(number(c.batch.size))}</Badge>}
-          {c.author && <Text>{t.by(actorText(c.author))}</Text>}
-          <span>
-            · {t.lead(duration(Math.max(c.leadMs + 500, 1000)))} · <Time at={c.time} as="clock" />
-          </span>
+          {c.author && <Text>{t.by(actorText(withoutAddress(c.author)))}</Text>}
+          <span>· {t.lead(duration(Math.max(c.leadMs + 500, 1000)))}</span>
           {!c.live && !stopped && <Badge>{c.promoted ? t.promoted(c.promoted.version) : t.replaced}</Badge>}
         </div>
-        <div class="muted">
-          {reach.filter(Boolean).join(' · ')} {c.sameAddress && <Badge>{t.sameAddress}</Badge>}
-        </div>
+        {!c.suspect && <div class="muted">{reach.filter(Boolean).join(' · ')}</div>}
       </div>
-      <a class="button" href={configLink(c, { tab: 'history', a: c.replaces ?? 0, b: after })}>
-        {t.diff}
-      </a>
-      {undo && (
+      {undo ? (
         <a class="button primary" href={configLink(c, undo)}>
           {undo.stop ? t.stop : t.back}
+        </a>
+      ) : (
+        <a class="button" href={diff}>
+          {t.diff}
         </a>
       )}
     </div>

@@ -11,8 +11,8 @@ import { configLink, serviceLink } from '../../lib/links'
 import { defaultGroup, href, usePlace } from '../../lib/router'
 import type { Message, Problem, ServiceName } from '../../lib/types.gen'
 import { mayWrite } from '../service/data'
-import { isLoss } from '../service/trouble'
-import { ChangedBefore } from './changed'
+import { isIncident } from '../service/trouble'
+import { ChangedBefore, suspectOf } from './changed'
 import { advice, titles } from './words'
 
 const t = messages({
@@ -38,7 +38,7 @@ function placeOf({ code, namespace, group = '', service, dataId }: Problem): str
     const tab = code === 'check-misconfigured' && 'settings'
     return serviceLink({ namespace: namespace ?? '', group, service }, { tab })
   }
-  if (code === 'no-instances' || isLoss({ code }) || code.startsWith('link-')) return href('services', { sort: 'failing' })
+  if (isIncident({ code }) || code.startsWith('link-')) return href('services', { sort: 'failing' })
   if (code === 'proposal-incomplete') return href('proposals', { ns: namespace, show: 'open' })
   if (code === 'history-quota') return href('configurations')
   if (code.endsWith('switch')) return href('settings', { tab: 'switches' })
@@ -139,6 +139,8 @@ function Row({ of: problem }: { of: Joined }) {
   const { name } = split(problem)
   const all = [problem, ...problem.others]
   const outage = all.some((p) => p.code === 'no-instances')
+  const incident = all.some(isIncident) // its sentence has the time
+  const dismissible = incident && !(linked && suspectOf(all))
   const remarks = [group !== defaultGroup && group, namespace !== place.namespace && label].filter(Boolean).join(' · ')
   return (
     <>
@@ -161,12 +163,12 @@ function Row({ of: problem }: { of: Joined }) {
           ))}
         </div>
         {problem.mutedUntil && <span class="muted">{t.muted(clock(problem.mutedUntil))}</span>}
-        {since && (
+        {since && !incident && (
           <span class="muted">
             <Time at={since} />
           </span>
         )}
-        {key && (outage || all.some(isLoss)) && mayWrite(key) && <Dismiss of={key} outage={outage} />}
+        {key && dismissible && mayWrite(key) && <Dismiss of={key} outage={outage} />}
         {!name && linked && (
           <a class="problem-link" href={placeOf(problem)}>
             {t.show}

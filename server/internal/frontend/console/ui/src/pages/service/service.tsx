@@ -20,7 +20,7 @@ import { Dialogs } from './dialogs'
 import { Instances } from './instances'
 import { EditButton, ServiceActions } from './settings'
 import { tabTitles, words } from './text'
-import { isLoss } from './trouble'
+import { isIncident } from './trouble'
 import './service.css'
 
 const Settings = lazy(() => import('./settingstab').then((m) => m.Settings))
@@ -93,7 +93,7 @@ export function ServicePage() {
     >
       <ProblemCards of={problems.filter((p) => !shownLive.includes(p.code))} />
       <div class="service-past">
-        <ServiceTimeline service={service} problem={problems.find((p) => p.code === 'no-instances' || isLoss(p))} />
+        <ServiceTimeline service={service} problem={problems.find(isIncident)} />
       </div>
       <div class="service-tabs">
         <Tabs

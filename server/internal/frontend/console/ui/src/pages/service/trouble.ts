@@ -11,6 +11,8 @@ const t = messages({
 /** Reports whether a problem is about instances that have ended, which the present numbers do not show. */
 export const isLoss = (p: { code: string }) => p.code === 'instances-lost' || p.code === 'instances-restarting'
 
+export const isIncident = (p: { code: string }) => p.code === 'no-instances' || isLoss(p)
+
 /** Returns the tone of the worst problem of a service. Notices have none. */
 export function alarmOf(problems: ServiceProblem[] | null | undefined) {
   const warnings = (problems ?? []).filter((p) => p.severity !== 'notice')

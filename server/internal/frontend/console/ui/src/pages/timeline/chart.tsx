@@ -11,6 +11,7 @@ const t = messages({
   title: ['Instances in traffic', '接收流量的实例'],
   now: ['now', '现在'],
   unobserved: ['Not observed', '无观测数据'],
+  band: ['Lowest to highest', '最低至最高'],
   count: [(n: string) => `${n} in traffic`, (n) => `${n} 个接收流量`],
   range: [(low: string, high: string) => ` (${low} to ${high})`, (low, high) => `（${low} 至 ${high}）`],
 })
@@ -22,6 +23,12 @@ export const minute = (at: number) =>
 
 const describe = ({ unobserved, low, high, last }: TimelineBucket) =>
   unobserved ? t.unobserved : t.count(number(last)) + (low < high ? t.range(number(low), number(high)) : '')
+
+export const Legend = () => (
+  <span class="legend">
+    <i class="band" /> {t.band} <i class="gap" /> {t.unobserved}
+  </span>
+)
 
 interface Props {
   of: Timeline

@@ -8,7 +8,7 @@ import { useQuery } from '../../lib/query'
 import { setParams, usePlace } from '../../lib/router'
 import { serviceTopic } from '../../lib/stream'
 import type { Problem, ServiceName } from '../../lib/types.gen'
-import { Chart, minute } from './chart'
+import { Chart, Legend, minute } from './chart'
 import { type Mark, marksOf } from './marks'
 import './timeline.css'
 
@@ -42,6 +42,7 @@ export function ServiceTimeline({ service, problem }: { service: ServiceName; pr
         <h2>
           {t.title} <span class="about">{t.about}</span>
         </h2>
+        <Legend />
         {configs.length > 0 && (
           <div class="listens">
             <span class="muted">{t.listens}</span>
