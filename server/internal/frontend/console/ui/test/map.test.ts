@@ -9,13 +9,14 @@ const id = (name: string) => idOf({ group: 'G', name })
 const names = (picture: Picture) => picture.boxes.map((b) => b.vertex.name)
 const times = (n: number, text: (k: number) => string) => Array.from({ length: n }, (_, k) => text(k))
 
-/** Chooses from chains such as "web>orders!", where ! is an outage, ? a warning and ~ a notice. A group is before a slash. */
+/** Chooses from chains such as "web>orders!", where ! is an outage, ? a loss, * another warning and ~ a notice. A group is before a slash. */
 function pictureOf(chains: string[], view?: View, drawn?: Set<string>): Picture {
   const vertices: Vertex[] = []
   const edges: Edge[] = []
   const problems = {
     '!': [{ code: 'no-instances', severity: 'warning' }],
     '?': [{ code: 'instances-lost', severity: 'warning' }],
+    '*': [{ code: 'unhealthy', severity: 'warning' }],
     '~': [{ code: 'instances-lost', severity: 'notice' }],
   }
   for (const chain of chains) {
@@ -30,13 +31,25 @@ function pictureOf(chains: string[], view?: View, drawn?: Set<string>): Picture 
   return choose(vertices, edges, view, drawn)
 }
 
-const large = [...times(196, (k) => `gateway>g${k % 9}/s${k}>s${(k * 7) % 196}`), 'gateway>web>checkout>orders!']
+const large = [...times(196, (k) => `gateway>g${k % 9}/s${k}>s${(k * 7) % 196}`), 'gateway>web>checkout>orders*']
 
-test('a large namespace shows a failure with its path, and counts the rest', () => {
-  const picture = pictureOf(['gateway>web>checkout>orders!', ...times(196, (k) => `gateway>g${k % 9}/s${k}`)])
-  assert.equal(picture.boxes.length + picture.folds.length, mostBoxes)
+test('a large namespace shows an incident with its direct callers, and counts the rest', () => {
+  const picture = pictureOf(['gateway>web>checkout>orders!', 'web>orders', ...times(196, (k) => `gateway>g${k % 9}/s${k}`)])
+  assert.deepEqual(names(picture), ['checkout', 'orders', 'web'])
   assert.equal(picture.boxes.length + picture.folds.reduce((sum, f) => sum + f.count, 0), 200)
-  const path = picture.arrows.filter((a) => a.alarm === 'bad').map((a) => a.to)
+  const arrows = ['checkout', 'web'].map((name) => ({ from: id(name), to: id('orders'), alarm: 'bad' }))
+  assert.deepEqual(picture.arrows, arrows)
+})
+
+test('an incident draws ten callers, and counts all', () => {
+  const { boxes, arrows } = pictureOf(times(54, (k) => `s${k}>auth!`))
+  assert.deepEqual([boxes.length, arrows.length, boxes[0]?.callers], [11, 10, 54])
+})
+
+test('a warning that is no incident leaves the map full, and shows its path', () => {
+  const picture = pictureOf(large)
+  assert.equal(picture.boxes.length + picture.folds.length, mostBoxes)
+  const path = picture.arrows.filter((a) => a.alarm).map((a) => a.to)
   assert.deepEqual(path, ['checkout', 'orders', 'web'].map(id))
 })
 

@@ -36,7 +36,9 @@ export function VertexBox({ of: box, link, callees }: { of: Box; link: string; c
       <Status tone={alarm ?? (worst ? 'info' : inTraffic ? 'good' : 'idle')}>
         <bdi>{shortened(name)}</bdi>
       </Status>{' '}
-      <small>{worst ? [trouble, left].filter(Boolean).join(' · ') : facts[1] || (service ? share : t.application)}</small>
+      <small>
+        {worst ? [trouble, left, facts[1]].filter(Boolean).join(' · ') : facts[1] || (service ? share : t.application)}
+      </small>
       {callees.length > 0 && <span class="hidden">{t.subscribes(callees.join(', '))}</span>}
     </a>
   )
@@ -44,6 +46,15 @@ export function VertexBox({ of: box, link, callees }: { of: Box; link: string; c
 
 /** Leaves out the package of a Dubbo interface, which would fill the box. */
 const shortened = (name: string) => name.replace(/^providers:(\w+\.)+(?=\w+:)/, '').replace(/:+$/, '')
+
+const ruler = document.createElement('canvas').getContext('2d')
+
+/** Returns the least width in pixels at which a box shows its whole name; see map.css. */
+export function widthOf({ vertex }: Box): number {
+  if (!ruler) return 0
+  ruler.font = `${alarmOf(vertex.problems) ? 700 : 400} 13px ${getComputedStyle(document.body).fontFamily}`
+  return 38 + ruler.measureText(shortened(vertex.name)).width
+}
 
 export function FoldBox({ of: { group, count, failing }, link }: { of: Fold; link?: string }) {
   const Tag = link ? 'a' : 'div'

@@ -1,9 +1,10 @@
 import type { Edge, Vertex } from '../../lib/types.gen'
-import { alarmOf } from '../service/trouble'
+import { alarmOf, isIncident } from '../service/trouble'
 
 export const mostBoxes = 40
 const mostFolds = 6
-const mostCallers = 10 // of a healthy service whose edges are drawn
+const mostCallers = 10 // of a service whose edges are drawn
+const fewBoxes = 12 // need no folding in an incident
 
 /** The colour of a failure, and of the paths into it. */
 export type Alarm = 'bad' | 'warn'
@@ -15,7 +16,7 @@ export interface Box {
   wanted: boolean
   /** The worst failure that it has, or reaches by subscriptions. */
   alarm?: Alarm
-  /** The number of its callers, if that stands in for their edges. */
+  /** The number of its callers, if not all their edges are drawn. */
   callers?: number
 }
 
@@ -36,6 +37,8 @@ export interface Picture {
   boxes: Box[]
   arrows: Arrow[]
   folds: Fold[]
+  /** It has only the failing services and their direct callers. */
+  incident: boolean
 }
 
 /** What the user asks for: the vertex with an id, a part of a name, or a group. The first one that is set applies. */
@@ -55,6 +58,7 @@ interface Item extends Box {
 /**
  * Chooses at most mostBoxes boxes and folds. Without a view these are the services with problems, their callers by
  * distance, and then the most used. With one, they are what it asks for, and its callers and callees by distance.
+ * Without a view, an incident leaves only the failing services and their direct callers.
  * Among equally urgent ones, those that are drawn already keep their boxes.
  */
 export function choose(vertices: Vertex[], edges: Edge[], view: View = {}, drawn = new Set<string>()): Picture {
@@ -78,13 +82,17 @@ export function choose(vertices: Vertex[], edges: Edge[], view: View = {}, drawn
         use(b) - use(a) ||
         (a.id < b.id ? -1 : 1),
     )
+  const asked = view.focus || view.find || view.group
+  const failing = items.filter((i) => alarmOf(i.vertex.problems))
+  const incident = !asked && items.length > fewBoxes && failing.some((i) => alarmOf(i.vertex.problems?.filter(isIncident)))
   let tiers: Item[][]
-  if (view.focus || view.find || view.group) {
+  if (asked) {
     const wanted = items.filter((i) => i.wanted)
     const [up, down] = [byDistance(wanted, callers), byDistance(wanted, (i) => i.below)]
     tiers = (up.length > down.length ? up : down).map((_, n) => [...(up[n] ?? []), ...(down[n] ?? [])])
+  } else if (incident) {
+    tiers = [failing, failing.flatMap((i) => ranked(i.above).slice(0, mostCallers))]
   } else {
-    const failing = items.filter((i) => alarmOf(i.vertex.problems))
     tiers = [...byDistance(failing, callers), items]
   }
   const candidates = [...new Set(tiers.flatMap(ranked))]
@@ -94,17 +102,20 @@ export function choose(vertices: Vertex[], edges: Edge[], view: View = {}, drawn
   while (chosen.size + foldsBeside(chosen).length > mostBoxes) chosen.delete(candidates[chosen.size - 1] as Item)
 
   const sorted = [...chosen].sort((a, b) => (a.id < b.id ? -1 : 1))
+  const targets = incident ? sorted.filter((i) => failing.includes(i)) : sorted
   return {
     boxes: sorted.map((i) => {
       const { above, below, ...box } = i
-      return isHub(i) ? { ...box, callers: above.length } : box
+      const counted = isHub(i) || (failing.includes(i) && above.some((caller) => !chosen.has(caller)))
+      return counted ? { ...box, callers: above.length } : box
     }),
-    arrows: sorted.flatMap((to) =>
+    arrows: targets.flatMap((to) =>
       sorted
         .filter((from) => to.above.includes(from) && (!isHub(to) || from.id === view.focus))
         .map((from) => ({ from: from.id, to: to.id, alarm: to.alarm })),
     ),
     folds: foldsBeside(chosen),
+    incident,
   }
 }
 

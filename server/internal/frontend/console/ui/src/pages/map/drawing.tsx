@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { classes } from '../../kit/button'
+import { widthOf } from './boxes'
 import type { Arrow, Box, Picture } from './choose'
 import { keyOf, type Layout, type Spot } from './layout'
 
@@ -30,8 +31,8 @@ export function Drawing({ picture, layout, children }: Props) {
   }, [layout, space])
 
   const { spots, lanes, columns, height } = layout
-  const wanted = 80 + 7.5 * Math.max(12, ...picture.boxes.map((b) => b.vertex.name.length)) // for the longest name
-  const width = clamp(136, Math.min(wanted, space / (columns * 1.25 - 0.25)), 260)
+  const least = clamp(136, Math.max(...picture.boxes.filter((b) => spots.has(b.id)).map(widthOf)), 320)
+  const width = clamp(least, space / (columns * 1.25 - 0.25), least + 72) // with room for the count
   const pitch = width + clamp(28, (space - columns * width) / Math.max(1, columns - 1), 140)
   const whole = Math.floor((columns - 1) * pitch + width)
 

@@ -2,6 +2,7 @@ import { useMemo, useRef } from 'preact/hooks'
 import { Text } from '../../kit/display'
 import { Search } from '../../kit/form'
 import { Card } from '../../kit/layout'
+import { NamespaceBadge } from '../../kit/namespace'
 import { Await, Empty } from '../../kit/notice'
 import { messages } from '../../lib/i18n'
 import { serviceLink } from '../../lib/links'
@@ -53,7 +54,7 @@ export function NamespaceMap({ around, problems }: Props) {
       flush
       title={
         <>
-          {t.title}{' '}
+          {t.title} <NamespaceBadge id={namespace} />{' '}
           <span class="map-about">
             {t.about} {query.data?.truncated && t.truncated}
           </span>
@@ -82,7 +83,7 @@ export function NamespaceMap({ around, problems }: Props) {
   )
 }
 
-/** Keeps the layout until the view changes or a box has no spot, so that boxes stay where they are. */
+/** Keeps the layout until the view changes, an incident begins or ends, or a box has no spot, so that boxes stay where they are. */
 function usePicture({ vertices, edges }: Graph, problems: Problem[], view: View): { picture: Picture; layout: Layout } {
   const key = JSON.stringify(view)
   const last = useRef<{ key: string; picture: Picture; layout: Layout } | undefined>(undefined)
@@ -94,7 +95,7 @@ function usePicture({ vertices, edges }: Graph, problems: Problem[], view: View)
       view,
       new Set(kept?.picture.boxes.map((b) => b.id)),
     )
-    const fits = kept && placed(picture).every((b) => kept.layout.spots.has(b.id))
+    const fits = kept?.picture.incident === picture.incident && placed(picture).every((b) => kept.layout.spots.has(b.id))
     last.current = { key, picture, layout: fits ? kept.layout : arrange(picture) }
     return last.current
   }, [vertices, edges, key, JSON.stringify(problems)])
