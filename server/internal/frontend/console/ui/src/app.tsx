@@ -4,8 +4,9 @@ import './style/display.css'
 import './style/layout.css'
 import './style/table.css'
 import './shell/shell.css'
-import { render } from 'preact'
+import { options, render } from 'preact'
 import { offlineSince, writes } from './lib/api'
+import { escapeOf } from './lib/escape'
 import { bind } from './lib/keys'
 import { go, place } from './lib/router'
 import { loginEnded, session } from './lib/session'
@@ -32,5 +33,10 @@ place.watch(() => place.get().params.has('login') && refresh())
 document.addEventListener('visibilitychange', () => document.hidden || refresh())
 addEventListener('focus', refresh)
 writes.watch(() => loginEnded.get() && refresh())
+
+// Every text node passes this hook, so no name or note can reverse the sentence around it.
+options.vnode = (node: { props: unknown }) => {
+  if (typeof node.props === 'string') node.props = node.props.replace(/\p{Bidi_Control}/gu, escapeOf)
+}
 
 render(<Shell />, document.body)
