@@ -75,3 +75,17 @@ func TestGray_DraftKeepsItsAudience_AndAShareWidens(t *testing.T) {
 	b.click("Review changes")
 	b.sees("Publish new.yaml to public", "Group PAY")
 }
+
+func TestGray_PromotionWithALongDiff_FitsTheScreen(t *testing.T) {
+	t.Parallel()
+	n := integration.StartNode(t)
+	storeConfig(t, n, "orders.yaml", "pool: 16", nil)
+	storeConfig(t, n, "orders.yaml", strings.Repeat("# gray\n", 80), nil, integration.WithHeader("betaIps", "127.0.1.1"))
+	storeConfig(t, n, "orders.yaml", "pool: 32", nil)
+	b := open(t, n, ordersPage+"&tab=gray")
+	b.click("Promote…")
+	b.sees("The main content changed")
+	b.editorHas("# gray")
+	b.shoot("gray-promote")
+	require.Zero(t, eval[int](b, "probe.scope().scrollHeight - probe.scope().clientHeight"))
+}
