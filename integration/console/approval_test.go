@@ -70,16 +70,24 @@ func TestApproval_OneProposes_AnotherApproves(t *testing.T) {
 	require.False(t, dev.offers("Approve"))
 	require.Equal(t, "pool: 16", storedConfig(t, n, "", "orders.yaml"))
 
+	proposal := eval[string](dev, "location.href.split('?')[0]")
+	dev.visit(ordersPage)
+	dev.sees("Proposal by writer", "is waiting: larger pool")
+	dev.shoot("approval-waiting")
+
 	lead := newTab(t, dev.base)
-	lead.do(chromedp.Navigate(eval[string](dev, "location.href.split('?')[0]")))
+	lead.do(chromedp.Navigate(proposal))
 	lead.logIn("lead", password)
-	lead.sees("1 to approve", "-pool: 16", "+pool: 160")
+	lead.sees("1 to approve", "Side by side")
+	lead.editorHas("pool: 16\n", "pool: 160")
 	lead.check("approval-review")
 	require.LessOrEqual(t, lead.clicks(func() {
 		lead.click("Approve")
 		lead.sees("Version 2 is published")
 	}), 2)
 	lead.lacks("1 to approve")
+	dev.sees("Version 2 by")
+	dev.lacks("is waiting")
 	require.Equal(t, "pool: 160", storedConfig(t, n, "", "orders.yaml"))
 
 	// These are the links of Roll back on a problem. Only the first rollback needs no approval.
@@ -93,10 +101,16 @@ func TestApproval_OneProposes_AnotherApproves(t *testing.T) {
 
 	lead.click("1 to approve")
 	lead.click("it was not the pool")
-	lead.sees("+pool: 160")
+	lead.editorHas("pool: 160")
 	lead.click("Reject…")
 	lead.fill("Reason", "it was")
 	lead.click("Reject")
+	lead.lacks("Reject…")
+	lead.until("the page has the focus", func() bool { return eval[bool](lead, "!!document.activeElement.closest('main')") })
+	dev.sees("State Rejected")
+	dev.visit(ordersPage)
+	dev.sees("was rejected: it was")
+	dev.click("Show the proposal")
 	dev.sees("State Rejected")
 	dev.click("Reopen as a draft")
 	dev.sees("Not published")
@@ -105,14 +119,19 @@ func TestApproval_OneProposes_AnotherApproves(t *testing.T) {
 	// A plan is proposed as a whole, and an emergency needs a reason.
 	lead.visit("configurations")
 	lead.click("Import…")
-	wrapping := "# a comment" + strings.Repeat(" ", 300) + "+auth: true"
-	lead.chooseZip(map[string]string{"SHOP/a.txt": "user\u202e\u200b", "SHOP/b.txt": "b", "SHOP/c.txt": wrapping})
+	wrapping := "# a comment" + strings.Repeat(" ", 300) + "+auth: true\u202e\u200b\u3164"
+	lead.chooseZip(map[string]string{"SHOP/a.txt": "a", "SHOP/b.txt": "b", "SHOP/c.txt": wrapping})
 	lead.sees("SHOP/c.txt", "This change needs approval")
-	lead.fill("Note for the history", "three files")
-	lead.click("Propose")
-	lead.sees(`+user\u202e\u200b`, "SHOP/b.txt")
-	require.Empty(t, storedConfig(t, n, "", "b.txt"))
+	lead.click("css=tr:last-child .planned-toggle")
+	lead.sees(`+auth: true\u202e\u200b\u3164`)
 	require.Equal(t, 1, eval[int](lead, rowsAtTheMargin), "the rest of a wrapped line looks like a line")
+	lead.fill("Note for the history", "three\u202e files"+strings.Repeat(" and more", 20))
+	lead.click("Propose")
+	lead.sees("State Open", "SHOP/b.txt")
+	eval[bool](lead, "scrollTo(0, document.body.scrollHeight), true")
+	lead.editorHas(`+auth: true\u202e\u200b\u3164`)
+	lead.shoot("approval-plan")
+	require.Empty(t, storedConfig(t, n, "", "b.txt"))
 	lead.click("Approve in an emergency…")
 	lead.fill("Reason", "nobody is awake")
 	lead.click("Approve")
@@ -120,4 +139,12 @@ func TestApproval_OneProposes_AnotherApproves(t *testing.T) {
 	require.Equal(t, "b", storedConfig(t, n, "", "b.txt"))
 	admin.visit("settings?tab=audit")
 	admin.sees("Proposal approved", "Emergency: nobody is awake")
+	admin.visit("proposals")
+	admin.sees("Waiting for me", `three\u202e files`)
+	require.Equal(t, 1, eval[int](admin, "probe.lines('Emergency')"))
+
+	// A narrow screen also shows the invisible characters of a removed line.
+	admin.resize(390, 800)
+	admin.visit("configuration?group=SHOP&id=c.txt&tab=history&a=1&b=0")
+	admin.editorHas(`true\u202e\u200b`)
 }

@@ -40,7 +40,7 @@ const theme = EditorView.theme({
   '.cm-gutters': { border: 'none', background: 'var(--sunken)', color: 'var(--muted)' },
   '.cm-lineNumbers .cm-gutterElement': { minWidth: '2.25rem', padding: '0 0.5rem' },
   '.cm-activeLineGutter': { background: 'none', color: 'var(--text)' },
-  '.cm-specialChar': { color: 'var(--bad)' },
+  '.cm-specialChar': { color: 'var(--bad)', outline: '1px solid' },
   '.cm-panels': { zIndex: 1, borderColor: 'var(--line)', background: 'var(--sunken)', color: 'var(--text)' },
   '.cm-textfield, .cm-button, .cm-button:active, .cm-deletedChunk .cm-chunkButtons button': control,
   '.cm-panel.cm-search label': {

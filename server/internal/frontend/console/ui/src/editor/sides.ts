@@ -1,5 +1,5 @@
 import { MergeView } from '@codemirror/merge'
-import { EditorView, highlightSpecialChars, lineNumbers } from '@codemirror/view'
+import { EditorView, lineNumbers } from '@codemirror/view'
 import { diffConfig, plain } from './bytes'
 import { look } from './look'
 import { type Options, settingsOf } from './view'
@@ -10,13 +10,7 @@ export function mountSides(host: HTMLElement, first: Options) {
   const create = (options: Options) => {
     const side = (text: string, sign: string) => ({
       doc: plain(text),
-      extensions: [
-        settingsOf({ ...options, label: `${options.label} ${sign}` }),
-        look,
-        lineNumbers(),
-        highlightSpecialChars(),
-        EditorView.lineWrapping,
-      ],
+      extensions: [settingsOf({ ...options, label: `${options.label} ${sign}` }), look, lineNumbers(), EditorView.lineWrapping],
     })
     const [a, b] = [side(options.original ?? '', '−'), side(options.content, '+')]
     const view = new MergeView({ a, b, root, parent: root, diffConfig, gutter: false, collapseUnchanged: {} })

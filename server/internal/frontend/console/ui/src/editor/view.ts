@@ -11,6 +11,7 @@ import {
   lineNumbers,
   type ViewUpdate,
 } from '@codemirror/view'
+import { escapeOf, invisible } from '../lib/escape'
 import { diffConfig, inFormOf, plain } from './bytes'
 import { languages, look } from './look'
 import type { Clashes } from './merge'
@@ -29,7 +30,18 @@ export interface Options {
   problem?: { line?: number; column?: number; message?: string }
 }
 
+/** A diff shows each invisible character as an escape. */
+const escapes = {
+  specialChars: invisible,
+  render: (code: number) =>
+    Object.assign(document.createElement('span'), {
+      className: 'cm-specialChar',
+      textContent: escapeOf(String.fromCodePoint(code)),
+    }),
+}
+
 export const settingsOf = (options: Options) => [
+  highlightSpecialChars(options.original === undefined ? {} : escapes),
   languages.get(options.type) ?? [],
   EditorState.readOnly.of(!options.onChange),
   EditorState.phrases.of(options.phrases),
@@ -62,7 +74,6 @@ export function mount(host: HTMLElement, first: Options) {
         look,
         lineNumbers(),
         highlightActiveLineGutter(),
-        highlightSpecialChars(),
         history(),
         search({ top: true }),
         EditorView.lineWrapping,

@@ -18,6 +18,7 @@ import { Delivery, type Published, Reach, useDelivery } from './delivery'
 import { Listeners } from './listeners'
 import { author, changesOf, type Name, readLive, type Subject, type Version, words } from './model'
 import { NameFields, validName } from './name'
+import { Proposed } from './proposed'
 
 const t = messages({
   list: ['Configurations', '配置'],
@@ -125,6 +126,7 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
       }
     >
       <ProblemCards of={problems} />
+      {!creating && known && <Proposed {...subject} />}
       {creating ? (
         <NameFields typed={typed} name={name} taken={!!live.number} onChange={setTyped} />
       ) : (

@@ -1,6 +1,7 @@
 import { Facts, Text } from '../../kit/display'
 import { Chips } from '../../kit/form'
 import { atom, preference, useAtom } from '../../lib/atom'
+import { invisible } from '../../lib/escape'
 import { messages } from '../../lib/i18n'
 import { Source } from './code'
 import { differing, formatOf, type Version, words } from './model'
@@ -36,9 +37,10 @@ export const formOf = (content: string) =>
 /** The differences between two contents. */
 export function Diff({ before, after, type, names }: { before: string; after: string; type: string; names?: Names }) {
   const chosen = useAtom(layout)
-  const roomy = useAtom(wide) && !!before && !!after
-  const sides = roomy && chosen === 'sides'
   const visible = (content: string) => content.replace(marks.BOM, '').replace(/\r\n?/g, '\n')
+  const hides = visible(before).search(invisible) >= 0 // the inline layout has no escapes in removed lines
+  const roomy = useAtom(wide) && !!before && !!after && !hides
+  const sides = hides || (roomy && chosen === 'sides')
   const [from, to] = [formOf(before), formOf(after)]
   if (before === after) return <p class="muted">{t.same}</p>
   return (
@@ -57,7 +59,7 @@ export function Diff({ before, after, type, names }: { before: string; after: st
           <Source label={t.label} original={before} content={after} type={type} sides={sides} />
         </div>
       )}
-      {before && after && from !== to && <Change from={from} to={to} />}
+      {(before || to !== 'LF') && after && from !== to && <Change from={from} to={to} />}
     </>
   )
 }

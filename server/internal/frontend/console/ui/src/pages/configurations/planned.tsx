@@ -1,4 +1,5 @@
 import { Icon } from '../../kit/icon'
+import { escapeOf, invisible } from '../../lib/escape'
 import { number, plural } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
 import type { ConfigDiff, ImportedConfig } from '../../lib/types.gen'
@@ -45,15 +46,8 @@ export function PlannedSummary({ of, open, onToggle }: { of: Partial<ImportedCon
   )
 }
 
-// Control, format and direction characters, others without a width, and unusual spaces.
-const invisible = /((?![\t\n ])[\p{Cc}\p{Cf}\p{Z}\p{Default_Ignorable_Code_Point}])/u
-
-function escapeOf(character: string) {
-  const hex = (character.codePointAt(0) ?? 0).toString(16).padStart(4, '0')
-  return character === '\r' ? '\\r' : hex.length > 4 ? `\\u{${hex}}` : `\\u${hex}`
-}
-
-const escaped = (text: string) =>
+/** Marks the characters that would hide a part of a text under review. */
+export const escaped = (text: string) =>
   text.split(invisible).map((part, n) =>
     n % 2 ? (
       <mark class="escape" key={n}>
@@ -64,16 +58,13 @@ const escaped = (text: string) =>
     ),
   )
 
-/** A text under review. Characters that would hide or reorder a part of it are shown as escapes. */
-export const Visible = ({ text }: { text: string }) => <bdi class="text">{escaped(text)}</bdi>
-
 export function PlannedDiff({ of }: { of: ConfigDiff }) {
   const lines = (of.content ?? '').split('\n').slice(2, -1) // the first two name the files
   return (
     <div class="planned">
       {of.attributes?.map((a) => (
-        <div key={a.name}>
-          <Visible text={`${translate(attributes, a.name)}: ${a.from || '–'} → ${a.to || '–'}`} />
+        <div key={a.name} class="text">
+          {escaped(`${translate(attributes, a.name)}: ${a.from || '–'} → ${a.to || '–'}`)}
         </div>
       ))}
       {lines.length > 0 && (

@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { Button } from '../../kit/button'
 import { Badge, Facts, Text } from '../../kit/display'
 import { Card } from '../../kit/layout'
@@ -9,10 +9,11 @@ import { messages, translate } from '../../lib/i18n'
 import { configLink } from '../../lib/links'
 import type { ConfigRule, Proposal, ProposedChange } from '../../lib/types.gen'
 import { Delivery, useDelivery } from '../configuration/delivery'
-import { words as configWords } from '../configuration/model'
+import { Diff } from '../configuration/diff'
+import { words as configWords, formatOf } from '../configuration/model'
 import { ruleKinds, ruleText } from '../configuration/rule'
 import { reachOf } from '../configuration/step'
-import { PlannedDiff, Visible } from '../configurations/planned'
+import { escaped, PlannedDiff } from '../configurations/planned'
 import { keyOf } from '../configurations/shared'
 import { mayReopen, nameOf, reopen } from './changes'
 import { words } from './state'
@@ -82,11 +83,8 @@ export function Change({ proposal, of: c, approvedAt }: Props) {
       {(rules || c.gray) && (
         <Facts
           of={[
-            !!rules && [t.rule, <Visible key="rules" text={rules} />],
-            c.gray && [
-              c.gray.ended ? t.end : t.stay,
-              <Visible key="gray" text={c.gray.names?.join(', ') ?? number(c.gray.count)} />,
-            ],
+            !!rules && [t.rule, escaped(rules)],
+            c.gray && [c.gray.ended ? t.end : t.stay, escaped(c.gray.names?.join(', ') ?? number(c.gray.count))],
           ]}
         />
       )}
@@ -96,10 +94,23 @@ export function Change({ proposal, of: c, approvedAt }: Props) {
         </Notice>
       )}
       {c.diff?.truncated && <Notice tone="warn" title={t.dropped} />}
-      {(c.diff?.content || c.diff?.attributes) && <PlannedDiff of={{ ...c.diff, truncated: false }} />}
+      {c.diff?.attributes && <PlannedDiff of={{ attributes: c.diff.attributes }} />}
+      {c.diff?.content && <ContentDiff of={c} />}
       {!c.diff?.content && !c.encrypted && <p class="muted">{c.diff ? t.same : t.unreadable}</p>}
     </Card>
   )
+}
+
+/** The diff that the author saw. A proposal can have 500, so each gets its editor when it nears the screen. */
+function ContentDiff({ of: { dataId, previous = '', content = '' } }: { of: ProposedChange }) {
+  const space = useRef<HTMLDivElement>(null)
+  const [near, setNear] = useState(false)
+  useEffect(() => {
+    const observer = new IntersectionObserver((all) => all.some((e) => e.isIntersecting) && setNear(true), { rootMargin: '100%' })
+    if (space.current) observer.observe(space.current)
+    return () => observer.disconnect()
+  }, [])
+  return near ? <Diff before={previous} after={content} type={formatOf({ dataId })} /> : <div ref={space} class="diff-space" />
 }
 
 function Delivered({ of: c, startedAt }: { of: ProposedChange; startedAt: number }) {

@@ -5,7 +5,7 @@ import type { Proposal, ProposedChange } from '../../lib/types.gen'
 import { openDraft, slotOf } from '../configuration/draft'
 import { ifAbsent, type Name, type Version } from '../configuration/model'
 import { typedOf } from '../configuration/rule'
-import { keyOf, mayWrite } from '../configurations/shared'
+import { mayWrite } from '../configurations/shared'
 
 /** The numbers of listeners lack those of the missing nodes. */
 type Changes = { items: ProposedChange[]; missing?: string[] }
@@ -32,9 +32,9 @@ export const mayReopen = (p: Proposal, c: ProposedChange) =>
 const fields: Record<string, string> = { appName: 'app', desc: 'description', configTags: 'tags' }
 
 /** Opens a change in the editor. The draft starts from the version that its author saw, so newer ones can be merged. */
-export async function reopen({ id, note }: Proposal, change: ProposedChange) {
+export async function reopen({ note }: Proposal, change: ProposedChange) {
   const name = nameOf(change)
-  const { content, previous } = (await readChanges({ id, contents: true })).items.find((c) => keyOf(c) === keyOf(change)) ?? {}
+  const { content, previous } = change
   const dropped = { number: change.seen, content: previous, release: change.previousRule && change.release }
   const base: Version = change.seen ? await call('GET config', { ...name, number: change.seen }).catch(ifAbsent(dropped)) : {}
   const attributes = change.diff?.attributes?.map((a) => [fields[a.name] ?? a.name, a.to]) ?? []

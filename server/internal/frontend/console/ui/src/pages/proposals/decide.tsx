@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { Button } from '../../kit/button'
 import { FormDialog } from '../../kit/dialog'
 import { Text } from '../../kit/display'
@@ -78,6 +78,10 @@ export function Decide({ of: p, changes, onApproved }: Props) {
   const role = roleName(p.approvers)
   const hint = emergency ? t.waits(role) : p.mayApprove ? t.publishes(p.size - p.written) : t.needs(role)
   const undecided = p.state !== 'rejected' && p.written < p.size
+  // A decision removes the button that had the focus.
+  useEffect(() => {
+    if (document.activeElement === document.body) document.querySelector('main')?.focus({ preventScroll: true })
+  }, [undecided, open])
   return (
     <>
       {(undecided || atOnce.failure) && (

@@ -70,7 +70,7 @@ export function ProposalsPage() {
                   { title: t.note, cell: (p) => <Text>{p.note}</Text> },
                   waiting && { title: common.namespace, kind: 'fit', cell: (p) => <NamespaceBadge id={p.namespace} /> },
                   { title: t.configurations, cell: (p) => <Text>{namesOf(p)}</Text> },
-                  { title: common.state, cell: (p) => <State of={p} /> },
+                  { title: common.state, kind: 'fit', cell: (p) => <State of={p} /> },
                   { title: words.author, kind: 'fit', cell: (p) => <Text>{actorText(p.author)}</Text> },
                   { title: common.time, kind: 'fit', cell: (p) => <Time at={p.created} /> },
                   { title: 'ID', kind: 'fit', phone: 'hide', cell: (p) => <Text mono>{p.id}</Text> },

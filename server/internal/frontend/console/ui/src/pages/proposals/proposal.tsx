@@ -15,7 +15,6 @@ import { href, redirect, usePlace } from '../../lib/router'
 import { may } from '../../lib/session'
 import type { Decision, Proposal } from '../../lib/types.gen'
 import { words as configWords } from '../configuration/model'
-import { Visible } from '../configurations/planned'
 import { keyOf } from '../configurations/shared'
 import { Change } from './change'
 import { readChanges } from './changes'
@@ -68,7 +67,7 @@ function Review({ of: p }: { of: Proposal }) {
   const [approvedAt, setApprovedAt] = useState<number>()
   // The diffs never change, so they are read and rendered again only with the state.
   const state = JSON.stringify([p.state, p.written, p.outdated])
-  const changes = useLoad(state, (signal) => readChanges({ id: p.id }, signal), { keep: true })
+  const changes = useLoad(state, (signal) => readChanges({ id: p.id, contents: true }, signal), { keep: true })
   const cards = useMemo(
     () =>
       changes.data?.items.map((c) => (
@@ -81,7 +80,12 @@ function Review({ of: p }: { of: Proposal }) {
       <Card>
         <Facts
           of={[
-            [configWords.note, <Visible key="note" text={p.note} />],
+            [
+              configWords.note,
+              <Text key="note" whole>
+                {p.note}
+              </Text>,
+            ],
             [common.state, <State key="state" of={p} />],
             [common.namespace, <NamespaceBadge key="namespace" id={p.namespace} />],
             p.size > 1 && [t.changes, p.size],
@@ -105,7 +109,7 @@ function Review({ of: p }: { of: Proposal }) {
 function Signed({ by, time, reason }: Decision) {
   return (
     <span>
-      <Text whole>{actorText(by)}</Text> · <Time at={time} as="clock" /> {reason && <Visible text={`· ${reason}`} />}
+      <Text whole>{actorText(by)}</Text> · <Time at={time} as="clock" /> {reason && <Text whole>{`· ${reason}`}</Text>}
     </span>
   )
 }
