@@ -18,7 +18,7 @@ func TestScreenshotsOfTheDemo(t *testing.T) {
 
 	d.RequirePaste(t, d.Suggestions[2][0])
 	b.visit("overview")
-	b.sees("Changed before: demo-orders.yaml version 2", "Sent to 3 of 3 lost")
-	b.saveImage(filepath.Join(folder, "demo.png"), look{"en", "light", 1100}, 620)
-	b.saveImage(filepath.Join(folder, "demo.zh.png"), look{"zh", "light", 1100}, 578)
+	b.sees("Changed before: demo-orders.yaml version 2", "Roll back…", "orders No instances")
+	b.saveImage(filepath.Join(folder, "demo.png"), look{"en", "light", 1100}, 558)
+	b.saveImage(filepath.Join(folder, "demo.zh.png"), look{"zh", "light", 1100}, 538)
 }

@@ -164,8 +164,8 @@ func shootIncident(t *testing.T, folder string) {
 
 	b.visit("overview")
 	b.sees("Changed before", "3 lost · 1 left")
-	b.saveImage(filepath.Join(folder, "console-overview.png"), look{"en", "light", 1100}, 732)
+	b.saveImage(filepath.Join(folder, "console-overview.png"), look{"en", "light", 1100}, 596)
 	b.visit("service?name=orders")
 	b.sees("Changed before", "Listens to")
-	b.saveImage(filepath.Join(folder, "incident.png"), look{"en", "light", 1100}, 624)
+	b.saveImage(filepath.Join(folder, "incident.png"), look{"en", "light", 1100}, 548)
 }

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-P2Y3Q2LZ.js";import"./chunk-PLGTPX3D.js";import"./chunk-JHHQNNTC.js";import"./chunk-5QEWRWHE.js";import"./chunk-BT2AWGAO.js";import"./chunk-ZMMAQXWJ.js";import"./chunk-7ORXQEYH.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
