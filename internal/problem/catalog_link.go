@@ -40,8 +40,8 @@ var (
 	})
 	LinkPersistent = define(Kind{
 		Name: "link-persistent", Code: "link-incomplete", Notice: true, Log: "a persistent service is left out",
-		Text: "the link[ at {link}] leaves it out, because it has persistent instances",
-		Fix:  "copy them with `rollcall migrate`",
+		Text: "the link[ at {link}] copies no persistent instances, and those[ of {name}] differ between the sides",
+		Fix:  "run `rollcall migrate` and apply the fixes that it prints; `rollcall link --check` lists the differences",
 	})
 	LinkConfigChanged = define(Kind{
 		Name: "link-config-changed", Code: "link-incomplete", Log: "a configuration is not followed",
