@@ -150,7 +150,9 @@ func (t *Tracker) removedLocked(s *service, c *change, at time.Time) {
 	} else if !d.isCrash() {
 		return
 	}
-	if t.departures < limit && t.wasServing(c) {
+	// The history that a starting node has copied can have a removal that the node applies only later.
+	known := s.last(func(o *departure) bool { return o.Open && o.Instance == d.Instance }) != nil
+	if !known && t.departures < limit && t.wasServing(c) {
 		s.depart(d)
 		t.departures++
 		t.departed[c.Service], t.unmatched[c.Service], s.matchAt = s, s, c.at

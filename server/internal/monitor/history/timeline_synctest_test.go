@@ -197,3 +197,18 @@ func TestTimeline_OfTenThousandChangingServicesTakes30MB(t *testing.T) {
 	require.Less(t, size, 30<<20)
 	require.Len(t, all[named("0")].Timeline.Day, 96)
 }
+
+// A starting node can apply a removal after the peer whose history it has copied.
+func TestTracker_ARemovalThatTheCopyHas_CountsOnce(t *testing.T) {
+	run(t, func(t *testing.T, f *fixture) {
+		n1 := f.start("n1")
+		f.register(1, 2, 3)
+		f.crash(1, 2)
+		pass(time.Second)
+		f.ephemeral.SetSource(consistency.SourceDisk)
+		f.register(1, 2)
+		f.ephemeral.SetSource(consistency.SourceLive)
+		f.crash(1, 2)
+		require.Equal(t, 2, n1.State(orders()).Missing)
+	})
+}
