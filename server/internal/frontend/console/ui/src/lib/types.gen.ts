@@ -594,6 +594,7 @@ export interface ConfigReleaseChange {
   dryRun?: boolean
   propose?: boolean
   force?: boolean
+  extends?: number
 }
 
 export interface ConfigReleaseChanged {

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-SDOT6WFU.js";import"./chunk-OFY7JSGN.js";import"./chunk-37LSW2YG.js";import"./chunk-L2AK7L6J.js";import"./chunk-4CIH4ELG.js";import"./chunk-3KZ3N4QK.js";import"./chunk-WCV6ZNDM.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
