@@ -2,6 +2,7 @@ package server
 
 import (
 	"log/slog"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -29,6 +30,8 @@ func TestOverview_NamesAnAddressToJoin_UntilTwoVotersHaveFormedACluster(t *testi
 		problemtest.AwaitEnd(t, status, "join-refused")
 		require.Equal(t, api.SeverityWarning, problemtest.Await(t, status, "two-voters").Severity)
 		wait(t, func() bool { return status().Safe })
+		start("n3", "127.0.1.3")
+		problemtest.AwaitEnd(t, status, "two-voters")
 	})
 }
 
@@ -37,14 +40,17 @@ func TestOverview_NamesAGRPCPort_OnlyIfTheHTTPPortAnswers(t *testing.T) {
 		open := runNode(t, nodeConfig(t)).HTTPAddr()
 		const closed = "127.0.0.1:1"
 		log, status := problemtest.Part()
+		var stopping atomic.Bool
 		go watchGRPCPorts(t.Context(), log, func() []api.NodeState {
 			return []api.NodeState{
 				{Name: "sound", Ready: true, Address: open, GRPCAddress: open},
 				{Name: "hidden", Ready: true, Address: closed, GRPCAddress: closed},
-				{Name: "blocked", Ready: true, Address: open, GRPCAddress: closed},
+				{Name: "blocked", Ready: !stopping.Load(), Address: open, GRPCAddress: closed},
 			}
 		})
 		require.Equal(t, "blocked", problemtest.Await(t, status, "port-blocked").Node)
 		require.Len(t, status().Problems, 1)
+		stopping.Store(true)
+		problemtest.AwaitEnd(t, status, "port-blocked")
 	})
 }
