@@ -1,4 +1,4 @@
-# Alert rules for Prometheus; docs/operate/monitoring.md has the remedies.
+# Alert rules for Prometheus; docs/operate/monitoring.md explains them.
 # Each cluster needs a job of its own whose name begins with "rollcall". The Helm chart
 # replaces the job matcher, so every selector must spell it in the same way. It also replaces the
 # number of voters in RollcallTargetsMissing with its replicas.

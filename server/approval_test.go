@@ -303,17 +303,17 @@ func TestRelease_AShare_ReplacesNoContentOfAnotherAuthorUnlessConfirmed(t *testi
 	t.Parallel()
 	g, _ := startGuardedNode(t, authEnforce, nil)
 	anna, ben := g.admin, g.addUser(t, "ben", access.RoleAdmin)
-	for _, step := range []struct{ token, fields, want string }{
+	for n, step := range []struct{ token, fields, want string }{
 		{anna, `"content":"a","extends":0`, "^200 "},
 		{anna, `"content":"b","extends":1`, "^200 "},
 		{ben, `"content":"b","extends":2`, "^200 "},
-		{ben, `"content":"c","extends":2`, "^409 .*by root.*--if-number 2"},
+		{ben, `"content":"c","extends":3`, "^409 .*by root.*--if-number 3"},
 		{anna, `"content":"c","extends":1`, "^409 "},
-		{ben, `"content":"c","extends":2,"ifNumber":2`, "^200 "},
+		{ben, `"content":"c","extends":3,"ifNumber":3`, "^200 "},
 	} {
 		require.Regexp(t, step.want, g.send(t, step.token, attempt{
 			method: http.MethodPut, target: "/rollcall/v1/config/release?dataId=a", contentType: "application/json",
-			body: `{"rule":{"addresses":"127.0.0.9"},` + step.fields + "}",
+			body: fmt.Sprintf(`{"rule":{"addresses":"127.0.1.%d"},%s}`, n, step.fields),
 		}), step.fields)
 	}
 }

@@ -86,7 +86,7 @@ production() {
 # docs/operate/cluster.md tests. The script still validates and installs the files, and waits for the cluster.
 restart_together() {
   sed -i -e 's/^  if running; then$/  if false; then # together/' \
-    -e 's/^for host; do send "$step"; done$/all=; for host; do send "$step" \& all="$all $!"; done; for p in $all; do wait $p; done # together/' \
+    -e 's/^for host; do $step; done$/all=; for host; do $step \& all="$all $!"; done; for p in $all; do wait $p; done # together/' \
     production/install.sh && [ "$(grep -c '# together$' production/install.sh)" = 2 ]
 }
 

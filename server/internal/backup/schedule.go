@@ -43,7 +43,7 @@ type State struct {
 // is daily if it need not be kept.
 func (s State) keptIn(later State) series {
 	switch {
-	case s.Restore != later.Restore:
+	case s.Restore != later.Restore, s.Index > later.Index: // the latter follows the restore of a disk
 		return beforeRestore
 	case s.Keys != later.Keys:
 		return beforeKeys

@@ -254,3 +254,13 @@ func TestSchedule_AnEmptyStateIsNoBackup(t *testing.T) {
 		require.Equal(t, State{Index: 1}, f.saved(days(0, 0)[0]))
 	})
 }
+
+func TestSchedule_AnOlderCopyOfTheData_DoesNotDestroyTheBackup(t *testing.T) {
+	t.Parallel()
+	run(t, func(t *testing.T, f *fixture) {
+		f.put(`{"Index":13}`, days(0, 0)...)
+		f.set(faults{data: State{Index: 6}})
+		f.start()
+		require.Equal(t, State{Index: 13}, f.saved("rollcall-c1-2000-01-01-before-restore-13.snapshot"))
+	})
+}

@@ -214,13 +214,24 @@ func (q *request) checkTakeover(k naming.ServiceKey, w appconfig.Write, content 
 		return err
 	}
 	live, err := q.Backend.Configs.Release(q.Context(), k, w.Rule.Name())
-	if live == nil || live.Content == content || cmp.Or(live.User, live.From) == cmp.Or(w.User, w.From) {
+	if live == nil || live.Content == content {
+		return err
+	}
+	history, err := q.Backend.Configs.History(k)
+	written := live // widening a release does not change its author
+	for _, v := range history {
+		if v.Number == written.Replaces && v.MD5() == live.MD5() {
+			written = v
+		}
+	}
+	author := cmp.Or(written.User, written.From)
+	if err != nil || author == cmp.Or(w.User, w.From) {
 		return err
 	}
 	return &api.Error{
 		Code: api.CodeConflict, Reason: string(naming.RuleConflict), Field: "ifNumber",
 		Text: fmt.Sprintf("%s has the gray release %s by %s, version %d, whose content this would replace",
-			k.Name, w.Rule.Name(), cmp.Or(live.User, live.From), live.Number),
+			k.Name, w.Rule.Name(), author, live.Number),
 		Hint: fmt.Sprintf("read it with %s %s; to replace it, add --if-number %d (in the API: ifNumber)",
 			hint.Config("gray get", k), w.Rule.Name(), live.Number),
 	}

@@ -126,8 +126,14 @@ func (m machine) values(name string) map[string]any {
 // install prepares the settings of a node that has not joined a cluster. The lines override the received ones.
 func (m machine) install(lines []string) error {
 	overrides, err := settings.Parse("LINE", strings.Join(lines, "\n"))
-	if err == nil {
-		_, err = m.merge(overrides, "node", "advertise")
+	if err != nil {
+		return err
+	}
+	next, err := m.merge(overrides, "node", "advertise")
+	startsEmpty := overrides["bootstrap-expect"] != nil && next["await-restore"] == nil
+	if err == nil && startsEmpty && m.values(settingsFile)["await-restore"] == true {
+		return fmt.Errorf("this machine has belonged to a cluster, and --new would start an empty one: use --restore, "+
+			"or remove await-restore from %s", filepath.Join(m.installed, settingsFile))
 	}
 	return err
 }

@@ -43,8 +43,10 @@ func TestPrepareNode_KeepsTheMachinesOwnSettings_AndDropsNoneSilently(t *testing
 	write(t, "new/files/rollcall.yaml", "")
 	write(t, "etc/rollcall.yaml", "data-dir: /d\r\nnode: '01'\r\nawait-restore: true\r\nlog-format: json\r\n")
 	write(t, "new/rollcall.yaml", "\ufeff# Ours.\r\ndata-dir: /d\r\njoin: [n1:7847]\r\nbootstrap-expect: 1")
-	sh.OK("prepare-node", "etc", "new", "install", "bootstrap-expect: 3")
-	require.YAMLEq(t, `{data-dir: /d, join: ["n1:7847"], bootstrap-expect: 3, node: "01"}`, read(t, "new/files/rollcall.yaml"))
+	require.ErrorContains(t, sh.Run("prepare-node", "etc", "new", "install", "bootstrap-expect: 3").Err, "use --restore")
+	sh.OK("prepare-node", "etc", "new", "install", "bootstrap-expect: 3", "await-restore: true")
+	require.YAMLEq(t, `{data-dir: /d, join: ["n1:7847"], bootstrap-expect: 3, await-restore: true, node: "01"}`,
+		read(t, "new/files/rollcall.yaml"))
 
 	for text, refusal := range map[string]string{
 		"data-dir: /d":                   "log-format is set in etc/rollcall.yaml, and would be lost",

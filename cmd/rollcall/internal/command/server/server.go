@@ -31,8 +31,8 @@ On SIGTERM and SIGINT the node shuts down gracefully and moves its clients to ot
 It remains a member of the cluster and can return, unless --leave-on-stop is set. "rollcall
 node leave" removes it permanently.
 
-On SIGHUP the node reopens --audit-log and reads the files of --tls-* again. Other
-settings are read only at the start.`,
+On SIGHUP the node reopens --audit-log and reads the files of TLS and webhooks again.
+Other settings are read only at the start.`,
 		Example: `  rollcall server
   rollcall server --node n1 --bind 127.0.0.1 --join 127.0.0.2:7847 --secret-file secret`,
 		Run: func(c *cobra.Command, _ []string) error {

@@ -20,6 +20,7 @@ prologue='
     exit 1
   }
   cd /etc/rollcall 2>/dev/null && id rollcall >/dev/null 2>&1 || fail "install the deb or the rpm first"
+  find . -maxdepth 1 -name ".install-*" -mmin +10 -exec rm -r {} + # of a script that was killed
   work=$(mktemp -d .install-XXXXXX)
   mkdir $work/files $work/previous $work/added
   undo=
@@ -37,6 +38,10 @@ prologue='
     [ $state != empty ] || ! running ||
       fail "nothing was changed, because a node runs whose data is not in the data-dir of $PWD/rollcall.yaml: correct that file"
   }
+  refuse_foreign() {
+    fail "nothing was changed, because the node has data and none of the secrets in your file." \
+      "Check the host and the file. If the data is not needed, stop the node and move the data away"
+  }
   node_is() { [ "$(rollcall node get --context= --jq "$1" 2>/dev/null)" = true ]; }
   unjoined=".cluster == \"\" and .lastIndex == 0"
   install_files() {
@@ -53,9 +58,11 @@ prologue='
 '
 check_unused='
   read_state
-  [ $state = empty ] || node_is ".dataLost == true or ($unjoined)" ||
+  [ $state = empty ] || node_is ".dataLost == true or ($unjoined)" || {
+    [ $state = member ] || refuse_foreign
     fail "nothing was changed, because this node may belong to a cluster, which the others would join." \
       "Stop the nodes on all hosts, move the contents of their data directories away, and run this script again"
+  }
 '
 install_node='
   read_state
@@ -67,8 +74,7 @@ install_node='
   elif [ $state = member ]; then
     verb=start result="installed the secret; a node with data keeps its settings"
   else
-    fail "nothing was changed, because the node has data and none of the secrets in your file." \
-      "Check the host and the file. If the data is not needed, stop the node and move the data away"
+    refuse_foreign
   fi
   [ ! -e secret ] || cmp -s secret $work/secret || cat secret >"$(mktemp secret.replaced-XXXXXX)"
   chown rollcall: $work/secret
@@ -83,14 +89,19 @@ check_member='
     "Check the host, or install it without --apply"
   prepare apply
 '
-await_safety='
-  status=$(rollcall status --context= --wait 2m) || {
-    echo "$status" >&2
-    fail "the cluster is not safe. Apply the fixes above, or see journalctl -u rollcall on each machine," \
-      "and run this script again$advice"
-  }
-'
 apply_settings='
+  # await_safety CONDITION ignores the invalid files of other nodes, which this run may be about to repair.
+  await_safety() {
+    safe="($1) and all(.problems[]; .severity == \"warning\" or .code == \"reload-failed\")"
+    deadline=$(($(date +%s) + 120))
+    until [ "$(rollcall status --context= --wait 5s --jq "$safe" 2>/dev/null)" = true ]; do
+      [ "$(date +%s)" -lt $deadline ] || {
+        rollcall status --context= >&2 || true
+        fail "the cluster cannot tolerate a restart. Apply the fixes above, and name a stopped node as the first host"
+      }
+      sleep 1
+    done
+  }
   put_back() {
     for file in $work/added/*; do rm -f "./${file##*/}"; done
     for file in $work/previous/*; do mv "$file" .; done
@@ -102,17 +113,23 @@ apply_settings='
   sudo -u rollcall rollcall settings validate --config "$PWD/rollcall.yaml" >/dev/null ||
     fail "the node would not start with your settings and files"
   if running; then
-    '$await_safety'
-    [ "$(rollcall status --context= --wait 2m --jq ".mayFail > 0 or (.nodes | length) == 1")" = true ] ||
-      fail "the cluster would lose its quorum during the restart: add a node first"
+    await_safety ".mayFail > 0 or (.nodes | length) == 1"
   fi
   undo="put_back and restart"
   systemctl restart rollcall || fail "the node did not start: see journalctl -u rollcall"
-  '$await_safety'
+  await_safety true
   undo=
   echo "$host: applied the settings and restarted"
 '
-await_cluster=$await_safety'
+show_problems='
+  status=$(rollcall status --context= 2>/dev/null) || echo "$status" >&2
+'
+await_cluster='
+  status=$(rollcall status --context= --wait 2m) || {
+    echo "$status" >&2
+    fail "the cluster is not safe. Apply the fixes above, or see journalctl -u rollcall on each machine," \
+      "and run this script again$advice"
+  }
   want=$(rollcall secret fingerprint /etc/rollcall/secret)
   tries=0 # nodes read the secret file every 5 seconds
   until [ "$(rollcall node list --context= --jq "[.[].secrets | values] | unique | .[][]")" = "$want" ]; do
@@ -158,7 +175,7 @@ send() {
   attach "$dir/rollcall.yaml" rollcall.yaml
   attach "$dir/secret" secret
   for file in "$dir"/files/* "$dir/files/$host"/*; do
-    [ -f "$file" ] || continue
+    [ -f "$file" ] || [ -L "$file" ] && [ ! -d "$file" ] || continue
     case ${file##*/} in
     rollcall.yaml | installed.yaml | secret | *\'*) usage "$file has a reserved name, or a quote in its name: rename it" ;;
     esac
@@ -172,12 +189,29 @@ attach() {
   files="$files receive '$2' '$content';"
 }
 
+serves_clients() { rollcall healthcheck --context= --server "https://$host:8848" --ca "$dir/ca.pem"; }
+
+install() { send "$install_node"; }
+
+# apply also checks the node from here, because the node cannot know whether clients accept its certificate.
+apply() {
+  served=true
+  serves_clients >/dev/null 2>&1 || served=false
+  send "$check_member$apply_settings"
+  ! $served || serves_clients || {
+    echo "$host: the node has your settings, but no longer serves this machine, so the other hosts were left alone." \
+      "Correct the settings or ca.pem, and run this script again" >&2
+    exit 1
+  }
+}
+
 dir=$(dirname "$0")
-check= step=$install_node await=$await_cluster lines= advice=
+check= step=install await=$await_cluster lines= advice=
 case ${1-} in
 --new) await=$await_cluster$guard_data lines="'bootstrap-expect: {{len .Hosts}}'" && shift ;;
 --restore) check=$check_unused await=$await_leader lines="'bootstrap-expect: {{len .Hosts}}' 'await-restore: true'" && shift ;;
---apply) check=$check_member step=$check_member$apply_settings await= && shift ;;
+--apply) check=$check_member step=apply && shift ;;
+-*) usage "$1 is no option of this script" ;;
 *) advice='. The first start of a cluster needs --new' ;;
 esac
 [ $# -gt 0 ] || usage 'HOST is missing'
@@ -187,10 +221,16 @@ for host; do
   '' | *[!A-Za-z0-9_.:-]*) usage "HOST is '$host': it must be one DNS name or IP address; set a user in ~/.ssh/config" ;;
   esac
 done
+for sub in "$dir"/files/*/; do
+  case " {{join .Hosts " "}} $* * " in
+  *" $(basename "$sub") "*) ;;
+  *) echo "note: $sub is left out, because none of these hosts has its name" >&2 ;;
+  esac
+done
 rollcall secret fingerprint "$dir/secret" >/dev/null # a damaged file must not reach a node
 
 [ -z "$check" ] || for host; do send "$check"; done
-for host; do send "$step"; done
-[ -n "$await" ] || exit 0
+for host; do $step; done
+[ $step = install ] || { remote "$show_problems" && exit; }
 echo 'waiting for the cluster'
 for host; do remote "$await"; done
