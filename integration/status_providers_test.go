@@ -30,7 +30,7 @@ func TestStatus_ListsTheNodesWhoseProvidersDiffer(t *testing.T) {
 		}
 	}
 	c := StartCluster(t, 2, providers("ou=people"))
-	require.Empty(t, statusReportOf(t, c.Nodes[0], 0, "--wait", "1m").codes())
+	require.Equal(t, []string{"two-voters"}, statusReportOf(t, c.Nodes[0], 0, "--wait", "1m").codes())
 
 	other := c.Join(t, providers("ou=staff"))
 	out := other.RequireTool(t, "status", "--wait", "1m")

@@ -55,7 +55,6 @@ func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings settings.
 		return err
 	}
 	log = problem.Attach(log)
-	log.Info("settings that differ from their defaults", slog.Group("settings", settings.Changed(cfg)...))
 	limitMemory(log)
 	reportSettings(log, cfg, warnings, env.Variables.Get)
 	limitGarbage()
@@ -68,6 +67,7 @@ func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings settings.
 	if err := node.Start(); err != nil {
 		return errors.Join(err, node.Close())
 	}
+	log.Info("settings that differ from their defaults", slog.Group("settings", settings.Changed(cfg)...))
 	if err := notifySystemd(c.Context()); err != nil {
 		problem.Passing(log, "systemd was not told of the start", "err", err)
 	}
