@@ -183,6 +183,9 @@ func (s *Schedule) round(ctx context.Context, now time.Time) error {
 	err = d.write(name, node, func(w io.Writer) error { return s.save(ctx, w) }, func(r io.Reader) error {
 		written, err := s.source.Verify(r)
 		if of := saved.keptIn(written); err == nil && exists && of != daily {
+			if written.Index < saved.Index {
+				problem.Passing(s.log, "the data is older than its backup, which is kept", "file", d.name(now, of, saved.Index))
+			}
 			return d.keep(name, d.name(now, of, saved.Index))
 		}
 		return err

@@ -65,18 +65,22 @@ func (m machine) state() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("cannot tell whether the node has data: %w", err)
 	}
-	if !used {
-		return "empty", nil
-	}
 	own, errOwn := readSecrets(m.installed)
 	received, errReceived := readSecrets(m.received)
 	if err := errors.Join(errOwn, errReceived); err != nil {
 		return "", err
 	}
-	if slices.ContainsFunc(own, func(s peernet.Secret) bool { return slices.Contains(received, s) }) {
+	shared := slices.ContainsFunc(own, func(s peernet.Secret) bool { return slices.Contains(received, s) })
+	switch {
+	case used && shared:
 		return "member", nil
+	case used:
+		return "foreign", nil
+	case len(own) > 0 && !shared: // its volume may only be unmounted
+		return "", fmt.Errorf("%s has none of the secrets in your file: check the host, or move that file away if it is not needed",
+			filepath.Join(m.installed, "secret"))
 	}
-	return "foreign", nil
+	return "empty", nil
 }
 
 // hasData looks into the data directory of a settings file. Faults of other settings do not matter.

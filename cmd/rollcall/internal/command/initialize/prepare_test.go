@@ -31,6 +31,8 @@ func TestPrepareNode_FindsTheData_HoweverTheFilesWereSaved(t *testing.T) {
 		sh.Expect("prepare-node etc new state", 0, "member")
 		write(t, "new/secret", "# ours\n"+peernet.NewSecret())
 		sh.Expect("prepare-node etc new state", 0, "foreign")
+		require.NoError(t, os.RemoveAll(data))
+		sh.Expect("prepare-node etc new state", 1, "has none of the secrets in your file")
 	}
 	for _, unclear := range []string{"", "data-dir: data", "data-dir: [", "data-dir: /a\ndata-dir: /b"} {
 		write(t, "etc/rollcall.yaml", unclear)

@@ -122,7 +122,7 @@ apply_settings='
   echo "$host: applied the settings and restarted"
 '
 show_problems='
-  status=$(rollcall status --context= 2>/dev/null) || echo "$status" >&2
+  status=$(XDG_CONFIG_HOME=$PWD/$work rollcall status 2>/dev/null) || echo "$status" >&2 # its fixes then name no context
 '
 await_cluster='
   status=$(rollcall status --context= --wait 2m) || {
@@ -195,11 +195,9 @@ install() { send "$install_node"; }
 
 # apply also checks the node from here, because the node cannot know whether clients accept its certificate.
 apply() {
-  served=true
-  serves_clients >/dev/null 2>&1 || served=false
   send "$check_member$apply_settings"
   ! $served || serves_clients || {
-    echo "$host: the node has your settings, but no longer serves this machine, so the other hosts were left alone." \
+    echo "$host: the node has your settings, but does not serve this machine, so the other hosts were left alone." \
       "Correct the settings or ca.pem, and run this script again" >&2
     exit 1
   }
@@ -230,6 +228,8 @@ done
 rollcall secret fingerprint "$dir/secret" >/dev/null # a damaged file must not reach a node
 
 [ -z "$check" ] || for host; do send "$check"; done
+served=false # by any host, so that a repeated run does not pass the node that it has broken
+[ $step = install ] || for host; do ! serves_clients >/dev/null 2>&1 || served=true; done
 for host; do $step; done
 [ $step = install ] || { remote "$show_problems" && exit; }
 echo 'waiting for the cluster'
