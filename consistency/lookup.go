@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"rollcall/internal/traffic"
 	"rollcall/naming"
 )
 
@@ -27,7 +28,7 @@ func (s *service) setPublisher(publisher string, records []record) {
 
 func (s *service) countPublisher(publisher string, records []record, delta int32) {
 	for _, r := range records {
-		if i := r.instance; !i.Healthy || !i.Enabled || i.Weight == 0 {
+		if !traffic.Receives(r.instance) {
 			s.unusable += delta
 		}
 	}

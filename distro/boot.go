@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 	"time"
+
+	"rollcall/internal/durable"
 )
 
 // A node's file "boot" holds a time of the clock that the nodes share, which the node writes
@@ -29,11 +31,7 @@ func NextBoot(file string) (uint64, error) {
 }
 
 func writeBoot(file string, ms, ahead int64) error {
-	err := os.WriteFile(file+".new", fmt.Appendln(nil, ms, ahead), 0o600)
-	if err == nil {
-		err = os.Rename(file+".new", file)
-	}
-	if err != nil {
+	if err := durable.WriteUnsynced(file, fmt.Appendln(nil, ms, ahead)); err != nil {
 		return fmt.Errorf("store the time for the next start: %w", err)
 	}
 	return nil

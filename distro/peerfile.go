@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+
+	"rollcall/internal/durable"
 )
 
 // peerFile stores the addresses of the other nodes. At a start it replaces the configured
@@ -48,11 +50,7 @@ func (f *peerFile) write(addresses []string) error {
 	if err != nil {
 		return err
 	}
-	next := f.path + ".new"
-	if err := os.WriteFile(next, append(b, '\n'), 0o600); err != nil {
-		return err
-	}
-	if err := os.Rename(next, f.path); err != nil {
+	if err := durable.WriteUnsynced(f.path, append(b, '\n')); err != nil {
 		return err
 	}
 	f.stored = addresses

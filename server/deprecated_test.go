@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency/peernet"
+	"rollcall/internal/durable"
 )
 
 // Keys of 16 and 32 bytes, and the secret that the short one stands for.
@@ -55,7 +56,7 @@ func TestSecrets_FromGossipKeys(t *testing.T) {
 		cfg.BootstrapExpect, cfg.GossipKey = 3, key
 		if file != "" {
 			cfg.SecretFile = cfg.DataDir + "/shared"
-			require.NoError(t, writePrivate(cfg.SecretFile, []byte(file)))
+			require.NoError(t, durable.WriteFile(cfg.SecretFile, []byte(file)))
 		}
 		log := slog.New(slog.DiscardHandler)
 		n := peernet.New(cfg.Cluster, log)

@@ -80,25 +80,3 @@ func ExportBackup(dataDir string, committedOnly bool, w io.Writer) (ExportedLog,
 	}
 	return ExportedLog(p), err
 }
-
-// writePrivate replaces a file that only the user of this process can read.
-func writePrivate(path string, content []byte) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return err
-	}
-	file, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(content)
-	if err == nil {
-		err = file.Sync() // after a power failure an empty secret would keep the node from starting
-	}
-	if err = errors.Join(err, file.Close()); err == nil {
-		err = os.Rename(file.Name(), path)
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(file.Name()))
-	}
-	return nil
-}

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency/peernet"
+	"rollcall/internal/durable"
 	"rollcall/internal/simulation"
 )
 
@@ -18,7 +19,7 @@ func TestJoin_PortOfClients_IsNamed(t *testing.T) {
 	simulation.Run(t, func(t *testing.T) {
 		const network = "127.0.1."
 		secret := filepath.Join(t.TempDir(), "secret")
-		require.NoError(t, writePrivate(secret, []byte(peernet.NewSecret())))
+		require.NoError(t, durable.WriteFile(secret, []byte(peernet.NewSecret())))
 		start := func(host int, secretFile, join string) *Node {
 			cfg := DefaultConfig()
 			cfg.Node, cfg.DataDir, cfg.Bind = fmt.Sprint("n", host), t.TempDir(), fmt.Sprint(network, host)

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/durable"
 )
 
 // A node writes these files into its data folder at each start.
@@ -22,10 +23,10 @@ const (
 // newOperatorToken writes a new token with all permissions and the address of the node, for the command line on the same machine.
 func newOperatorToken(dataDir, address string) (string, error) {
 	token := operatorTokenStart(address) + api.ProvenToken + rand.Text() + rand.Text()
-	if err := writePrivate(filepath.Join(dataDir, operatorTokenFile), []byte(token)); err != nil {
+	if err := durable.WriteFile(filepath.Join(dataDir, operatorTokenFile), []byte(token)); err != nil {
 		return "", fmt.Errorf("data-dir: %w", err)
 	}
-	if err := writePrivate(filepath.Join(dataDir, operatorAddressFile), []byte(address)); err != nil {
+	if err := durable.WriteFile(filepath.Join(dataDir, operatorAddressFile), []byte(address)); err != nil {
 		return "", fmt.Errorf("data-dir: %w", err)
 	}
 	return token, nil

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"rollcall/internal/durable"
 	"rollcall/server/internal/provider"
 )
 
@@ -24,5 +25,5 @@ func (dir providerKeys) path(name string) string { return filepath.Join(string(d
 func (dir providerKeys) Read(name string) ([]byte, error) { return os.ReadFile(dir.path(name)) }
 
 func (dir providerKeys) Write(name string, content []byte) error {
-	return writePrivate(dir.path(name), content)
+	return durable.WriteFile(dir.path(name), content)
 }

@@ -15,6 +15,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
+	"rollcall/internal/durable"
 	"rollcall/internal/textfile"
 	"rollcall/naming"
 	"rollcall/server/access"
@@ -119,7 +120,7 @@ func (s *secrets) create(store storedRecords) error {
 			"If the secret is lost for good, run `rollcall secret new --file %[1]s` and start the node: it then says how to drop the encrypted data",
 			s.own, access.NameSecrets(needed))
 	}
-	if err := writePrivate(s.own, []byte(peernet.NewSecret()+"\n")); err != nil {
+	if err := durable.WriteFile(s.own, []byte(peernet.NewSecret()+"\n")); err != nil {
 		return fmt.Errorf("data-dir: %w", err)
 	}
 	if _, err := s.read(); err != nil {

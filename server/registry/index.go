@@ -12,6 +12,7 @@ import (
 	"github.com/google/btree"
 
 	"rollcall/consistency"
+	"rollcall/internal/traffic"
 	"rollcall/naming"
 )
 
@@ -262,7 +263,7 @@ func summarize(s *naming.Service) summary {
 		}
 		if !i.Enabled {
 			out.disabled++
-		} else if i.Weight > 0 && (i.Healthy || protected) {
+		} else if traffic.ReceivesIn(i, protected) {
 			out.inTraffic++
 		}
 		out.states = out.states.with(stateOverridden, s.OverrideOf(i) != nil)

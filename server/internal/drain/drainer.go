@@ -9,6 +9,7 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/internal/selection"
+	"rollcall/internal/traffic"
 	"rollcall/naming"
 	"rollcall/server/registry"
 )
@@ -99,6 +100,6 @@ func (d *Drainer) Await(
 
 // noneInTraffic reports whether a service has no instance in traffic besides the excepted ones.
 func (d *Drainer) noneInTraffic(svc naming.ServiceKey, except map[naming.InstanceKey]bool) bool {
-	serves := func(i *naming.Instance) bool { return i.Healthy && i.Weight > 0 && !except[i.Key()] }
+	serves := func(i *naming.Instance) bool { return traffic.Receives(i) && !except[i.Key()] }
 	return !slices.ContainsFunc(d.registry.ServiceInfo(svc, naming.Filter{}).Hosts, serves)
 }

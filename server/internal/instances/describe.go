@@ -9,6 +9,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/message"
 	"rollcall/internal/selection"
+	"rollcall/internal/traffic"
 	"rollcall/naming"
 )
 
@@ -37,7 +38,7 @@ func describe(s *naming.Service, published, effective *naming.Instance, protecte
 	default:
 		i.State = api.InstanceHealthy
 	}
-	i.InTraffic = i.Enabled && i.Weight > 0 && (i.Health.Healthy || i.Health.Protected)
+	i.InTraffic = traffic.ReceivesIn(effective, protected)
 	return i
 }
 

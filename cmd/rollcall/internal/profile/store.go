@@ -1,9 +1,10 @@
 package profile
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
+
+	"rollcall/internal/durable"
 )
 
 // Store is the directory with the files of contexts and logins.
@@ -30,16 +31,5 @@ func (s Store) save(name string, content []byte) error {
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return err
-	}
-	file, err := os.CreateTemp(filepath.Dir(path), "."+name)
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(content)
-	if err := errors.Join(err, file.Close()); err != nil {
-		return errors.Join(err, os.Remove(file.Name()))
-	}
-	return os.Rename(file.Name(), path)
+	return durable.WriteFile(path, content)
 }

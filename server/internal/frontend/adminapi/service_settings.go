@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"rollcall/api"
+	"rollcall/internal/traffic"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/checks"
@@ -53,7 +54,7 @@ func (q *request) describeService(svc naming.ServiceKey) (api.Service, error) {
 		}
 	}
 	for _, i := range view.Hosts {
-		if i.Healthy && i.Weight > 0 {
+		if traffic.Receives(i) {
 			out.InTraffic++
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"rollcall/internal/traffic"
 	"rollcall/naming"
 )
 
@@ -22,15 +23,11 @@ const srvRow = 4 + 2
 // minRecord is the size of the smallest record in a message: A with a compressed name.
 const minRecord = 16
 
-// inTraffic reports whether an SDK would choose an instance of a list. Lists have no disabled or drained
-// instances, and show all as healthy while the protection threshold is reached.
-func inTraffic(i *naming.Instance) bool { return i.Healthy && i.Weight > 0 }
-
 // addressRows returns the different addresses with a size.
 func addressRows(list *naming.ServiceInfo, size int) (rows []byte) {
 	seen := make(map[netip.Addr]bool)
 	for _, i := range list.Hosts {
-		if a, ok := addressOf(i.IP); ok && inTraffic(i) && a.BitLen() == 8*size && !seen[a] {
+		if a, ok := addressOf(i.IP); ok && traffic.Receives(i) && a.BitLen() == 8*size && !seen[a] {
 			seen[a] = true
 			rows = append(rows, a.AsSlice()...)
 		}
@@ -48,7 +45,7 @@ func srvRows(list *naming.ServiceInfo) (rows []byte) {
 	heaviest, largest := make(map[endpoint]int), 0.0
 	for n, i := range list.Hosts {
 		target, _ := targetOf(i.IP)
-		if !inTraffic(i) || pathOf(target) == "" {
+		if !traffic.Receives(i) || pathOf(target) == "" {
 			continue
 		}
 		if o, ok := heaviest[endpoint{target, i.Port}]; !ok || list.Hosts[o].Weight < i.Weight {

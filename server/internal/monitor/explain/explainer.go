@@ -15,6 +15,7 @@ import (
 	"rollcall/internal/panics"
 	"rollcall/internal/problem"
 	"rollcall/internal/selection"
+	"rollcall/internal/traffic"
 	"rollcall/naming"
 	"rollcall/server/checks"
 	"rollcall/server/internal/cluster/fanout"
@@ -159,7 +160,7 @@ func (x *Explainer) factsOf(s *subject, g *gathering, history api.Events) *facts
 	}
 	for _, d := range x.from.Router.Store(true).AtAddress(s.service, s.address.IP, s.address.Port) {
 		if i := d.Instance; i.Cluster == s.cluster {
-			f.publications = append(f.publications, publication{d.Publisher, i.Enabled && i.Healthy && i.Weight > 0, i.IsCopy()})
+			f.publications = append(f.publications, publication{d.Publisher, traffic.Receives(i), i.IsCopy()})
 		}
 	}
 	return f

@@ -9,6 +9,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/internal/printable"
+	"rollcall/internal/traffic"
 	"rollcall/naming"
 )
 
@@ -163,8 +164,7 @@ func (t *Tracker) removedLocked(s *service, c *change, at time.Time) {
 func (t *Tracker) wasServing(c *change) bool {
 	s, _ := t.router.Store(false).ServiceAt(c.Service, c.Instance)
 	s.Instances = []*naming.Instance{c.Before}
-	i := s.Effective()[0]
-	return i.Enabled && i.Weight > 0
+	return traffic.Allowed(s.Effective()[0])
 }
 
 // countLocked records the present state of a service.
@@ -193,7 +193,7 @@ func (t *Tracker) countLocked(k naming.ServiceKey, s *service) {
 // The caller must not modify the result.
 func inTraffic(s *naming.Service) []*naming.Instance {
 	protected := s.Settings != nil && naming.Filter{}.View(s).ReachedProtection
-	out := func(i *naming.Instance) bool { return !i.Enabled || i.Weight <= 0 || !i.Healthy && !protected }
+	out := func(i *naming.Instance) bool { return !traffic.ReceivesIn(i, protected) }
 	all := s.Effective()
 	if slices.ContainsFunc(all, out) {
 		return slices.DeleteFunc(slices.Clone(all), out)

@@ -15,6 +15,7 @@ import (
 	"sort"
 	"time"
 
+	"rollcall/internal/durable"
 	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
@@ -115,10 +116,7 @@ func (t *Tracker) save() (err error) {
 		after = next
 	}
 	_ = w.Close()
-	if err := os.WriteFile(t.file+".new", buffer.Bytes(), 0o600); err != nil {
-		return err
-	}
-	return os.Rename(t.file+".new", t.file)
+	return durable.WriteUnsynced(t.file, buffer.Bytes())
 }
 
 func (t *Tracker) readFile() (*page, error) {

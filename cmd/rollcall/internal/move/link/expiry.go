@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"rollcall/cmd/rollcall/internal/pause"
+	"rollcall/internal/traffic"
 	"rollcall/naming"
 )
 
@@ -63,10 +64,9 @@ func (s *service) expireLocked(side Side) {
 
 // trackWithdrawal records since when the side may have a copy of an instance that has left traffic.
 func (d *serviceSide) trackWithdrawal() {
-	inTraffic := func(i *naming.Instance) bool { return i.Healthy && i.Weight > 0 }
 	obsolete := func(i *naming.Instance) bool {
 		wanted := d.wanted.find(i.Key())
-		return wanted == nil || inTraffic(i) && !inTraffic(wanted)
+		return wanted == nil || traffic.Receives(i) && !traffic.Receives(wanted)
 	}
 	switch {
 	case !slices.ContainsFunc(d.sent, obsolete) && !slices.ContainsFunc(d.unanswered, obsolete):

@@ -9,6 +9,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/hint"
+	"rollcall/internal/traffic"
 	"rollcall/naming"
 )
 
@@ -124,7 +125,7 @@ func (r *run) returnOverride(ctx context.Context, svc service, have *service, i 
 	case o.Drain != nil || !o.Expires.IsZero():
 		r.find(s, ResultDifferent, "Nacos has no drains, and no overrides with an end", "end it, or set it without an end")
 		return
-	case !registered && i.Enabled && i.Weight > 0:
+	case !registered && traffic.Allowed(&i):
 		r.find(s, ResultNotice, "it is left out, because Nacos would also apply it to the copy of a link, and hide a drain",
 			"set it at the Nacos server when the instance has moved")
 		return

@@ -1,0 +1,16 @@
+// Package traffic decides whether callers choose an instance. Its functions expect that overrides are applied.
+package traffic
+
+import "rollcall/naming"
+
+// Allowed reports whether an instance is meant to get calls, whatever its health.
+func Allowed(i *naming.Instance) bool { return i.Enabled && i.Weight > 0 }
+
+// Receives reports whether an instance is in traffic. Use it for the instances of a list, which shows all of them as
+// healthy while the protection threshold is reached.
+func Receives(i *naming.Instance) bool { return ReceivesIn(i, false) }
+
+// ReceivesIn is [Receives] for a stored instance. protected says whether its service has reached the threshold.
+func ReceivesIn(i *naming.Instance, protected bool) bool {
+	return Allowed(i) && (i.Healthy || protected)
+}
