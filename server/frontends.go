@@ -64,9 +64,9 @@ func (n *Node) newBackend(u *useCases, op operator, transit *confirm.Transit, li
 	clients, nacosAPI callers.FrontEnd,
 ) *adminapi.Backend {
 	activity := live.NewActivity(n.cfg.Node, u.push.Delays)
-	n.add("activity", activity.Start, activity.Close)
+	n.run("activity", activity.Run)
 	proposals := proposal.New(n.router, n.configs, listeners, n.guard, n.log)
-	n.add("proposals", proposals.Start, proposals.Close)
+	n.run("proposals", proposals.Run)
 	past, matcher, linked := n.newHistory(u, op.Operator, clients)
 	n.watchStores(u, past, activity)
 	reporter, directory := n.newOverview(u, op.Operator, clients, past, linked)

@@ -155,26 +155,33 @@ func (n *Node) Failed() <-chan error { return n.failedCh }
 // watchFailures passes the first fatal error of a part on to [Node.Failed].
 func (n *Node) watchFailures(raft, seed <-chan error) {
 	n.failedCh = make(chan error, 1)
-	stopCh := make(chan struct{})
+	n.run("failures", func(ctx context.Context) {
+		select {
+		case err := <-raft:
+			n.failedCh <- err
+		case err := <-seed:
+			n.failedCh <- err
+		case <-ctx.Done():
+		}
+	})
+}
+
+// run adds a part that works until its context ends. Its close waits for that.
+func (n *Node) run(name string, work func(context.Context)) {
+	ctx, cancel := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
-	n.add("failures", func() error {
-		wg.Go(func() {
-			select {
-			case err := <-raft:
-				n.failedCh <- err
-			case err := <-seed:
-				n.failedCh <- err
-			case <-stopCh:
-			}
-		})
+	start := func() error {
+		wg.Go(func() { work(ctx) })
 		return nil
-	}, func() error {
-		close(stopCh)
+	}
+	n.add(name, start, func() error {
+		cancel()
 		wg.Wait()
 		return nil
 	})
 }
 
+// add adds a part whose start or close can fail. start may be nil.
 func (n *Node) add(name string, start, stop func() error) {
 	n.parts = append(n.parts, part{name, start, stop})
 }
@@ -232,18 +239,3 @@ func (n *Node) HTTPAddr() string { return n.http.Addr().String() }
 
 // GRPCAddr returns the address of gRPC for clients.
 func (n *Node) GRPCAddr() string { return n.grpc.Addr().String() }
-
-// run adds a part that works until its context ends. Its close waits for that.
-func (n *Node) run(name string, work func(context.Context)) {
-	ctx, cancel := context.WithCancel(context.Background())
-	var wg sync.WaitGroup
-	start := func() error {
-		wg.Go(func() { work(ctx) })
-		return nil
-	}
-	n.add(name, start, func() error {
-		cancel()
-		wg.Wait()
-		return nil
-	})
-}

@@ -30,8 +30,9 @@ func (n *Node) addReach(s *stores) {
 			return sockets.Probe(probe.Endpoint{Host: a.Addr().String(), Port: a.Port(), Settings: tcp}).Class
 		},
 	}, s.ephemeral)
-	n.add("reach", prober.Start, func() error {
+	n.run("reach", prober.Run)
+	n.add("probe sockets", nil, func() error { // closes first, which ends the probes in progress
 		sockets.Close()
-		return prober.Close()
+		return nil
 	})
 }

@@ -49,7 +49,7 @@ func (n *Node) newOverview(u *useCases, nodes overview.Nodes, clients callers.Fr
 		Registry: n.registry, Records: n.router, Configs: n.configs, Nodes: nodes, Handshake: n.raftHandshake(u),
 		Checker: u.checker, Health: directory, History: past, Links: linked, Conditions: own, Auth: n.cfg.Auth,
 	}, u.fanout, n.log)
-	n.add("problems", reporter.Latest.Start, reporter.Latest.Close)
+	n.run("problems", reporter.Latest.Run)
 	n.metrics.MustRegister(reporter.Latest)
 	return reporter, directory
 }

@@ -81,7 +81,7 @@ func (w *week) startNode(t *testing.T, receiver http.RoundTripper) {
 		Health:  instances.New(services, router, heartbeats, checker, linked, nodes),
 		History: w.history, Links: linked, Conditions: problem.TableOf(w.log).List,
 	}, nodes, w.log)
-	run(w.reporter.Latest.Start, w.reporter.Latest.Close)
+	go w.reporter.Latest.Run(t.Context())
 
 	write := func(name, content string) string {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))

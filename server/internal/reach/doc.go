@@ -10,5 +10,5 @@
 //
 // # Goroutines
 //
-// One learns and one checks, from Start to Close. Each waits for the probes that it has started.
+// One learns and one checks, during [Prober.Run]. Each waits for the probes that it has started.
 package reach

@@ -40,29 +40,19 @@ type Config struct {
 
 // Prober probes the ephemeral instances of one node's store.
 type Prober struct {
-	cfg    Config
-	store  Store
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
+	cfg   Config
+	store Store
 }
 
 // New returns a prober that is not started.
-func New(cfg Config, store Store) *Prober { return &Prober{cfg: cfg, store: store, cancel: func() {}} }
+func New(cfg Config, store Store) *Prober { return &Prober{cfg: cfg, store: store} }
 
-// Start starts the probes.
-func (p *Prober) Start() error {
-	ctx, cancel := context.WithCancel(context.Background())
-	p.cancel = cancel
-	p.wg.Go(func() { p.learn(ctx) })
-	p.wg.Go(func() { p.check(ctx) })
-	return nil
-}
-
-// Close waits for the probes in progress.
-func (p *Prober) Close() error {
-	p.cancel()
-	p.wg.Wait()
-	return nil
+// Run probes until the context ends, and then waits for the probes in progress.
+func (p *Prober) Run(ctx context.Context) {
+	var learning sync.WaitGroup
+	learning.Go(func() { p.learn(ctx) })
+	p.check(ctx)
+	learning.Wait()
 }
 
 // batch has the targets that share each probe.

@@ -1,6 +1,7 @@
 package reach
 
 import (
+	"context"
 	"net/netip"
 	"sync"
 	"testing"
@@ -56,9 +57,9 @@ func (s *script) run(t *testing.T, d time.Duration) {
 				return s.results[min(len(s.probedAt), len(s.results))-1]
 			},
 		}, s)
-		require.NoError(t, p.Start())
-		time.Sleep(d)
-		require.NoError(t, p.Close())
+		ctx, cancel := context.WithTimeout(t.Context(), d)
+		defer cancel()
+		p.Run(ctx)
 	})
 }
 

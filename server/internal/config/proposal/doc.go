@@ -19,7 +19,7 @@
 //
 // # Goroutines
 //
-//   - One deletes expired proposals, and the versions of those that were never stored ([Store.Start]).
+//   - One deletes expired proposals, and the versions of those that were never stored ([Store.Run]).
 //   - Proposing runs up to 64 until it returns, so that the writes share log entries.
 //
 // # Decisions

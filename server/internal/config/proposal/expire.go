@@ -16,8 +16,8 @@ const cleanInterval = 10 * time.Minute
 // smallest is the number of bytes that a proposal counts for at least.
 const smallest = 16 << 10
 
-// maintain runs on each node. Of equal deletions one succeeds.
-func (s *Store) maintain(ctx context.Context) {
+// Run runs on each node. Of equal deletions one succeeds.
+func (s *Store) Run(ctx context.Context) {
 	ticker := time.NewTicker(cleanInterval)
 	defer ticker.Stop()
 	var orphans map[string]bool

@@ -91,9 +91,8 @@ func bubble(t *testing.T, run func(t *testing.T, n *node)) {
 		r.Listen(configs.Changed)
 		listeners := delivery.New(fanout.New("n1", nil), configs, r.Router, confirm.NewTransit(confirm.Undisturbed("n1")))
 		n := &node{New(r, configs, listeners, guard, log), r, guard, status}
-		require.NoError(t, n.Start())
+		go n.Run(t.Context())
 		t.Cleanup(func() {
-			require.NoError(t, n.Close())
 			require.NoError(t, configs.Close())
 		})
 		require.NoError(t, guard.AddUser(t.Context(), "dev", "", access.RoleWriter))

@@ -1,7 +1,6 @@
 package proposal
 
 import (
-	"context"
 	"log/slog"
 	"sync"
 
@@ -45,9 +44,6 @@ type Store struct {
 	accounts  Accounts
 	log       *slog.Logger
 
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
-
 	mu      sync.Mutex
 	decoded map[string]*proposal // by ID; see [Store.decode]
 }
@@ -63,21 +59,4 @@ func New(records appconfig.Records, configs *appconfig.Store, listeners *deliver
 	problem.TableOf(s.log).Watch(s.reportIncomplete)
 	problem.TableOf(s.log).Watch(s.approversProbe())
 	return s
-}
-
-// Start starts the deletion of expired proposals.
-func (s *Store) Start() error {
-	ctx, cancel := context.WithCancel(context.Background())
-	s.cancel = cancel
-	s.wg.Go(func() { s.maintain(ctx) })
-	return nil
-}
-
-// Close stops the goroutine of Start, and waits for it.
-func (s *Store) Close() error {
-	if s.cancel != nil {
-		s.cancel()
-	}
-	s.wg.Wait()
-	return nil
 }

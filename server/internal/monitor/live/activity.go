@@ -25,10 +25,6 @@ type Activity struct {
 	delays  func() map[float64]uint64
 	changes atomic.Int64
 
-	ctx    context.Context // ends with Close
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
-
 	mu      sync.Mutex
 	samples []api.ActivitySample
 }
@@ -36,7 +32,6 @@ type Activity struct {
 // NewActivity returns an Activity that is not started. For delays see push.Engine.Delays.
 func NewActivity(node string, delays func() map[float64]uint64) *Activity {
 	a := &Activity{node: node, delays: delays}
-	a.ctx, a.cancel = context.WithCancel(context.Background())
 	return a
 }
 
@@ -47,31 +42,21 @@ func (a *Activity) Changed(c consistency.Change) {
 	}
 }
 
-// Start starts to take samples.
-func (a *Activity) Start() error {
-	a.wg.Go(func() {
-		ticker := time.NewTicker(sampleInterval)
-		defer ticker.Stop()
-		var before map[float64]uint64
-		for {
-			select {
-			case <-a.ctx.Done():
-				return
-			case at := <-ticker.C:
-				now := a.delays()
-				a.add(at, before, now)
-				before = now
-			}
+// Run takes samples until the context ends.
+func (a *Activity) Run(ctx context.Context) {
+	ticker := time.NewTicker(sampleInterval)
+	defer ticker.Stop()
+	var before map[float64]uint64
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case at := <-ticker.C:
+			now := a.delays()
+			a.add(at, before, now)
+			before = now
 		}
-	})
-	return nil
-}
-
-// Close stops the goroutine and waits for it.
-func (a *Activity) Close() error {
-	a.cancel()
-	a.wg.Wait()
-	return nil
+	}
 }
 
 func (a *Activity) add(at time.Time, before, now map[float64]uint64) {

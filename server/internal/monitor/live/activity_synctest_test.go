@@ -16,8 +16,7 @@ func TestActivity_SamplesCoverOnlyTheirInterval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var delays atomic.Value
 		a := NewActivity("n1", func() map[float64]uint64 { return delays.Load().(map[float64]uint64) })
-		require.NoError(t, a.Start())
-		defer func() { require.NoError(t, a.Close()) }()
+		go a.Run(t.Context())
 		var change consistency.Change
 		change.Service.Name = "orders"
 		for _, step := range []struct {

@@ -23,8 +23,6 @@ type Latest struct {
 	reporter *Reporter
 	log      *slog.Logger
 	gauge    *prometheus.Desc
-	stop     context.CancelFunc
-	wg       sync.WaitGroup
 
 	mu       sync.Mutex
 	findings []finding
@@ -38,33 +36,19 @@ func newLatest(r *Reporter, log *slog.Logger) *Latest {
 	return &Latest{reporter: r, log: log, gauge: gauge}
 }
 
-// Start gathers the problems until Close.
-func (l *Latest) Start() error {
-	ctx, stop := context.WithCancel(context.Background())
-	l.stop = stop
-	l.wg.Go(func() {
-		for ctx.Err() == nil {
-			next := time.After(gatherInterval)
-			panics.Log(l.log, panics.Catch(func() error {
-				l.reporter.gather(ctx, Reader{}, gatherInterval*9/10)
-				return nil
-			}))
-			select {
-			case <-ctx.Done():
-			case <-next:
-			}
+// Run gathers the problems periodically until the context ends.
+func (l *Latest) Run(ctx context.Context) {
+	for ctx.Err() == nil {
+		next := time.After(gatherInterval)
+		panics.Log(l.log, panics.Catch(func() error {
+			l.reporter.gather(ctx, Reader{}, gatherInterval*9/10)
+			return nil
+		}))
+		select {
+		case <-ctx.Done():
+		case <-next:
 		}
-	})
-	return nil
-}
-
-// Close ends the goroutine of Start, if there is one.
-func (l *Latest) Close() error {
-	if l.stop != nil {
-		l.stop()
 	}
-	l.wg.Wait()
-	return nil
 }
 
 func (l *Latest) store(began time.Time, g gathered) {
