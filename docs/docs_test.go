@@ -31,16 +31,12 @@ func read(t *testing.T, patterns ...string) map[string]string {
 	return files
 }
 
-func TestArchitecture_ShowsAllPackages(t *testing.T) {
-	page := read(t, "contribute/architecture.md")["contribute/architecture.md"]
-	list := exec.CommandContext(t.Context(), "go", "list", "-f", "{{if .GoFiles}}{{.ImportPath}}{{end}}", "rollcall/...")
-	packages, err := list.Output()
+// The architecture page refers to the package comments instead of listing the packages.
+func TestPackages_HaveComments(t *testing.T) {
+	const format = "{{if and .GoFiles (not .Doc)}}{{.ImportPath}}{{end}}"
+	undocumented, err := exec.CommandContext(t.Context(), "go", "list", "-f", format, "rollcall/...").Output()
 	require.NoError(t, err)
-	for path := range strings.FieldsSeq(string(packages)) {
-		if name := strings.TrimPrefix(path, "rollcall/"); !strings.HasPrefix(name, "examples/") {
-			require.Contains(t, page, "\n| `"+name+"` |")
-		}
-	}
+	require.Empty(t, strings.Fields(string(undocumented)))
 }
 
 func TestArchitecture_NamesExist(t *testing.T) {
