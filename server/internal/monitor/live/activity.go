@@ -31,8 +31,7 @@ type Activity struct {
 
 // NewActivity returns an Activity that is not started. For delays see push.Engine.Delays.
 func NewActivity(node string, delays func() map[float64]uint64) *Activity {
-	a := &Activity{node: node, delays: delays}
-	return a
+	return &Activity{node: node, delays: delays}
 }
 
 // Changed is a watcher of the stores. It counts the changes of services, but not those that a node catches up on.

@@ -5,7 +5,7 @@
 // in one buffer for all viewers. Both are bounded: beyond [MaxPending] a viewer learns only that it must
 // read everything again. Without viewers, a change costs one atomic read.
 //
-// One goroutine takes the samples, from [Activity.Start] until [Activity.Close].
+// One goroutine takes the samples, in [Activity.Run].
 package live
 
 import (
