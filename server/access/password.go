@@ -80,8 +80,9 @@ func (p *passwords) check(ctx context.Context, u userRecord, name, password, fro
 			return nil, why
 		}
 		if result.Err != nil {
-			guesses.Allow()
-			p.wrong.Add(sum, struct{}{})
+			if known, _ := p.wrong.ContainsOrAdd(sum, struct{}{}); !known { // callers that share a check have made one guess
+				guesses.Allow()
+			}
 			return nil, errLogin
 		}
 		c := accept()
