@@ -44,6 +44,7 @@ func startCluster(tb testing.TB, p program, source string, seen entries) *cluste
 		Cluster: integration.StartCluster(tb, 3, integration.WithProgram(p.path), integration.WithArgs(
 			"--tls-cert", cert, "--tls-key", key, "--push-udp-ack", "100ms",
 			"--backup-dir", tb.TempDir(), "--webhooks-file", writeWebhooks(tb),
+			"--override-expiry", "1h", "--empty-service-expiry", "1h", // building the SDK's program can take minutes
 			"--limit-namespaces", "1", "--dns", "127.0.0.1:0", "--dns-namespaces", "public")),
 		program: p, backup: filepath.Join(tb.TempDir(), "backup"),
 	}

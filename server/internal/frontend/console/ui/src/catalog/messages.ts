@@ -133,7 +133,8 @@ export const templates: Record<string, string> = {
   'fix.reconnect-voters': `启动 {nodes} 或恢复其网络；若已无法恢复，参见${recovery}`,
   'fix.reconnect-no-quorum': `启动 {node} 或恢复其网络；没有多数派时无法移除节点，参见${recovery}`,
   'fix.regain-quorum': `需先恢复多数派：用原有数据启动各投票节点，或参见${recovery}`,
-  'fix.reconnect-or-remove': '启动 {node} 或恢复其网络；若已无法恢复，更换该机器，或执行 `rollcall node remove {node}` 并添加其他节点',
+  'fix.reconnect-or-remove':
+    '启动 {node} 或恢复其网络；若已无法恢复，更换该机器，或执行 `rollcall node remove {node}` 并添加其他节点',
   'fix.add-third-node': '添加第三个节点；参见 docs/operate/cluster.md',
   'fix.bootstrap': '启动 `--bootstrap-expect` 要求的全部节点，并检查 `--join`',
   'fix.await-election': '等待选举完成；若一直如此，检查各节点的 Raft 端口和磁盘',
