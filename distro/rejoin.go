@@ -213,10 +213,13 @@ func (m *Members) round(a *attempts) time.Duration {
 				} else if refusalKind(err) != nil {
 					stray = err
 				}
-				if configured[addr] && refusalKind(err) != nil {
-					refusals[addr] = err
-				} else {
+				switch {
+				case !configured[addr]:
 					m.logFailure(a, addr, err)
+				case refusalKind(err) != nil:
+					refusals[addr] = err
+				default:
+					m.reportUnanswered(a, addr, err)
 				}
 			}
 		})
@@ -310,7 +313,7 @@ func (m *Members) targets(a *attempts, all bool) (found []string, configured map
 		}
 		addrs, err := m.lookup(ctx, host)
 		if err != nil {
-			m.logFailure(a, seed, err)
+			m.reportUnanswered(a, seed, err)
 			continue
 		}
 		for _, ip := range addrs {
@@ -330,13 +333,18 @@ func (m *Members) targets(a *attempts, all bool) (found []string, configured map
 	return found, configured
 }
 
-// logFailure logs why an address could not be joined, at most once per logInterval. It is a condition only until
-// this node belongs to a cluster: a healthy cluster can have the addresses of nodes that were replaced.
-func (m *Members) logFailure(a *attempts, addr string, err error) {
+// reportUnanswered reports a configured address that could not be joined. It is a condition only until this node
+// belongs to a cluster: a healthy cluster can have the addresses of nodes that were replaced.
+func (m *Members) reportUnanswered(a *attempts, addr string, err error) {
 	if m.cfg.Network != nil && m.cfg.Network.Cluster() == "" {
 		a.failed[addr] = true
 		problem.JoinUnanswered.Set(m.log, problem.Named(addr), err, "address", addr)
 	}
+	m.logFailure(a, addr, err)
+}
+
+// logFailure logs why an address could not be joined, at most once per logInterval.
+func (m *Members) logFailure(a *attempts, addr string, err error) {
 	if time.Since(a.logged[addr]) < logInterval {
 		m.log.Debug("join failed", "address", addr, "err", err)
 		return

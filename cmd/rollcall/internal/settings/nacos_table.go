@@ -47,7 +47,7 @@ func nacosSettings() []nacosSetting {
 		{"", "", "nacos.naming.clean.expired-metadata.expired-time", "`--override-expiry`", nil},
 		{"", "", "nacos.naming.push.pushTaskTimeout", "`--push-ack`", nil},
 		{"", "", "nacos.naming.push.pushTaskRetryDelay", "`--push-retry`", nil},
-		{"", "", "nacos.config.retention.days", "`--appconfig-version-age`", nil},
+		{"", "", "nacos.config.retention.days", "`--appconfig-version-age`, which also expires the last five versions", nil},
 		{"", "", "nacos.remote.server.rpc.tls.*", "`--tls`, `--tls-cert` and `--tls-key`", nil},
 		{
 			"", "", "nacos.remote.server.rpc.tls.mutualAuthEnable nacos.remote.server.rpc.tls.trustCollectionCertFile",

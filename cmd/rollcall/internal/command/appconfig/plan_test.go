@@ -90,7 +90,8 @@ func TestAppConfigApply_Plan(t *testing.T) {
 		require.Equal(t, 1, strings.Count(s.Notes, "left out: prod"))
 		require.Equal(t, "created  prod/G/b\nnamespace dev: 1 unchanged\nnamespace prod: 1 created\n", exits(t, sh, 0, "apply", dump).Out)
 
-		const twice = "INSERT INTO config_info (data_id, group_id, content, tenant_id) VALUES ('d','G','1',''), ('d','G','2','public');"
+		const twice = "INSERT INTO config_info (data_id, group_id, content, tenant_id, gmt_modified) VALUES " +
+			"('d','G','1','','2024-01-01'), ('d','G','2','public','2025-01-01');"
 		require.NoError(t, os.WriteFile(dump, []byte(twice), 0o600))
 		require.Equal(t, 1, strings.Count(exits(t, sh, 0, "apply", dump).Notes, "warning:"))
 		exits(t, sh, 0, "apply", configDir(t, "G/old", "1"))
