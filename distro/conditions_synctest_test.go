@@ -34,7 +34,9 @@ func TestMembers_CopiedDataDirectoryIsReported(t *testing.T) {
 func TestMembers_OnlyALastingConflictOfNamesIsReported(t *testing.T) {
 	simulated(t, func(t *testing.T) {
 		net := newNetwork()
-		_, status := startWatched(t, inMemory("n1", 1, net.add()))
+		cfg := inMemory("n1", 1, net.add())
+		cfg.Join = nil // without a cluster, it would report the first address of n2
+		_, status := startWatched(t, cfg)
 		start(t, inMemory("n2", 2, net.add())).crash(t)
 		start(t, inMemory("n2", 3, net.add()))
 		time.Sleep(time.Minute)
