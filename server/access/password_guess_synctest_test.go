@@ -21,6 +21,6 @@ func TestPasswords_OneWrongPasswordOfManyClientsAtOnce_IsOneGuess(t *testing.T) 
 		synctest.Wait()
 		<-p.workCh
 		logins.Wait()
-		require.EqualValues(t, guessBurst-1, p.of(from).Tokens())
+		require.Equal(t, guessBurst-1, int(p.of(from).Tokens()))
 	})
 }
