@@ -81,6 +81,11 @@ linters:
             - {pkg: rollcall/server, desc: imports only point down}
             - {pkg: rollcall/client, desc: imports only point down}
             - {pkg: rollcall/cmd, desc: imports only point down}
+        core:
+          files: ["${config-path}/{consistency,distro,raftstore,push}/**.go", "${config-path}/internal/problem/*.go", "!$test"]
+          deny:
+            - {pkg: rollcall/api, desc: the core does not depend on the JSON types}
+            - {pkg: rollcall/internal/problem/, desc: the core does not depend on the JSON types}
         api:
           list-mode: strict
           files: ["${config-path}/api/*.go", "!$test"]

@@ -14,8 +14,8 @@ import (
 // startWatched returns a running node with its status.
 func startWatched(t *testing.T, cfg MembersConfig) (n *node, status problemtest.Status) {
 	t.Helper()
-	cfg.Logger, status = problemtest.Part()
-	return start(t, cfg), status
+	n = start(t, cfg)
+	return n, problemtest.StatusOf(n.log)
 }
 
 func TestMembers_CopiedDataDirectoryIsReported(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"net/netip"
 	"slices"
@@ -58,7 +57,7 @@ func (m Member) gossip() string { return net.JoinHostPort(m.IP, strconv.Itoa(m.G
 // safe for concurrent use.
 type Members struct {
 	cfg       MembersConfig
-	log       *slog.Logger
+	log       *problem.Reporter
 	metrics   *memberMetrics
 	lookup    func(ctx context.Context, host string) ([]netip.Addr, error)
 	transport memberlist.NodeAwareTransport
@@ -102,19 +101,20 @@ type member struct {
 
 // NewMembers binds the sockets. If it succeeds, call Close.
 func NewMembers(cfg MembersConfig) (*Members, error) {
+	return NewMembersWithReporter(cfg, problem.NewReporter(cfg.Logger))
+}
+
+// NewMembersWithReporter is [NewMembers] for a node, which collects the conditions of its parts. It ignores cfg.Logger.
+func NewMembersWithReporter(cfg MembersConfig, log *problem.Reporter) (*Members, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	if cfg.Logger == nil {
-		cfg.Logger = slog.New(slog.DiscardHandler)
-	}
-	cfg.Logger = problem.Attach(cfg.Logger)
 	if cfg.Network == nil {
-		cfg.Network = peernet.New("", cfg.Logger)
+		cfg.Network = peernet.NewWithReporter("", log)
 	}
 	m := &Members{
 		cfg:       cfg,
-		log:       cfg.Logger.With("component", "members"),
+		log:       log.With("component", "members"),
 		transport: cfg.Transport,
 		lookup:    resolve,
 		wakeCh:    make(chan struct{}, 1),
@@ -125,7 +125,7 @@ func NewMembers(cfg MembersConfig) (*Members, error) {
 	}
 	var err error
 	if m.transport == nil {
-		m.streams, err = listenStreams(cfg.Network, cfg.Bind, cfg.Port, cfg.DialTimeout, libraryLog(m.log))
+		m.streams, err = listenStreams(cfg.Network, cfg.Bind, cfg.Port, cfg.DialTimeout, libraryLog(m.log.Logger))
 		if err != nil {
 			return nil, err
 		}
@@ -230,7 +230,7 @@ func (m *Members) library() *memberlist.Config {
 	c.EnableCompression = false
 	d := delegate{m}
 	c.Delegate, c.Events, c.Alive, c.Merge, c.Conflict = d, d, d, d, d
-	c.Logger = libraryLog(m.log)
+	c.Logger = libraryLog(m.log.Logger)
 	return c
 }
 

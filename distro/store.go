@@ -75,7 +75,7 @@ type Clients interface {
 type Store struct {
 	cfg      Config
 	clients  Clients // set by Start
-	log      *slog.Logger
+	log      *problem.Reporter
 	data     *consistency.DataStore
 	metrics  *storeMetrics
 	begin    time.Time
@@ -108,15 +108,16 @@ const (
 
 // New returns a store that is not started. It has the instances that the last run saved.
 func New(cfg Config) (*Store, error) {
+	return NewWithReporter(cfg, problem.NewReporter(cfg.Logger))
+}
+
+// NewWithReporter is [New] for a node, which collects the conditions of its parts. It ignores cfg.Logger.
+func NewWithReporter(cfg Config, log *problem.Reporter) (*Store, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	if cfg.Logger == nil {
-		cfg.Logger = slog.New(slog.DiscardHandler)
-	}
-	cfg.Logger = problem.Attach(cfg.Logger)
 	s := &Store{
-		cfg: cfg, log: cfg.Logger.With("component", "distro"), begin: time.Now(), data: consistency.NewDataStore(),
+		cfg: cfg, log: log.With("component", "distro"), begin: time.Now(), data: consistency.NewDataStore(),
 		inbox: newInbox(), proofCh: make(chan Member, 64), senders: make(map[string]*sender),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())

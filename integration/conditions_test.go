@@ -21,6 +21,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 )
 
 // plantedFault is a lasting fault that the checker can begin and repair.
@@ -133,7 +134,7 @@ func (s *faultSite) logged() map[string]int {
 			last[line[2]] = line[1]
 		}
 		for code, level := range last {
-			if level != "INFO" && problem.SeverityOf(api.ProblemCode(code)) != api.SeverityNotice {
+			if level != "INFO" && problemapi.SeverityOf(api.ProblemCode(code)) != api.SeverityNotice {
 				open[code] = 1
 			}
 		}
@@ -146,7 +147,7 @@ func (s *faultSite) agree(t *testing.T, present []plantedFault) {
 	t.Helper()
 	want, delay := make(map[string]int), time.Duration(0)
 	for _, f := range present {
-		want[string(f.kind.Code)], delay = 1, max(delay, f.delay+f.kind.Delay)
+		want[f.kind.Code], delay = 1, max(delay, f.delay+f.kind.Delay)
 	}
 	compare := func(where string, want, got map[string]int) error {
 		if maps.Equal(want, got) {

@@ -40,7 +40,7 @@ type withholder interface {
 type Engine struct {
 	cfg     Config
 	cores   float64 // processors that fan-outs may use
-	log     *slog.Logger
+	log     *problem.Reporter
 	warn    rate.Sometimes // a report of each late push would add to an overload
 	source  Source
 	metrics metrics
@@ -97,7 +97,11 @@ func (v *view) read(e *Engine) *naming.ServiceInfo {
 // New returns an engine that is not started. It takes notifications, but subscribers
 // need [Engine.Start]. The registerer gets the engine's metrics; nil means none.
 func New(cfg Config, log *slog.Logger, reg prometheus.Registerer) (*Engine, error) {
-	log = problem.Attach(log)
+	return NewWithReporter(cfg, problem.NewReporter(log), reg)
+}
+
+// NewWithReporter is [New] for a node, which collects the conditions of its parts.
+func NewWithReporter(cfg Config, log *problem.Reporter, reg prometheus.Registerer) (*Engine, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}

@@ -2,7 +2,6 @@ package raftstore
 
 import (
 	"errors"
-	"log/slog"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -179,11 +178,7 @@ func TestDisk_LeaderFindsNoSuccessorWithSpace(t *testing.T) {
 // do not notice that, but another node must take over.
 func TestDisk_LeaderThatStallsIsReplaced(t *testing.T) {
 	simulation.Run(t, func(t *testing.T) {
-		statusOf := make(map[*slog.Logger]problemtest.Status)
-		c := newCluster(t, func(cfg *Config) {
-			log, status := problemtest.Part()
-			cfg.Logger, statusOf[log] = log, status
-		})
+		c := newCluster(t, nil)
 		hangs, goOn := make(chan struct{}), make(chan struct{})
 		release := sync.OnceFunc(func() { close(goOn) })
 		defer release()
@@ -213,9 +208,9 @@ func TestDisk_LeaderThatStallsIsReplaced(t *testing.T) {
 		})
 		require.NoError(t, c.publish(next, publication(service(1), host(1)))) // on a busy machine it may hang, too
 		require.True(t, next.Stat(service(99)).Exists)
-		problemtest.Await(t, statusOf[lead.cfg.Logger], "node-stalled")
+		problemtest.Await(t, problemtest.StatusOf(lead.log), "node-stalled")
 		release()
-		problemtest.AwaitEnd(t, statusOf[lead.cfg.Logger], "node-stalled")
+		problemtest.AwaitEnd(t, problemtest.StatusOf(lead.log), "node-stalled")
 		c.eventually(func() bool { return !problem.RaftUnreached.Present(lead.log) })
 		if err := <-lost; err != nil {
 			require.ErrorIs(t, err, consistency.ErrUnknownOutcome)

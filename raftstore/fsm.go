@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -301,7 +300,7 @@ func (p *progress) wait(ctx context.Context, index uint64, stopCh <-chan struct{
 
 // stopwatch detects slow work, also before it ends.
 type stopwatch struct {
-	log *slog.Logger
+	log *problem.Reporter
 
 	mu    sync.Mutex
 	begun time.Time // zero when nothing runs

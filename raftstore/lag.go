@@ -2,7 +2,6 @@ package raftstore
 
 import (
 	"errors"
-	"log/slog"
 	"sync"
 	"time"
 
@@ -15,7 +14,7 @@ import (
 // lags measures on the leader how far each living follower is behind, in time, and reports those
 // that stay behind. A number of entries does not tell: entries differ in size.
 type lags struct {
-	log   *slog.Logger
+	log   *problem.Reporter
 	limit time.Duration // a follower with this delay is behind
 
 	mu        sync.Mutex
@@ -33,7 +32,7 @@ type sample struct {
 	at    time.Time
 }
 
-func newLags(log *slog.Logger, limit time.Duration) *lags { return &lags{log: log, limit: limit} }
+func newLags(log *problem.Reporter, limit time.Duration) *lags { return &lags{log: log, limit: limit} }
 
 // update takes the newest indexes of all servers. One goroutine calls it.
 func (l *lags) update(now time.Time, state *autopilot.State) {

@@ -3,7 +3,6 @@ package raftstore
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"path/filepath"
 	"runtime"
 	"sync/atomic"
@@ -31,7 +30,7 @@ type logStore struct {
 	disk
 	dir       string
 	snapshots raft.SnapshotStore
-	log       *slog.Logger
+	log       *problem.Reporter
 	watch     *stopwatch
 	failing   atomic.Pointer[error] // error of the last write; nil or to nil if it succeeded
 	space     atomic.Pointer[error] // nil or to nil if there is enough free space

@@ -46,7 +46,7 @@ func (s *Store) openFolder() error {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return err
 	}
-	files, err := raft.NewFileSnapshotStoreWithLogger(dir, keptSnapshots, libraryLogger(s.log))
+	files, err := raft.NewFileSnapshotStoreWithLogger(dir, keptSnapshots, libraryLogger(s.log.Logger))
 	if err != nil {
 		return err
 	}

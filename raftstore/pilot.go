@@ -84,7 +84,7 @@ func newPilot(s *Store) *pilot {
 	if s.peers != nil {
 		p.auto = autopilot.New(memberRaft{s.raft, s.appliedConfiguration}, p,
 			autopilot.WithPromoter(p),
-			autopilot.WithLogger(libraryLogger(s.log)),
+			autopilot.WithLogger(libraryLogger(s.log.Logger)),
 			autopilot.WithUpdateInterval(s.cfg.Interval),
 			autopilot.WithReconcileInterval(s.cfg.Interval),
 		)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"math"
 	"net"
 	"sync"
@@ -40,7 +39,7 @@ const (
 // [consistency.Store]; all methods are safe for concurrent use.
 type Store struct {
 	cfg       Config
-	log       *slog.Logger
+	log       *problem.Reporter
 	table     *consistency.DataStore
 	fsm       *fsm
 	logs      *logStore
@@ -89,19 +88,21 @@ var _ consistency.Persistent = (*Store)(nil)
 // New opens the data folder and binds the address, so that conflicts with other processes
 // (see [ErrInUse]) appear early. It starts nothing. If it succeeds, call Close.
 func New(cfg Config) (*Store, error) {
+	return NewWithReporter(cfg, problem.NewReporter(cfg.Logger))
+}
+
+// NewWithReporter is [New] for a node, which collects the conditions of its parts. It ignores cfg.Logger.
+func NewWithReporter(cfg Config, log *problem.Reporter) (*Store, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	if cfg.Logger == nil {
-		cfg.Logger = slog.New(slog.DiscardHandler)
-	}
-	cfg.Logger = problem.Attach(cfg.Logger)
+	cfg.Logger = log.Logger // for the audit
 	if cfg.Network == nil {
-		cfg.Network = peernet.New("", cfg.Logger)
+		cfg.Network = peernet.NewWithReporter("", log)
 	}
 	s := &Store{
 		cfg:       cfg,
-		log:       cfg.Logger.With("component", "raftstore"),
+		log:       log.With("component", "raftstore"),
 		table:     consistency.NewDataStore(),
 		batcher:   newBatcher(),
 		changedCh: make(chan struct{}, 1),
@@ -176,7 +177,7 @@ func (s *Store) Start(peers Peers) error {
 }
 
 func (s *Store) startLocked() error {
-	logger := libraryLogger(s.log)
+	logger := libraryLogger(s.log.Logger)
 	s.table.SetSource(consistency.SourceDisk)
 	if err := s.restoreState(); err != nil {
 		return err

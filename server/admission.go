@@ -11,7 +11,7 @@ func (n *Node) newAdmission() (err error) {
 		return err
 	}
 	n.add("admission", nil, n.admission.Close)
-	problem.TableOf(n.log).Watch(func() {
+	n.log.Table.Watch(func() {
 		if n.admission.Overloaded() {
 			problem.ClientsWait.Raise(n.log, problem.Self(), "client", n.admission.MainSource())
 		} else {

@@ -3,7 +3,6 @@ package server
 import (
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"sync"
 
@@ -35,7 +34,7 @@ func openToAppend(path string) (*os.File, error) {
 // auditFile appends to the file that is at a path at that moment, so a rotation needs no signal.
 type auditFile struct {
 	path string
-	log  *slog.Logger
+	log  *problem.Reporter
 
 	mu   sync.Mutex // held across writes: no entry may go to a file that is being closed
 	file *os.File

@@ -29,7 +29,7 @@ func TestAuditFile_ReportsLostEntriesOnce(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, reader.Close())
 	part, status := problemtest.Part()
-	f := &auditFile{log: problem.TableOf(part).Logger(slog.NewTextHandler(&log, nil)), file: writer}
+	f := &auditFile{log: part.Table.Reporter(slog.NewTextHandler(&log, nil)), file: writer}
 	for range 2 {
 		_, err = f.Write([]byte("a"))
 		require.Error(t, err)
@@ -49,7 +49,7 @@ func TestAuditFile_FollowsItsPath(t *testing.T) {
 	t.Parallel()
 	var log strings.Builder
 	path := filepath.Join(t.TempDir(), "audit.log")
-	n := &Node{cfg: Config{AuditLog: path}, log: problem.Attach(slog.New(slog.NewTextHandler(&log, nil)))}
+	n := &Node{cfg: Config{AuditLog: path}, log: problem.NewReporter(slog.New(slog.NewTextHandler(&log, nil)))}
 	w, err := n.openAudit()
 	require.NoError(t, err)
 	write := func(text string) {

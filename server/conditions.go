@@ -12,7 +12,7 @@ import (
 
 // watchState adds the table of conditions, and reports those that follow from the state of the node.
 func (n *Node) watchState(state func() api.NodeState) {
-	table := problem.TableOf(n.log)
+	table := n.log.Table
 	n.add("conditions", table.Start, table.Close)
 	table.Watch(n.openFilesProbe())
 	table.Watch(func() {

@@ -103,7 +103,7 @@ func TestConfig_OnlyAnExplicitGraceChangesThePeriodsOfAPartition(t *testing.T) {
 	set, changed, silent := DefaultConfig(), DefaultConfig(), DefaultConfig()
 	set.GraceSet, changed.Grace, silent.GraceSilent = true, time.Minute, 30*time.Second
 	for want, cfg := range map[[2]float64]Config{{45, 30}: DefaultConfig(), {45, 45}: set, {60, 60}: changed} {
-		got := cfg.distro(nil, 0, nil, nil, nil, nil)
+		got := cfg.distro(nil, 0, nil, nil, nil)
 		require.Equal(t, want, [2]float64{got.StoppedGrace.Seconds(), got.Grace.Seconds()})
 	}
 	require.NoError(t, silent.Validate(), "release 0.5.0 accepts it")

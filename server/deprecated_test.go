@@ -46,7 +46,7 @@ func TestConfig_DeprecatedSettings(t *testing.T) {
 func TestConfig_GraceSilentReachesTheStore(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.GraceSilent = time.Minute
-	require.Equal(t, time.Minute, cfg.distro(nil, 1, nil, nil, nil, nil).SilentGrace)
+	require.Equal(t, time.Minute, cfg.distro(nil, 1, nil, nil, nil).SilentGrace)
 }
 
 // Gossip keys are the secrets of a cluster, and the same as the lines that docs/reference/old-upgrades.md derives.

@@ -59,7 +59,7 @@ func (c Config) address() string { return net.JoinHostPort(c.ip(), strconv.Itoa(
 // grpcAddress returns host:port of the node's gRPC for clients.
 func (c Config) grpcAddress() string { return net.JoinHostPort(c.ip(), strconv.Itoa(c.GRPCPort)) }
 
-func (c Config) raft(network *peernet.Network, log *slog.Logger, metrics prometheus.Registerer) raftstore.Config {
+func (c Config) raft(network *peernet.Network, metrics prometheus.Registerer) raftstore.Config {
 	out := raftstore.DefaultConfig()
 	out.Dir = filepath.Join(c.DataDir, "raft")
 	out.Node = c.Node
@@ -70,11 +70,11 @@ func (c Config) raft(network *peernet.Network, log *slog.Logger, metrics prometh
 			out.Expect = 0
 		}
 	}
-	out.Network, out.Logger, out.Metrics = network, log, metrics
+	out.Network, out.Metrics = network, metrics
 	return out
 }
 
-func (c Config) members(network *peernet.Network, raftID, version string, boot uint64, log *slog.Logger, metrics prometheus.Registerer) distro.MembersConfig {
+func (c Config) members(network *peernet.Network, raftID, version string, boot uint64, metrics prometheus.Registerer) distro.MembersConfig {
 	out := distro.DefaultMembersConfig()
 	out.PeerFile = c.membersFile()
 	out.Self = distro.Member{
@@ -82,11 +82,11 @@ func (c Config) members(network *peernet.Network, raftID, version string, boot u
 		HTTPPort: c.Port, GRPCPort: c.GRPCPort, PeerPort: c.PeerPort, RaftPort: c.RaftPort,
 	}
 	out.Bind, out.Port, out.Join = c.Bind, c.GossipPort, c.joins()
-	out.Network, out.Logger, out.Metrics = network, log, metrics
+	out.Network, out.Metrics = network, metrics
 	return out
 }
 
-func (c Config) distro(network *peernet.Network, boot uint64, members *distro.Members, persistent *raftstore.Store, log *slog.Logger, metrics prometheus.Registerer) distro.Config {
+func (c Config) distro(network *peernet.Network, boot uint64, members *distro.Members, persistent *raftstore.Store, metrics prometheus.Registerer) distro.Config {
 	return distro.Config{
 		Node: c.Node, Boot: boot, Members: members, BootFile: c.bootFile(), File: filepath.Join(c.DataDir, "instances"),
 		Grace: c.graceUnit(), StoppedGrace: c.Grace, SilentGrace: c.GraceSilent,
@@ -99,7 +99,7 @@ func (c Config) distro(network *peernet.Network, boot uint64, members *distro.Me
 			_, replaced := errors.AsType[*peernet.RefusedError](err)
 			return replaced || neterr.Is(err, syscall.ECONNREFUSED)
 		},
-		Logger: log, Metrics: metrics,
+		Metrics: metrics,
 	}
 }
 

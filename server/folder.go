@@ -17,7 +17,9 @@ import (
 // convertFolder converts the data folder of a standalone node of the first release, and refuses
 // that of a cluster. It must run before anything is written to the folder.
 func convertFolder(cfg Config, log *slog.Logger) error {
-	err := raftstore.Convert(cfg.raft(nil, log, nil))
+	store := cfg.raft(nil, nil)
+	store.Logger = log
+	err := raftstore.Convert(store)
 	if errors.Is(err, raftstore.ErrLegacyCluster) {
 		return fmt.Errorf("the data directory %s is intact and unchanged, but %w, which cannot be upgraded node by node. "+
 			"Keep the directory, and stop all nodes. Then run\n\n"+

@@ -63,9 +63,9 @@ func TestFolder_LostDataIsAProblemUntilARestore(t *testing.T) {
 func TestFolder_AFormerMemberFoundsNoClusterAlone(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.DataDir, cfg.Join, cfg.BootstrapExpect = t.TempDir(), "127.0.0.1:1", 1
-	require.Equal(t, 1, cfg.raft(nil, nil, nil).Expect)
+	require.Equal(t, 1, cfg.raft(nil, nil).Expect)
 	require.NoError(t, os.WriteFile(cfg.membersFile(), []byte(`["127.0.0.1:1"]`), 0o600))
-	require.Zero(t, cfg.raft(nil, nil, nil).Expect)
+	require.Zero(t, cfg.raft(nil, nil).Expect)
 	cfg.BootstrapExpect = 3
-	require.Equal(t, 3, cfg.raft(nil, nil, nil).Expect, "three empty nodes may begin again")
+	require.Equal(t, 3, cfg.raft(nil, nil).Expect, "three empty nodes may begin again")
 }

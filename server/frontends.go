@@ -1,7 +1,6 @@
 package server
 
 import (
-	"log/slog"
 	"net"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
@@ -35,7 +34,7 @@ func (n *Node) newGRPC(u *useCases) *grpcapi.Server {
 	cfg.Copies, cfg.Links = copySupport{u.members, n.persistent}, links.NewBoard(u.fanout)
 	cfg.Published, cfg.Closed = n.router.Store(true).Published, u.recipients.Closed
 	cfg.Admission = n.admission
-	return grpcapi.New(cfg, n.grpc, gate, n.registry, u.push, n.guard, n.log, n.metrics)
+	return grpcapi.NewWithReporter(cfg, n.grpc, gate, n.registry, u.push, n.guard, n.log, n.metrics)
 }
 
 // addFrontEnds adds gRPC, the Nacos HTTP API with UDP, our own API with the console, and DNS.
@@ -46,7 +45,7 @@ func (n *Node) addFrontEnds(u *useCases, clients *grpcapi.Server, op operator, t
 	gate := access.NewGate(n.guard, n.registry, httpapi.Backend{Registry: n.registry, Operator: op, Configs: n.configs, Listeners: listeners})
 	cfg := httpapi.Config{Version: n.version, Port: n.http.Addr().(*net.TCPAddr).Port, Console: n.cfg.consoleOnMainPort()}
 	cfg.Admission = n.admission
-	nacosAPI := httpapi.New(cfg, n.udp, gate, n.registry, u.push, n.guard, n.metrics, n.log)
+	nacosAPI := httpapi.NewWithReporter(cfg, n.udp, gate, n.registry, u.push, n.guard, n.metrics, n.log)
 	n.add("udp", nacosAPI.Start, nacosAPI.Close)
 
 	backend := n.newBackend(u, op, transit, listeners, clients, nacosAPI)
@@ -74,7 +73,7 @@ func (n *Node) newBackend(u *useCases, op operator, transit *confirm.Transit, li
 	waiter := drain.NewWaiter(u.fanout, u.push, n.registry, n.persistent, transit)
 	facts := explain.Sources{
 		Registry: n.registry, Router: n.router, Instances: directory, Events: u.events, Callers: subscribers, Waiter: waiter, Checker: u.checker,
-		Conditions: problem.TableOf(n.log),
+		Conditions: n.log.Table,
 	}
 	connected := callers.NewDirectory(u.fanout, subscribers, n.router, n.presence, clients, nacosAPI)
 	finder := &search.Finder{
@@ -114,7 +113,7 @@ func (n *Node) newBackend(u *useCases, op operator, transit *confirm.Transit, li
 }
 
 // serveHTTP adds the main port, and that of the console if it has its own.
-func (n *Node) serveHTTP(tls *access.TLS, log *slog.Logger, nacosAPI, ownAPI web.FrontEnd) {
+func (n *Node) serveHTTP(tls *access.TLS, log *problem.Reporter, nacosAPI, ownAPI web.FrontEnd) {
 	if n.cfg.TLSCert != "" {
 		n.files = append(n.files, reloadable{"certificate", tls.Reload})
 	}

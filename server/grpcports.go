@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"log/slog"
 	"time"
 
 	"rollcall/api"
@@ -15,7 +14,7 @@ const portsInterval = 10 * time.Second
 
 // watchGRPCPorts reports the peers whose HTTP port answers this node, while their gRPC port does not. A firewall may
 // close both to other nodes, but clients that reach one also need the other.
-func watchGRPCPorts(ctx context.Context, log *slog.Logger, nodes func() []api.NodeState) {
+func watchGRPCPorts(ctx context.Context, log *problem.Reporter, nodes func() []api.NodeState) {
 	for {
 		select {
 		case <-ctx.Done():

@@ -29,7 +29,7 @@ import (
 type Node struct {
 	cfg      Config
 	version  string
-	log      *slog.Logger
+	log      *problem.Reporter
 	metrics  *prometheus.Registry
 	parts    []part // in the order of their start
 	files    []reloadable
@@ -64,7 +64,12 @@ type part struct {
 
 // New opens every listener and the data directory of a node. Nothing runs yet; Close must be
 // called also if Start never is. version is shown to operators.
-func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
+func New(cfg Config, version string, log *slog.Logger) (*Node, error) {
+	return NewWithReporter(cfg, version, problem.NewReporter(log))
+}
+
+// NewWithReporter is [New] for the command line, which adds its own conditions to those of the node.
+func NewWithReporter(cfg Config, version string, log *problem.Reporter) (n *Node, err error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("configuration: %w", err)
 	}
@@ -76,7 +81,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 		}
 	}
 	levels := new(logLevels)
-	log = problem.TableOf(log).Logger(levels.handler(log.Handler())).With("node", cfg.Node)
+	log = log.Table.Reporter(levels.handler(log.Handler())).With("node", cfg.Node)
 	n = &Node{cfg: cfg, version: version, metrics: newMetrics(), log: log}
 	defer func() {
 		if err != nil {
@@ -90,7 +95,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 // build makes the parts, and adds them in the order of their start. Each is a constructor argument of the parts that
 // need it. Where two parts need each other, the first gets the second at its start.
 func (n *Node) build(levels *logLevels) error {
-	if err := convertFolder(n.cfg, n.log); err != nil {
+	if err := convertFolder(n.cfg, n.log.Logger); err != nil {
 		return err
 	}
 	if err := n.openPorts(); err != nil {

@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/internal/socket"
 	"rollcall/naming"
@@ -293,7 +294,7 @@ func TestNode_PartsStartInOrderAndCloseInReverse(t *testing.T) {
 			l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 			require.NoError(t, err)
 			t.Cleanup(func() { require.NoError(t, l.Close()) })
-			n := &Node{log: slog.New(slog.DiscardHandler), http: l, grpc: l}
+			n := &Node{log: problem.NewReporter(nil), http: l, grpc: l}
 			n.add("a", step("start a"), step("close a"))
 			n.add("l", nil, step("close l"))
 			n.add("b", step("start b"), step("close b"))

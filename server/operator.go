@@ -53,7 +53,7 @@ func (n *Node) newOperator(u *useCases, clients *grpcapi.Server, levels *logLeve
 				Subscribers: u.push, Balancer: balancer, Checker: u.checker, Questions: u.fanout,
 			})
 		}, u.service.Close)
-		n.lifecycle = peers.NewLifecycle(u.cluster, u.members, n.persistent, u.ephemeral, &n.drain, balancer, n.cfg.ShutdownTimeout, n.log)
+		n.lifecycle = peers.NewLifecycle(u.cluster, u.members, n.persistent, u.ephemeral, &n.drain, balancer, n.cfg.ShutdownTimeout, n.log.Logger)
 		n.add("permanent removal", nil, n.lifecycle.End) // closes after the front ends; see peers.Lifecycle.End
 	}
 	drains := fanout.Register(u.fanout, "node.drain", func(_ context.Context, on bool) (bool, error) {

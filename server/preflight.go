@@ -43,7 +43,7 @@ func (c Config) Preflight() error {
 	if c.clustered() {
 		d := c.withDerived()
 		d.Node = cmp.Or(d.Node, "host") // stands for the name of the host
-		errs = append(errs, d.members(peernet.New(c.Cluster, nil), "id", "", 1, nil, nil).Validate())
+		errs = append(errs, d.members(peernet.New(c.Cluster, nil), "id", "", 1, nil).Validate())
 	}
 	if c.TLSClientCA != "" {
 		_, err := textfile.CertPool("tls-client-ca", c.TLSClientCA)

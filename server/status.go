@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"rollcall/api"
-	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/server/internal/instances"
 	"rollcall/server/internal/monitor/callers"
 	"rollcall/server/internal/monitor/history"
@@ -38,17 +38,16 @@ func (n *Node) newHistory(u *useCases, nodes overview.Nodes, clients callers.Fro
 func (n *Node) newOverview(u *useCases, nodes overview.Nodes, clients callers.FrontEnd, past *history.Tracker,
 	linked *links.Tracker,
 ) (*overview.Reporter, *instances.Directory) {
-	own := func() []problem.Condition {
-		table := problem.TableOf(n.log)
-		table.Refresh()
+	own := func() []problemapi.Condition {
+		n.log.Table.Refresh()
 		reported := links.Conditions(n.log, clients.Sessions())
-		return append(table.List(), reported...)
+		return append(problemapi.Conditions(n.log.Table.List()), reported...)
 	}
 	directory := instances.New(n.registry, n.router, n.presence, u.checker, linked, u.fanout)
 	reporter := overview.New(overview.Sources{
 		Registry: n.registry, Records: n.router, Configs: n.configs, Nodes: nodes, Handshake: n.raftHandshake(u),
 		Checker: u.checker, Health: directory, History: past, Links: linked, Conditions: own, Auth: n.cfg.Auth,
-	}, u.fanout, n.log)
+	}, u.fanout, n.log.Logger)
 	n.run("problems", reporter.Latest.Run)
 	n.metrics.MustRegister(reporter.Latest)
 	return reporter, directory

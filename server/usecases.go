@@ -35,13 +35,13 @@ type useCases struct {
 
 // newUseCases makes the use cases, and subscribes each to the changes that it follows.
 func (n *Node) newUseCases(s *stores) (_ *useCases, err error) {
-	u := &useCases{stores: s, timers: timers.New(n.log), viewers: new(live.Hub)}
-	u.push, err = push.New(n.cfg.Push, n.log, n.metrics)
+	u := &useCases{stores: s, timers: timers.New(n.log.Logger), viewers: new(live.Hub)}
+	u.push, err = push.NewWithReporter(n.cfg.Push, n.log, n.metrics)
 	if err != nil {
 		return nil, err
 	}
 	u.push.Pace(n.admission.Pushes)
-	n.presence = presence.New(n.cfg.presence(), n.router, s.ephemeral, u.timers, &n.drain, n.log)
+	n.presence = presence.New(n.cfg.presence(), n.router, s.ephemeral, u.timers, &n.drain, n.log.Logger)
 	if err := n.newGuard(u); err != nil {
 		return nil, err
 	}
@@ -49,16 +49,16 @@ func (n *Node) newUseCases(s *stores) (_ *useCases, err error) {
 	if err != nil {
 		return nil, err
 	}
-	n.seed = transfer.NewSeed(sources, n.log)
+	n.seed = transfer.NewSeed(sources, n.log.Logger)
 
 	cluster, probing := seeded{registry.Standalone{Clock: s.ephemeral}, n.seed}, checks.Cluster(checks.Alone{})
 	if s.cluster != nil {
 		cluster.Cluster, probing = s.cluster, s.cluster
 	}
-	n.registry = registry.New(n.cfg.registry(), n.router, n.presence, u.timers, &n.drain, u.push, cluster, n.log, n.metrics)
+	n.registry = registry.NewWithReporter(n.cfg.registry(), n.router, n.presence, u.timers, &n.drain, u.push, cluster, n.log, n.metrics)
 	n.registry.Listen(u.viewers.Changed)
 
-	u.checker = checks.New(n.cfg.checks(s.members), s.persistent, probing, u.timers, n.registry.Switches, n.guard.Last, n.log, n.metrics)
+	u.checker = checks.NewWithReporter(n.cfg.checks(s.members), s.persistent, probing, u.timers, n.registry.Switches, n.guard.Last, n.log, n.metrics)
 	s.persistent.Listen(u.checker.Changed)
 	if s.members != nil {
 		s.members.Listen(func(distro.Event) { u.checker.Moved() })
@@ -67,7 +67,7 @@ func (n *Node) newUseCases(s *stores) (_ *useCases, err error) {
 	u.events = n.newEvents(s.boot, s.fanout, s.members, u.push, u.checker)
 	u.events.Follow(u.viewers.Recorded)
 
-	n.configs = appconfig.New(n.router, n.guard, n.cfg.appConfig(), n.log, n.metrics)
+	n.configs = appconfig.NewWithReporter(n.router, n.guard, n.cfg.appConfig(), n.log, n.metrics)
 	s.persistent.Listen(n.configs.Changed)
 	n.guard.ListenKeys(n.configs.Reload)
 	u.recipients = recipients.NewLog(n.cfg.Node)
@@ -77,7 +77,7 @@ func (n *Node) newUseCases(s *stores) (_ *useCases, err error) {
 
 // newGuard makes authentication, the audit and TLS.
 func (n *Node) newGuard(u *useCases) (err error) {
-	notes := audit.NewNotes(n.router, n.log)
+	notes := audit.NewNotes(n.router, n.log.Logger)
 	n.add("audit", notes.Start, notes.Close)
 	auditLog, err := n.openAudit()
 	if err != nil {
@@ -95,7 +95,7 @@ func (n *Node) newGuard(u *useCases) (err error) {
 	}
 	u.providers = settings.Providers
 	n.add("providers", settings.Providers.Start, settings.Providers.Close)
-	n.guard = access.New(settings, n.router, u.network, n.log, n.metrics)
+	n.guard = access.NewWithReporter(settings, n.router, u.network, n.log, n.metrics)
 	n.add("access", n.guard.Start, n.guard.Close)
 	u.tls, err = access.NewTLS(n.cfg.tls(), n.guard, n.metrics)
 	n.certificate = certificate{u.tls, n.cfg.Node, n.cfg.ip()}

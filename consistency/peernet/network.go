@@ -19,7 +19,7 @@ import (
 // Network makes the connections of one node. Safe for concurrent use.
 type Network struct {
 	name        string // of the cluster
-	log         *slog.Logger
+	log         *problem.Reporter
 	cluster     atomic.Pointer[string]
 	credentials atomic.Pointer[credentials]
 	listener    atomic.Pointer[net.Listener] // the first one; see [socket.Dialer]
@@ -36,14 +36,15 @@ type Network struct {
 // New returns the network of a node without data. name is the configured name of the
 // cluster, which must be equal on all nodes. A nil logger discards.
 func New(name string, log *slog.Logger) *Network {
-	if log == nil {
-		log = slog.New(slog.DiscardHandler)
-	}
-	log = problem.Attach(log)
+	return NewWithReporter(name, problem.NewReporter(log))
+}
+
+// NewWithReporter is [New] for a node, which collects the conditions of its parts.
+func NewWithReporter(name string, log *problem.Reporter) *Network {
 	n := &Network{name: name, log: log.With("component", "peernet"), refused: make(map[string]time.Time), pending: make(map[string]int)}
 	n.cluster.Store(new(string))
 	n.credentials.Store(&credentials{keys: []*keys{{}}})
-	problem.TableOf(log).Watch(n.expireOtherClusters)
+	log.Table.Watch(n.expireOtherClusters)
 	return n
 }
 

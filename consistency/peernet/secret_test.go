@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/internal/problem"
 )
 
 // with returns the network of a node of the cluster "ours" that has these secrets.
@@ -160,7 +162,7 @@ func TestNetwork_RemovedSecretEndsConnections(t *testing.T) {
 func TestNetwork_AbandonedHandshake_DoesNotBlameTheSecret(t *testing.T) {
 	var log bytes.Buffer
 	n := with(t, here, NewSecret())
-	n.log = slog.New(slog.NewTextHandler(&log, nil))
+	n.log = problem.NewReporter(slog.New(slog.NewTextHandler(&log, nil)))
 	for _, end := range []func(out, in net.Conn) error{
 		func(out, _ net.Conn) error { return out.Close() },
 		func(_, in net.Conn) error { return in.Close() }, // as the handshake's timeout does

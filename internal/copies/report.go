@@ -3,7 +3,7 @@ package copies
 import (
 	"time"
 
-	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 )
 
 const (
@@ -21,9 +21,9 @@ const (
 // Report has all conditions of a link in one namespace, and those of the whole link, which have no namespace.
 // It replaces the previous one.
 type Report struct {
-	Namespace  string              `json:"namespace"`
-	Conditions []problem.Condition `json:"conditions"`
-	Accepted   time.Time           `json:"-"` // by the node
+	Namespace  string                 `json:"namespace"`
+	Conditions []problemapi.Condition `json:"conditions"`
+	Accepted   time.Time              `json:"-"` // by the node
 }
 
 // Reporter is what a node knows about a connection that should carry reports.

@@ -7,6 +7,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/naming"
 )
 
@@ -27,7 +28,7 @@ func templateOf(code string) string {
 }
 
 // Condition returns the problem of a condition that some nodes report.
-func Condition(c problem.Condition, nodes ...string) api.Problem {
+func Condition(c problemapi.Condition, nodes ...string) api.Problem {
 	about := c.Subject
 	params := map[string]string{"nodes": param(nodes), "subject": cmp.Or(about.Name, about.Node), "count": strconv.Itoa(c.Count)}
 	params["node"] = params["nodes"]

@@ -22,7 +22,7 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 )
 
 // New returns a message. The code is a literal, and pairs are the names and values of all placeholders of its
@@ -89,7 +89,7 @@ func NonZero(n int) string {
 // Problem returns a problem with its texts and their messages.
 func Problem(code api.ProblemCode, text, fix *api.Message) api.Problem {
 	return api.Problem{
-		Code: code, Severity: problem.SeverityOf(code),
+		Code: code, Severity: problemapi.SeverityOf(code),
 		Text: Text(text), TextMessage: text.Encode(), Remedy: Text(fix), RemedyMessage: fix.Encode(),
 	}
 }

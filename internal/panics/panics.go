@@ -4,7 +4,6 @@ package panics
 
 import (
 	"errors"
-	"log/slog"
 	"runtime/debug"
 
 	"rollcall/internal/problem"
@@ -38,11 +37,11 @@ func Recovered(value any) *Error {
 }
 
 // Log logs the value and the stack of the panic in err, with the attributes args. It reports whether err has one.
-func Log(log *slog.Logger, err error, args ...any) bool {
+func Log(log problem.Logger, err error, args ...any) bool {
 	caught, ok := errors.AsType[*Error](err)
 	if ok {
-		problem.PassingError(log.With(args...), "panic while serving a request",
-			"fault", caught.value, "stack", string(caught.stack))
+		args = append(args, "fault", caught.value, "stack", string(caught.stack))
+		problem.PassingError(log, "panic while serving a request", args...)
 	}
 	return ok
 }

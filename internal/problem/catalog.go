@@ -5,14 +5,12 @@ import (
 	"log/slog"
 	"slices"
 	"time"
-
-	"rollcall/api"
 )
 
 // Code describes a problem as users see it. Codes are added, never removed or renamed.
 type Code struct {
-	Name     api.ProblemCode
-	Severity api.Severity
+	Name     string
+	Severity string // failing, degraded, warning or notice
 	// Cause and Fix are Markdown for docs/reference/problems.md. They cover all kinds of the code.
 	Cause, Fix string
 }
@@ -23,39 +21,21 @@ func Codes() []Code { return codes }
 // Names returns the names of [Codes].
 func Names() (out []string) {
 	for _, c := range codes {
-		out = append(out, string(c.Name))
+		out = append(out, c.Name)
 	}
 	return out
-}
-
-// Rank returns the position of a code in [Codes]. A code of a later release has -1.
-func Rank(name api.ProblemCode) int {
-	return slices.IndexFunc(codes, func(c Code) bool { return c.Name == name })
-}
-
-// SeverityOf returns the severity of a code. A code of a later release is a warning.
-func SeverityOf(name api.ProblemCode) api.Severity {
-	if n := Rank(name); n >= 0 {
-		return codes[n].Severity
-	}
-	return api.SeverityWarning
-}
-
-// IsIncident reports whether problems with a code are about instances that have ended.
-func IsIncident(code api.ProblemCode) bool {
-	return code == api.ProblemNoInstances || code == api.ProblemInstancesLost || code == api.ProblemInstancesRestarting
 }
 
 // Kind is a lasting fault that a part reports. Several kinds can share a code.
 type Kind struct {
 	Name   string // unique; processes of different releases exchange it, so it never changes
-	Code   api.ProblemCode
+	Code   string
 	Notice bool // it is only a notice, whatever the severity of the code
 	// Requests is set if each report is one request. Such a condition is a notice until it repeats.
 	Requests bool
 	Delay    time.Duration // that the fault must last before it is shown and logged
 	// Unless lists the problems that explain this one, if they concern the same node or no single node.
-	Unless []api.ProblemCode
+	Unless []string
 
 	// Text and Fix are templates of package message. They can use the attributes of the call, and {detail} for its
 	// error, {subject} for the name of its subject, {nodes} for the nodes that report it, and {count} for its sources.
@@ -91,12 +71,4 @@ func KindOf(name string) *Kind {
 		return kinds[n]
 	}
 	return nil
-}
-
-// Severity returns the severity of the kind's conditions.
-func (k *Kind) Severity() api.Severity {
-	if k.Notice {
-		return api.SeverityNotice
-	}
-	return SeverityOf(k.Code)
 }

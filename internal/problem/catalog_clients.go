@@ -3,8 +3,6 @@ package problem
 import (
 	"log/slog"
 	"time"
-
-	"rollcall/api"
 )
 
 const (
@@ -22,7 +20,7 @@ var (
 			"Over HTTP, this ends 15 minutes after the last attempt at the latest",
 	})
 	RegistrationOverLimit = define(Kind{ // a batch can exceed a limit that has no row
-		Name: "registration-over-limit", Code: "registration-refused", Requests: true, Unless: []api.ProblemCode{api.ProblemLimit},
+		Name: "registration-over-limit", Code: "registration-refused", Requests: true, Unless: []string{"limit"},
 		Log: refusedLog, Ended: refusedEnded, Text: refusedText,
 		Fix: "once the limit allows the registration, restart the application unless it tries again",
 	})
@@ -144,27 +142,27 @@ var (
 // The faults of stored records.
 var (
 	NamespaceUnreadable = define(Kind{
-		Name: "namespace-unreadable", Code: "record-unreadable", Unless: []api.ProblemCode{api.ProblemMixedVersions},
+		Name: "namespace-unreadable", Code: "record-unreadable", Unless: []string{"mixed-versions"},
 		Log:  "namespace cannot be read",
 		Text: "the settings of namespace {namespace} cannot be read: {detail}",
 		Fix:  "set its name, description and production mark again; its services and configurations are not affected",
 	})
 	SwitchUnreadable = define(Kind{
-		Name: "switch-unreadable", Code: "record-unreadable", Unless: []api.ProblemCode{api.ProblemMixedVersions},
+		Name: "switch-unreadable", Code: "record-unreadable", Unless: []string{"mixed-versions"},
 		Log:  "stored switch is not understood",
 		Text: "the stored switch {subject} is ignored on {nodes}: {detail}",
 		Fix:  "run `rollcall switch reset {subject}`; an unknown switch needs the release that has set it",
 	})
 	ConfigUnreadable = define(Kind{
-		Name: "config-unreadable", Code: api.ProblemUndecryptable, Unless: []api.ProblemCode{api.ProblemUndecryptable},
+		Name: "config-unreadable", Code: "undecryptable", Unless: []string{"undecryptable"},
 		Delay: 3 * time.Second, // a restore shows its records a moment before their key
 		Log:   "configuration cannot be read", Level: slog.LevelError,
 		Text: "it is encrypted with a key that a restore has replaced",
 		Fix:  "publish it again, or remove it",
 	})
 	HistoryOverQuota = define(Kind{ // package overview judges the same sizes, and has the warning
-		Name: "history-over-quota", Code: api.ProblemHistoryQuota, Notice: true,
-		Unless: []api.ProblemCode{api.ProblemHistoryQuota},
+		Name: "history-over-quota", Code: "history-quota", Notice: true,
+		Unless: []string{"history-quota"},
 		Log:    "configurations exceed --appconfig-limit, because their newest previous versions are not dropped for space",
 		Text:   "previous versions of configurations exceed `--appconfig-limit` on {nodes}",
 		Fix:    "give all nodes the same `--appconfig-limit`",
@@ -183,7 +181,7 @@ var (
 	})
 	ConfigsUnmaintained = define(Kind{
 		Name: "configs-unmaintained", Code: "write-failed", Delay: 5 * time.Minute,
-		Unless: append([]api.ProblemCode{api.ProblemUndecryptable, api.ProblemNodeSecret}, withoutWrites...),
+		Unless: append([]string{"undecryptable", "node-secret"}, withoutWrites...),
 		Log:    "maintenance of configurations failed, and is repeated within an hour",
 		Text:   "{nodes} cannot drop or encrypt previous versions of configurations: {detail}",
 		Fix:    checkWrites,
@@ -212,7 +210,7 @@ var (
 const checkWrites = "check the disks and the Raft ports of the nodes; the write is repeated"
 
 // withoutWrites has the problems that make persistent writes fail.
-var withoutWrites = []api.ProblemCode{
-	api.ProblemNoQuorum, api.ProblemNoLeader, api.ProblemNoWritableQuorum, api.ProblemDataLost,
-	api.ProblemNodeNoLeader, api.ProblemNodeReadOnly,
+var withoutWrites = []string{
+	"no-quorum", "no-leader", "no-writable-quorum", "data-lost",
+	"node-no-leader", "node-read-only",
 }

@@ -1,63 +1,61 @@
 package problem
 
-import "rollcall/api"
-
 const (
-	failing  = api.SeverityFailing
-	degraded = api.SeverityDegraded
-	warning  = api.SeverityWarning
-	notice   = api.SeverityNotice
+	failing  = "failing"
+	degraded = "degraded"
+	warning  = "warning"
+	notice   = "notice"
 )
 
 // codes is in the order of `rollcall status`. Degraded means that maintenance must stop, and a warning is worth waking
 // somebody for. A fault that a caller without permission can cause is a notice.
 var codes = []Code{
 	{
-		api.ProblemNoQuorum, failing,
+		"no-quorum", failing,
 		"no majority of the voters responds",
 		"start or reconnect them; if their disks are lost, [recover the " +
 			"cluster](../operate/failures.md#recover-from-a-lost-majority)",
 	},
 	{
-		api.ProblemNoLeader, failing,
+		"no-leader", failing,
 		"no leader is elected",
 		"wait for the election, then check the Raft ports and the disks; in a new cluster, start all nodes and check " +
 			"`join`",
 	},
 	{
-		api.ProblemNoWritableQuorum, failing,
+		"no-writable-quorum", failing,
 		"too few voters can write to their logs",
 		"free disk space on the read-only nodes, or repair their disks",
 	},
 	{
-		api.ProblemUndecryptable, failing,
+		"undecryptable", failing,
 		"a node lacks the secret of stored data",
 		"[add that secret](../operate/failures.md#repair-a-missing-or-wrong-secret); if only one configuration is " +
 			"affected, publish it again",
 	},
 
 	{
-		api.ProblemDeadVoter, degraded,
+		"dead-voter", degraded,
 		"a node is down or was replaced, and still counts for the quorum",
 		"start the node, or [replace its machine](../operate/cluster.md#replace-a-machine); after a replacement, wait",
 	},
 	{
-		api.ProblemDataLost, degraded,
+		"data-lost", degraded,
 		"the `raft` directory [was lost](../operate/failures.md#lost-data) on all nodes",
 		"put the directory back, or restore a backup",
 	},
 	{
-		api.ProblemNodeDown, degraded,
+		"node-down", degraded,
 		"a non-voting member does not respond",
 		"start the node, or [remove it](../operate/cluster.md#removed-nodes)",
 	},
 	{
-		api.ProblemNodeAhead, degraded,
+		"node-ahead", degraded,
 		"a follower's log is longer than the leader's",
 		"save its data with `rollcall snapshot save --stale`; `status` says whether to wait or to reset the node",
 	},
 	{
-		api.ProblemNodeReadOnly, degraded,
+		"node-read-only", degraded,
 		"a disk is full, or a log is [damaged](../operate/failures.md#damaged-log)",
 		"free disk space, or replace the log",
 	},
@@ -67,38 +65,38 @@ var codes = []Code{
 		"check the disk; if it works, restart the node",
 	},
 	{
-		api.ProblemNodeNoLeader, degraded,
+		"node-no-leader", degraded,
 		"a node cannot reach the leader",
 		"wait if it has just started; otherwise check its Raft port",
 	},
 	{
-		api.ProblemNodeLagging, degraded,
+		"node-lagging", degraded,
 		"a follower is more than 250 log entries behind, or stays behind",
 		"wait; if the lag grows, check its disk and network",
 	},
 	{
-		api.ProblemNodesDisagree, degraded,
+		"nodes-disagree", degraded,
 		"a replica of ephemeral instances is wrong, or more than a second late",
 		"open the gossip ports for TCP; if it lasts, restart the node and [report a " +
 			"bug](../operate/troubleshooting.md#report-a-bug)",
 	},
 	{
-		api.ProblemNodeUnreachable, degraded,
+		"node-unreachable", degraded,
 		"a port has been unreachable for a minute, or only some peers reach the node or its Raft port",
 		"[open that port](../start/production.md#open-the-ports) between all nodes",
 	},
 	{
-		api.ProblemNodeNotReady, degraded,
+		"node-not-ready", degraded,
 		"a node is [starting, draining or stopping](../operate/failures.md#nodes-that-do-not-become-ready)",
 		"wait, or end a drain with `rollcall node undrain`",
 	},
 	{
-		api.ProblemNodeNoVote, degraded,
+		"node-no-vote", degraded,
 		"a new node is not a voter yet",
 		"wait until it has caught up",
 	},
 	{
-		api.ProblemNodeSecret, degraded,
+		"node-secret", degraded,
 		"a secret file is invalid, or does not decrypt the stored credentials",
 		"[repair the file](../operate/failures.md#repair-a-missing-or-wrong-secret) before the node restarts",
 	},
@@ -115,7 +113,7 @@ var codes = []Code{
 	},
 
 	{
-		api.ProblemNodeRemoved, warning,
+		"node-removed", warning,
 		"a node was [removed automatically](../operate/cluster.md#removed-nodes) and may still serve clients",
 		"reconnect it, or make sure that it is stopped and run `rollcall node remove`",
 	},
@@ -176,19 +174,19 @@ var codes = []Code{
 		"set the namespace again, or run `rollcall switch reset`",
 	},
 	{
-		api.ProblemProvidersDiffer, warning,
+		"providers-differ", warning,
 		"the nodes have different [identity providers](../operate/sso.md); their secret, CA and key files are not " +
 			"compared",
 		"restart them with the same version and `providers-file`",
 	},
 	{
-		api.ProblemProviderDown, warning,
+		"provider-down", warning,
 		"the last contact of a node with an [identity provider](../operate/sso.md#when-a-provider-is-down), or with one " +
 			"of its LDAP servers, has failed",
 		"find the cause with `rollcall auth test` and in the node's log",
 	},
 	{
-		api.ProblemLinkGone, warning,
+		"link-gone", warning,
 		"the last [link](link.md) from another registry has gone, and services with callers lack the instances that it " +
 			"had copied",
 		"start the link again, or run `rollcall service dismiss` for retired services",
@@ -209,17 +207,17 @@ var codes = []Code{
 		"correct the item, or the limit or permission that refuses it; make a configuration equal at both sides",
 	},
 	{
-		api.ProblemNoInstances, warning,
+		"no-instances", warning,
 		"a service with callers has [no instance in traffic](diagnostics.md#failing-services)",
 		"[find out what changed](../operate/failing-service.md), and bring an instance back; dismiss a retired service",
 	},
 	{
-		api.ProblemInstancesLost, warning,
+		"instances-lost", warning,
 		"a service with callers has [lost most of its instances](diagnostics.md#failing-services); a notice if that may be a scale-down",
 		"[find out what changed](../operate/failing-service.md); after a scale-down, run `rollcall service dismiss`",
 	},
 	{
-		api.ProblemInstancesRestarting, warning,
+		"instances-restarting", warning,
 		"an instance of a service with callers [keeps ending and returning](diagnostics.md#failing-services)",
 		"[find out what changed](../operate/failing-service.md), and check the logs and the network of the process",
 	},
@@ -236,17 +234,17 @@ var codes = []Code{
 		"restore its permission, restart it with valid credentials and the current CA, or stop it",
 	},
 	{
-		api.ProblemIncomplete, warning,
+		"incomplete", warning,
 		"a node sent no report, or runs an older release; its subscribers, health checks or Raft connections are unknown",
 		"run `status` again; then check the load, the peer port and the version of that node",
 	},
 	{
-		api.ProblemSwitch, warning,
+		"switch", warning,
 		"`pushEnabled` or `check` is off, `overriddenServerStatus` is not `UP`, or `limitedUrlMap` blocks paths",
 		"run `rollcall switch reset` when you no longer need the value",
 	},
 	{
-		api.ProblemLimit, warning,
+		"limit", warning,
 		"80% of a [limit](limits.md) or of the configuration quota is used",
 		"remove what you do not need, or raise the limit",
 	},
@@ -256,7 +254,7 @@ var codes = []Code{
 		"shorten the metadata, split the service, or raise the limit of the SDK",
 	},
 	{
-		api.ProblemHistoryQuota, warning,
+		"history-quota", warning,
 		"previous versions that are always kept exceed `--appconfig-limit`",
 		"raise that limit, remove configurations, or lower `appconfig-versions`",
 	},
@@ -278,27 +276,27 @@ var codes = []Code{
 			"`check-rate`",
 	},
 	{
-		api.ProblemProtected, warning,
+		"protected", warning,
 		"the protection threshold gives unhealthy instances to clients",
 		"repair the instances; `rollcall explain SERVICE` shows the causes",
 	},
 	{
-		api.ProblemUnhealthy, warning,
+		"unhealthy", warning,
 		"a service has unhealthy instances",
 		"repair or deregister them; `rollcall explain SERVICE` shows the causes",
 	},
 	{
-		api.ProblemCheckMisconfigured, warning,
+		"check-misconfigured", warning,
 		"a [health check](../use/health-checks.md) cannot run with its settings",
 		"correct the check, or allow its address; `rollcall checks SERVICE` shows the cause",
 	},
 	{
-		api.ProblemCheckUnreachable, warning,
+		"check-unreachable", warning,
 		"a health check has never reached its instance, and is ignored",
 		"let the nodes reach the instance, or turn the check off",
 	},
 	{
-		api.ProblemCheckDisputed, warning,
+		"check-disputed", warning,
 		"only some nodes reach an instance, which is listed as healthy",
 		"find those nodes with `rollcall checks probe`, and check the network of the others",
 	},
@@ -308,44 +306,44 @@ var codes = []Code{
 		"use [the type `mysql`](../use/health-checks.md#check-mysql) for a MySQL server",
 	},
 	{
-		api.ProblemOldDrain, warning,
+		"old-drain", warning,
 		"a drain without an end time is over an hour old",
 		"stop the instance, or run `rollcall instance undrain`",
 	},
 	{
-		api.ProblemDNSName, warning,
+		"dns-name", warning,
 		"several services share a [DNS name](../use/dns.md)",
 		"rename one of them, or deregister its instances",
 	},
 	{
-		api.ProblemDNSNamespace, warning,
+		"dns-namespace", warning,
 		"a namespace in `--dns-namespaces` has had no service, and may be misspelled",
 		"compare the setting with the IDs in `rollcall namespace list`",
 	},
 	{
-		api.ProblemCertificate, warning,
+		"certificate", warning,
 		"the certificate of `--tls-cert` is not valid, or expires within 14 days and a sixth of its lifetime; a notice " +
 			"during a [rotation of the CA](../operate/keys.md#rotate-the-ca)",
 		"[renew the certificate](../operate/tls.md#move-to-your-own-certificates), or finish the rotation",
 	},
 	{
-		api.ProblemAuditLog, warning,
+		"audit-log", warning,
 		"a node cannot write to its `--audit-log` file",
 		"free disk space; the next written entry ends the warning",
 	},
 	{
-		api.ProblemLocalSwitch, warning,
+		"local-switch", warning,
 		"a node overrides a cluster-wide switch",
 		"run `rollcall switch reset SWITCH --local` with that node as `--server`",
 	},
 	{
-		api.ProblemMixedVersions, warning,
+		"mixed-versions", warning,
 		"an upgrade is not finished",
 		"[upgrade](../operate/upgrade.md) the remaining nodes",
 	},
 
 	{
-		api.ProblemAuthObserve, notice,
+		"auth-observe", notice,
 		"a node runs with `--auth observe-clients` or `observe`",
 		"[remove the setting](../operate/security.md#secure-a-running-cluster) when all clients have credentials",
 	},

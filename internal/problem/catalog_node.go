@@ -3,8 +3,6 @@ package problem
 import (
 	"log/slog"
 	"time"
-
-	"rollcall/api"
 )
 
 // replaceTime is how long a tool may take to replace files that belong together.
@@ -40,7 +38,7 @@ var (
 	})
 	GRPCBlocked = define(Kind{
 		Name: "grpc-blocked", Code: "port-blocked", Delay: 25 * time.Second, // three tests
-		Unless: []api.ProblemCode{"port-closed", api.ProblemNodeNotReady},
+		Unless: []string{"port-closed", "node-not-ready"},
 		Log:    "the gRPC port of a peer does not answer",
 		Text:   "{peer} answers {nodes} at its HTTP port, but not at its gRPC port {address}, which Nacos 2.x and 3.x clients need",
 		Fix:    "open {address} in the firewall, for the same sources as the HTTP port",
@@ -75,22 +73,22 @@ var (
 		Fix:  "repair the receiver or correct its URL, and then run `rollcall webhook test {subject}`, which resumes the deliveries",
 	})
 	CertificateInvalid = define(Kind{
-		Name: "certificate-invalid", Code: api.ProblemCertificate, Log: "clients refuse the certificate",
+		Name: "certificate-invalid", Code: "certificate", Log: "clients refuse the certificate",
 		TextCode: "node.certificate", Text: "{node} has a certificate that clients refuse: {detail}",
 		FixCode: "fix.renew-certificate", Fix: fixRenew,
 	})
 	CertificateExpiring = define(Kind{
-		Name: "certificate-expiring", Code: api.ProblemCertificate, Log: "the certificate expires soon",
+		Name: "certificate-expiring", Code: "certificate", Log: "the certificate expires soon",
 		Text:    "the certificate of {nodes} expires at {expires:clock}",
 		FixCode: "fix.renew-certificate", Fix: fixRenew,
 	})
 	CAPrepared = define(Kind{
-		Name: "ca-prepared", Code: api.ProblemCertificate, Notice: true, Log: "a rotation of the CA has started",
+		Name: "ca-prepared", Code: "certificate", Notice: true, Log: "a rotation of the CA has started",
 		Text: "a rotation of the CA is in progress, and the nodes still use the old CA",
 		Fix:  "give all clients the output of `rollcall ca`, and then run `rollcall ca rotate --switch`",
 	})
 	CASwitched = define(Kind{
-		Name: "ca-switched", Code: api.ProblemCertificate, Notice: true, Log: "the node uses the new CA",
+		Name: "ca-switched", Code: "certificate", Notice: true, Log: "the node uses the new CA",
 		Text: "the nodes use the new CA, and the old one is not dropped yet",
 		Fix:  "run `rollcall ca rotate --drop`, and then give all clients the output of `rollcall ca`",
 	})
@@ -108,7 +106,7 @@ var (
 		Fix:  "repair the other problems of `rollcall status`, or the volume of {subject}; the node keeps trying",
 	})
 	AuditLost = define(Kind{
-		Name: "audit-lost", Code: api.ProblemAuditLog,
+		Name: "audit-lost", Code: "audit-log",
 		Log: "entries of the audit log are lost until it can be written again", Level: slog.LevelError,
 		TextCode: "node.audit-log", Text: "{node} loses entries of its audit log: {detail}",
 		FixCode: "fix.free-audit-log",
@@ -166,20 +164,20 @@ const fixDNSNamespace = "correct or remove the id in --dns-namespaces, or regist
 // DNS names that fail, and are probably meant to work.
 var (
 	DNSClash = define(Kind{
-		Name: "dns-clash", Code: api.ProblemDNSName,
+		Name: "dns-clash", Code: "dns-name",
 		Log:      "two services have the same DNS name, which fails while both have instances; rename one",
 		TextCode: "service.dns-name", Text: "its DNS name fails, because {other} has the same one",
 		FixCode: "fix.rename-service",
 		Fix:     "rename one of the services, or deregister its instances; `{command}` shows them",
 	})
 	DNSUnused = define(Kind{
-		Name: "dns-unused", Code: api.ProblemDNSNamespace, Delay: 10 * time.Minute, // it may be empty at first
+		Name: "dns-unused", Code: "dns-namespace", Delay: 10 * time.Minute, // it may be empty at first
 		Log:      "DNS serves a namespace without services",
 		TextCode: "dns.unused", Text: "--dns-namespaces has {namespace}, which has had no service since the start",
 		FixCode: "fix.correct-dns", Fix: fixDNSNamespace,
 	})
 	DNSMisspelled = define(Kind{
-		Name: "dns-misspelled", Code: api.ProblemDNSNamespace, Log: DNSUnused.Log,
+		Name: "dns-misspelled", Code: "dns-namespace", Log: DNSUnused.Log,
 		TextCode: "dns.misspelled",
 		Text:     "--dns-namespaces has {namespace}, which has had no service; {similar} differs only in letter case",
 		FixCode:  "fix.correct-dns", Fix: fixDNSNamespace,
@@ -191,20 +189,20 @@ const fixTestProvider = "run `rollcall auth test {provider}` at that node to see
 // Identity providers. Their errors can quote a response, so only the log has them.
 var (
 	ProviderDown = define(Kind{
-		Name: "provider-down", Code: api.ProblemProviderDown,
+		Name: "provider-down", Code: "provider-down",
 		Log: "cannot use an identity provider", Ended: "an identity provider is available again",
 		TextCode: "providers.down", Text: "the last contact of {node} with the identity provider {provider} has failed",
 		FixCode: "fix.test-provider", Fix: fixTestProvider,
 	})
 	LDAPServerDown = define(Kind{
-		Name: "ldap-server-down", Code: api.ProblemProviderDown, Delay: time.Minute, // longer than one retry
+		Name: "ldap-server-down", Code: "provider-down", Delay: time.Minute, // longer than one retry
 		Log:     "cannot use an LDAP server",
 		Text:    "{nodes} cannot use the server {subject} of the identity provider {provider}; logins use another one",
 		FixCode: "fix.test-provider", Fix: fixTestProvider,
 	})
 	// UserInfoFailed is a notice, because bindings of subjects need no groups.
 	UserInfoFailed = define(Kind{
-		Name: "userinfo-failed", Code: api.ProblemProviderDown, Notice: true,
+		Name: "userinfo-failed", Code: "provider-down", Notice: true,
 		Log:     "userinfo of an identity provider has failed, so a login has no groups",
 		Text:    "logins at {nodes} have no groups, because userinfo of the identity provider {provider} fails",
 		FixCode: "fix.test-provider", Fix: fixTestProvider,
@@ -256,7 +254,7 @@ var (
 
 // fileWrite defines a failed write to the data directory.
 func fileWrite(k Kind) *Kind {
-	k.Code, k.Unless = "write-failed", []api.ProblemCode{api.ProblemNodeReadOnly}
+	k.Code, k.Unless = "write-failed", []string{"node-read-only"}
 	k.FixCode, k.Fix = "fix.condition.file-write", "check the free space and the permissions of --data-dir on {nodes}"
 	return define(k)
 }
@@ -264,14 +262,14 @@ func fileWrite(k Kind) *Kind {
 // recordWrite defines a failed write through Raft. Its delay outlasts elections and a backlog.
 func recordWrite(k Kind) *Kind {
 	k.Code, k.Delay = "write-failed", 5*time.Minute
-	k.Unless = append([]api.ProblemCode{api.ProblemUndecryptable, "node-stalled"}, withoutWrites...)
+	k.Unless = append([]string{"undecryptable", "node-stalled"}, withoutWrites...)
 	k.FixCode, k.Fix = "fix.condition.record-write", "check the disk of the leader, and the connection of {nodes} to it"
 	return define(k)
 }
 
 // HistoryFull is reported while a node follows no further instances that end.
 var HistoryFull = define(Kind{
-	Name: "history-full", Code: api.ProblemIncomplete, Log: "too many instances have ended without deregistering",
+	Name: "history-full", Code: "incomplete", Log: "too many instances have ended without deregistering",
 	Text: "{nodes} cannot follow more than {limit} instances that have ended without deregistering, and may miss further losses",
 	Fix:  "bring them back, or run `rollcall service dismiss SERVICE` for those that are retired; this ends within an hour",
 })

@@ -3,8 +3,6 @@ package problem
 import (
 	"log/slog"
 	"time"
-
-	"rollcall/api"
 )
 
 const (
@@ -24,45 +22,45 @@ var (
 		Fix:  "check the disk of {nodes}; if it works, restart the node",
 	})
 	RaftReadOnly = define(Kind{
-		Name: "raft-read-only", Code: api.ProblemNodeReadOnly, Unless: []api.ProblemCode{api.ProblemNodeReadOnly},
+		Name: "raft-read-only", Code: "node-read-only", Unless: []string{"node-read-only"},
 		Log: "persistent data is read-only", Ended: "persistent data is writable again", Level: slog.LevelError,
 		Text: "persistent data is read-only on {nodes}: {detail}",
 		Fix:  fixDataDirectory,
 	})
 	SnapshotFailed = define(Kind{
-		Name: "snapshot-failed", Code: "write-failed", Unless: []api.ProblemCode{api.ProblemNodeReadOnly},
+		Name: "snapshot-failed", Code: "write-failed", Unless: []string{"node-read-only"},
 		Delay: time.Minute, // Raft refuses a snapshot while its members change
 		Log:   "snapshot failed", Level: slog.LevelError,
 		Text: "{nodes} cannot take a snapshot, so the Raft log keeps growing: {detail}",
 		Fix:  fixDataDirectory,
 	})
 	LogNotShrunk = define(Kind{
-		Name: "log-not-shrunk", Code: "write-failed", Unless: []api.ProblemCode{api.ProblemNodeReadOnly},
+		Name: "log-not-shrunk", Code: "write-failed", Unless: []string{"node-read-only"},
 		Delay: time.Minute, // it needs snapshots
 		Log:   "the space of the log was not returned to the disk", Level: slog.LevelError,
 		Text: "{nodes} cannot shrink the Raft log: {detail}",
 		Fix:  fixDataDirectory,
 	})
 	BootstrapFailed = define(Kind{
-		Name: "bootstrap-failed", Code: "write-failed", Unless: []api.ProblemCode{api.ProblemNodeReadOnly},
+		Name: "bootstrap-failed", Code: "write-failed", Unless: []string{"node-read-only"},
 		Log: "raft cluster was not created", Level: slog.LevelError,
 		Text: "{nodes} cannot create the cluster: {detail}",
 		Fix:  fixDataDirectory,
 	})
 	ClockUnsaved = define(Kind{
-		Name: "clock-unsaved", Code: "write-failed", Unless: []api.ProblemCode{api.ProblemNodeReadOnly},
+		Name: "clock-unsaved", Code: "write-failed", Unless: []string{"node-read-only"},
 		Log:  "if this node restarts with another clock, clients may ignore changes for a while",
 		Text: "{nodes} cannot store the time, so clients may ignore changes after a restart: {detail}",
 		Fix:  fixDataDirectory + "; the write is repeated every minute",
 	})
 	InstancesUnsaved = define(Kind{
-		Name: "instances-unsaved", Code: "write-failed", Unless: []api.ProblemCode{api.ProblemNodeReadOnly},
+		Name: "instances-unsaved", Code: "write-failed", Unless: []string{"node-read-only"},
 		Log:  "if all nodes crash, lists may be incomplete until clients have registered again",
 		Text: "{nodes} cannot store the instances, so lists may be incomplete after a crash of all nodes: {detail}",
 		Fix:  fixDataDirectory,
 	})
 	PeersUnsaved = define(Kind{
-		Name: "peers-unsaved", Code: "write-failed", Unless: []api.ProblemCode{api.ProblemNodeReadOnly},
+		Name: "peers-unsaved", Code: "write-failed", Unless: []string{"node-read-only"},
 		Log:  "addresses of other nodes were not stored",
 		Text: "{nodes} cannot store the addresses of the other nodes: {detail}",
 		Fix:  fixDataDirectory,
@@ -70,23 +68,23 @@ var (
 )
 
 // unlessUnreachable returns the problems of a peer that does not answer, and further ones.
-func unlessUnreachable(further ...api.ProblemCode) []api.ProblemCode {
-	return append(further, api.ProblemDeadVoter, api.ProblemNodeDown, api.ProblemNodeUnreachable, api.ProblemNodeNotReady)
+func unlessUnreachable(further ...string) []string {
+	return append(further, "dead-voter", "node-down", "node-unreachable", "node-not-ready")
 }
 
 // The faults of replication.
 var (
 	FollowerLate = define(Kind{
-		Name: "follower-late", Code: api.ProblemNodeLagging, Delay: peerDelay,
-		Unless: unlessUnreachable(api.ProblemNodeLagging, api.ProblemNodeNoLeader, api.ProblemNodeReadOnly, "node-stalled"),
+		Name: "follower-late", Code: "node-lagging", Delay: peerDelay,
+		Unless: unlessUnreachable("node-lagging", "node-no-leader", "node-read-only", "node-stalled"),
 		Log:    "a node is behind with persistent data: check its disk and its network",
 		Ended:  "a node has caught up with persistent data",
 		Text:   "the persistent data of {subject} is {delay} behind the leader",
 		Fix:    "check the disk and the network of {subject}",
 	})
 	RaftUnreached = define(Kind{
-		Name: "raft-unreached", Code: api.ProblemNodeUnreachable, Delay: peerDelay,
-		Unless: unlessUnreachable(api.ProblemNodeNoLeader, api.ProblemNodeReadOnly, "node-stalled"),
+		Name: "raft-unreached", Code: "node-unreachable", Delay: peerDelay,
+		Unless: unlessUnreachable("node-no-leader", "node-read-only", "node-stalled"),
 		Log:    "raft does not reach a node", Ended: "raft reaches a node again",
 		Text: "{subject} does not answer the leader {nodes} at its Raft port: {detail}",
 		Fix:  "open the Raft port of {subject} for all nodes",
@@ -97,15 +95,15 @@ var (
 		Fix:  "restart {nodes}, and report the error",
 	})
 	ChangesUnsent = define(Kind{
-		Name: "changes-unsent", Code: api.ProblemNodesDisagree, Delay: peerDelay,
-		Unless: unlessUnreachable(api.ProblemNodesDisagree),
+		Name: "changes-unsent", Code: "nodes-disagree", Delay: peerDelay,
+		Unless: unlessUnreachable("nodes-disagree"),
 		Log:    "a node is alive, but changes do not reach it; check that its gossip port is open for TCP",
 		Ended:  "changes reach a node again",
 		Text:   "the ephemeral instances of {nodes} do not reach {subject}: {detail}",
 		Fix:    "open the gossip port of {subject} for TCP",
 	})
 	PeerSilent = define(Kind{
-		Name: "peer-silent", Code: api.ProblemNodeUnreachable, Delay: peerDelay, Unless: unlessUnreachable("port-closed"),
+		Name: "peer-silent", Code: "node-unreachable", Delay: peerDelay, Unless: unlessUnreachable("port-closed"),
 		Log:   "node is alive but does not answer calls; check that its peer port is reachable",
 		Ended: "node answers calls again",
 		Text:  "{subject} does not answer {nodes} at its peer port: {detail}",
@@ -151,7 +149,7 @@ var (
 	})
 	JoinOtherCluster = define(Kind{
 		Name: "join-other-cluster", Code: "join-refused", Delay: joinDelay,
-		Unless: []api.ProblemCode{"other-cluster"},
+		Unless: []string{"other-cluster"},
 		Log:    "an address to join belongs to another cluster",
 		Text:   "{nodes} cannot join {subject}: {detail}",
 		Fix:    "remove the address from `--join` on {nodes}, or stop the node there",

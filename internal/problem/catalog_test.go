@@ -28,9 +28,9 @@ func TestKinds_AreComplete(t *testing.T) {
 	for _, k := range kinds {
 		require.Same(t, k, KindOf(k.Name), "the name %s is taken", k.Name)
 		require.NotContains(t, []string{k.Name, k.Text, k.Fix, k.Log}, "", k.Name)
-		require.Contains(t, Names(), string(k.Code), k.Name)
+		require.Contains(t, Names(), k.Code, k.Name)
 		for _, code := range k.Unless {
-			require.Contains(t, Names(), string(code), k.Name)
+			require.Contains(t, Names(), code, k.Name)
 		}
 	}
 }
@@ -59,8 +59,8 @@ func TestAlerts_CoverEachSeverity_AndExcludeOnlyItsCodes(t *testing.T) {
 		severities = append(severities, match[1])
 		var known []string
 		for _, c := range codes {
-			if string(c.Severity) == match[1] {
-				known = append(known, string(c.Name))
+			if c.Severity == match[1] {
+				known = append(known, c.Name)
 			}
 		}
 		require.Subset(t, known, strings.Split(match[2], "|"))

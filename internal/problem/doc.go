@@ -10,14 +10,13 @@
 // catalog. It has a [Code] for each problem that users see, and a [Kind] for each fault that a part reports.
 // Conditions are kept in memory, so they need no disk or quorum. Parts find them again after a restart.
 //
-// # Goroutines
-//
-// [Table.Start] runs one that calls [Table.Refresh] every second.
+// Problems that only a view of the whole cluster shows, such as a lost quorum, have a code but no kind. Packages verdict
+// and overview compute them when somebody asks.
 //
 // # Decisions
 //
-//   - The table travels in the handler of the logger, and is no argument of its own. Released constructors cannot
-//     gain an argument, and the handler also sees the warnings of libraries.
+//   - Every call takes a [Reporter], so a part that has only a logger does not compile. A released constructor New cannot
+//     gain an argument: it gives its part a private table, and a node calls NewWithReporter instead.
 //   - A kind keeps 10,000 entries, and lists 100 subjects. It keeps the others, and does not only count them,
 //     so that they are listed once the first hundred are repaired.
 //   - A condition that a worse problem explains is left out of `status`, but still logged: a node cannot see the

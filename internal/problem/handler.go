@@ -19,26 +19,7 @@ const (
 	repeatCount  = 3 // of successive periods
 )
 
-// Attach returns a logger that carries a table: log itself if it has one. Loggers made with With share the table.
-// A constructor that other modules can call attaches one, so that a lasting fault is not logged at every attempt.
-func Attach(log *slog.Logger) *slog.Logger {
-	if _, ok := log.Handler().(*handler); ok {
-		return log
-	}
-	return newTable().Logger(log.Handler())
-}
-
-// TableOf returns the table that a logger carries, or else a new one.
-func TableOf(log *slog.Logger) *Table {
-	if h, ok := log.Handler().(*handler); ok {
-		return h.table
-	}
-	return newTable()
-}
-
-// Logger returns a logger that carries the table, and writes to next.
-func (t *Table) Logger(next slog.Handler) *slog.Logger { return slog.New(&handler{t, next}) }
-
+// handler counts the warnings of a log, including those of libraries.
 type handler struct {
 	table *Table
 	next  slog.Handler
@@ -49,7 +30,8 @@ type handled struct{}
 
 // Enabled implements [slog.Handler]. Warnings are counted at every log level.
 func (h *handler) Enabled(ctx context.Context, level slog.Level) bool {
-	return level >= slog.LevelWarn && ctx.Value(handled{}) == nil || h.next.Enabled(ctx, level)
+	isCounted := level >= slog.LevelWarn && ctx.Value(handled{}) == nil
+	return isCounted || h.next.Enabled(ctx, level)
 }
 
 // Handle implements [slog.Handler].
@@ -59,7 +41,7 @@ func (h *handler) Handle(ctx context.Context, r slog.Record) error {
 	}
 	message, _, _ := strings.Cut(r.Message, ": ") // libraries append addresses and errors
 	if h.table.repeats(clip(message), time.Now()) {
-		RepeatedWarning.Seen(slog.New(h), Named(message), nil, "warning", message)
+		RepeatedWarning.Seen(&Reporter{slog.New(h), h.table}, Named(message), nil, "warning", message)
 	}
 	ctx = context.WithValue(ctx, handled{}, true)
 	if !h.next.Enabled(ctx, r.Level) {

@@ -7,28 +7,26 @@ import (
 	"strings"
 	"time"
 
-	"rollcall/api"
 	"rollcall/naming"
 )
 
 // repeated is the number of refused requests that suggests a program, and not a mistyped command.
 const repeated = 3
 
-// Condition is a fault that has outlasted its delay. Its JSON travels between processes of different releases.
-type Condition struct {
-	Kind     string            `json:"kind"`
-	Code     api.ProblemCode   `json:"code"`
-	Severity api.Severity      `json:"severity"`
-	Subject  Subject           `json:"subject,omitzero"`
-	Since    time.Time         `json:"since"`
-	Params   map[string]string `json:"params,omitempty"` // for the templates; those of the oldest source
-	Count    int               `json:"count"`            // of sources
+// Row is a fault that has outlasted its delay.
+type Row struct {
+	Kind    *Kind
+	Notice  bool // it is only a notice, whatever the severity of the code
+	Subject Subject
+	Since   time.Time
+	Params  map[string]string // for the templates; those of the oldest source
+	Count   int               // of sources
 	// More, if it is not 0, makes this a count of further subjects in the namespace of the subject.
-	More int `json:"more,omitempty"`
+	More int
 }
 
 // List returns the conditions, by kind and the oldest first. Subjects beyond the first 100 of a kind are counted.
-func (t *Table) List() (out []Condition) {
+func (t *Table) List() (out []Row) {
 	for _, k := range kinds {
 		out = append(out, t.Select(k, func(Subject) bool { return true })...)
 	}
@@ -36,13 +34,13 @@ func (t *Table) List() (out []Condition) {
 }
 
 // Select is [Table.List] for some subjects of one kind. match must not call the table.
-func (t *Table) Select(k *Kind, match func(Subject) bool) (out []Condition) {
+func (t *Table) Select(k *Kind, match func(Subject) bool) (out []Row) {
 	rest := make(map[Subject]int) // positions in out
-	for n, r := range t.rows(k, match) {
-		c := k.condition(r.about, r.oldest.since)
+	for n, r := range t.groups(k, match) {
+		c := k.row(r.about, r.oldest.since)
 		if n < maxListed {
 			if k.Requests && r.reports < repeated {
-				c.Severity = api.SeverityNotice
+				c.Notice = true
 			}
 			c.Params, c.Count = r.oldest.params(k), r.sources
 			out = append(out, c)
@@ -58,14 +56,14 @@ func (t *Table) Select(k *Kind, match func(Subject) bool) (out []Condition) {
 }
 
 // Sources is [Table.Select] with one condition for each source of a subject, unsorted.
-func (t *Table) Sources(k *Kind, match func(Subject) bool) (out []Condition) {
+func (t *Table) Sources(k *Kind, match func(Subject) bool) (out []Row) {
 	now := time.Now()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for about, e := range t.shelves[k.index].entries {
 		about.Source = ""
 		if match(about) && e.shown(k, now) {
-			c := k.condition(about, e.since)
+			c := k.row(about, e.since)
 			c.Params, c.Count = e.params(k), 1
 			out = append(out, c)
 		}
@@ -73,30 +71,30 @@ func (t *Table) Sources(k *Kind, match func(Subject) bool) (out []Condition) {
 	return out
 }
 
-func (k *Kind) condition(about Subject, since time.Time) Condition {
-	return Condition{Kind: k.Name, Code: k.Code, Severity: k.Severity(), Subject: about, Since: since}
+func (k *Kind) row(about Subject, since time.Time) Row {
+	return Row{Kind: k, Notice: k.Notice, Subject: about, Since: since}
 }
 
-// row joins the sources of a subject.
-type row struct {
+// group joins the sources of a subject.
+type group struct {
 	about            Subject
 	oldest           entry
 	sources, reports int
 }
 
-// rows returns the subjects that are shown, the oldest first.
-func (t *Table) rows(k *Kind, match func(Subject) bool) []*row {
-	now, rows := time.Now(), make(map[Subject]*row)
+// groups returns the subjects that are shown, the oldest first.
+func (t *Table) groups(k *Kind, match func(Subject) bool) []*group {
+	now, groups := time.Now(), make(map[Subject]*group)
 	t.mu.Lock()
 	for about, e := range t.shelves[k.index].entries {
 		if !e.shown(k, now) || !match(about) {
 			continue
 		}
 		about.Source = ""
-		r := rows[about]
+		r := groups[about]
 		if r == nil {
-			r = &row{about: about, oldest: *e}
-			rows[about] = r
+			r = &group{about: about, oldest: *e}
+			groups[about] = r
 		}
 		r.sources++
 		r.reports += e.reports
@@ -105,7 +103,7 @@ func (t *Table) rows(k *Kind, match func(Subject) bool) []*row {
 		}
 	}
 	t.mu.Unlock()
-	return slices.SortedFunc(maps.Values(rows), func(a, b *row) int {
+	return slices.SortedFunc(maps.Values(groups), func(a, b *group) int {
 		return cmp.Or(a.oldest.since.Compare(b.oldest.since), a.about.Key.Compare(b.about.Key),
 			cmp.Compare(a.about.Name, b.about.Name), cmp.Compare(a.about.Node, b.about.Node))
 	})

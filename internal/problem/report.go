@@ -1,10 +1,6 @@
 package problem
 
-import (
-	"log/slog"
-
-	"rollcall/naming"
-)
+import "rollcall/naming"
 
 // Subject is what a condition is about. Each subject has its own row in `rollcall status`.
 type Subject struct {
@@ -35,51 +31,49 @@ func Config(k naming.ServiceKey) Subject { return Subject{Key: k, Config: true} 
 
 // Set reports the result of an attempt: an error begins or continues the condition, and nil ends it. Call it after
 // every attempt. args are the attributes of the log line. A success takes no lock while the kind has no condition.
-func (k *Kind) Set(log *slog.Logger, about Subject, err error, args ...any) {
+func (k *Kind) Set(r *Reporter, about Subject, err error, args ...any) {
 	if err != nil {
-		TableOf(log).raise(k, about, newReport(log, err, args, false))
-	} else if t := k.presentIn(log); t != nil {
-		t.end(k, about)
+		r.Table.raise(k, about, newReport(r.Logger, err, args, false))
+	} else if k.Present(r) {
+		r.Table.end(k, about)
 	}
 }
 
 // Raise is [Kind.Set] for a fault that has no error, such as a doubtful setting.
-func (k *Kind) Raise(log *slog.Logger, about Subject, args ...any) {
-	TableOf(log).raise(k, about, newReport(log, nil, args, false))
+func (k *Kind) Raise(r *Reporter, about Subject, args ...any) {
+	r.Table.raise(k, about, newReport(r.Logger, nil, args, false))
 }
 
 // Seen reports a fault whose end cannot be observed. The condition ends 15 minutes after the last call, and is shown
 // once the calls span the kind's delay. err may be nil.
-func (k *Kind) Seen(log *slog.Logger, about Subject, err error, args ...any) {
-	TableOf(log).raise(k, about, newReport(log, err, args, true))
+func (k *Kind) Seen(r *Reporter, about Subject, err error, args ...any) {
+	r.Table.raise(k, about, newReport(r.Logger, err, args, true))
 }
 
 // EndIf ends the conditions whose subjects are gone, so that no attempt will follow. gone runs without a lock.
-func (k *Kind) EndIf(log *slog.Logger, gone func(Subject) bool) {
-	t := k.presentIn(log)
-	if t == nil {
+func (k *Kind) EndIf(r *Reporter, gone func(Subject) bool) {
+	if !k.Present(r) {
 		return
 	}
-	for _, about := range t.subjects(k) {
+	for _, about := range r.Table.subjects(k) {
 		if gone(about) {
-			t.end(k, about)
+			r.Table.end(k, about)
 		}
 	}
 }
 
 // Present reports whether the kind has any condition. A hot path uses it to avoid building a subject.
-func (k *Kind) Present(log *slog.Logger) bool { return k.presentIn(log) != nil }
+func (k *Kind) Present(r *Reporter) bool { return r.Table.shelves[k.index].size.Load() > 0 }
 
-func (k *Kind) presentIn(log *slog.Logger) *Table {
-	if h, ok := log.Handler().(*handler); ok && h.table.shelves[k.index].size.Load() > 0 {
-		return h.table
-	}
-	return nil
+// Logger is a [Reporter], or the logger of a part that has no conditions.
+type Logger interface {
+	Warn(message string, args ...any)
+	Error(message string, args ...any)
 }
 
 // Passing logs a warning about something that is over, and needs no repair. If it keeps happening, it raises
 // [RepeatedWarning]. The message is a constant.
-func Passing(log *slog.Logger, message string, args ...any) { log.Warn(message, args...) }
+func Passing(log Logger, message string, args ...any) { log.Warn(message, args...) }
 
 // PassingError is [Passing] at the level error.
-func PassingError(log *slog.Logger, message string, args ...any) { log.Error(message, args...) }
+func PassingError(log Logger, message string, args ...any) { log.Error(message, args...) }

@@ -26,7 +26,7 @@ const (
 	maxText   = 1 << 10
 )
 
-// Table holds the conditions of a process. Safe for concurrent use. See [Attach].
+// Table holds the conditions of a process. Safe for concurrent use. Parts write to it through a [Reporter].
 type Table struct {
 	stop context.CancelFunc
 	wg   sync.WaitGroup
@@ -94,7 +94,8 @@ func (e *entry) shown(k *Kind, now time.Time) bool {
 	return now.Sub(e.since) >= k.Delay
 }
 
-func newTable() *Table {
+// NewTable returns a table without conditions.
+func NewTable() *Table {
 	return &Table{shelves: make([]shelf, len(kinds)), streaks: make(map[string]streak)}
 }
 
@@ -234,7 +235,7 @@ type lines []struct {
 
 func (all lines) write() {
 	for _, l := range all {
-		attrs := append(slices.Clip(l.attrs), slog.String("problem", string(l.kind.Code)))
+		attrs := append(slices.Clip(l.attrs), slog.String("problem", l.kind.Code))
 		l.log.LogAttrs(context.WithValue(context.Background(), handled{}, true), l.level, l.message, attrs...)
 	}
 }

@@ -39,12 +39,12 @@ func (o *output) count(text string) int {
 	return strings.Count(o.text.String(), text)
 }
 
-func bubble(t *testing.T, level slog.Level, run func(*testing.T, *slog.Logger, *Table, *output)) {
+func bubble(t *testing.T, level slog.Level, run func(*testing.T, *Reporter, *Table, *output)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		out := new(output)
-		log := Attach(slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: level})))
-		table := TableOf(log)
+		log := NewReporter(slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: level})))
+		table := log.Table
 		require.NoError(t, table.Start())
 		defer func() { require.NoError(t, table.Close()) }()
 		run(t, log.With("component", "test"), table, out)
@@ -52,7 +52,7 @@ func bubble(t *testing.T, level slog.Level, run func(*testing.T, *slog.Logger, *
 }
 
 func TestSet_IsShownAndLoggedFromItsDelayToItsEnd(t *testing.T) {
-	bubble(t, slog.LevelInfo, func(t *testing.T, log *slog.Logger, table *Table, out *output) {
+	bubble(t, slog.LevelInfo, func(t *testing.T, log *Reporter, table *Table, out *output) {
 		slow.Set(log, Named("brief"), errFull)
 		slow.Set(log, Named("a"), errFull, "file", "a", "private", "x")
 		time.Sleep(slow.Delay - time.Second)
@@ -72,7 +72,7 @@ func TestSet_IsShownAndLoggedFromItsDelayToItsEnd(t *testing.T) {
 }
 
 func TestSeen_NeedsCallsThatSpanTheDelay_AndExpires(t *testing.T) {
-	bubble(t, slog.LevelInfo, func(t *testing.T, log *slog.Logger, table *Table, out *output) {
+	bubble(t, slog.LevelInfo, func(t *testing.T, log *Reporter, table *Table, out *output) {
 		slow.Seen(log, Self(), nil)
 		time.Sleep(2 * slow.Delay)
 		require.Empty(t, table.List())
@@ -87,7 +87,7 @@ func TestSeen_NeedsCallsThatSpanTheDelay_AndExpires(t *testing.T) {
 }
 
 func TestList_JoinsSources_AndForgetsNoSubjectThatItOnlyCounts(t *testing.T) {
-	bubble(t, slog.LevelInfo, func(t *testing.T, log *slog.Logger, table *Table, out *output) {
+	bubble(t, slog.LevelInfo, func(t *testing.T, log *Reporter, table *Table, out *output) {
 		for n := range 2 * (maxListed + 50) {
 			key := naming.ServiceKey{Namespace: "prod", Name: strconv.Itoa(1000 + n/2)}
 			slow.Set(log, Subject{Key: key, Source: strconv.Itoa(n)}, errFull)
@@ -106,7 +106,7 @@ func TestList_JoinsSources_AndForgetsNoSubjectThatItOnlyCounts(t *testing.T) {
 }
 
 func TestPassing_InThreeSuccessivePeriods_RaisesANotice(t *testing.T) {
-	bubble(t, slog.LevelError, func(t *testing.T, log *slog.Logger, table *Table, out *output) {
+	bubble(t, slog.LevelError, func(t *testing.T, log *Reporter, table *Table, out *output) {
 		for _, pause := range []time.Duration{1, 2, 1, 1} {
 			Passing(log, "it was slow")
 			require.Empty(t, table.List())

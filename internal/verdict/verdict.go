@@ -11,7 +11,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/message"
-	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 )
 
 // OK is the word for a cluster without a problem of the severity failing or degraded.
@@ -252,7 +252,7 @@ func Summarize(nodes []api.NodeState, mayFail int, all []api.Problem) api.Overvi
 	severities := []api.Severity{api.SeverityFailing, api.SeverityDegraded, api.SeverityWarning, api.SeverityNotice}
 	for _, p := range slices.SortedStableFunc(slices.Values(all), func(a, b api.Problem) int {
 		return cmp.Or(slices.Index(severities, a.Severity)-slices.Index(severities, b.Severity),
-			problem.Rank(a.Code)-problem.Rank(b.Code))
+			problemapi.Rank(a.Code)-problemapi.Rank(b.Code))
 	}) {
 		if p.Severity == api.SeverityNotice {
 			o.Notices = append(o.Notices, p)
@@ -264,7 +264,7 @@ func Summarize(nodes []api.NodeState, mayFail int, all []api.Problem) api.Overvi
 	for _, n := range nodes {
 		o.Counts.Connections += n.Connections
 	}
-	failing := slices.IndexFunc(o.Problems, func(p api.Problem) bool { return problem.IsIncident(p.Code) && p.Service != "" })
+	failing := slices.IndexFunc(o.Problems, func(p api.Problem) bool { return problemapi.IsIncident(p.Code) && p.Service != "" })
 	switch n := len(o.Problems); {
 	case n > 0 && o.Problems[0].Severity == api.SeverityFailing:
 		o.SummaryMessage = message.New("summary.failing", "problem", o.Problems[0].TextMessage.Decode())

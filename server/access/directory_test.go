@@ -1,13 +1,13 @@
 package access
 
 import (
-	"log/slog"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/problem"
 	"rollcall/internal/providertest"
 	"rollcall/server/internal/provider"
 )
@@ -16,7 +16,7 @@ func guardedByDirectory(t *testing.T, d *providertest.Directory) *Guard {
 	t.Helper()
 	configs, err := provider.ReadFile(providertest.File(t, d.Settings("dir"), "  timeout: 1m\n"))
 	require.NoError(t, err)
-	return guarded(t, func(c *Config) { c.Providers = provider.New(configs, nil, slog.New(slog.DiscardHandler)) })
+	return guarded(t, func(c *Config) { c.Providers = provider.New(configs, nil, problem.NewReporter(nil)) })
 }
 
 func TestBindings_OfADirectory(t *testing.T) {

@@ -100,7 +100,7 @@ type Guard struct {
 	Contact
 	cfg     Config
 	sealer  Sealer
-	log     *slog.Logger
+	log     *problem.Reporter
 	changes atomic.Uint64 // of users, roles, secrets and keys
 
 	providers *provider.Set
@@ -133,9 +133,16 @@ type Guard struct {
 
 // New returns a guard that is not started.
 func New(cfg Config, router *consistency.Router, sealer Sealer, log *slog.Logger, reg prometheus.Registerer) *Guard {
-	log = problem.Attach(log).With("component", "access")
+	return NewWithReporter(cfg, router, sealer, problem.NewReporter(log), reg)
+}
+
+// NewWithReporter is [New] for a node, which collects the conditions of its parts.
+func NewWithReporter(cfg Config, router *consistency.Router, sealer Sealer, log *problem.Reporter,
+	reg prometheus.Registerer,
+) *Guard {
+	log = log.With("component", "access")
 	g := &Guard{
-		Accounts: &Accounts{router}, cfg: cfg, sealer: sealer, log: log, refusals: NewRefusals(log), auditLimit: newAuditLimit(),
+		Accounts: &Accounts{router}, cfg: cfg, sealer: sealer, log: log, refusals: NewRefusalsWithReporter(log), auditLimit: newAuditLimit(),
 		denied: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "rollcall_auth_refused_total",
 			Help: "Requests that lacked valid credentials, a permission or a client certificate. " +
@@ -166,7 +173,7 @@ func New(cfg Config, router *consistency.Router, sealer Sealer, log *slog.Logger
 	} {
 		g.nameless[o] = g.anonymous(o)
 	}
-	problem.TableOf(log).Watch(g.reportRotation)
+	log.Table.Watch(g.reportRotation)
 	router.Listen(func(c consistency.ServiceChanged) {
 		switch c.Collection {
 		case collectionUsers, collectionRoles, collectionSecrets, collectionKeys, collectionLogouts, collectionIdentityLogouts, collectionLoginGroups:

@@ -2,7 +2,6 @@ package access
 
 import (
 	"errors"
-	"log/slog"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
 	"rollcall/consistency/storetest"
+	"rollcall/internal/problem"
 	"rollcall/server/internal/provider"
 )
 
@@ -22,7 +22,7 @@ func TestLogoutIdentity_AtAnotherNode_EndsTheLoginsOfAllNames(t *testing.T) {
 		router := consistency.NewRouter(store, store)
 		directory := func(c *Config) {
 			configs := []provider.Config{{Name: "ad", Type: api.ProviderLDAP}}
-			c.Providers = provider.New(configs, nil, slog.New(slog.DiscardHandler))
+			c.Providers = provider.New(configs, nil, problem.NewReporter(nil))
 		}
 		g, peer := guardOf(t, router, sealer, directory), guardOf(t, router, sealer, directory)
 		g.wg.Go(g.maintainNames)

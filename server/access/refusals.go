@@ -11,7 +11,7 @@ import (
 // Refusals reports refused callers as one notice for each reason, so that strangers cannot fill
 // the log. Safe for concurrent use.
 type Refusals struct {
-	log *slog.Logger
+	log *problem.Reporter
 
 	mu     sync.Mutex
 	counts map[string]int // by reason, since the start
@@ -19,7 +19,12 @@ type Refusals struct {
 
 // NewRefusals returns the log of one front end.
 func NewRefusals(log *slog.Logger) *Refusals {
-	return &Refusals{log: problem.Attach(log), counts: make(map[string]int)}
+	return NewRefusalsWithReporter(problem.NewReporter(log))
+}
+
+// NewRefusalsWithReporter is [NewRefusals] for a node, which collects the conditions of its parts.
+func NewRefusalsWithReporter(log *problem.Reporter) *Refusals {
+	return &Refusals{log: log, counts: make(map[string]int)}
 }
 
 // Add notes a refused caller. There must be few different reasons.

@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
 )
 
@@ -19,7 +18,7 @@ func TestRefusals_AreANoticeWithFewLines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		part, status := problemtest.Part()
-		r := NewRefusals(problem.TableOf(part).Logger(slog.NewTextHandler(&log, nil)))
+		r := NewRefusalsWithReporter(part.Table.Reporter(slog.NewTextHandler(&log, nil)))
 		for range 600 {
 			r.Add("too much data", "10.0.0.1")
 			time.Sleep(time.Second)

@@ -2,7 +2,6 @@ package access
 
 import (
 	"fmt"
-	"log/slog"
 	"os"
 	"strings"
 	"testing"
@@ -11,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/problem"
 	"rollcall/internal/providertest"
 	"rollcall/naming"
 	"rollcall/server/internal/provider"
@@ -36,7 +36,7 @@ func connect(t *testing.T, settings, name, password string) *connected {
 	configs, err := provider.ReadFile(providertest.File(t, settings))
 	require.NoError(t, err)
 	configs[0].Timeout = time.Minute
-	providers := provider.New(configs, forgetfulKeys{}, slog.New(slog.DiscardHandler))
+	providers := provider.New(configs, forgetfulKeys{}, problem.NewReporter(nil))
 	c := &connected{Guard: guarded(t, func(c *Config) { c.Providers = providers }), token: password}
 	require.NoError(t, c.Bind(t.Context(), RoleWriter, api.Binding{Provider: "corp", Group: "staff"}))
 	if name != "" {

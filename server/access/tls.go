@@ -11,7 +11,6 @@ import (
 	"crypto/x509/pkix"
 	"errors"
 	"fmt"
-	"log/slog"
 	"math/big"
 	"net"
 	"sync"
@@ -45,7 +44,7 @@ type TLSConfig struct {
 type TLS struct {
 	cfg   TLSConfig
 	guard *Guard // has the keys of the CA
-	log   *slog.Logger
+	log   *problem.Reporter
 
 	mu      sync.Mutex
 	pair    *tls.Certificate // from the files

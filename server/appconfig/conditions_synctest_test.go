@@ -16,7 +16,7 @@ func TestStore_ReportsUnreadableRecordsAndFailedMaintenance(t *testing.T) {
 		log, status := problemtest.Part()
 		r := newRecords()
 		k := newKeys(r, "a")
-		s := New(r, k, Limits{Bytes: 1 << 20, Age: time.Second}, log, nil)
+		s := NewWithReporter(r, k, Limits{Bytes: 1 << 20, Age: time.Second}, log, nil)
 		r.persistent.Listen(s.Changed)
 		require.NoError(t, s.Start())
 		defer func() { require.NoError(t, s.Close()) }()

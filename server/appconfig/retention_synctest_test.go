@@ -17,7 +17,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
-	"rollcall/internal/problem"
 	"rollcall/naming"
 )
 
@@ -127,7 +126,7 @@ func TestUpgrade_NearlyFullStoreKeepsItsHistory(t *testing.T) {
 		time.Sleep(31 * day)
 		verify(false)
 		require.NoError(t, s.Close())
-		problem.TableOf(s.log).Refresh()
+		s.log.Table.Refresh()
 		require.Equal(t, 1, strings.Count(log.String(), "level=WARN"))
 		require.Contains(t, log.String(), "--appconfig-limit")
 	})

@@ -67,7 +67,7 @@ type Store struct {
 	records  Records
 	keys     Keys
 	limits   Limits
-	log      *slog.Logger
+	log      *problem.Reporter
 	broken   prometheus.Counter
 	notices  *watch.Table
 	warnings *rate.Limiter
@@ -106,7 +106,12 @@ type Store struct {
 
 // New returns a store that is not started. Register Changed with the records before they start.
 func New(records Records, keys Keys, limits Limits, log *slog.Logger, reg prometheus.Registerer) *Store {
-	log = problem.Attach(log)
+	return NewWithReporter(records, keys, limits, problem.NewReporter(log), reg)
+}
+
+// NewWithReporter is [New] for a node, which collects the conditions of its parts.
+func NewWithReporter(records Records, keys Keys, limits Limits, log *problem.Reporter, reg prometheus.Registerer,
+) *Store {
 	s := &Store{
 		keys: keys, limits: limits, log: log.With("component", "appconfig"),
 		warnings: rate.NewLimiter(rate.Every(time.Second), 20),
@@ -119,7 +124,7 @@ func New(records Records, keys Keys, limits Limits, log *slog.Logger, reg promet
 	}
 	s.records = indexedRecords{records, s}
 	s.notices = watch.New(source{s}, s.log, reg)
-	problem.TableOf(log).Watch(s.reportHistory)
+	log.Table.Watch(s.reportHistory)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	for k := range s.turns {
 		s.turns[k] = make(turn, 1)

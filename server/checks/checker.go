@@ -79,7 +79,7 @@ type Checker struct {
 	timers   Timers
 	switches func() naming.Switches
 	remote   func() time.Time // last request of a client on another machine
-	log      *slog.Logger
+	log      *problem.Reporter
 	prober   interface {
 		Probe(e probe.Endpoint) Result
 		Close()
@@ -113,8 +113,16 @@ type Checker struct {
 
 // New returns a checker that is not started. Register Changed with the persistent store before that
 // starts. remote returns when a client on another machine last made a request.
-func New(cfg Config, store Store, cluster Cluster, timers Timers, switches func() naming.Switches, remote func() time.Time, log *slog.Logger, reg prometheus.Registerer) *Checker {
-	log = problem.Attach(log)
+func New(cfg Config, store Store, cluster Cluster, timers Timers, switches func() naming.Switches,
+	remote func() time.Time, log *slog.Logger, reg prometheus.Registerer,
+) *Checker {
+	return NewWithReporter(cfg, store, cluster, timers, switches, remote, problem.NewReporter(log), reg)
+}
+
+// NewWithReporter is [New] for a node, which collects the conditions of its parts.
+func NewWithReporter(cfg Config, store Store, cluster Cluster, timers Timers, switches func() naming.Switches,
+	remote func() time.Time, log *problem.Reporter, reg prometheus.Registerer,
+) *Checker {
 	_, alone := cluster.(Alone)
 	g := &probe.Guard{Allow: cfg.Allow, Deny: cfg.Deny, Loopback: cfg.Loopback, Alone: alone, NodePort: cfg.NodePort}
 	c := &Checker{
@@ -128,7 +136,7 @@ func New(cfg Config, store Store, cluster Cluster, timers Timers, switches func(
 	c.pacer.turnCh, c.spacer = make(chan struct{}, 1), newSpacer(cfg, func() int { return len(c.flightCh) })
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.metrics = newMetrics(c, reg)
-	problem.TableOf(log).Watch(c.reportRate)
+	log.Table.Watch(c.reportRate)
 	return c
 }
 

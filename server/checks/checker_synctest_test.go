@@ -16,7 +16,6 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/consistency/storetest"
-	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
 	"rollcall/server/internal/probe"
@@ -59,8 +58,8 @@ func withChecker(t *testing.T, cfg Config, test func(*testing.T, *fixture)) {
 		}
 		cfg.Node, cfg.Rate, cfg.InFlight = "n1", cmp.Or(cfg.Rate, 5000), cmp.Or(cfg.InFlight, 4096)
 		log, status := problemtest.Part()
-		log, f.status = problem.TableOf(log).Logger(slog.NewTextHandler(f, nil)), status
-		f.checker = New(cfg, f, f, f, naming.DefaultSwitches, f.Restarted, log, nil)
+		log, f.status = log.Table.Reporter(slog.NewTextHandler(f, nil)), status
+		f.checker = NewWithReporter(cfg, f, f, f, naming.DefaultSwitches, f.Restarted, log, nil)
 		f.checker.prober = ownProbes{f}
 		f.Listen(f.checker.Changed)
 		require.NoError(t, f.checker.Start())

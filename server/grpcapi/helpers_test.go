@@ -132,21 +132,21 @@ func serve(t *testing.T, cfg Config, l net.Listener) *node {
 	n.status = status
 	ephemeral, err := distro.New(distro.Config{Node: "n1", Boot: 1})
 	require.NoError(t, err)
-	n.engine, err = push.New(push.DefaultConfig(), log, n.metrics)
+	n.engine, err = push.NewWithReporter(push.DefaultConfig(), log, n.metrics)
 	require.NoError(t, err)
 	router := consistency.NewRouter(ephemeral, n.persistent)
-	wheel, state := timers.New(log), new(presence.DrainState)
-	tracker := presence.New(presence.Config{Grace: grace, MoveGrace: moveGrace}, router, ephemeral, wheel, state, log)
-	n.registry = &interrupted{Registry: registry.New(registry.Config{
+	wheel, state := timers.New(log.Logger), new(presence.DrainState)
+	tracker := presence.New(presence.Config{Grace: grace, MoveGrace: moveGrace}, router, ephemeral, wheel, state, log.Logger)
+	n.registry = &interrupted{Registry: registry.NewWithReporter(registry.Config{
 		BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second, EmptyServiceExpiry: time.Minute,
 		MetadataLimit: naming.DefaultMetadataLimit,
 	}, router, tracker, wheel, state, n.engine, registry.Standalone{Clock: ephemeral}, log, n.metrics)}
 	n.router = router
-	guard := access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", log), log, nil)
-	n.configs = appconfig.New(router, guard, appconfig.DefaultLimits(), log, nil)
+	guard := access.NewWithReporter(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.NewWithReporter("", log), log, nil)
+	n.configs = appconfig.NewWithReporter(router, guard, appconfig.DefaultLimits(), log, nil)
 	n.persistent.Listen(n.configs.Changed)
 	t.Cleanup(func() { require.NoError(t, n.configs.Close()) })
-	n.Server = New(cfg, l, access.NewGate(guard, n.registry, Backend{n.registry, n.configs}), n.registry, n.engine, guard, log, n.metrics)
+	n.Server = NewWithReporter(cfg, l, access.NewGate(guard, n.registry, Backend{n.registry, n.configs}), n.registry, n.engine, guard, log, n.metrics)
 	require.NoError(t, wheel.Start())
 	require.NoError(t, ephemeral.Start(tracker))
 	require.NoError(t, n.engine.Start(n.registry))

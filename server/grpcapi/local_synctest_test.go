@@ -58,7 +58,7 @@ func TestCalls_LocalOnlyWithoutSidecarOrProxy(t *testing.T) {
 				l := &listener{Listener: bufconn.Listen(256 << 10)}
 				n := serve(t, cfg, calledListener{l, net.ParseIP(c.called)})
 				n.listener = l
-				n.useGuard(access.New(access.Config{
+				n.useGuard(access.NewWithReporter(access.Config{
 					Anonymous: access.AnonymousWrite, AnonymousFrom: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")},
 				}, n.router, peernet.New("", nil), n.log, nil))
 				client := n.dial(t, grpc.WithUnaryInterceptor(

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/internal/problem"
 	"rollcall/server/wire"
 )
 
@@ -51,7 +52,7 @@ func TestPanic_OnAStreamEndsOnlyItsConnection(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				n, log := start(t), &faultyLog{Handler: slog.DiscardHandler}
 				synctest.Wait()
-				n.log = slog.New(log)
+				n.log = problem.NewReporter(slog.New(log))
 				x := n.dial(t)
 				x.open(t)
 				synctest.Wait()

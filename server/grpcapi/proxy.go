@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"sync"
@@ -69,7 +68,7 @@ func (s *Server) countAddress(ip string) error {
 // transport that they have replaced by themselves. But there the next stream works. Behind such a proxy
 // one stream after the other ends without a call, or one stays without calls.
 type separation struct {
-	log *slog.Logger
+	log *problem.Reporter
 
 	mu       sync.Mutex
 	suspects *simplelru.LRU[sender, *suspect]
@@ -92,7 +91,7 @@ const (
 	callsElsewhere = "the calls of a client arrive on other connections than its stream"
 )
 
-func newSeparation(log *slog.Logger) *separation {
+func newSeparation(log *problem.Reporter) *separation {
 	suspects, _ := simplelru.NewLRU[sender, *suspect](maxSuspects, nil) // fails only for a size of 0
 	return &separation{log: log, suspects: suspects}
 }

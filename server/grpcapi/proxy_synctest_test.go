@@ -10,7 +10,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/server/wire"
 )
@@ -38,7 +37,7 @@ func (w *warnings) all() []string {
 func startWarned(t *testing.T) (*node, *warnings) {
 	t.Helper()
 	n, w := start(t), new(warnings)
-	n.separation.log = problem.TableOf(n.log).Logger(slog.NewTextHandler(w, nil))
+	n.separation.log = n.log.Table.Reporter(slog.NewTextHandler(w, nil))
 	return n, w
 }
 

@@ -69,7 +69,7 @@ func TestRefusedRegistration_StartsElectionsAndStrangersRaiseNoWarning(t *testin
 			c.call(t, wire.TypeInstance, named("s")+fmt.Sprintf(oneInstance, validInstance))
 			require.Len(t, n.status().Notices, notices)
 		}
-		n.useGuard(access.New(access.Config{Anonymous: access.AnonymousNone}, n.router, peernet.New("", nil), n.log, nil))
+		n.useGuard(access.NewWithReporter(access.Config{Anonymous: access.AnonymousNone}, n.router, peernet.New("", nil), n.log, nil))
 		for range 3 {
 			c.call(t, wire.TypeInstance, named("s")+fmt.Sprintf(oneInstance, "null"))
 		}

@@ -105,7 +105,7 @@ type Server struct {
 	clients    Clients
 	engine     *push.Engine
 	guard      *access.Guard
-	log        *slog.Logger
+	log        *problem.Reporter
 	listener   net.Listener
 	grpc       *grpc.Server
 	started    time.Time
@@ -136,8 +136,16 @@ type Server struct {
 
 // New returns a server that owns the listener and is not started. The registerer gets its
 // metrics; nil means none.
-func New(cfg Config, l net.Listener, gate *access.Gate[Backend], clients Clients, engine *push.Engine, guard *access.Guard, log *slog.Logger, reg prometheus.Registerer) *Server {
-	log = problem.Attach(log)
+func New(cfg Config, l net.Listener, gate *access.Gate[Backend], clients Clients, engine *push.Engine,
+	guard *access.Guard, log *slog.Logger, reg prometheus.Registerer,
+) *Server {
+	return NewWithReporter(cfg, l, gate, clients, engine, guard, problem.NewReporter(log), reg)
+}
+
+// NewWithReporter is [New] for a node, which collects the conditions of its parts.
+func NewWithReporter(cfg Config, l net.Listener, gate *access.Gate[Backend], clients Clients, engine *push.Engine,
+	guard *access.Guard, log *problem.Reporter, reg prometheus.Registerer,
+) *Server {
 	s := &Server{
 		cfg: cfg, gate: gate, clients: clients, engine: engine, guard: guard, log: log.With("component", "grpc"),
 		listener: l, started: time.Now(), conns: make(map[*conn]struct{}), admits: make(map[string]int), callers: access.NewAddresses(),
@@ -145,10 +153,10 @@ func New(cfg Config, l net.Listener, gate *access.Gate[Backend], clients Clients
 			Name: "rollcall_connections_ejected_total", Help: "gRPC connections that this node has closed. Its log has the reasons.",
 		}),
 	}
-	s.requests, s.refusals = s.requestTypes(), access.NewRefusals(s.log)
+	s.requests, s.refusals = s.requestTypes(), access.NewRefusalsWithReporter(s.log)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.separation = newSeparation(s.log)
-	problem.TableOf(log).Watch(s.reportLargeLists)
+	log.Table.Watch(s.reportLargeLists)
 	if reg != nil {
 		reg.MustRegister(s.ejected, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "rollcall_connections", Help: "Open gRPC connections of clients at this node.",

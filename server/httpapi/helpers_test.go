@@ -116,9 +116,9 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 	log, status := problemtest.Part()
 	n.status = status
 	router := consistency.NewRouter(ephemeral, n.persistent)
-	wheel, state := timers.New(log), new(presence.DrainState)
-	tracker := presence.New(presence.Config{Grace: wait, MoveGrace: wait, Remember: wait}, router, ephemeral, wheel, state, log)
-	n.registry = registry.New(registry.Config{
+	wheel, state := timers.New(log.Logger), new(presence.DrainState)
+	tracker := presence.New(presence.Config{Grace: wait, MoveGrace: wait, Remember: wait}, router, ephemeral, wheel, state, log.Logger)
+	n.registry = registry.NewWithReporter(registry.Config{
 		Address: "10.0.1.1:8848", BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second,
 		EmptyServiceExpiry: time.Hour, OverrideExpiry: time.Hour, MetadataLimit: naming.DefaultMetadataLimit,
 	}, router, tracker, wheel, state, n.engine, registry.Standalone{Clock: ephemeral}, log, n.metrics)
@@ -139,14 +139,14 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 	socket, err := new(net.ListenConfig).ListenPacket(t.Context(), "udp", "127.0.0.1:0")
 	require.NoError(t, err)
 	n.router = router
-	n.guard = access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", log), log, nil)
-	configs := appconfig.New(router, n.guard, appconfig.DefaultLimits(), log, nil)
+	n.guard = access.NewWithReporter(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.NewWithReporter("", log), log, nil)
+	configs := appconfig.NewWithReporter(router, n.guard, appconfig.DefaultLimits(), log, nil)
 	n.persistent.Listen(configs.Changed)
 	t.Cleanup(func() { require.NoError(t, configs.Close()) })
 	transit := confirm.NewTransit(confirm.Undisturbed("n1"))
 	n.backend = Backend{n.registry, o, configs, delivery.New(fanout.New("n1", nil), configs, router, transit)}
 	n.listener, cfg.Port = l, l.Addr().(*net.TCPAddr).Port
-	n.Server = New(cfg, socket, access.NewGate(n.guard, n.registry, n.backend), n.registry, n.engine, n.guard, n.metrics, log)
+	n.Server = NewWithReporter(cfg, socket, access.NewGate(n.guard, n.registry, n.backend), n.registry, n.engine, n.guard, n.metrics, log)
 	n.port = web.New(web.Config{ShutdownTimeout: wait}, l, log, n.FrontEnd())
 	return n
 }

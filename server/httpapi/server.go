@@ -108,13 +108,21 @@ type Server struct {
 	metrics prometheus.Gatherer
 	udp     *udp
 	uploads *transfer.Uploads
-	log     *slog.Logger
+	log     *problem.Reporter
 	once    sync.Once
 }
 
 // New returns a server on a UDP socket, which it owns. It gets its requests through [Server.FrontEnd].
-func New(cfg Config, socket net.PacketConn, gate *access.Gate[Backend], node Node, engine *push.Engine, guard *access.Guard, metrics prometheus.Gatherer, log *slog.Logger) *Server {
-	log = problem.Attach(log)
+func New(cfg Config, socket net.PacketConn, gate *access.Gate[Backend], node Node, engine *push.Engine,
+	guard *access.Guard, metrics prometheus.Gatherer, log *slog.Logger,
+) *Server {
+	return NewWithReporter(cfg, socket, gate, node, engine, guard, metrics, problem.NewReporter(log))
+}
+
+// NewWithReporter is [New] for a node, which collects the conditions of its parts.
+func NewWithReporter(cfg Config, socket net.PacketConn, gate *access.Gate[Backend], node Node, engine *push.Engine,
+	guard *access.Guard, metrics prometheus.Gatherer, log *problem.Reporter,
+) *Server {
 	s := &Server{cfg: cfg, gate: gate, node: node, guard: guard, metrics: metrics, uploads: transfer.NewUploads(), log: log}
 	cacheTime := func() time.Duration { return time.Duration(node.Switches().PushCacheMs) * time.Millisecond }
 	s.udp = newUDP(socket, engine, guard, cacheTime, log.With("component", "udp"))

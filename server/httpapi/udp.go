@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"iter"
-	"log/slog"
 	"math/rand/v2"
 	"net"
 	"net/netip"
@@ -38,7 +37,7 @@ type udp struct {
 	guard  *access.Guard
 	// cacheTime returns how long clients may cache a list.
 	cacheTime func() time.Duration
-	log       *slog.Logger
+	log       *problem.Reporter
 	wg        sync.WaitGroup
 	done      chan struct{}
 	signal    chan struct{} // capacity 1: the queue has entries
@@ -63,7 +62,7 @@ type udpClient struct {
 	challenge uint64
 }
 
-func newUDP(socket net.PacketConn, engine *push.Engine, guard *access.Guard, cacheTime func() time.Duration, log *slog.Logger) *udp {
+func newUDP(socket net.PacketConn, engine *push.Engine, guard *access.Guard, cacheTime func() time.Duration, log *problem.Reporter) *udp {
 	return &udp{
 		socket: socket, engine: engine, guard: guard, cacheTime: cacheTime, log: log,
 		done: make(chan struct{}), signal: make(chan struct{}, 1),

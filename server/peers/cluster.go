@@ -18,6 +18,7 @@ import (
 	"rollcall/consistency/peernet"
 	"rollcall/distro"
 	"rollcall/distro/replica"
+	"rollcall/internal/problem"
 	"rollcall/raftstore"
 	"rollcall/server/peers/internal/peerpb"
 	"rollcall/server/registry"
@@ -61,7 +62,16 @@ type ephemeralStore interface {
 }
 
 // NewCluster returns a Cluster that is not started.
-func NewCluster(network *peernet.Network, members *distro.Members, persistent *raftstore.Store, ephemeral *distro.Store, log *slog.Logger, reg prometheus.Registerer) *Cluster {
+func NewCluster(network *peernet.Network, members *distro.Members, persistent *raftstore.Store,
+	ephemeral *distro.Store, log *slog.Logger, reg prometheus.Registerer,
+) *Cluster {
+	return NewClusterWithReporter(network, members, persistent, ephemeral, problem.NewReporter(log), reg)
+}
+
+// NewClusterWithReporter is [NewCluster] for a node, which collects the conditions of its parts.
+func NewClusterWithReporter(network *peernet.Network, members *distro.Members, persistent *raftstore.Store,
+	ephemeral *distro.Store, log *problem.Reporter, reg prometheus.Registerer,
+) *Cluster {
 	client := newClient(members, network)
 	c := newCluster(members, client, persistent, ephemeral, log)
 	c.client = client
@@ -78,7 +88,7 @@ func NewCluster(network *peernet.Network, members *distro.Members, persistent *r
 	return c
 }
 
-func newCluster(members Members, caller Caller, persistent persistentStore, ephemeral ephemeralStore, log *slog.Logger) *Cluster {
+func newCluster(members Members, caller Caller, persistent persistentStore, ephemeral ephemeralStore, log *problem.Reporter) *Cluster {
 	c := &Cluster{members: members, caller: caller, persistent: persistent, ephemeral: ephemeral, begin: time.Now()}
 	c.states = newStates(members, caller, persistent, log)
 	c.outbox = newOutbox(caller, persistent)

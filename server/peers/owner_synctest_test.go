@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"log/slog"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -20,6 +19,7 @@ import (
 	"rollcall/consistency/peernet"
 	"rollcall/consistency/storetest"
 	"rollcall/distro"
+	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/raftstore"
@@ -127,7 +127,7 @@ func (s side) Call(ctx context.Context, node, method string, request, reply prot
 
 // answer serves a call as over the network, its error included.
 func (n *node) answer(ctx context.Context, ephemeral *distro.Store, method string, request, reply proto.Message) error {
-	s := &Service{Handlers: Handlers{Registry: n.Registry, Presence: n.tracker, Ephemeral: ephemeral}, log: slog.New(slog.DiscardHandler)}
+	s := &Service{Handlers: Handlers{Registry: n.Registry, Presence: n.tracker, Ephemeral: ephemeral}, log: problem.NewReporter(nil)}
 	var got proto.Message
 	var err error
 	switch q := request.(type) {
@@ -166,16 +166,16 @@ func paired(t *testing.T, run func(t *testing.T, p *pair)) {
 
 func (p *pair) start(t *testing.T, self string, ephemeral *distro.Store, persistent *storetest.Fake) *node {
 	t.Helper()
-	log, metrics := slog.New(slog.DiscardHandler), prometheus.NewRegistry()
+	log, metrics := problem.NewReporter(nil), prometheus.NewRegistry()
 	s := side{ephemeral, p, self}
 	n := &node{cluster: newCluster(nodes{"n2": {Name: "n2"}}, s, leader{}, s, log)}
 	n.cluster.client = newClient(nodes{}, peernet.New("", nil))
 	router := consistency.NewRouter(s, persistent)
-	wheel, state := timers.New(log), new(presence.DrainState)
-	n.tracker = presence.New(presence.Config{Remember: time.Minute}, router, s, wheel, state, log)
-	engine, err := push.New(push.DefaultConfig(), log, metrics)
+	wheel, state := timers.New(log.Logger), new(presence.DrainState)
+	n.tracker = presence.New(presence.Config{Remember: time.Minute}, router, s, wheel, state, log.Logger)
+	engine, err := push.NewWithReporter(push.DefaultConfig(), log, metrics)
 	require.NoError(t, err)
-	n.Registry = registry.New(registry.Config{
+	n.Registry = registry.NewWithReporter(registry.Config{
 		BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second, EmptyServiceExpiry: time.Minute,
 		OverrideExpiry: time.Minute, MetadataLimit: naming.DefaultMetadataLimit,
 	}, router, n.tracker, wheel, state, engine, n.cluster, log, metrics)

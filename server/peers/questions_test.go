@@ -17,6 +17,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
+	"rollcall/internal/problem"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/peers/internal/peerpb"
 )
@@ -30,7 +31,7 @@ func (shrunk) Removed() []string { return []string{"n4"} }
 
 func TestCluster_AsksNoNodeThatGossipHasLost(t *testing.T) {
 	t.Parallel()
-	c := newCluster(nodes{"n3": {Name: "n3"}, "n5": {Name: "n5", Alive: true}}, nil, shrunk{}, nil, slog.New(slog.DiscardHandler))
+	c := newCluster(nodes{"n3": {Name: "n3"}, "n5": {Name: "n5", Alive: true}}, nil, shrunk{}, nil, problem.NewReporter(nil))
 	require.ElementsMatch(t, []string{"n2", "n3", "n4", "n5"}, c.Names())
 	for node, want := range map[string]string{"n2": "node n2 is down", "n3": "node n3 is down", "n4": "node n4 was removed automatically"} {
 		_, err := c.Ask(t.Context(), node, "q", nil)
@@ -48,7 +49,7 @@ func TestCluster_AskNamesTheCause(t *testing.T) {
 		"node n2 runs an older release and cannot answer (x): upgrade it": callError("n2", status.Error(codes.Unknown, "x")),
 	} {
 		caller := callFunc(func(context.Context, string, string, proto.Message, proto.Message) error { return failure })
-		c := newCluster(nodes{"n2": {Name: "n2", Alive: true}}, caller, leader{}, nil, slog.New(slog.DiscardHandler))
+		c := newCluster(nodes{"n2": {Name: "n2", Alive: true}}, caller, leader{}, nil, problem.NewReporter(nil))
 		_, err := c.Ask(t.Context(), "n2", "q", nil)
 		require.EqualError(t, err, want)
 	}
@@ -74,7 +75,7 @@ func TestService_AFaultEndsOnlyItsCall(t *testing.T) {
 	members := nodes{"n2": {Name: "n2", IP: "127.0.0.1", PeerPort: l.Addr().(*net.TCPAddr).Port, Alive: true}}
 	p := newClient(members, peernet.New("", nil))
 	defer func() { require.NoError(t, p.close()) }()
-	c := newCluster(members, p, leader{}, nil, slog.New(slog.DiscardHandler))
+	c := newCluster(members, p, leader{}, nil, problem.NewReporter(nil))
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 

@@ -63,12 +63,17 @@ type Service struct {
 	Handlers
 	listener net.Listener
 	grpc     *grpc.Server
-	log      *slog.Logger
+	log      *problem.Reporter
 	wg       sync.WaitGroup
 }
 
 // NewService returns a service on a listener, which it owns.
 func NewService(l net.Listener, log *slog.Logger) *Service {
+	return NewServiceWithReporter(l, problem.NewReporter(log))
+}
+
+// NewServiceWithReporter is [NewService] for a node, which collects the conditions of its parts.
+func NewServiceWithReporter(l net.Listener, log *problem.Reporter) *Service {
 	return &Service{
 		listener: l, log: log.With("component", "peers"),
 		grpc: grpc.NewServer(grpc.WaitForHandlers(true), grpc.StaticStreamWindowSize(window), grpc.StaticConnWindowSize(window)),
@@ -100,7 +105,7 @@ func (s *Service) calls() []grpc.MethodDesc {
 func unary[Q any, P interface {
 	*Q
 	proto.Message
-}](log *slog.Logger, name string, serve func(context.Context, P) (proto.Message, error),
+}](log *problem.Reporter, name string, serve func(context.Context, P) (proto.Message, error),
 ) grpc.MethodDesc {
 	return grpc.MethodDesc{MethodName: name, Handler: func(_ any, ctx context.Context, decode func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
 		request := P(new(Q))
@@ -120,7 +125,7 @@ func unary[Q any, P interface {
 }
 
 // contain runs the handler of a call. A panic ends only that call.
-func contain(log *slog.Logger, call string, handler func() error) error {
+func contain(log *problem.Reporter, call string, handler func() error) error {
 	err := panics.Catch(handler)
 	if panics.Log(log, err, "call", call) {
 		return status.Error(codes.Internal, err.Error())

@@ -2,7 +2,6 @@ package peers
 
 import (
 	"context"
-	"log/slog"
 	"maps"
 	"slices"
 	"sync"
@@ -19,7 +18,7 @@ type states struct {
 	members Members
 	caller  Caller
 	store   raftMembership
-	log     *slog.Logger
+	log     *problem.Reporter
 	pollCh  chan struct{}
 	stopCh  chan struct{}
 	wg      sync.WaitGroup
@@ -58,9 +57,9 @@ const (
 )
 
 // newStates returns states that do not poll yet. store is told of changes.
-func newStates(members Members, caller Caller, store raftMembership, log *slog.Logger) *states {
+func newStates(members Members, caller Caller, store raftMembership, log *problem.Reporter) *states {
 	return &states{
-		members: members, caller: caller, store: store, log: problem.Attach(log).With("component", "peers"),
+		members: members, caller: caller, store: store, log: log.With("component", "peers"),
 		pollCh: make(chan struct{}, 1), stopCh: make(chan struct{}),
 		byNode: make(map[string]*answer), silent: make(map[string]*silence),
 	}

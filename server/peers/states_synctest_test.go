@@ -3,7 +3,6 @@ package peers
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"maps"
 	"sync"
 	"sync/atomic"
@@ -15,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"rollcall/distro"
+	"rollcall/internal/problem"
 	"rollcall/raftstore"
 	"rollcall/server/peers/internal/peerpb"
 )
@@ -58,7 +58,7 @@ func startStates(t *testing.T) *questions {
 		}
 		reply.(*peerpb.StateReply).Node = node
 		return nil
-	}), q, slog.New(slog.DiscardHandler))
+	}), q, problem.NewReporter(nil))
 	q.wg.Go(q.run)
 	t.Cleanup(func() {
 		close(q.stopCh)
@@ -176,7 +176,7 @@ func TestStates_UnreachableForAMinute(t *testing.T) {
 func TestLeads_OnlyWithTheInstancesOfAllNodes(t *testing.T) {
 	ephemeral, err := distro.New(distro.Config{Node: "n1", Boot: 1})
 	require.NoError(t, err)
-	c := newCluster(nodes{"n2": {Name: "n2"}}, nil, leader{}, ephemeral, slog.New(slog.DiscardHandler))
+	c := newCluster(nodes{"n2": {Name: "n2"}}, nil, leader{}, ephemeral, problem.NewReporter(nil))
 	require.Zero(t, c.Leads(), "n2 has not answered")
 	holding := &peerpb.Holding{Node: "n2", Boot: 1}
 	c.states.answered("n2", &peerpb.StateReply{Holdings: []*peerpb.Holding{holding, {Node: "dead", Boot: 1, Length: 5}}})

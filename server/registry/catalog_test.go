@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
+	"rollcall/internal/problem"
 	"rollcall/naming"
 )
 
@@ -62,7 +63,7 @@ func TestUpdateCluster(t *testing.T) {
 func TestSetHealth(t *testing.T) {
 	f := newFixture(t)
 	var log strings.Builder
-	f.log = slog.New(slog.NewTextHandler(&log, nil))
+	f.log = problem.NewReporter(slog.New(slog.NewTextHandler(&log, nil)))
 	f.begin(t)
 	p, e := host("10.0.0.1", persistent), host("10.0.0.2")
 	require.NoError(t, f.RegisterAddress(t.Context(), service("p"), p))

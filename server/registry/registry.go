@@ -58,7 +58,7 @@ type Registry struct {
 	cluster     Cluster
 	connections Connections // set by Start
 	listeners   []func(naming.ServiceKey)
-	log         *slog.Logger
+	log         *problem.Reporter
 
 	views       *views
 	index       *index
@@ -83,10 +83,16 @@ type Registry struct {
 }
 
 // New returns a registry that is not started. It registers its metrics with reg.
-func New(cfg Config, router *consistency.Router, clients *presence.Tracker, wheel *timers.Wheel, state *presence.DrainState,
-	engine PushEngine, cluster Cluster, log *slog.Logger, reg prometheus.Registerer,
+func New(cfg Config, router *consistency.Router, clients *presence.Tracker, wheel *timers.Wheel,
+	state *presence.DrainState, engine PushEngine, cluster Cluster, log *slog.Logger, reg prometheus.Registerer,
 ) *Registry {
-	log = problem.Attach(log)
+	return NewWithReporter(cfg, router, clients, wheel, state, engine, cluster, problem.NewReporter(log), reg)
+}
+
+// NewWithReporter is [New] for a node, which collects the conditions of its parts.
+func NewWithReporter(cfg Config, router *consistency.Router, clients *presence.Tracker, wheel *timers.Wheel,
+	state *presence.DrainState, engine PushEngine, cluster Cluster, log *problem.Reporter, reg prometheus.Registerer,
+) *Registry {
 	r := &Registry{
 		cfg: cfg, router: router, clients: clients, timers: wheel, drain: state, engine: engine, cluster: cluster,
 		log: log.With("component", "registry"), started: time.Now(), cleanCh: make(chan func(context.Context), cleanQueue),

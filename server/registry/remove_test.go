@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
+	"rollcall/internal/problem"
 	"rollcall/naming"
 )
 
@@ -36,7 +37,7 @@ func TestRemove_FailsWithoutEffect(t *testing.T) {
 func TestRemove_IsLoggedWithItsActor(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fixture) {
 		var log bytes.Buffer
-		f.log = slog.New(slog.NewTextHandler(&log, nil))
+		f.log = problem.NewReporter(slog.New(slog.NewTextHandler(&log, nil)))
 		require.NoError(t, f.RegisterAddress(t.Context(), service("a"), host("127.0.0.1")))
 		require.NoError(t, f.Remove(consistency.WithActor(t.Context(), "ops@127.0.0.1"), service("a"), host("127.0.0.1").Key()))
 		require.Regexp(t, `msg="instance removed" .*service=a .*cause="operator request" actor=ops@127.0.0.1`, log.String())
@@ -47,7 +48,7 @@ func TestRemove_IsLoggedWithItsActor(t *testing.T) {
 func TestDeregister_LogsWhyItHadNoEffect(t *testing.T) {
 	f := newFixture(t)
 	var log bytes.Buffer
-	f.log = slog.New(slog.NewTextHandler(&log, nil))
+	f.log = problem.NewReporter(slog.New(slog.NewTextHandler(&log, nil)))
 	f.register(t, service("a"), host("10.0.0.1"))
 	require.NoError(t, f.Register(t.Context(), service("a"), "conn", host("10.0.0.2")))
 	f.register(t, service("p"), host("10.0.0.1", persistent))

@@ -15,7 +15,7 @@ func TestRegister_WarnsOfATimeThatIsNoNumber(t *testing.T) {
 	for _, key := range []string{naming.MetaBeatInterval, naming.MetaBeatTimeout, naming.MetaDeleteTimeout} {
 		f := newFixture(t)
 		var log bytes.Buffer
-		f.log = problem.Attach(slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn})))
+		f.log = problem.NewReporter(slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn})))
 		logged := func(value string) string {
 			log.Reset()
 			f.register(t, service("a"), host("127.0.0.1", func(i *naming.Instance) { i.Metadata = map[string]string{key: value} }))

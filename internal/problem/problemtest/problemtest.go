@@ -3,7 +3,6 @@
 package problemtest
 
 import (
-	"log/slog"
 	"slices"
 	"testing"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/message"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/internal/verdict"
 )
 
@@ -22,15 +22,18 @@ const (
 // Status returns what `rollcall status` shows.
 type Status func() api.Overview
 
-// Part returns a logger for a part that runs without a node, such as in a synctest bubble, and the status of a
-// node n1 that has only this part.
-func Part() (*slog.Logger, Status) {
-	log := problem.Attach(slog.New(slog.DiscardHandler))
-	return log, func() api.Overview {
-		table := problem.TableOf(log)
-		table.Refresh()
+// Part returns a reporter for a part that runs without a node, such as in a synctest bubble, and its [StatusOf].
+func Part() (*problem.Reporter, Status) {
+	log := problem.NewReporter(nil)
+	return log, StatusOf(log)
+}
+
+// StatusOf returns the status of a node n1 that has only the conditions of a reporter.
+func StatusOf(log *problem.Reporter) Status {
+	return func() api.Overview {
+		log.Table.Refresh()
 		var all []api.Problem
-		for _, c := range table.List() {
+		for _, c := range problemapi.Conditions(log.Table.List()) {
 			all = append(all, message.Condition(c, "n1"))
 		}
 		return verdict.Summarize(nil, 0, all)

@@ -16,7 +16,7 @@ import (
 	"rollcall/consistency/peernet"
 	"rollcall/consistency/storetest"
 	"rollcall/distro"
-	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
 	"rollcall/push"
@@ -55,19 +55,19 @@ func (w *week) startNode(t *testing.T, receiver http.RoundTripper) {
 	dir, metrics, nodes, records := t.TempDir(), prometheus.NewRegistry(), fanout.New("", nil), storetest.NewFake()
 	w.log, _ = problemtest.Part()
 	w.store = storetest.NewFake()
-	router, wheel, drain := consistency.NewRouter(w.store, records), timers.New(w.log), new(presence.DrainState)
-	engine, err := push.New(push.DefaultConfig(), w.log, metrics)
+	router, wheel, drain := consistency.NewRouter(w.store, records), timers.New(w.log.Logger), new(presence.DrainState)
+	engine, err := push.NewWithReporter(push.DefaultConfig(), w.log, metrics)
 	require.NoError(t, err)
 	unused, err := distro.New(distro.Config{Node: "n1", Boot: 1})
 	require.NoError(t, err)
-	heartbeats := presence.New(presence.Config{}, consistency.NewRouter(unused, records), unused, wheel, drain, w.log)
-	services := registry.New(registry.Config{}, router, heartbeats, wheel, drain, engine,
+	heartbeats := presence.New(presence.Config{}, consistency.NewRouter(unused, records), unused, wheel, drain, w.log.Logger)
+	services := registry.NewWithReporter(registry.Config{}, router, heartbeats, wheel, drain, engine,
 		registry.Standalone{Clock: unused}, w.log, metrics)
 	require.NoError(t, services.CreateNamespace(t.Context(), naming.Namespace{ID: "prod", Name: "prod", Production: true}))
-	guard := access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", w.log), w.log, nil)
-	w.configs = appconfig.New(router, guard, appconfig.DefaultLimits(), w.log, nil)
+	guard := access.NewWithReporter(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.NewWithReporter("", w.log), w.log, nil)
+	w.configs = appconfig.NewWithReporter(router, guard, appconfig.DefaultLimits(), w.log, nil)
 	records.Listen(w.configs.Changed)
-	checker := checks.New(checks.Config{Rate: 1, InFlight: 1}, records, checks.Alone{}, wheel, services.Switches, guard.Last,
+	checker := checks.NewWithReporter(checks.Config{Rate: 1, InFlight: 1}, records, checks.Alone{}, wheel, services.Switches, guard.Last,
 		w.log, metrics)
 
 	w.readers = recipients.NewLog("")
@@ -79,8 +79,9 @@ func (w *week) startNode(t *testing.T, receiver http.RoundTripper) {
 	w.reporter = overview.New(overview.Sources{
 		Registry: services, Records: router, Configs: w.configs, Nodes: alone{}, Checker: checker,
 		Health:  instances.New(services, router, heartbeats, checker, linked, nodes),
-		History: w.history, Links: linked, Conditions: problem.TableOf(w.log).List,
-	}, nodes, w.log)
+		History: w.history, Links: linked,
+		Conditions: func() []problemapi.Condition { return problemapi.Conditions(w.log.Table.List()) },
+	}, nodes, w.log.Logger)
 	go w.reporter.Latest.Run(t.Context())
 
 	write := func(name, content string) string {

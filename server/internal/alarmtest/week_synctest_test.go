@@ -2,7 +2,6 @@ package alarmtest
 
 import (
 	"fmt"
-	"log/slog"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency/storetest"
+	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/monitor/history"
@@ -27,7 +27,7 @@ const workingTime = 40 * time.Hour
 // week is a node with its applications.
 type week struct {
 	t        *testing.T
-	log      *slog.Logger
+	log      *problem.Reporter
 	store    *storetest.Fake
 	configs  *appconfig.Store
 	readers  *recipients.Log

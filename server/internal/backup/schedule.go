@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"sync/atomic"
@@ -72,7 +71,7 @@ type Schedule struct {
 	dir    string
 	node   string
 	source Source
-	log    *slog.Logger
+	log    *problem.Reporter
 
 	// Only the goroutine uses these.
 	intact  fs.FileInfo // the file that was last found intact
@@ -87,7 +86,7 @@ type Schedule struct {
 }
 
 // New returns the schedule of a node for a directory, and registers its metric.
-func New(node, dir string, source Source, metrics prometheus.Registerer, log *slog.Logger) *Schedule {
+func New(node, dir string, source Source, metrics prometheus.Registerer, log *problem.Reporter) *Schedule {
 	s := &Schedule{dir: dir, node: node, source: source, log: log.With("component", "backup", "dir", dir)}
 	metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "rollcall_backup_last_success_timestamp_seconds",

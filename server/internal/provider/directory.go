@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"net/url"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"rollcall/api"
+	"rollcall/internal/problem"
 )
 
 var errNoEntry = errors.New("the directory has no such user")
@@ -24,7 +24,7 @@ var errNoEntry = errors.New("the directory has no such user")
 // directory is an LDAP provider. Each login has a connection of its own.
 type directory struct {
 	Config
-	log     *slog.Logger
+	log     *problem.Reporter
 	refused *refusals
 	first   atomic.Int64 // index of the server that logins use until it fails
 
@@ -32,7 +32,7 @@ type directory struct {
 	failures []error // of the last contact with each server
 }
 
-func newDirectory(c Config, refused *refusals, log *slog.Logger) *directory {
+func newDirectory(c Config, refused *refusals, log *problem.Reporter) *directory {
 	return &directory{Config: c, log: log, refused: refused, failures: make([]error, len(c.Servers))}
 }
 

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"sync/atomic"
 	"time"
@@ -38,7 +37,7 @@ const (
 type issuer struct {
 	Config
 	store  KeyStore
-	log    *slog.Logger
+	log    *problem.Reporter
 	client *http.Client
 	ctx    context.Context // ends with [Set.Close]
 
@@ -72,7 +71,7 @@ func metadataOf(p *oidc.Provider) (m metadata) {
 	return m
 }
 
-func newIssuer(ctx context.Context, c Config, store KeyStore, log *slog.Logger) *issuer {
+func newIssuer(ctx context.Context, c Config, store KeyStore, log *problem.Reporter) *issuer {
 	i := &issuer{Config: c, store: store, log: log, ctx: ctx, unknownIDs: rate.NewLimiter(rate.Every(fetchInterval), 1)}
 	i.client = &http.Client{
 		Transport: transport{c}, Timeout: c.Timeout,

@@ -44,7 +44,7 @@ func (s *Set) NewReview() *Review {
 // DownSince returns the time since which all contacts with a provider have failed.
 func (s *Set) DownSince(provider string) (since time.Time, down bool) {
 	named := func(about problem.Subject) bool { return about.Name == provider }
-	found := problem.TableOf(s.log).Select(problem.ProviderDown, named)
+	found := s.log.Table.Select(problem.ProviderDown, named)
 	if len(found) == 0 {
 		return since, false
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -27,7 +26,7 @@ type Set struct {
 	issuers     []*issuer
 	directories []*directory
 	refused     *refusals
-	log         *slog.Logger
+	log         *problem.Reporter
 
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc
@@ -41,8 +40,8 @@ type KeyStore interface {
 }
 
 // New returns the providers of [ReadFile].
-func New(configs []Config, store KeyStore, log *slog.Logger) *Set {
-	log = problem.Attach(log).With("component", "provider")
+func New(configs []Config, store KeyStore, log *problem.Reporter) *Set {
+	log = log.With("component", "provider")
 	s := &Set{configs: configs, refused: newRefusals(), log: log}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	for _, c := range configs {
@@ -91,13 +90,13 @@ func (s *Set) Unavailable() (names []string) {
 }
 
 // report sets a condition of the provider to the result of an attempt.
-func (c Config) report(log *slog.Logger, k *problem.Kind, err error) {
+func (c Config) report(log *problem.Reporter, k *problem.Kind, err error) {
 	k.Set(log, problem.Named(c.Name), err, "provider", c.Name)
 }
 
 // has reports whether the provider has a condition.
-func (c Config) has(log *slog.Logger, k *problem.Kind) bool {
-	return len(problem.TableOf(log).Select(k, func(about problem.Subject) bool { return about.Name == c.Name })) > 0
+func (c Config) has(log *problem.Reporter, k *problem.Kind) bool {
+	return len(log.Table.Select(k, func(about problem.Subject) bool { return about.Name == c.Name })) > 0
 }
 
 // List returns the providers, sorted by name.

@@ -3,7 +3,6 @@ package provider
 import (
 	"crypto/x509"
 	"encoding/pem"
-	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/problem"
 	"rollcall/internal/providertest"
 )
 
@@ -34,7 +34,7 @@ func newSet(t *testing.T, store memoryStore, settings ...string) *Set {
 			configs[n].Timeout = time.Minute // for a busy machine
 		}
 	}
-	return New(configs, store, slog.New(slog.DiscardHandler))
+	return New(configs, store, problem.NewReporter(nil))
 }
 
 func TestVerifyToken_RefusesEachInvalidToken(t *testing.T) {

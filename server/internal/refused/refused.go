@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"log/slog"
 	"net"
 	"slices"
 	"strings"
@@ -23,7 +22,7 @@ func Kinds() [4]*problem.Kind {
 }
 
 // Any reports whether this node has a refusal. It takes no lock.
-func Any(log *slog.Logger) bool {
+func Any(log *problem.Reporter) bool {
 	kinds := Kinds()
 	return slices.ContainsFunc(kinds[:], func(k *problem.Kind) bool { return k.Present(log) })
 }
@@ -61,7 +60,7 @@ func (r Registration) subject() problem.Subject {
 
 // Report reports the error of a registration. For a [*naming.InvalidError] it calls allow: a request can fail
 // before the permission for its service is checked, and must not raise a warning without it.
-func (r Registration) Report(log *slog.Logger, err error, allow func(naming.ServiceKey) error) {
+func (r Registration) Report(log *problem.Reporter, err error, allow func(naming.ServiceKey) error) {
 	if _, invalid := errors.AsType[*naming.InvalidError](err); invalid {
 		err = cmp.Or(allow(r.Service), err)
 	}
@@ -101,20 +100,20 @@ func kindOf(err error) *problem.Kind {
 }
 
 // End ends the refusal of a registration, and that of its client's attempt with an invalid address.
-func (r Registration) End(log *slog.Logger) {
+func (r Registration) End(log *problem.Reporter) {
 	end(log, r.subject())
 	r.Instance = ""
 	end(log, r.subject())
 }
 
-func end(log *slog.Logger, about problem.Subject) {
+func end(log *problem.Reporter, about problem.Subject) {
 	for _, k := range Kinds() {
 		k.Set(log, about, nil)
 	}
 }
 
 // EndConnection ends the refusals of a connection. It visits those of all others too.
-func EndConnection(log *slog.Logger, id string) {
+func EndConnection(log *problem.Reporter, id string) {
 	prefix := id + " "
 	for _, k := range Kinds() {
 		k.EndIf(log, func(about problem.Subject) bool { return strings.HasPrefix(about.Source, prefix) })
@@ -123,7 +122,7 @@ func EndConnection(log *slog.Logger, id string) {
 
 // Watcher returns a receiver of the stores' changes. It ends the refusal of an HTTP client whose next attempt has
 // succeeded at another node.
-func Watcher(log *slog.Logger) func(consistency.Change) {
+func Watcher(log *problem.Reporter) func(consistency.Change) {
 	return func(c consistency.Change) {
 		if c.After != nil && (c.Before == nil || c.Cause == consistency.CauseRegistered) && Any(log) {
 			end(log, Registration{Service: c.Service, Instance: c.Instance.Address()}.subject())

@@ -9,7 +9,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/message"
-	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/naming"
 	"rollcall/server/internal/monitor/audit"
 	"rollcall/server/internal/monitor/history"
@@ -79,9 +79,9 @@ func (w *watcher) observe(c *Config, b *bookmark, list overview.Listing, entries
 		if !p.Alarming || known && a.Data.Code == p.Code {
 			continue
 		}
-		lasting := w.note(p.Key, !known && problem.IsIncident(p.Code), list.Time)
+		lasting := w.note(p.Key, !known && problemapi.IsIncident(p.Code), list.Time)
 		switch {
-		case known && (lasting || problem.Rank(p.Code) < problem.Rank(a.Data.Code)): // bad news does not wait
+		case known && (lasting || problemapi.Rank(p.Code) < problemapi.Rank(a.Data.Code)): // bad news does not wait
 			b.announce(p, describe(c, p, list.Time), list.Time)
 			delete(w.present, p.Key)
 		case !known && (lasting || hasWaited(p.Code)):
@@ -120,7 +120,7 @@ func (d *data) service() naming.ServiceKey {
 // joinIncidents converts the incidents that release 0.5.0 has announced. It had a key for each code.
 func (b *bookmark) joinIncidents() {
 	for key, a := range b.Problems {
-		if problem.IsIncident(a.Data.Code) && a.Evidence.Size == 0 {
+		if problemapi.IsIncident(a.Data.Code) && a.Evidence.Size == 0 {
 			a.Evidence.Size = 1
 			delete(b.Problems, key)
 			b.Problems[overview.IncidentKey(a.Data.service())] = a
@@ -186,7 +186,7 @@ func (a *announced) outcome(absent time.Duration, list overview.Listing, entries
 func wasDismissed(d *data, entries audit.View) bool {
 	for l := range entries.After(audit.IDAt(d.Since)) {
 		if l.Action == history.ActionDismissed && l.Namespace == d.Namespace && l.Group == d.Group && l.Service == d.Service {
-			return problem.IsIncident(d.Code)
+			return problemapi.IsIncident(d.Code)
 		}
 	}
 	return false

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"log/slog"
 	"maps"
 	"net/http"
 	"os"
@@ -40,7 +39,7 @@ type Sources struct {
 type Set struct {
 	file       string
 	from       Sources
-	log        *slog.Logger
+	log        *problem.Reporter
 	transport  http.RoundTripper
 	node       string
 	askDigests fanout.Question[struct{}, map[string]string]
@@ -64,7 +63,7 @@ type run struct {
 }
 
 // New reads the webhooks of a file, which may be empty. Call it before the node starts.
-func New(file string, from Sources, nodes *fanout.Nodes, log *slog.Logger) (*Set, error) {
+func New(file string, from Sources, nodes *fanout.Nodes, log *problem.Reporter) (*Set, error) {
 	configs, err := ReadFile(file)
 	if err != nil {
 		return nil, err

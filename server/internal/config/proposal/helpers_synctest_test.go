@@ -86,8 +86,8 @@ func bubble(t *testing.T, run func(t *testing.T, n *node)) {
 	synctest.Test(t, func(t *testing.T) {
 		log, status := problemtest.Part()
 		r := &records{Router: consistency.NewRouter(storetest.NewFake(), storetest.NewFake())}
-		guard := access.New(access.Config{}, r.Router, peernet.New("", log), slog.New(slog.DiscardHandler), nil)
-		configs := appconfig.New(r, guard, appconfig.Limits{Bytes: quota}, log, nil)
+		guard := access.New(access.Config{}, r.Router, peernet.NewWithReporter("", log), slog.New(slog.DiscardHandler), nil)
+		configs := appconfig.NewWithReporter(r, guard, appconfig.Limits{Bytes: quota}, log, nil)
 		r.Listen(configs.Changed)
 		listeners := delivery.New(fanout.New("n1", nil), configs, r.Router, confirm.NewTransit(confirm.Undisturbed("n1")))
 		n := &node{New(r, configs, listeners, guard, log), r, guard, status}

@@ -1,7 +1,6 @@
 package proposal
 
 import (
-	"log/slog"
 	"sync"
 
 	"rollcall/api"
@@ -42,7 +41,7 @@ type Store struct {
 	configs   *appconfig.Store
 	listeners *delivery.Directory
 	accounts  Accounts
-	log       *slog.Logger
+	log       *problem.Reporter
 
 	mu      sync.Mutex
 	decoded map[string]*proposal // by ID; see [Store.decode]
@@ -50,13 +49,13 @@ type Store struct {
 
 // New returns a store that is not started.
 func New(records appconfig.Records, configs *appconfig.Store, listeners *delivery.Directory, accounts Accounts,
-	log *slog.Logger,
+	log *problem.Reporter,
 ) *Store {
 	s := &Store{
 		records: records, configs: configs, listeners: listeners, accounts: accounts,
-		log: problem.Attach(log).With("component", "proposals"), decoded: make(map[string]*proposal),
+		log: log.With("component", "proposals"), decoded: make(map[string]*proposal),
 	}
-	problem.TableOf(s.log).Watch(s.reportIncomplete)
-	problem.TableOf(s.log).Watch(s.approversProbe())
+	s.log.Table.Watch(s.reportIncomplete)
+	s.log.Table.Watch(s.approversProbe())
 	return s
 }

@@ -3,12 +3,12 @@ package watch
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
+	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/server/internal/config/gray"
 )
@@ -23,7 +23,7 @@ type node struct {
 func newNode(t testing.TB) *node {
 	t.Helper()
 	n := new(node)
-	n.Table = New(n, slog.New(slog.DiscardHandler), nil)
+	n.Table = New(n, problem.NewReporter(nil), nil)
 	t.Cleanup(n.Close)
 	return n
 }

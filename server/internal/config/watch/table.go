@@ -19,7 +19,6 @@ package watch
 
 import (
 	"context"
-	"log/slog"
 	"strings"
 	"sync"
 	"time"
@@ -43,7 +42,7 @@ type Source interface {
 // Table has the listeners of this node. Safe for concurrent use.
 type Table struct {
 	source  Source
-	log     *slog.Logger
+	log     *problem.Reporter
 	unknown prometheus.Counter
 	skipped prometheus.Counter
 	expiry  *time.Timer // starts remind when the oldest closed watcher expires
@@ -75,7 +74,7 @@ type entry struct {
 }
 
 // New returns an empty table. reg may be nil.
-func New(source Source, log *slog.Logger, reg prometheus.Registerer) *Table {
+func New(source Source, log *problem.Reporter, reg prometheus.Registerer) *Table {
 	t := &Table{
 		source: source, log: log,
 		entries: make(map[naming.ServiceKey]*entry), watchers: make(map[*Watcher]struct{}),

@@ -11,7 +11,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
 	"rollcall/server/internal/config/gray"
@@ -118,7 +117,7 @@ func TestSkip_LogNamesEachSkippedListenerOnce(t *testing.T) {
 	bubble(t, func(t *testing.T, s *node) {
 		var log bytes.Buffer
 		part, status := problemtest.Part()
-		s.log = problem.TableOf(part).Logger(slog.NewTextHandler(&log, nil))
+		s.log = part.Table.Reporter(slog.NewTextHandler(&log, nil))
 		for range 2 {
 			for _, name := range []string{"规则.yaml", "a/b", "规则.yaml"} {
 				s.Skip(id(name), "127.0.0.1:1", errors.New("invalid"))

@@ -8,6 +8,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/internal/selection"
 	"rollcall/server/access"
 	"rollcall/server/internal/monitor/explain"
@@ -35,7 +36,7 @@ func getExplanations(q *request, query api.ExplainQuery, _ none) (api.Explanatio
 	}
 	if question.Service.Name != "" && question.After == "" && !question.Removed {
 		all := q.problemsAbout(problem.Service(question.Service)).Items
-		out.Problems = slices.DeleteFunc(all, func(p api.Problem) bool { return !problem.IsIncident(p.Code) })
+		out.Problems = slices.DeleteFunc(all, func(p api.Problem) bool { return !problemapi.IsIncident(p.Code) })
 	}
 	out.Next = paging.Cursor(out.Next) // empty stays empty
 	return out, err

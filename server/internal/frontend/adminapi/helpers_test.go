@@ -24,6 +24,7 @@ import (
 	"rollcall/consistency/peernet"
 	"rollcall/consistency/storetest"
 	"rollcall/distro"
+	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/access"
@@ -118,10 +119,10 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	require.NoError(t, err)
 	ephemeral, err := distro.New(distro.Config{Node: "n1", Boot: 1})
 	require.NoError(t, err)
-	log, router := slog.New(slog.DiscardHandler), consistency.NewRouter(ephemeral, n.persistent)
-	wheel, state := timers.New(log), new(presence.DrainState)
-	tracker := presence.New(presence.Config{Grace: wait, MoveGrace: wait, Remember: wait}, router, ephemeral, wheel, state, log)
-	reg := registry.New(registry.Config{
+	log, router := problem.NewReporter(nil), consistency.NewRouter(ephemeral, n.persistent)
+	wheel, state := timers.New(log.Logger), new(presence.DrainState)
+	tracker := presence.New(presence.Config{Grace: wait, MoveGrace: wait, Remember: wait}, router, ephemeral, wheel, state, log.Logger)
+	reg := registry.NewWithReporter(registry.Config{
 		Address: "10.0.1.1:8848", BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second,
 		EmptyServiceExpiry: time.Hour, OverrideExpiry: time.Hour, MetadataLimit: naming.DefaultMetadataLimit,
 	}, router, tracker, wheel, state, engine, registry.Standalone{Clock: ephemeral}, log, metrics)
@@ -135,17 +136,17 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 		require.NoError(t, wheel.Close())
 		require.NoError(t, engine.Close())
 	})
-	guard := access.New(cfg, router, peernet.New("", log), log, nil)
-	configs := appconfig.New(router, guard, appconfig.DefaultLimits(), log, nil)
+	guard := access.NewWithReporter(cfg, router, peernet.NewWithReporter("", log), log, nil)
+	configs := appconfig.NewWithReporter(router, guard, appconfig.DefaultLimits(), log, nil)
 	router.Listen(configs.Changed)
 	t.Cleanup(func() { require.NoError(t, configs.Close()) })
 	transit := confirm.NewTransit(confirm.Undisturbed("n1"))
 	n.backend = &Backend{Registry: reg, Configs: configs, Listeners: delivery.New(fanout.New("n1", nil), configs, router, transit), Accounts: guard, Operator: o, Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: "1.2.3", Log: log}
 	n.backend.Proposals = proposal.New(router, configs, n.backend.Listeners, guard, log)
-	checker := checks.New(checks.Config{Node: "n1", Rate: 100, InFlight: 10, Loopback: true}, n.persistent, checks.Alone{}, wheel, reg.Switches, guard.Last, log, metrics)
+	checker := checks.NewWithReporter(checks.Config{Node: "n1", Rate: 100, InFlight: 10, Loopback: true}, n.persistent, checks.Alone{}, wheel, reg.Switches, guard.Last, log, metrics)
 	t.Cleanup(func() { require.NoError(t, checker.Close()) })
 	n.backend.Instances = instances.New(reg, router, tracker, checker, nil, fanout.New("n1", nil))
-	n.backend.Overview = overview.New(overview.Sources{}, fanout.New("n1", nil), log)
+	n.backend.Overview = overview.New(overview.Sources{}, fanout.New("n1", nil), log.Logger)
 	n.backend.Viewers = new(live.Hub)
 	reg.Listen(n.backend.Viewers.Changed)
 	n.backend.Subscriptions = callers.NewCounts(fanout.New("n1", nil), engine, reg.Search)

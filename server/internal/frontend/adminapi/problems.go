@@ -9,6 +9,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/nearest"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/naming"
 	"rollcall/server/internal/monitor/overview"
 )
@@ -44,12 +45,12 @@ func (q *request) problemsAbout(subject problem.Subject) api.List[api.Problem] {
 }
 
 func muteProblem(q *request, _ none, r api.MuteRequest) (api.Mute, error) {
-	if problem.Rank(r.Code) < 0 {
+	if problemapi.Rank(r.Code) < 0 {
 		code := naming.Clip(string(r.Code))
 		hint := "the nearest is " + nearest.Name(code, problem.Names()) + "; rollcall status shows the code of each problem"
 		return api.Mute{}, badValue("code", hint, "code is %q: it must be the code of a problem", code)
 	}
-	if severity := problem.SeverityOf(r.Code); severity != api.SeverityWarning {
+	if severity := problemapi.SeverityOf(r.Code); severity != api.SeverityWarning {
 		return api.Mute{}, badValue("code", "rollcall status shows its fix",
 			"%s has the severity %s, and only warnings can be muted", r.Code, severity)
 	}

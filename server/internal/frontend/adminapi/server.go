@@ -3,12 +3,12 @@ package adminapi
 import (
 	"context"
 	"io"
-	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
@@ -63,7 +63,7 @@ type Backend struct {
 	TLS           *access.TLS  // nil: plain text only
 	Metrics       http.Handler // for Prometheus
 	Version       string       // of Rollcall
-	Log           *slog.Logger
+	Log           *problem.Reporter
 }
 
 // Operator has the calls that concern nodes instead of services. Package peers documents them.

@@ -2,7 +2,6 @@ package dnsapi
 
 import (
 	"context"
-	"log/slog"
 	"net"
 	"net/netip"
 	"runtime"
@@ -44,7 +43,7 @@ type Server struct {
 	index     *index
 	ttl       uint32 // seconds
 	self      netip.Addr
-	log       *slog.Logger
+	log       *problem.Reporter
 	metrics   metrics
 
 	tcp   net.Listener
@@ -57,7 +56,7 @@ type Server struct {
 
 // New reserves the port of a valid configuration. While hasLeader returns false the node may be
 // partitioned, so it denies no service. The caller passes all changes to [Server.Changed].
-func New(cfg Config, registry Registry, hasLeader func() bool, log *slog.Logger, reg prometheus.Registerer) (*Server, error) {
+func New(cfg Config, registry Registry, hasLeader func() bool, log *problem.Reporter, reg prometheus.Registerer) (*Server, error) {
 	tcp, err := listen(cfg.Address)
 	if err != nil {
 		return nil, err
@@ -73,8 +72,8 @@ func New(cfg Config, registry Registry, hasLeader func() bool, log *slog.Logger,
 		s.self = cfg.Advertise
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	problem.TableOf(log).Watch(s.reportClashes)
-	problem.TableOf(log).Watch(s.reportUnused)
+	log.Table.Watch(s.reportClashes)
+	log.Table.Watch(s.reportUnused)
 	return s, nil
 }
 

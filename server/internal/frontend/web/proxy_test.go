@@ -2,7 +2,6 @@ package web
 
 import (
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/netip"
@@ -15,6 +14,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
 	"rollcall/consistency/storetest"
+	"rollcall/internal/problem"
 	"rollcall/server/access"
 )
 
@@ -31,8 +31,8 @@ func (l podListener) Accept() (net.Conn, error) {
 }
 
 func TestServer_SidecarIsNotLocal(t *testing.T) {
-	log := slog.New(slog.DiscardHandler)
-	guard := access.New(access.Config{}, consistency.NewRouter(storetest.NewFake(), storetest.NewFake()), peernet.New("", nil), log, nil)
+	log := problem.NewReporter(nil)
+	guard := access.NewWithReporter(access.Config{}, consistency.NewRouter(storetest.NewFake(), storetest.NewFake()), peernet.New("", nil), log, nil)
 	tls, err := access.NewTLS(access.TLSConfig{Mode: access.TLSRequire}, guard, nil)
 	require.NoError(t, err)
 	for _, sidecar := range []bool{false, true} {
@@ -61,7 +61,7 @@ func TestServer_ProxyProtocol_ConnectionsCountForTheClient(t *testing.T) {
 	}
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	s := New(Config{ShutdownTimeout: wait, Proxies: access.Proxies{netip.MustParsePrefix("127.0.0.1/32")}}, l, slog.New(slog.DiscardHandler))
+	s := New(Config{ShutdownTimeout: wait, Proxies: access.Proxies{netip.MustParsePrefix("127.0.0.1/32")}}, l, problem.NewReporter(nil))
 	require.NoError(t, s.Start())
 	t.Cleanup(func() { require.NoError(t, s.Close()) })
 	served := func() bool {

@@ -28,7 +28,7 @@ type Config struct {
 type Server struct {
 	cfg       Config
 	router    *router
-	log       *slog.Logger
+	log       *problem.Reporter
 	listener  net.Listener
 	http      *http.Server
 	closingCh chan struct{}
@@ -47,8 +47,8 @@ type (
 )
 
 // New returns a server on a listener, which it owns. It does not serve yet.
-func New(cfg Config, l net.Listener, log *slog.Logger, frontEnds ...FrontEnd) *Server {
-	s := &Server{cfg: cfg, router: newRouter(frontEnds, access.NewRefusals(log)), log: log, callers: access.NewAddresses(), closingCh: make(chan struct{})}
+func New(cfg Config, l net.Listener, log *problem.Reporter, frontEnds ...FrontEnd) *Server {
+	s := &Server{cfg: cfg, router: newRouter(frontEnds, access.NewRefusalsWithReporter(log)), log: log, callers: access.NewAddresses(), closingCh: make(chan struct{})}
 	s.router.context = cfg.ContextPath
 	s.cfg.ClientAddressHeader = http.CanonicalHeaderKey(cfg.ClientAddressHeader)
 	s.listener = proxyListener{l, s}

@@ -3,7 +3,6 @@ package web
 import (
 	"context"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"testing"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/internal/problem"
 	"rollcall/server/access"
 )
 
@@ -21,7 +21,7 @@ func open(t *testing.T, timeout time.Duration, routes ...Route) *Server {
 	t.Helper()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	return New(Config{ShutdownTimeout: timeout}, l, slog.New(slog.DiscardHandler), FrontEnd{Routes: routes})
+	return New(Config{ShutdownTimeout: timeout}, l, problem.NewReporter(nil), FrontEnd{Routes: routes})
 }
 
 // get asks for /slow and reads the answer to its end.

@@ -3,7 +3,6 @@ package events
 import (
 	"context"
 	"hash/maphash"
-	"log/slog"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -43,7 +42,7 @@ type Log struct {
 	node       string
 	stores     Stores
 	heartbeats Heartbeats
-	log        *slog.Logger
+	log        *problem.Reporter
 	queue      queue
 	files      files // used only by run
 
@@ -67,7 +66,7 @@ type Log struct {
 }
 
 // New returns a log that keeps its files in dir. Call it before the stores start.
-func New(dir string, stores Stores, heartbeats Heartbeats, nodes *fanout.Nodes, log *slog.Logger) *Log {
+func New(dir string, stores Stores, heartbeats Heartbeats, nodes *fanout.Nodes, log *problem.Reporter) *Log {
 	l := &Log{
 		node: nodes.Self(), stores: stores, heartbeats: heartbeats, log: log.With("component", "events"),
 		queue: queue{wakeCh: make(chan struct{}, 1)}, files: files{dir: dir, limit: maxFileBytes}, loadedCh: make(chan struct{}),

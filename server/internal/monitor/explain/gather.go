@@ -8,7 +8,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/panics"
-	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/internal/selection"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
@@ -35,7 +35,7 @@ type viewQuestion struct {
 type nodeView struct {
 	Instances map[string]string // see viewOf
 	Checks    map[string]api.CheckState
-	Refused   []problem.Condition
+	Refused   []problemapi.Condition
 }
 
 // viewOf describes the values of an instance that decide whether it gets traffic.

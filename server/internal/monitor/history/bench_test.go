@@ -2,7 +2,6 @@ package history
 
 import (
 	"fmt"
-	"log/slog"
 	"path/filepath"
 	"testing"
 	"time"
@@ -11,6 +10,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/consistency/storetest"
+	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
 )
@@ -30,7 +30,7 @@ func BenchmarkLargeRegistry(b *testing.B) {
 		write(fmt.Sprint(n), ten...)
 	}
 	router := consistency.NewRouter(store, storetest.NewFake())
-	t := New(filepath.Join(b.TempDir(), "history"), router, peers{fixture: new(fixture)}, fanout.New("n1", nil), slog.New(slog.DiscardHandler))
+	t := New(filepath.Join(b.TempDir(), "history"), router, peers{fixture: new(fixture)}, fanout.New("n1", nil), problem.NewReporter(nil))
 	router.Watch(t.Watch)
 	measure := func(name string, work func()) {
 		b.Run(name, func(b *testing.B) {

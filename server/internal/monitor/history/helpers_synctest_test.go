@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -18,6 +17,7 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/consistency/storetest"
+	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
 	"rollcall/push"
@@ -36,7 +36,7 @@ type fixture struct {
 	dir                   string
 	ephemeral, persistent *storetest.Fake
 	router                *consistency.Router
-	log                   *slog.Logger
+	log                   *problem.Reporter
 	conditions            problemtest.Status
 
 	mu      sync.Mutex

@@ -3,7 +3,6 @@ package history
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"maps"
 	"slices"
 	"sync"
@@ -38,7 +37,7 @@ type services = map[naming.ServiceKey]*service
 type Tracker struct {
 	router     *consistency.Router
 	clients    Clients
-	log        *slog.Logger
+	log        *problem.Reporter
 	file       string
 	started    time.Time
 	queue      queue
@@ -75,7 +74,7 @@ type Tracker struct {
 }
 
 // New returns a tracker that keeps its history in file. Connect [Tracker.Watch] before the stores start.
-func New(file string, router *consistency.Router, clients Clients, nodes *fanout.Nodes, log *slog.Logger) *Tracker {
+func New(file string, router *consistency.Router, clients Clients, nodes *fanout.Nodes, log *problem.Reporter) *Tracker {
 	t := &Tracker{
 		router: router, clients: clients, log: log.With("component", "history"), file: file, started: time.Now(),
 		queue: queue{wakeCh: make(chan struct{}, 1)}, stop: func() {}, saveAfter: saveInterval,

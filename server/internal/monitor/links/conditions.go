@@ -3,7 +3,6 @@ package links
 import (
 	"errors"
 	"iter"
-	"log/slog"
 	"maps"
 	"slices"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"rollcall/internal/copies"
 	"rollcall/internal/printable"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/naming"
 	"rollcall/server/internal/monitor/callers"
 )
@@ -22,7 +22,7 @@ var errNoReport = errors.New("no report was accepted")
 
 // Conditions returns what the links at this node have reported. It also updates the node's own conditions about the
 // links that do not report.
-func Conditions(log *slog.Logger, sessions iter.Seq[callers.Session]) (out []problem.Condition) {
+func Conditions(log *problem.Reporter, sessions iter.Seq[callers.Session]) (out []problemapi.Condition) {
 	silent := make(map[string]*problem.Kind) // by connection
 	for s := range sessions {
 		if s.Reporter == nil {
@@ -52,7 +52,7 @@ func Conditions(log *slog.Logger, sessions iter.Seq[callers.Session]) (out []pro
 func byAge(a, b copies.Report) int { return a.Accepted.Compare(b.Accepted) }
 
 // reported joins the reports of a link, of which the last is the newest.
-func reported(reports []copies.Report, address string) (out []problem.Condition) {
+func reported(reports []copies.Report, address string) (out []problemapi.Condition) {
 	for n, r := range reports {
 		for _, c := range r.Conditions {
 			if c.Subject.Key.Namespace == "" && n < len(reports)-1 {

@@ -10,6 +10,7 @@ import (
 	"rollcall/internal/copies"
 	"rollcall/internal/printable"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/naming"
 )
 
@@ -48,15 +49,15 @@ func ReadReport(body []byte) (r copies.Report, err error) {
 
 // classify takes the code and the severity of a condition from this node's catalog. A newer link can only choose
 // between a warning and a notice.
-func classify(c *problem.Condition) error {
-	failing, incomplete := problem.LinkCallsFail.Code, problem.LinkInstanceRefused.Code
-	if strings.HasPrefix(string(c.Code), "link-") && problem.Rank(c.Code) < 0 {
+func classify(c *problemapi.Condition) error {
+	failing, incomplete := problemapi.CodeOf(problem.LinkCallsFail), problemapi.CodeOf(problem.LinkInstanceRefused)
+	if strings.HasPrefix(string(c.Code), "link-") && problemapi.Rank(c.Code) < 0 {
 		c.Code = failing // codes are labels of a metric
 	}
 	if k := problem.KindOf(c.Kind); k != nil {
-		c.Code, c.Severity = k.Code, k.Severity()
+		c.Code, c.Severity = problemapi.CodeOf(k), problemapi.KindSeverity(k)
 	} else if c.Severity != api.SeverityNotice {
-		c.Severity = problem.SeverityOf(c.Code)
+		c.Severity = problemapi.SeverityOf(c.Code)
 	}
 	if c.Code != failing && c.Code != incomplete {
 		return fmt.Errorf("a condition has the code %q: it must be %s or %s", c.Code, failing, incomplete)
@@ -65,7 +66,7 @@ func classify(c *problem.Condition) error {
 }
 
 // sanitize makes the other values of a condition safe to show.
-func sanitize(c *problem.Condition, now time.Time) {
+func sanitize(c *problemapi.Condition, now time.Time) {
 	for _, text := range []*string{&c.Kind, &c.Subject.Name, &c.Subject.Key.Group, &c.Subject.Key.Name} {
 		*text = printable.Text(*text)
 	}

@@ -7,6 +7,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/message"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
 )
@@ -29,7 +30,7 @@ func (r Reader) sees(about problem.Subject) bool {
 // legacyProblems returns the conditions that can be sent to a node of release 0.4.0. Such a node shows all that it gets
 // as problems, to every reader. So this leaves out notices, conditions within a namespace, and those that another
 // problem may explain.
-func legacyProblems(conditions []problem.Condition, node string) (out []api.Problem) {
+func legacyProblems(conditions []problemapi.Condition, node string) (out []api.Problem) {
 	for _, c := range conditions {
 		k := problem.KindOf(c.Kind)
 		judged := k != nil && len(k.Unless) > 0
@@ -42,7 +43,7 @@ func legacyProblems(conditions []problem.Condition, node string) (out []api.Prob
 
 // row is a condition with the nodes that report it.
 type row struct {
-	problem.Condition
+	problemapi.Condition
 	nodes []string
 }
 
@@ -66,10 +67,12 @@ func joinConditions(shares []fanout.Answer[share], judged []finding, reader Read
 			reported[cause{c.Code, cmp.Or(c.Subject.Node, s.Node)}] = true
 		}
 	}
-	explained := func(c problem.Condition, node string) bool {
+	explained := func(c problemapi.Condition, node string) bool {
 		k := problem.KindOf(c.Kind)
-		return k != nil && slices.ContainsFunc(k.Unless, func(code api.ProblemCode) bool {
-			return judgements[cause{code, ""}] || judgements[cause{code, node}] || code != c.Code && reported[cause{code, node}]
+		return k != nil && slices.ContainsFunc(k.Unless, func(name string) bool {
+			code := api.ProblemCode(name)
+			byOtherCondition := code != c.Code && reported[cause{code, node}]
+			return byOtherCondition || judgements[cause{code, ""}] || judgements[cause{code, node}]
 		})
 	}
 
@@ -104,7 +107,7 @@ func joinConditions(shares []fanout.Answer[share], judged []finding, reader Read
 }
 
 // add keeps the details of the oldest report, and the worst severity.
-func (r *row) add(c problem.Condition, node string) {
+func (r *row) add(c problemapi.Condition, node string) {
 	count, more := r.Count+c.Count, max(r.More, c.More) // the unnamed subjects of two reports can be the same
 	severity := r.Severity
 	if severity == "" || severity == api.SeverityNotice {

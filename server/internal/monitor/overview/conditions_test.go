@@ -8,16 +8,17 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
 )
 
-func condition(k *problem.Kind, about problem.Subject) problem.Condition {
-	return problem.Condition{Kind: k.Name, Code: k.Code, Severity: k.Severity(), Subject: about, Count: 1}
+func condition(k *problem.Kind, about problem.Subject) problemapi.Condition {
+	return problemapi.Condition{Kind: k.Name, Code: problemapi.CodeOf(k), Severity: problemapi.KindSeverity(k), Subject: about, Count: 1}
 }
 
 // onTwoNodes returns the problems of conditions that n1 and n2 both report.
-func onTwoNodes(reader Reader, judged []api.Problem, conditions ...problem.Condition) []api.Problem {
+func onTwoNodes(reader Reader, judged []api.Problem, conditions ...problemapi.Condition) []api.Problem {
 	s := share{Conditions: conditions}
 	return shorten(joinConditions([]fanout.Answer[share]{{Node: "n2", Value: s}, {Node: "n1", Value: s}}, described(judged), reader))
 }
@@ -38,7 +39,7 @@ func TestConditions_OneCauseGivesOneRow(t *testing.T) {
 
 func TestConditions_ListAndCountOnlyWhatTheReaderMaySee(t *testing.T) {
 	t.Parallel()
-	var all []problem.Condition
+	var all []problemapi.Condition
 	for n := range maxNamed + 5 {
 		for _, namespace := range []string{"other", "own"} {
 			k := naming.ServiceKey{Namespace: namespace, Group: "G", Name: strconv.Itoa(n)}
@@ -59,14 +60,14 @@ func TestConditions_ListAndCountOnlyWhatTheReaderMaySee(t *testing.T) {
 
 func TestConditions_TravelBetweenReleases(t *testing.T) {
 	t.Parallel()
-	later := problem.Condition{Kind: "later", Code: "new", Severity: api.SeverityDegraded, Params: map[string]string{"detail": "why"}}
+	later := problemapi.Condition{Kind: "later", Code: "new", Severity: api.SeverityDegraded, Params: map[string]string{"detail": "why"}}
 	rows := onTwoNodes(Reader{}, nil, later)
 	require.Equal(t, "a newer version reports later at n1, n2: why", rows[0].Text)
 	require.Equal(t, api.SeverityDegraded, rows[0].Severity)
 
 	private := later
 	private.Subject.Key.Namespace = "prod"
-	require.Len(t, legacyProblems([]problem.Condition{
+	require.Len(t, legacyProblems([]problemapi.Condition{
 		later, private, condition(problem.RepeatedWarning, problem.Self()), condition(problem.NoLeader, problem.Self()),
 	}, "n1"), 1)
 }

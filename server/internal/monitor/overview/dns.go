@@ -4,6 +4,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/hint"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/naming"
 )
 
@@ -18,7 +19,7 @@ type (
 	legacyUnused struct{ Namespace, Similar string }
 )
 
-func legacyDNSOf(conditions []problem.Condition) (d legacyDNS) {
+func legacyDNSOf(conditions []problemapi.Condition) (d legacyDNS) {
 	for _, c := range conditions {
 		switch {
 		case c.More > 0:
@@ -31,10 +32,10 @@ func legacyDNSOf(conditions []problem.Condition) (d legacyDNS) {
 	return d
 }
 
-func (d legacyDNS) conditions() (out []problem.Condition) {
+func (d legacyDNS) conditions() (out []problemapi.Condition) {
 	add := func(k *problem.Kind, about problem.Subject, params map[string]string) {
-		out = append(out, problem.Condition{
-			Kind: k.Name, Code: k.Code, Severity: k.Severity(), Subject: about, Params: params, Count: 1,
+		out = append(out, problemapi.Condition{
+			Kind: k.Name, Code: problemapi.CodeOf(k), Severity: problemapi.KindSeverity(k), Subject: about, Params: params, Count: 1,
 		})
 	}
 	for _, c := range d.Clashes {

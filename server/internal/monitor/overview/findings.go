@@ -6,6 +6,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/message"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/naming"
 )
 
@@ -53,7 +54,7 @@ func described(problems []api.Problem) (out []finding) {
 }
 
 func ofService(code api.ProblemCode, k naming.ServiceKey, describe func() api.Problem) finding {
-	return finding{group: group{code, problem.SeverityOf(code)}, about: problem.Service(k), describe: describe}
+	return finding{group: group{code, problemapi.SeverityOf(code)}, about: problem.Service(k), describe: describe}
 }
 
 // shorten returns the first problems of each code and severity, and one problem that counts the rest.
@@ -61,7 +62,7 @@ func shorten(all []finding) (out []api.Problem) {
 	named, rest := make(map[group]int), make(map[group]int)
 	for _, f := range oneIncidentEach(all) {
 		limit := maxNamed
-		if f.group == (group{problem.SubscriberRevoked.Code, api.SeverityWarning}) {
+		if f.group == (group{problemapi.CodeOf(problem.SubscriberRevoked), api.SeverityWarning}) {
 			limit = maxNamedClients
 		}
 		if f.unnamed > 0 || named[f.group] == limit {
@@ -88,7 +89,7 @@ func restOf(code api.ProblemCode) (subject, fix *api.Message) {
 	switch code {
 	case api.ProblemLinkGone:
 		return message.New("more.links"), message.New("fix.start-link", "from", "")
-	case problem.LinkInstanceRefused.Code:
+	case problemapi.CodeOf(problem.LinkInstanceRefused):
 		return message.New("more.conditions"), list("rollcall link OTHER --check")
 	case api.ProblemNoInstances:
 		return message.New("more.outages"), message.New("fix.list-traffic")

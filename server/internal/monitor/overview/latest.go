@@ -118,7 +118,7 @@ func (l *Latest) Describe(out chan<- *prometheus.Desc) { out <- l.gauge }
 func (l *Latest) Collect(out chan<- prometheus.Metric) {
 	counts := make(map[group]int)
 	for _, c := range problem.Codes() {
-		counts[group{c.Name, c.Severity}] = 0
+		counts[group{api.ProblemCode(c.Name), api.Severity(c.Severity)}] = 0
 	}
 	for _, f := range l.load() {
 		counts[f.group] += max(f.unnamed, 1)

@@ -7,6 +7,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/monitor/history"
@@ -78,7 +79,7 @@ func (l *Latest) listingOf(began time.Time, g gathered) Listing {
 func IncidentKey(k naming.ServiceKey) string { return ofService(api.ProblemNoInstances, k, nil).key() }
 
 func (f finding) key() string {
-	if problem.IsIncident(f.code) {
+	if problemapi.IsIncident(f.code) {
 		f.code = api.ProblemNoInstances
 	}
 	a := f.about

@@ -8,14 +8,15 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/server/internal/cluster/fanout"
 )
 
 func TestListing_NeitherAnExplainedConditionNorASilentNodeLooksLikeAnEnd(t *testing.T) {
 	t.Parallel()
 	k := problem.SnapshotFailed
-	condition := problem.Condition{Kind: k.Name, Code: k.Code, Severity: k.Severity()}
-	shares := []fanout.Answer[share]{{Node: "n1", Value: share{Conditions: []problem.Condition{condition}}}, {Node: "n2", Value: share{Recovering: true}}}
+	condition := problemapi.Condition{Kind: k.Name, Code: problemapi.CodeOf(k), Severity: problemapi.KindSeverity(k)}
+	shares := []fanout.Answer[share]{{Node: "n1", Value: share{Conditions: []problemapi.Condition{condition}}}, {Node: "n2", Value: share{Recovering: true}}}
 	list := func(judged ...finding) Listing {
 		l, shown := new(Latest), joinConditions(shares, judged, Reader{})
 		l.store(time.Now(), gathered{findings: shown, explained: explainedConditions(shares, shown), silent: silentNodes(nil, shares, []string{"n3"})})

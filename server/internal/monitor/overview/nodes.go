@@ -7,6 +7,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/message"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/internal/verdict"
 	"rollcall/server/internal/cluster/fanout"
 )
@@ -83,7 +84,7 @@ func markUnreachable(nodes []api.NodeState, shares []fanout.Answer[share]) (reas
 // outOfFiles returns the nodes that have reached their limit of open files.
 func outOfFiles(shares []fanout.Answer[share]) (names []string) {
 	for _, s := range shares {
-		if slices.ContainsFunc(s.Value.Conditions, func(c problem.Condition) bool { return c.Kind == problem.FilesExhausted.Name }) {
+		if slices.ContainsFunc(s.Value.Conditions, func(c problemapi.Condition) bool { return c.Kind == problem.FilesExhausted.Name }) {
 			names = append(names, s.Node)
 		}
 	}
@@ -103,7 +104,7 @@ func ignoreLackOfFiles(nodes []api.NodeState, shares []fanout.Answer[share], nam
 	for k, s := range shares {
 		concerns := func(peer string) bool { return lacksFiles(s.Node) || lacksFiles(peer) }
 		shares[k].Value.Unreached = slices.DeleteFunc(s.Value.Unreached, concerns)
-		shares[k].Value.Conditions = slices.DeleteFunc(s.Value.Conditions, func(c problem.Condition) bool {
+		shares[k].Value.Conditions = slices.DeleteFunc(s.Value.Conditions, func(c problemapi.Condition) bool {
 			return concerns(c.Subject.Node) && slices.Contains(symptoms, c.Code)
 		})
 	}

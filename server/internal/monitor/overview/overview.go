@@ -23,7 +23,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/message"
 	"rollcall/internal/panics"
-	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/internal/verdict"
 	"rollcall/server/appconfig"
 	"rollcall/server/checks"
@@ -55,7 +55,7 @@ type Sources struct {
 	Health     *instances.Directory
 	History    *history.Tracker
 	Links      *links.Tracker
-	Conditions func() []problem.Condition
+	Conditions func() []problemapi.Condition
 	Auth       string // the setting
 }
 
@@ -89,7 +89,7 @@ type share struct {
 	Auth          string        // its --auth; empty in release 8d5923b
 	Files         []api.Problem // its conditions, if it or the caller runs release 0.4.0
 	TestsRaft     bool          // it can test Raft ports; false up to release 0.4.0
-	Conditions    []problem.Condition
+	Conditions    []problemapi.Condition
 	KeepsHistory  bool // false up to release 0.4.0
 	Troubles      []history.Trouble
 }
@@ -196,7 +196,7 @@ func (r *Reporter) gather(ctx context.Context, reader Reader, maxPortAge time.Du
 	g.findings = append(judged, conditions...)
 	if visible == nil && reader.Configs == nil && ctx.Err() == nil {
 		for n, f := range g.findings {
-			if problem.IsIncident(f.code) {
+			if problemapi.IsIncident(f.code) {
 				state := r.from.History.State(f.about.Key)
 				g.findings[n].size = max(state.InTraffic+state.Missing, 1)
 			}

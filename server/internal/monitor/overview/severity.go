@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"rollcall/api"
-	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/naming"
 )
 
@@ -37,7 +37,7 @@ func (r *Reporter) weigh(all []finding) {
 func (g group) compare(o group) int {
 	switch isNotice := g.severity == api.SeverityNotice; {
 	case isNotice == (o.severity == api.SeverityNotice):
-		return problem.Rank(g.code) - problem.Rank(o.code)
+		return problemapi.Rank(g.code) - problemapi.Rank(o.code)
 	case isNotice:
 		return 1
 	}
@@ -48,9 +48,9 @@ func (g group) compare(o group) int {
 func oneIncidentEach(all []finding) []finding {
 	worst := make(map[naming.ServiceKey]group)
 	for _, f := range all {
-		if g, found := worst[f.about.Key]; problem.IsIncident(f.code) && (!found || f.compare(g) < 0) {
+		if g, found := worst[f.about.Key]; problemapi.IsIncident(f.code) && (!found || f.compare(g) < 0) {
 			worst[f.about.Key] = f.group
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(f finding) bool { return problem.IsIncident(f.code) && f.group != worst[f.about.Key] })
+	return slices.DeleteFunc(slices.Clone(all), func(f finding) bool { return problemapi.IsIncident(f.code) && f.group != worst[f.about.Key] })
 }

@@ -8,7 +8,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/hint"
 	"rollcall/internal/message"
-	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/monitor/history"
@@ -22,7 +22,7 @@ const maxChanges = 3
 func (r *Reporter) addChanges(problems []api.Problem, reader Reader) []api.Problem {
 	for n := range problems {
 		p := &problems[n]
-		if !problem.IsIncident(p.Code) || p.Service == "" {
+		if !problemapi.IsIncident(p.Code) || p.Service == "" {
 			continue
 		}
 		svc := naming.ServiceKey{Namespace: p.Namespace, Group: p.Group, Name: p.Service}

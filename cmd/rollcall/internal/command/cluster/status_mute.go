@@ -17,8 +17,8 @@ import (
 func newStatusMute(t *cli.Tool) *cobra.Command {
 	var codes []string
 	for _, c := range problem.Codes() {
-		if c.Severity == api.SeverityWarning {
-			codes = append(codes, string(c.Name))
+		if api.Severity(c.Severity) == api.SeverityWarning {
+			codes = append(codes, c.Name)
 		}
 	}
 	var lasts time.Duration

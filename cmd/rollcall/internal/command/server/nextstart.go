@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"log/slog"
 	"os"
 	"reflect"
 	"time"
@@ -15,7 +14,7 @@ import (
 const settingsInterval = 2 * time.Second
 
 // watchSettings reports a settings file that would fail the next start, until the context ends. It applies nothing.
-func watchSettings(ctx context.Context, log *slog.Logger, path string, used server.Config, load func() (server.Config, error)) {
+func watchSettings(ctx context.Context, log *problem.Reporter, path string, used server.Config, load func() (server.Config, error)) {
 	if file, err := os.Stat(path); err != nil || !file.Mode().IsRegular() { // a pipe can be read only once
 		return
 	}

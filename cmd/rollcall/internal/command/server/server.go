@@ -50,15 +50,15 @@ Other settings are read only at the start.`,
 
 // serve runs a node until the context of the command ends.
 func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings settings.Warnings, hangups <-chan os.Signal) error {
-	log, err := settings.NewLogger(env.Err, cfg.LogLevel, cfg.LogFormat)
+	logger, err := settings.NewLogger(env.Err, cfg.LogLevel, cfg.LogFormat)
 	if err != nil {
 		return err
 	}
-	log = problem.Attach(log)
-	limitMemory(log)
+	log := problem.NewReporter(logger)
+	limitMemory(log.Logger)
 	reportSettings(log, cfg, warnings, env.Variables.Get)
 	limitGarbage()
-	node, err := server.New(cfg, env.Version, log)
+	node, err := server.NewWithReporter(cfg, env.Version, log)
 	if err != nil {
 		return err
 	}
@@ -109,7 +109,7 @@ func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings settings.
 }
 
 // reportSettings raises the conditions that last until the node starts with other settings.
-func reportSettings(log *slog.Logger, cfg server.Config, warnings settings.Warnings, nacos settings.NacosEnvironment) {
+func reportSettings(log *problem.Reporter, cfg server.Config, warnings settings.Warnings, nacos settings.NacosEnvironment) {
 	raise := func(k *problem.Kind, texts []string) {
 		for _, text := range texts {
 			k.Raise(log, problem.Named(text), "advice", text)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"maps"
 	"slices"
 	"sync"
@@ -53,7 +52,7 @@ type Config struct {
 func DefaultConfig() Config {
 	return Config{
 		Namespace: naming.DefaultNamespace, Keep: 3 * time.Minute, Interval: 2 * time.Second,
-		Problems: problem.TableOf(slog.New(slog.DiscardHandler)),
+		Problems: problem.NewTable(),
 	}
 }
 

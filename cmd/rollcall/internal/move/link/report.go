@@ -11,6 +11,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/message"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 )
 
 // maxLeftOut is the number of names that are printed for each kind of fault. A comparison lists all.
@@ -36,22 +37,22 @@ func (r *reporter) report(v *survey, now time.Time) {
 	r.reportLeftOut(v.leftOut)
 	r.update(problem.LinkCopyMasked, v.masked, r.cfg.say)
 	r.cfg.Problems.Refresh()
-	list := r.cfg.Problems.List()
+	list := problemapi.Conditions(r.cfg.Problems.List())
 	r.troubled = r.troubled || slices.ContainsFunc(list, failing)
-	v.NotReady = r.obstacle(list, func(c problem.Condition) bool { return c.Severity != api.SeverityNotice })
-	v.NotConnected = r.obstacle(list, func(c problem.Condition) bool { return c.Kind == problem.LinkSideDown.Name })
+	v.NotReady = r.obstacle(list, func(c problemapi.Condition) bool { return c.Severity != api.SeverityNotice })
+	v.NotConnected = r.obstacle(list, func(c problemapi.Condition) bool { return c.Kind == problem.LinkSideDown.Name })
 	if r.cfg.Observe != nil {
 		r.cfg.Observe(v.Status)
 	}
 }
 
 // failing reports whether a condition is about a side that does not answer or refuses calls.
-func failing(c problem.Condition) bool {
+func failing(c problemapi.Condition) bool {
 	return c.Kind == problem.LinkSideDown.Name || c.Kind == problem.LinkCallsFail.Name
 }
 
 // obstacle returns the first condition that matches, or else [ErrStarting] before the end of the first pass.
-func (r *reporter) obstacle(list []problem.Condition, match func(problem.Condition) bool) error {
+func (r *reporter) obstacle(list []problemapi.Condition, match func(problemapi.Condition) bool) error {
 	if n := slices.IndexFunc(list, match); n >= 0 {
 		return errors.New(message.Condition(list[n]).Text)
 	}
@@ -103,13 +104,13 @@ func (r *reporter) reportLeftOut(found []fault) {
 // update sets the conditions of a kind that a survey has found, and ends its others. It returns the number of
 // conditions beyond maxLeftOut, which are not printed.
 func (r *reporter) update(kind *problem.Kind, found []fault, printLine func(string)) int {
-	log, present := r.cfg.Problems.Logger(Lines(printLine)), make(map[problem.Subject]bool)
+	log, present := r.cfg.Problems.Reporter(Lines(printLine)), make(map[problem.Subject]bool)
 	for _, f := range found {
 		if f.kind != kind {
 			continue
 		}
 		if len(present) == maxLeftOut {
-			log = r.cfg.Problems.Logger(slog.DiscardHandler)
+			log = r.cfg.Problems.Reporter(slog.DiscardHandler)
 		}
 		present[f.about] = true
 		kind.Set(log, f.about, errors.New(f.line), f.args...)

@@ -13,6 +13,7 @@ import (
 
 	"rollcall/internal/copies"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/naming"
 )
 
@@ -84,7 +85,7 @@ func TestReporter_ManyOmissions_AreCountedInLinesAndReports(t *testing.T) {
 	r.report(v, time.Now())
 	require.Equal(t, []string{"left out: 280 more; --check lists them"}, lines[maxLeftOut:])
 
-	report, total := copies.Report{Namespace: "shop", Conditions: fit(cfg.Problems.List(), "shop")}, 0
+	report, total := copies.Report{Namespace: "shop", Conditions: fit(problemapi.Conditions(cfg.Problems.List()), "shop")}, 0
 	for _, c := range report.Conditions {
 		total += max(c.More, 1)
 	}
@@ -92,7 +93,7 @@ func TestReporter_ManyOmissions_AreCountedInLinesAndReports(t *testing.T) {
 	body, err := json.Marshal(report)
 	require.NoError(t, err)
 	require.LessOrEqual(t, len(body), copies.MaxReport)
-	require.Empty(t, fit(cfg.Problems.List(), "other"))
+	require.Empty(t, fit(problemapi.Conditions(cfg.Problems.List()), "other"))
 }
 
 // failingTask has another error each time.

@@ -13,6 +13,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/copies"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemapi"
 	"rollcall/naming"
 )
 
@@ -55,7 +56,7 @@ func (l *link) sendReports(ctx context.Context, to Side, wakeCh <-chan struct{})
 		case <-ctx.Done():
 			return
 		}
-		list := slices.DeleteFunc(l.cfg.Problems.List(), func(c problem.Condition) bool {
+		list := slices.DeleteFunc(problemapi.Conditions(l.cfg.Problems.List()), func(c problemapi.Condition) bool {
 			brief := failing(c) && time.Since(c.Since) < l.repairInterval()/2 // such as the restart of a node
 			return brief || !strings.HasPrefix(string(c.Code), "link-")
 		})
@@ -67,7 +68,7 @@ func (l *link) sendReports(ctx context.Context, to Side, wakeCh <-chan struct{})
 }
 
 // sendRound sends the report of each namespace. The node notices a report that does not arrive.
-func (l *link) sendRound(ctx context.Context, to Side, list []problem.Condition) {
+func (l *link) sendRound(ctx context.Context, to Side, list []problemapi.Condition) {
 	name := l.cfg.Sides[to].subject()
 	var calls errgroup.Group
 	calls.SetLimit(maxSending)
@@ -80,12 +81,12 @@ func (l *link) sendRound(ctx context.Context, to Side, list []problem.Condition)
 			return nil
 		})
 	}
-	problem.LinkReportRefused.Set(l.cfg.Problems.Logger(Lines(l.cfg.say)), problem.Named(name), calls.Wait())
+	problem.LinkReportRefused.Set(l.cfg.Problems.Reporter(Lines(l.cfg.say)), problem.Named(name), calls.Wait())
 }
 
 // fit returns the conditions for the report of a namespace, warnings first. It counts those that do not fit.
-func fit(list []problem.Condition, namespace string) []problem.Condition {
-	var named, counted []problem.Condition
+func fit(list []problemapi.Condition, namespace string) []problemapi.Condition {
+	var named, counted []problemapi.Condition
 	size := 0
 	for _, severity := range []api.Severity{api.SeverityWarning, api.SeverityNotice} {
 		for _, c := range list {
@@ -101,7 +102,7 @@ func fit(list []problem.Condition, namespace string) []problem.Condition {
 			}
 			c.Subject = problem.Subject{Key: naming.ServiceKey{Namespace: in}, Config: c.Subject.Config}
 			c.Params, c.Count, c.More = nil, 0, max(c.More, 1)
-			same := func(o problem.Condition) bool { return o.Kind == c.Kind && o.Subject == c.Subject }
+			same := func(o problemapi.Condition) bool { return o.Kind == c.Kind && o.Subject == c.Subject }
 			if n := slices.IndexFunc(counted, same); n >= 0 {
 				counted[n].More += c.More
 			} else {

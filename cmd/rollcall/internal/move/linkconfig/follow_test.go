@@ -158,5 +158,5 @@ func TestTask_Failure_HasTheAddressOfItsSide(t *testing.T) {
 
 func newTable() *problem.Table {
 	log, _ := problemtest.Part()
-	return problem.TableOf(log)
+	return log.Table
 }

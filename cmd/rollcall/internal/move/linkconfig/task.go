@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"strings"
 	"sync"
 	"time"
@@ -53,8 +52,8 @@ const longestPause = 8 * time.Second // after a failure
 type Task struct {
 	cfg       Config
 	namespace string
-	log       *slog.Logger  // for conditions
-	opened    chan struct{} // closed when readers is first set
+	log       *problem.Reporter // for conditions
+	opened    chan struct{}     // closed when readers is first set
 
 	// Used by the goroutine for Dubbo only.
 	merged map[naming.ServiceKey]merged
@@ -72,7 +71,7 @@ func NewTask(cfg Config, namespace string) *Task {
 		cfg: cfg, namespace: namespace, opened: make(chan struct{}), dubboErr: link.ErrStarting,
 		merged: make(map[naming.ServiceKey]merged), missing: make(map[metadata]wait),
 	}
-	t.log = cfg.Problems.Logger(link.Lines(func(line string) { t.note("%s", line) }))
+	t.log = cfg.Problems.Reporter(link.Lines(func(line string) { t.note("%s", line) }))
 	if cfg.Follow {
 		t.followErr = link.ErrStarting
 	}

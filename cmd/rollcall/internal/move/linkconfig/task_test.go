@@ -19,7 +19,6 @@ import (
 	"rollcall/cmd/rollcall/internal/move/link"
 	"rollcall/cmd/rollcall/internal/move/linkconfig"
 	"rollcall/cmd/rollcall/internal/move/nacosimport"
-	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
 )
@@ -53,7 +52,7 @@ func newPair(t *testing.T) *pair {
 		p.lines += line + "\n"
 	}}
 	log, status := problemtest.Part()
-	p.cfg.Problems, p.status = problem.TableOf(log), status
+	p.cfg.Problems, p.status = log.Table, status
 	p.cfg.Connect = func(context.Context) ([2]*client.Admin, error) {
 		return [2]*client.Admin{p.nodes[0].Admin, p.nodes[1].Admin}, nil
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net/url"
 	"slices"
 	"strings"
@@ -35,7 +34,7 @@ type Importer struct {
 	// Skip selects configurations that are neither copied nor removed; nil: none.
 	Skip func(naming.ServiceKey) bool
 	// Log takes what is left out as the conditions of a link; nil: it is printed.
-	Log *slog.Logger
+	Log *problem.Reporter
 
 	Listed   int // configurations of all groups in the last list
 	Gone     int // known configurations that the last list lacks
