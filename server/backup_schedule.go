@@ -15,14 +15,6 @@ import (
 	"rollcall/server/internal/backup"
 )
 
-// scheduleBackups adds the daily backups, if the node has a directory for them.
-func (n *Node) scheduleBackups(b *backups) {
-	if n.cfg.BackupDir != "" {
-		s := backup.New(n.cfg.Node, n.cfg.BackupDir, backupSource{b}, n.metrics, n.log)
-		n.add("backups", s.Start, s.Close)
-	}
-}
-
 // backupSource implements [backup.Source].
 type backupSource struct{ *backups }
 

@@ -10,12 +10,10 @@ import (
 	"rollcall/internal/problem"
 )
 
-// watchState adds the table of conditions, and reports those that follow from the state of the node.
+// watchState reports the conditions that follow from the state of the node.
 func (n *Node) watchState(state func() api.NodeState) {
-	table := n.log.Table
-	n.add("conditions", table.Start, table.Close)
-	table.Watch(n.openFilesProbe())
-	table.Watch(func() {
+	n.log.Table.Watch(n.openFilesProbe())
+	n.log.Table.Watch(func() {
 		s := state()
 		problem.NoLeader.Set(n.log, problem.Self(), errorOf(s.NoLeader))
 		problem.LogUnusable.Set(n.log, problem.Self(), errorOf(s.ReadOnly))

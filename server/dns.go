@@ -13,20 +13,11 @@ func (c Config) dns() dnsapi.Config {
 	return dnsapi.Config{Address: c.DNS, Namespaces: splitList(c.DNSNamespaces), TTL: c.DNSTTL}
 }
 
-// serveDNS adds the DNS front end if it is on.
-func (n *Node) serveDNS() (err error) {
+// newDNS opens the port of the DNS front end.
+func (n *Node) newDNS() (*dnsapi.Server, error) {
 	cfg := n.cfg.dns()
-	if cfg.Address == "" {
-		return nil
-	}
 	cfg.Advertise, _ = netip.ParseAddr(n.cfg.ip()) // Validate has checked it
-	n.dns, err = dnsapi.New(cfg, n.registry, n.persistent.HasLeader, n.log, n.metrics)
-	if err != nil {
-		return err
-	}
-	n.registry.Listen(n.dns.Changed)
-	n.add("dns", n.dns.Start, n.dns.Close)
-	return nil
+	return dnsapi.New(cfg, n.registry, n.persistent.HasLeader, n.log, n.metrics)
 }
 
 // canListenForDNS returns an error if the setting names an address of another machine.

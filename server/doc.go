@@ -22,8 +22,6 @@
 //
 // # Goroutines
 //
-//   - With --pprof, one serves profiles; net/http adds its own for the connections.
-//   - One reads the secret file again, and one the files of TLS, the audit log, providers and webhooks.
-//   - One refreshes the conditions, one tests the gRPC ports of the peers, and one waits for a fatal error.
-//   - All others belong to the parts; see their documentation.
+// node.go lists the parts. The node gives one goroutine to each that has a method Run; the others document theirs.
+// With --pprof, one more serves profiles.
 package server

@@ -1,28 +1,10 @@
 package server
 
 import (
-	"path/filepath"
-
 	"rollcall/api"
 	"rollcall/distro"
-	"rollcall/push"
-	"rollcall/server/checks"
-	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/monitor/events"
 )
-
-// newEvents returns the event log, connected to its sources. members is nil on a standalone node.
-func (n *Node) newEvents(boot uint64, questions *fanout.Nodes, members *distro.Members, engine *push.Engine, checker *checks.Checker) *events.Log {
-	log := events.New(filepath.Join(n.cfg.DataDir, "events"), n.router, n.presence, questions, n.log)
-	engine.ListenFailures(log.PushFailed)
-	checker.Listen(log.CheckNoticed)
-	if members != nil {
-		members.Listen(func(m distro.Event) { recordMember(log, m) })
-	}
-	log.NodeStarted(n.cfg.Node, boot)
-	n.add("events", log.Start, log.Close)
-	return log
-}
 
 // recordMember records a change of another node.
 func recordMember(log *events.Log, m distro.Event) {

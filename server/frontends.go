@@ -5,7 +5,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"rollcall/internal/problem"
 	"rollcall/server/access"
 	"rollcall/server/grpcapi"
 	"rollcall/server/httpapi"
@@ -22,12 +21,28 @@ import (
 	"rollcall/server/internal/monitor/callers"
 	"rollcall/server/internal/monitor/explain"
 	"rollcall/server/internal/monitor/links"
-	"rollcall/server/internal/monitor/live"
 	"rollcall/server/internal/monitor/overview"
 	"rollcall/server/internal/monitor/search"
 )
 
-// newGRPC makes the gRPC front end. It precedes the others, because the registry and the operator need its connections.
+// nacosFrontEnds are the servers for applications, and the parts that depend on their connections.
+type nacosFrontEnds struct {
+	grpc      *grpcapi.Server
+	http      *httpapi.Server
+	transit   *confirm.Transit
+	operator  operator
+	listeners *delivery.Directory
+}
+
+func (n *Node) newNacosFrontEnds(u *useCases, levels *logLevels) *nacosFrontEnds {
+	f := &nacosFrontEnds{grpc: n.newGRPC(u)}
+	f.transit = n.newTransit(u.stores, f.grpc, u.timers)
+	f.operator = n.newOperator(u, f.grpc, levels)
+	f.listeners = delivery.New(u.fanout, n.configs, n.router, f.transit)
+	f.http = n.newNacosHTTP(u, f.operator, f.listeners)
+	return f
+}
+
 func (n *Node) newGRPC(u *useCases) *grpcapi.Server {
 	gate := access.NewGate(n.guard, n.registry, grpcapi.Backend{Registry: n.registry, Configs: n.configs})
 	cfg := n.cfg.grpc(u.tls)
@@ -37,73 +52,51 @@ func (n *Node) newGRPC(u *useCases) *grpcapi.Server {
 	return grpcapi.NewWithReporter(cfg, n.grpc, gate, n.registry, u.push, n.guard, n.log, n.metrics)
 }
 
-// addFrontEnds adds gRPC, the Nacos HTTP API with UDP, our own API with the console, and DNS.
-func (n *Node) addFrontEnds(u *useCases, clients *grpcapi.Server, op operator, transit *confirm.Transit) error {
-	n.add("grpc", clients.Start, clients.Close)
-
-	listeners := delivery.New(u.fanout, n.configs, n.router, transit)
+// newNacosHTTP makes the Nacos HTTP API, with its pushes over UDP.
+func (n *Node) newNacosHTTP(u *useCases, op operator, listeners *delivery.Directory) *httpapi.Server {
 	gate := access.NewGate(n.guard, n.registry, httpapi.Backend{Registry: n.registry, Operator: op, Configs: n.configs, Listeners: listeners})
 	cfg := httpapi.Config{Version: n.version, Port: n.http.Addr().(*net.TCPAddr).Port, Console: n.cfg.consoleOnMainPort()}
 	cfg.Admission = n.admission
-	nacosAPI := httpapi.NewWithReporter(cfg, n.udp, gate, n.registry, u.push, n.guard, n.metrics, n.log)
-	n.add("udp", nacosAPI.Start, nacosAPI.Close)
-
-	backend := n.newBackend(u, op, transit, listeners, clients, nacosAPI)
-	webhooks, err := n.newWebhooks(u, backend.Audit, backend.Overview.Latest)
-	if err != nil {
-		return err
-	}
-	backend.Webhooks = webhooks
-	n.serveHTTP(u.tls, backend.Log, nacosAPI.FrontEnd(), adminapi.New(access.NewGate(n.guard, n.registry, backend)))
-	return n.serveDNS()
+	return httpapi.NewWithReporter(cfg, n.udp, gate, n.registry, u.push, n.guard, n.metrics, n.log)
 }
 
 // newBackend returns the backend of our own API, with the use cases that only that API calls.
-func (n *Node) newBackend(u *useCases, op operator, transit *confirm.Transit, listeners *delivery.Directory,
-	clients, nacosAPI callers.FrontEnd,
-) *adminapi.Backend {
-	activity := live.NewActivity(n.cfg.Node, u.push.Delays)
-	n.run("activity", activity.Run)
-	proposals := proposal.New(n.router, n.configs, listeners, n.guard, n.log)
-	n.run("proposals", proposals.Run)
-	past, matcher, linked := n.newHistory(u, op.Operator, clients)
-	n.watchStores(u, past, activity)
-	reporter, directory := n.newOverview(u, op.Operator, clients, past, linked)
+func (n *Node) newBackend(u *useCases, f *nacosFrontEnds, d *diagnosis) *adminapi.Backend {
 	subscribers := callers.New(u.fanout, u.push)
-	waiter := drain.NewWaiter(u.fanout, u.push, n.registry, n.persistent, transit)
+	waiter := drain.NewWaiter(u.fanout, u.push, n.registry, n.persistent, f.transit)
 	facts := explain.Sources{
-		Registry: n.registry, Router: n.router, Instances: directory, Events: u.events, Callers: subscribers, Waiter: waiter, Checker: u.checker,
+		Registry: n.registry, Router: n.router, Instances: d.instances, Events: u.events, Callers: subscribers, Waiter: waiter, Checker: u.checker,
 		Conditions: n.log.Table,
 	}
-	connected := callers.NewDirectory(u.fanout, subscribers, n.router, n.presence, clients, nacosAPI)
+	connected := callers.NewDirectory(u.fanout, subscribers, n.router, n.presence, f.grpc, f.http)
 	finder := &search.Finder{
-		Registry: n.registry, Router: n.router, Configs: n.configs, Listeners: listeners, Clients: connected, Events: u.events,
-		Nodes: op.Nodes, Outages: reporter.Outages,
+		Registry: n.registry, Router: n.router, Configs: n.configs, Listeners: f.listeners, Clients: connected, Events: u.events,
+		Nodes: f.operator.Nodes, Outages: d.overview.Outages,
 	}
 	return &adminapi.Backend{
 		CA:            rotation.New(u.fanout, n.router, n.guard, n.configs),
 		Audit:         audit.Reader{Store: n.persistent, SwitchDefault: n.registry.SwitchDefault},
 		Registry:      n.registry,
 		Baselines:     baseline.Store{Router: n.router},
-		Instances:     directory,
+		Instances:     d.instances,
 		Configs:       n.configs,
-		Listeners:     listeners,
-		Proposals:     proposals,
+		Listeners:     f.listeners,
+		Proposals:     proposal.New(n.router, n.configs, f.listeners, n.guard, n.log),
 		Events:        u.events,
 		Callers:       subscribers,
-		Drainer:       drain.New(n.registry, directory, waiter),
+		Drainer:       drain.New(n.registry, d.instances, waiter),
 		Subscriptions: callers.NewCounts(u.fanout, u.push, n.registry.Search),
 		Viewers:       u.viewers,
 		Clients:       connected,
-		Applications:  callers.NewApplications(u.fanout, op.Applications),
+		Applications:  callers.NewApplications(u.fanout, f.operator.Applications),
 		Search:        finder,
 		Accounts:      n.guard,
-		Overview:      reporter,
-		Recipients:    matcher,
+		Overview:      d.overview,
+		Recipients:    d.recipients,
 		Refusals:      overview.NewRefusals(u.fanout, n.guard.Report),
-		Activity:      activity,
+		Activity:      d.activity,
 		Explainer:     explain.New(facts, u.fanout),
-		Operator:      op,
+		Operator:      f.operator,
 		Console:       n.consolePlace(),
 		TLS:           u.tls,
 		Metrics:       promhttp.HandlerFor(n.metrics, promhttp.HandlerOpts{}),
@@ -112,8 +105,9 @@ func (n *Node) newBackend(u *useCases, op operator, transit *confirm.Transit, li
 	}
 }
 
-// serveHTTP adds the main port, and that of the console if it has its own.
-func (n *Node) serveHTTP(tls *access.TLS, log *problem.Reporter, nacosAPI, ownAPI web.FrontEnd) {
+// newWebServers returns the server of the main port, and that of the console if it has its own port.
+func (n *Node) newWebServers(tls *access.TLS, nacosAPI web.FrontEnd, backend *adminapi.Backend) (mainPort, consolePort *web.Server) {
+	ownAPI := adminapi.New(access.NewGate(n.guard, n.registry, backend))
 	if n.cfg.TLSCert != "" {
 		n.files = append(n.files, reloadable{"certificate", tls.Reload})
 	}
@@ -126,12 +120,11 @@ func (n *Node) serveHTTP(tls *access.TLS, log *problem.Reporter, nacosAPI, ownAP
 	if n.cfg.consoleOnMainPort() {
 		frontEnds = []web.FrontEnd{console.FrontEnd(), nacosAPI, ownAPI}
 	}
-	port := web.New(cfg, n.http, log, frontEnds...)
-	n.add("http", port.Start, port.Close)
+	mainPort = web.New(cfg, n.http, backend.Log, frontEnds...)
 	if n.cfg.consoleOnOwnPort() {
 		cfg.ShutdownTimeout /= 4 // the main port needs its half of the time afterwards
 		cfg.ContextPath = ""
-		own := web.New(cfg, n.console, log, console.Alone(ownAPI)...)
-		n.add("console", own.Start, own.Close)
+		consolePort = web.New(cfg, n.console, backend.Log, console.Alone(ownAPI)...)
 	}
+	return mainPort, consolePort
 }

@@ -7,17 +7,18 @@ import (
 	"log/slog"
 	"net"
 	"os"
-	"slices"
 	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"rollcall/consistency"
+	"rollcall/distro"
 	"rollcall/internal/problem"
 	"rollcall/raftstore"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/admission"
+	"rollcall/server/internal/backup"
 	"rollcall/server/internal/config/transfer"
 	"rollcall/server/internal/frontend/dnsapi"
 	"rollcall/server/peers"
@@ -56,12 +57,6 @@ type Node struct {
 	closed bool
 }
 
-// part is something that is started and closed.
-type part struct {
-	name         string
-	start, close func() error
-}
-
 // New opens every listener and the data directory of a node. Nothing runs yet; Close must be
 // called also if Start never is. version is shown to operators.
 func New(cfg Config, version string, log *slog.Logger) (*Node, error) {
@@ -94,6 +89,8 @@ func NewWithReporter(cfg Config, version string, log *problem.Reporter) (n *Node
 
 // build makes the parts, and adds them in the order of their start. Each is a constructor argument of the parts that
 // need it. Where two parts need each other, the first gets the second at its start.
+//
+// Ports, files and stores are added as they are opened, so that a failure of a later step closes them.
 func (n *Node) build(levels *logLevels) error {
 	if err := convertFolder(n.cfg, n.log.Logger); err != nil {
 		return err
@@ -104,7 +101,7 @@ func (n *Node) build(levels *logLevels) error {
 	if err := n.newAdmission(); err != nil {
 		return err
 	}
-	s, err := n.openStores()
+	s, err := n.openStores() // adds raftstore, members, peers and distro
 	if err != nil {
 		return err
 	}
@@ -112,128 +109,114 @@ func (n *Node) build(levels *logLevels) error {
 	if err != nil {
 		return err
 	}
-	clients := n.newGRPC(u)
-	transit := n.newTransit(s, clients, u.timers)
-	op := n.newOperator(u, clients, levels)
-	n.addUseCases(u, clients)
+	f := n.newNacosFrontEnds(u, levels)
+	d := n.newDiagnosis(u, f)
+	n.connect(u, d)
+	n.addUseCases(u, f)
+	n.addUpkeep(f.operator)
+	return n.addFrontEnds(u, f, d)
+}
 
+// connect subscribes each part to the changes that it follows.
+func (n *Node) connect(u *useCases, d *diagnosis) {
+	// A watcher runs in the path of every write, under the lock of the store, so these only count or append to a
+	// bounded queue. New diagnosis follows the history instead.
+	//
+	// The constructors of presence and the registry connect the other watchers, which keep the state that requests need:
+	// the timers of heartbeats, the expiry of overrides, the namespaces, the count of persistent publishers, and the
+	// end of refused registrations.
+	n.router.Watch(u.events.Watch)
+	u.events.WatchConfigs(n.configs)
+	n.router.Watch(d.history.Watch)
+	n.router.Watch(d.activity.Changed)
+	d.history.Follow(d.recipients, d.links)
+
+	// A listener gets the key of what has changed, and reads it again.
+	u.persistent.Listen(u.checker.Changed)
+	u.persistent.Listen(n.configs.Changed)
+	n.guard.ListenKeys(n.configs.Reload)
+	n.registry.Listen(u.viewers.Changed)
+
+	u.push.Pace(n.admission.Pushes)
+	u.push.ListenFailures(u.events.PushFailed)
+	u.checker.Listen(u.events.CheckNoticed)
+	u.events.Follow(u.viewers.Recorded)
+	u.events.Follow(d.history.Published)
+	n.configs.Notices().ListenSent(u.recipients.Sent)
+	if u.members != nil {
+		u.members.Listen(func(distro.Event) { u.checker.Moved() })
+		u.members.Listen(func(e distro.Event) { recordMember(u.events, e) })
+	}
+}
+
+// addUseCases adds the parts that requests depend on.
+func (n *Node) addUseCases(u *useCases, f *nacosFrontEnds) {
+	n.run("audit", u.notes.Run)
+	n.run("providers", u.providers.Run)
+	n.add("access", n.guard.Start, n.guard.Close)
+	n.run("events", u.events.Run)
+	n.addRestartNotice(u.stores, f.transit)
+	if n.cfg.clustered() {
+		n.add("peer service", func() error { return u.service.Start(f.operator.forPeers) }, u.service.Close)
+		n.add("permanent removal", nil, n.lifecycle.End) // closes after the front ends; see peers.Lifecycle.End
+	}
+	n.add("push", func() error { return u.push.Start(n.registry) }, u.push.Close)
+	n.run("timers", u.timers.Run)
+	n.add("registry", func() error { return n.registry.Start(f.grpc) }, n.registry.Close)
+	n.add("checks", u.checker.Start, u.checker.Close)
+	if n.cfg.clustered() && n.cfg.CheckEphemeral { // a standalone node has no peer to lose
+		n.run("ephemeral probes", func(ctx context.Context) { n.probeEphemeral(ctx, u.stores) })
+	}
+	n.add("configurations", n.configs.Start, n.configs.Close)
+	n.run("secrets", func(ctx context.Context) { u.secrets.watch(ctx, n.guard, n.configs) })
+	n.run("seed", func(ctx context.Context) { n.seed.Run(ctx, n.configs, n.router) })
+}
+
+// addUpkeep adds the parts that look after the node itself.
+func (n *Node) addUpkeep(op operator) {
 	n.watchFailures(n.persistent.Failed(), n.seed.Failed())
 	n.run("files", n.watchFiles)
-	n.watchState(op.Self)
+	n.run("conditions", n.log.Table.Run)
 	n.run("gRPC ports", func(ctx context.Context) { watchGRPCPorts(ctx, n.log, op.Nodes) })
-	n.scheduleBackups(op.backups)
-	n.metrics.MustRegister(newMonitor(n.registry, u.push, u.checker))
+	if n.cfg.BackupDir != "" {
+		n.run("backups", backup.New(n.cfg.Node, n.cfg.BackupDir, backupSource{op.backups}, n.metrics, n.log).Run)
+	}
+}
 
-	if err := n.addFrontEnds(u, clients, op, transit); err != nil {
+// addFrontEnds adds the protocols, and the parts that only our own API calls.
+func (n *Node) addFrontEnds(u *useCases, f *nacosFrontEnds, d *diagnosis) error {
+	n.add("grpc", f.grpc.Start, f.grpc.Close)
+	n.add("udp", f.http.Start, f.http.Close)
+
+	backend := n.newBackend(u, f, d)
+	webhooks, err := n.newWebhooks(u, backend.Audit, d.overview.Latest)
+	if err != nil {
 		return err
 	}
-	if n.lifecycle != nil {
+	backend.Webhooks = webhooks
+	n.run("activity", d.activity.Run)
+	n.run("proposals", backend.Proposals.Run)
+	n.run("history", d.history.Run)
+	n.run("problems", d.overview.Latest.Run)
+	n.run("webhooks", webhooks.Run)
+
+	mainPort, consolePort := n.newWebServers(u.tls, f.http.FrontEnd(), backend)
+	n.add("http", mainPort.Start, mainPort.Close)
+	if consolePort != nil {
+		n.add("console", consolePort.Start, consolePort.Close)
+	}
+	if n.cfg.DNS != "" {
+		n.dns, err = n.newDNS()
+		if err != nil {
+			return err
+		}
+		n.registry.Listen(n.dns.Changed)
+		n.add("dns", n.dns.Start, n.dns.Close)
+	}
+	if n.cfg.clustered() {
 		n.add("lifecycle", n.lifecycle.Start, n.handOver)
 	}
 	return nil
-}
-
-// handOver moves the clients of a node that shuts down. It accepts no new ones: a client that came back, for example
-// through a load balancer, would have to move again before it has recovered.
-func (n *Node) handOver() error {
-	return errors.Join(ignoreClosed(n.grpc.Close()), n.lifecycle.HandOver())
-}
-
-// LeaveTimeout is how much longer than the shutdown timeout the node may take to close after
-// Left.
-const LeaveTimeout = peers.LeaveTimeout
-
-// Left returns a channel that is closed when an operator told the node to leave the cluster
-// permanently: the process should close the node and exit.
-func (n *Node) Left() <-chan struct{} {
-	if n.lifecycle == nil {
-		return nil
-	}
-	return n.lifecycle.Left()
-}
-
-// Failed returns a channel that receives an error when the node cannot continue, such as
-// when the leader writes data that this version cannot read, or the seed has a fault: the
-// process should close the node and exit.
-func (n *Node) Failed() <-chan error { return n.failedCh }
-
-// watchFailures passes the first fatal error of a part on to [Node.Failed].
-func (n *Node) watchFailures(raft, seed <-chan error) {
-	n.failedCh = make(chan error, 1)
-	n.run("failures", func(ctx context.Context) {
-		select {
-		case err := <-raft:
-			n.failedCh <- err
-		case err := <-seed:
-			n.failedCh <- err
-		case <-ctx.Done():
-		}
-	})
-}
-
-// run adds a part that works until its context ends. Its close waits for that.
-func (n *Node) run(name string, work func(context.Context)) {
-	ctx, cancel := context.WithCancel(context.Background())
-	var wg sync.WaitGroup
-	start := func() error {
-		wg.Go(func() { work(ctx) })
-		return nil
-	}
-	n.add(name, start, func() error {
-		cancel()
-		wg.Wait()
-		return nil
-	})
-}
-
-// add adds a part whose start or close can fail. start may be nil.
-func (n *Node) add(name string, start, stop func() error) {
-	n.parts = append(n.parts, part{name, start, stop})
-}
-
-// Start starts every part in order. After an error, Close stops those that run.
-func (n *Node) Start() error {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	for _, p := range n.parts {
-		if p.start != nil {
-			if err := p.start(); err != nil {
-				return fmt.Errorf("start %s: %w", p.name, err)
-			}
-		}
-	}
-	n.log.Info("node started", "http", n.http.Addr().String(), "grpc", n.grpc.Addr().String(), "data", n.cfg.DataDir)
-	if p := n.cfg.contextPath(); !p.IsDefault() {
-		n.log.Info("context path of the Nacos API", "path", p.String(), "also", "/nacos")
-	}
-	if url := n.ConsoleURL(); url != "" {
-		n.log.Info("web console", "url", url)
-	}
-	if n.dns != nil {
-		n.log.Info("DNS without credentials", "dns", n.dns.Addr(), "zone", dnsapi.Zone, "namespaces", n.cfg.DNSNamespaces)
-	}
-	return nil
-}
-
-// Close stops every part, the last first, and returns all their errors.
-func (n *Node) Close() error {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.closed {
-		return nil
-	}
-	n.closed = true
-	n.drain.Stop()
-	if n.lifecycle != nil && n.cfg.LeaveOnStop {
-		n.lifecycle.LeaveOnClose()
-	}
-	var errs []error
-	for _, p := range slices.Backward(n.parts) {
-		if err := p.close(); err != nil {
-			errs = append(errs, fmt.Errorf("close %s: %w", p.name, err))
-		}
-	}
-	return errors.Join(errs...)
 }
 
 // Ready returns nil once the node serves, otherwise the reason why not.

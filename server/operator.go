@@ -16,7 +16,8 @@ type operator struct {
 	*peers.Lifecycle
 	*logLevels
 	*grpcapi.Server
-	drains fanout.Question[bool, bool]
+	drains   fanout.Question[bool, bool]
+	forPeers peers.Handlers // zero on a standalone node
 }
 
 // DrainNode starts or ends the drain of any node, and reports whether that has changed its state.
@@ -36,7 +37,7 @@ type certificate struct {
 // Name returns the DNS name that clients with TLS must use; empty: they can use the IP address.
 func (c certificate) Name() string { return c.tls.CertificateName(c.node, c.ip) }
 
-// newOperator returns the operator calls. On a clustered node it adds the service for peers, which serves them too.
+// newOperator returns the operator calls. A clustered node also serves them to its peers.
 func (n *Node) newOperator(u *useCases, clients *grpcapi.Server, levels *logLevels) operator {
 	nodes := &peers.Operator{
 		Version: n.version, Address: n.cfg.address(), GRPCAddress: n.cfg.grpcAddress(),
@@ -44,22 +45,20 @@ func (n *Node) newOperator(u *useCases, clients *grpcapi.Server, levels *logLeve
 		Registry: n.registry, Clients: clients, Checker: u.checker, Secrets: sealing{u.secrets, n.guard, n.configs}, Providers: u.providers,
 		Certificate: n.certificate,
 	}
+	var forPeers peers.Handlers
 	if u.service != nil {
 		balancer := peers.NewBalancer(clients, u.cluster, &n.drain, n.cfg.MoveRate)
 		nodes.Balancer = balancer
-		n.add("peer service", func() error {
-			return u.service.Start(peers.Handlers{
-				Persistent: n.persistent, Registry: n.registry, Presence: n.presence, Ephemeral: u.ephemeral, Nodes: nodes,
-				Subscribers: u.push, Balancer: balancer, Checker: u.checker, Questions: u.fanout,
-			})
-		}, u.service.Close)
+		forPeers = peers.Handlers{
+			Persistent: n.persistent, Registry: n.registry, Presence: n.presence, Ephemeral: u.ephemeral, Nodes: nodes,
+			Subscribers: u.push, Balancer: balancer, Checker: u.checker, Questions: u.fanout,
+		}
 		n.lifecycle = peers.NewLifecycle(u.cluster, u.members, n.persistent, u.ephemeral, &n.drain, balancer, n.cfg.ShutdownTimeout, n.log.Logger)
-		n.add("permanent removal", nil, n.lifecycle.End) // closes after the front ends; see peers.Lifecycle.End
 	}
 	drains := fanout.Register(u.fanout, "node.drain", func(_ context.Context, on bool) (bool, error) {
 		changed := n.drain.Draining() != on
 		return changed, n.lifecycle.Drain(on)
 	})
 	saved := &backups{peers.NewBackups(n.persistent, u.cluster), n.persistent, u.network, n.guard, n.cfg.Node}
-	return operator{nodes, saved, n.lifecycle, levels, clients, drains}
+	return operator{nodes, saved, n.lifecycle, levels, clients, drains, forPeers}
 }

@@ -38,7 +38,7 @@ func (c Config) Preflight() error {
 	} else {
 		secrets := newSecrets(c, peernet.New(c.Cluster, nil), slog.New(slog.DiscardHandler))
 		_, err := secrets.read()
-		errs = append(errs, err, secrets.close())
+		errs = append(errs, err)
 	}
 	if c.clustered() {
 		d := c.withDerived()

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"net/netip"
 	"slices"
 
@@ -10,11 +11,8 @@ import (
 	"rollcall/server/internal/reach"
 )
 
-// addReach adds the probes of ephemeral instances. A standalone node has no peer to lose, and makes none.
-func (n *Node) addReach(s *stores) {
-	if s.members == nil || !n.cfg.CheckEphemeral {
-		return
-	}
+// probeEphemeral probes ephemeral instances until ctx ends.
+func (n *Node) probeEphemeral(ctx context.Context, s *stores) {
 	limits := n.cfg.checks(s.members)
 	guard := probe.Guard{Allow: limits.Allow, Deny: append(limits.Deny, n.cfg.proxies()...), Loopback: limits.Loopback}
 	guard.NodePort = func(a netip.AddrPort) bool {
@@ -30,9 +28,6 @@ func (n *Node) addReach(s *stores) {
 			return sockets.Probe(probe.Endpoint{Host: a.Addr().String(), Port: a.Port(), Settings: tcp}).Class
 		},
 	}, s.ephemeral)
-	n.run("reach", prober.Run)
-	n.add("probe sockets", nil, func() error { // closes first, which ends the probes in progress
-		sockets.Close()
-		return nil
-	})
+	context.AfterFunc(ctx, sockets.Close) // ends the probes in progress
+	prober.Run(ctx)
 }

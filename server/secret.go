@@ -37,10 +37,6 @@ type secrets struct {
 	log        *slog.Logger
 	content    []byte // of the files in use; nil: a standalone node has no secret yet
 
-	ctx    context.Context // ends with close
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
-
 	mu    sync.Mutex
 	fault error // of the last read of the files
 }
@@ -48,7 +44,6 @@ type secrets struct {
 func newSecrets(cfg Config, network *peernet.Network, log *slog.Logger) *secrets {
 	s := &secrets{file: cfg.SecretFile, own: filepath.Join(cfg.DataDir, "secret"), standalone: !cfg.clustered(), network: network, log: log}
 	s.keys, _ = cfg.gossipSecrets() // Validate has read them
-	s.ctx, s.cancel = context.WithCancel(context.Background())
 	return s
 }
 
@@ -113,7 +108,7 @@ func (s *secrets) create(store storedRecords) error {
 		return nil
 	}
 	// The end of the log is applied only after the election. If there is none, the rest has to tell.
-	_ = store.WaitConsistent(s.ctx)
+	_ = store.WaitConsistent(context.Background())
 	keys := append(store.Records(naming.ServiceKey{}, access.CollectionKeys), store.Records(naming.ServiceKey{}, consistency.CollectionDataKey)...)
 	if needed := access.SealedBy(keys); len(needed) > 0 {
 		return fmt.Errorf("the secret file %s is missing, and the data beside it is encrypted with %s. Put the file back, or name it with --secret-file. "+
@@ -130,36 +125,27 @@ func (s *secrets) create(store storedRecords) error {
 	return nil
 }
 
-// start watches the files, and tells the parts that decrypt stored data of new secrets.
-func (s *secrets) start(guard *access.Guard, configs *appconfig.Store) error {
-	s.wg.Go(func() {
-		ticker := time.NewTicker(secretInterval)
-		defer ticker.Stop()
-		for {
-			select {
-			case <-s.ctx.Done():
-				return
-			case <-ticker.C:
-			}
-			changed, err := s.read()
-			s.mu.Lock()
-			s.fault = err
-			s.mu.Unlock()
-			if changed {
-				guard.SecretsChanged()
-				configs.Reload()
-				guard.Reseal(s.ctx)
-				s.log.Info("new secrets of the cluster read", "file", cmp.Or(s.file, s.own), "fingerprints", s.network.Fingerprints())
-			}
+// watch reads the files until ctx ends, and tells the parts that decrypt stored data of new secrets.
+func (s *secrets) watch(ctx context.Context, guard *access.Guard, configs *appconfig.Store) {
+	ticker := time.NewTicker(secretInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
 		}
-	})
-	return nil
-}
-
-func (s *secrets) close() error {
-	s.cancel()
-	s.wg.Wait()
-	return nil
+		changed, err := s.read()
+		s.mu.Lock()
+		s.fault = err
+		s.mu.Unlock()
+		if changed {
+			guard.SecretsChanged()
+			configs.Reload()
+			guard.Reseal(ctx)
+			s.log.Info("new secrets of the cluster read", "file", cmp.Or(s.file, s.own), "fingerprints", s.network.Fingerprints())
+		}
+	}
 }
 
 // sealing implements peers.Secrets.

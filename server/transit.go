@@ -35,13 +35,17 @@ func (n *Node) newTransit(s *stores, clients *grpcapi.Server, wheel *timers.Whee
 			}
 		})
 	}
+	return transit
+}
+
+// addRestartNotice tells transit at the start that the clients of an earlier run are on their way back.
+func (n *Node) addRestartNotice(s *stores, transit *confirm.Transit) {
 	n.add("transit", func() error {
 		if s.ranBefore {
 			transit.Restarted(n.cfg.Node, s.ephemeral.CrashedUnseen(agent.FullSyncInterval))
 		}
 		return nil
 	}, func() error { return nil })
-	return transit
 }
 
 func connectionsOf(clients *grpcapi.Server) iter.Seq[confirm.Connection] {

@@ -2,8 +2,8 @@ package server
 
 import (
 	"errors"
+	"path/filepath"
 
-	"rollcall/distro"
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
@@ -29,18 +29,18 @@ type useCases struct {
 	viewers *live.Hub
 	events  *events.Log
 
+	notes      *audit.Notes
 	providers  *provider.Set
 	recipients *recipients.Log
 }
 
-// newUseCases makes the use cases, and subscribes each to the changes that it follows.
+// newUseCases makes the use cases.
 func (n *Node) newUseCases(s *stores) (_ *useCases, err error) {
 	u := &useCases{stores: s, timers: timers.New(n.log.Logger), viewers: new(live.Hub)}
 	u.push, err = push.NewWithReporter(n.cfg.Push, n.log, n.metrics)
 	if err != nil {
 		return nil, err
 	}
-	u.push.Pace(n.admission.Pushes)
 	n.presence = presence.New(n.cfg.presence(), n.router, s.ephemeral, u.timers, &n.drain, n.log.Logger)
 	if err := n.newGuard(u); err != nil {
 		return nil, err
@@ -56,29 +56,20 @@ func (n *Node) newUseCases(s *stores) (_ *useCases, err error) {
 		cluster.Cluster, probing = s.cluster, s.cluster
 	}
 	n.registry = registry.NewWithReporter(n.cfg.registry(), n.router, n.presence, u.timers, &n.drain, u.push, cluster, n.log, n.metrics)
-	n.registry.Listen(u.viewers.Changed)
 
 	u.checker = checks.NewWithReporter(n.cfg.checks(s.members), s.persistent, probing, u.timers, n.registry.Switches, n.guard.Last, n.log, n.metrics)
-	s.persistent.Listen(u.checker.Changed)
-	if s.members != nil {
-		s.members.Listen(func(distro.Event) { u.checker.Moved() })
-	}
 
-	u.events = n.newEvents(s.boot, s.fanout, s.members, u.push, u.checker)
-	u.events.Follow(u.viewers.Recorded)
+	u.events = events.New(filepath.Join(n.cfg.DataDir, "events"), n.router, n.presence, s.fanout, n.log)
+	u.events.NodeStarted(n.cfg.Node, s.boot)
 
 	n.configs = appconfig.NewWithReporter(n.router, n.guard, n.cfg.appConfig(), n.log, n.metrics)
-	s.persistent.Listen(n.configs.Changed)
-	n.guard.ListenKeys(n.configs.Reload)
 	u.recipients = recipients.NewLog(n.cfg.Node)
-	n.configs.Notices().ListenSent(u.recipients.Sent)
 	return u, nil
 }
 
 // newGuard makes authentication, the audit and TLS.
 func (n *Node) newGuard(u *useCases) (err error) {
-	notes := audit.NewNotes(n.router, n.log.Logger)
-	n.add("audit", notes.Start, notes.Close)
+	u.notes = audit.NewNotes(n.router, n.log.Logger)
 	auditLog, err := n.openAudit()
 	if err != nil {
 		return err
@@ -87,31 +78,17 @@ func (n *Node) newGuard(u *useCases) (err error) {
 	if err != nil {
 		return err
 	}
-	settings := n.cfg.access(token, auditLog, notes.Add)
+	settings := n.cfg.access(token, auditLog, u.notes.Add)
 	settings.AwaitsRestore = n.persistent.AwaitsRestore
 	settings.Providers, err = n.newProviders()
 	if err != nil {
 		return err
 	}
 	u.providers = settings.Providers
-	n.add("providers", settings.Providers.Start, settings.Providers.Close)
 	n.guard = access.NewWithReporter(settings, n.router, u.network, n.log, n.metrics)
-	n.add("access", n.guard.Start, n.guard.Close)
 	u.tls, err = access.NewTLS(n.cfg.tls(), n.guard, n.metrics)
 	n.certificate = certificate{u.tls, n.cfg.Node, n.cfg.ip()}
 	return err
-}
-
-// addUseCases adds the use cases that work in the background.
-func (n *Node) addUseCases(u *useCases, connections registry.Connections) {
-	n.add("push", func() error { return u.push.Start(n.registry) }, u.push.Close)
-	n.add("timers", u.timers.Start, u.timers.Close)
-	n.add("registry", func() error { return n.registry.Start(connections) }, n.registry.Close)
-	n.add("checks", u.checker.Start, u.checker.Close)
-	n.addReach(u.stores)
-	n.add("configurations", n.configs.Start, n.configs.Close)
-	n.add("secrets", func() error { return u.secrets.start(n.guard, n.configs) }, u.secrets.close)
-	n.add("seed", func() error { return n.seed.Start(n.configs, n.router) }, n.seed.Close)
 }
 
 // seeded is a cluster in which this node is not ready before the seed is in. Clients would otherwise be told

@@ -21,6 +21,5 @@ func (n *Node) newWebhooks(u *useCases, entries audit.Reader, problems *overview
 	if n.cfg.WebhooksFile != "" {
 		n.files = append(n.files, reloadable{"webhooks", set.Reload})
 	}
-	n.add("webhooks", set.Start, set.Close)
 	return set, nil
 }

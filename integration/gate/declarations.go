@@ -14,6 +14,18 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// isOpaque reports whether other modules can only pass nil for an internal type, because nothing exported returns one.
+// The gate keeps the name of such a type, but not its fields and methods.
+func isOpaque(object types.Object) bool {
+	return slices.Contains([]string{
+		"rollcall/internal/problem.Reporter",
+		"rollcall/server/internal/admission.Queue",
+		"rollcall/server/internal/monitor/links.Board",
+		"rollcall/server/internal/provider.Set",
+		"rollcall/server/internal/timers.Wheel",
+	}, object.Pkg().Path()+"."+object.Name())
+}
+
 // publicAPI returns the exported objects of the root packages, every type of the module that they name,
 // and the constants of those types.
 func (p *packages) publicAPI(tb testing.TB, roots ...string) []types.Object {
@@ -26,7 +38,7 @@ func (p *packages) publicAPI(tb testing.TB, roots ...string) []types.Object {
 		}
 		found[object] = true
 		visit(object.Type())
-		if _, ok := object.(*types.TypeName); ok {
+		if _, ok := object.(*types.TypeName); ok && !isOpaque(object) {
 			for _, part := range partsOf(object.Type()) {
 				visit(part)
 			}
@@ -200,6 +212,10 @@ func (f *file) declare(object types.Object) {
 
 func (f *file) declareType(t *types.Named) {
 	name, receiver := t.Obj().Name(), t.Obj().Name()
+	if isOpaque(t.Obj()) {
+		f.printf("\ntype %s struct {\n_ []byte // opaque\n}", name)
+		return
+	}
 	if t.TypeParams().Len() > 0 {
 		var declared, names []string
 		for p := range t.TypeParams().TypeParams() {

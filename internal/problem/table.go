@@ -28,9 +28,6 @@ const (
 
 // Table holds the conditions of a process. Safe for concurrent use. Parts write to it through a [Reporter].
 type Table struct {
-	stop context.CancelFunc
-	wg   sync.WaitGroup
-
 	probing sync.Mutex // held while probes run, so that an older result cannot replace a newer one
 	probes  []func()
 
@@ -107,29 +104,15 @@ func (t *Table) Watch(probe func()) {
 	t.probes = append(t.probes, probe)
 }
 
-// Start refreshes the table until Close.
-func (t *Table) Start() error {
-	ctx, stop := context.WithCancel(context.Background())
-	t.stop = stop
-	t.wg.Go(func() {
-		for ctx.Err() == nil {
-			t.Refresh()
-			select {
-			case <-ctx.Done():
-			case <-time.After(refreshInterval):
-			}
+// Run refreshes the table every second until ctx ends.
+func (t *Table) Run(ctx context.Context) {
+	for ctx.Err() == nil {
+		t.Refresh()
+		select {
+		case <-ctx.Done():
+		case <-time.After(refreshInterval):
 		}
-	})
-	return nil
-}
-
-// Close ends the goroutine of Start, if there is one.
-func (t *Table) Close() error {
-	if t.stop != nil {
-		t.stop()
 	}
-	t.wg.Wait()
-	return nil
 }
 
 // Refresh runs the probes, ends the expired conditions, and logs those whose line is due.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/internal/runtest"
 	"rollcall/naming"
 )
 
@@ -45,8 +46,7 @@ func bubble(t *testing.T, level slog.Level, run func(*testing.T, *Reporter, *Tab
 		out := new(output)
 		log := NewReporter(slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: level})))
 		table := log.Table
-		require.NoError(t, table.Start())
-		defer func() { require.NoError(t, table.Close()) }()
+		runtest.Start(t, table.Run)
 		run(t, log.With("component", "test"), table, out)
 	})
 }

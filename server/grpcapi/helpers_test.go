@@ -21,6 +21,7 @@ import (
 	"rollcall/consistency/storetest"
 	"rollcall/distro"
 	"rollcall/internal/problem/problemtest"
+	"rollcall/internal/runtest"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/access"
@@ -147,13 +148,13 @@ func serve(t *testing.T, cfg Config, l net.Listener) *node {
 	n.persistent.Listen(n.configs.Changed)
 	t.Cleanup(func() { require.NoError(t, n.configs.Close()) })
 	n.Server = NewWithReporter(cfg, l, access.NewGate(guard, n.registry, Backend{n.registry, n.configs}), n.registry, n.engine, guard, log, n.metrics)
-	require.NoError(t, wheel.Start())
+	runtest.Start(t, wheel.Run)
 	require.NoError(t, ephemeral.Start(tracker))
 	require.NoError(t, n.engine.Start(n.registry))
 	require.NoError(t, n.registry.Start(n.Server))
 	require.NoError(t, n.Start())
 	t.Cleanup(func() {
-		for _, c := range []io.Closer{n.Server, n.registry, n.engine, ephemeral, wheel} {
+		for _, c := range []io.Closer{n.Server, n.registry, n.engine, ephemeral} {
 			require.NoError(t, c.Close())
 		}
 	})

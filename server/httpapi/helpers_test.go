@@ -23,6 +23,7 @@ import (
 	"rollcall/consistency/storetest"
 	"rollcall/distro"
 	"rollcall/internal/problem/problemtest"
+	"rollcall/internal/runtest"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/access"
@@ -123,7 +124,7 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 		EmptyServiceExpiry: time.Hour, OverrideExpiry: time.Hour, MetadataLimit: naming.DefaultMetadataLimit,
 	}, router, tracker, wheel, state, n.engine, registry.Standalone{Clock: ephemeral}, log, n.metrics)
 	require.NoError(t, n.engine.Start(n.registry))
-	require.NoError(t, wheel.Start())
+	runtest.Start(t, wheel.Run)
 	require.NoError(t, ephemeral.Start(tracker))
 	require.NoError(t, n.registry.Start(connections{
 		{ID: "1_10.0.0.7_5", Ephemeral: true, Connection: true, App: "shop", Agent: "Nacos-Java-Client:v2.2.0", IP: "10.0.9.9", Port: 5},
@@ -131,7 +132,6 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 	t.Cleanup(func() {
 		require.NoError(t, n.registry.Close())
 		require.NoError(t, ephemeral.Close())
-		require.NoError(t, wheel.Close())
 		require.NoError(t, n.engine.Close())
 	})
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")

@@ -20,6 +20,7 @@ import (
 	"rollcall/consistency/storetest"
 	"rollcall/distro"
 	"rollcall/internal/problem"
+	"rollcall/internal/runtest"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/raftstore"
@@ -180,11 +181,11 @@ func (p *pair) start(t *testing.T, self string, ephemeral *distro.Store, persist
 		OverrideExpiry: time.Minute, MetadataLimit: naming.DefaultMetadataLimit,
 	}, router, n.tracker, wheel, state, engine, n.cluster, log, metrics)
 	require.NoError(t, n.cluster.Start())
-	require.NoError(t, wheel.Start())
+	runtest.Start(t, wheel.Run)
 	require.NoError(t, n.Start(nil))
 	synctest.Wait()
 	t.Cleanup(func() {
-		for _, c := range []io.Closer{n.Registry, wheel, n.cluster} {
+		for _, c := range []io.Closer{n.Registry, n.cluster} {
 			require.NoError(t, c.Close())
 		}
 	})

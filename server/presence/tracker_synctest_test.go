@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/internal/runtest"
 	"rollcall/naming"
 )
 
@@ -31,14 +32,14 @@ func TestTracker_LogsRemovalsWithTheirCause(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var log bytes.Buffer
 			f := newFixture(t, slog.New(slog.NewTextHandler(&log, nil)))
-			require.NoError(t, f.timers.Start())
+			stop := runtest.Start(t, f.timers.Run)
 			for n := range clients {
 				f.register(t, service("a"), fmt.Sprint("10.0.0.", n))
 			}
 			f.register(t, service("a"), "10.0.1.1")
 			f.deregister(t, service("a"), "10.0.1.1")
 			pass(naming.DefaultDeleteTimeout + 2*time.Second)
-			require.NoError(t, f.timers.Close())
+			stop()
 			lines := strings.Split(strings.TrimSpace(log.String()), "\n")
 			require.Len(t, lines, len(want), "a requested removal is not logged")
 			for k, line := range lines {
@@ -52,8 +53,7 @@ func TestTracker_LogsRemovalsWithTheirCause(t *testing.T) {
 func TestTracker_AdoptedClientHasAFullPeriod(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t, slog.New(slog.DiscardHandler))
-		require.NoError(t, f.timers.Start())
-		defer func() { require.NoError(t, f.timers.Close()) }()
+		runtest.Start(t, f.timers.Run)
 		p := publication(service("a"), "10.0.0.1")
 		require.NoError(t, f.store.Publish(t.Context(), p))
 		pass(time.Minute)

@@ -14,6 +14,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/consistency/storetest"
 	"rollcall/distro"
+	"rollcall/internal/runtest"
 	"rollcall/naming"
 	"rollcall/server/internal/timers"
 	"rollcall/server/presence"
@@ -208,11 +209,10 @@ func (f *fixture) reopen(t *testing.T, adjust ...func(*config)) *fixture {
 // begin starts the registry and closes it at the end of the test.
 func (f *fixture) begin(t *testing.T) {
 	t.Helper()
-	require.NoError(t, f.timers.Start())
+	runtest.Start(t, f.timers.Run)
 	require.NoError(t, f.Start(f.connections))
 	t.Cleanup(func() {
 		require.NoError(t, f.Close())
-		require.NoError(t, f.timers.Close())
 	})
 }
 

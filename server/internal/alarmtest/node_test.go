@@ -18,6 +18,7 @@ import (
 	"rollcall/distro"
 	"rollcall/internal/problem/problemapi"
 	"rollcall/internal/problem/problemtest"
+	"rollcall/internal/runtest"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/access"
@@ -48,10 +49,6 @@ func (a alone) Survey(context.Context) []api.NodeState { return a.Nodes() }
 // startNode wires the parts that diagnose, as package server does.
 func (w *week) startNode(t *testing.T, receiver http.RoundTripper) {
 	t.Helper()
-	run := func(start, stop func() error) {
-		require.NoError(t, start())
-		t.Cleanup(func() { require.NoError(t, stop()) })
-	}
 	dir, metrics, nodes, records := t.TempDir(), prometheus.NewRegistry(), fanout.New("", nil), storetest.NewFake()
 	w.log, _ = problemtest.Part()
 	w.store = storetest.NewFake()
@@ -75,7 +72,8 @@ func (w *week) startNode(t *testing.T, receiver http.RoundTripper) {
 	router.Watch(w.history.Watch)
 	matcher := recipients.NewMatcher(recipients.Sources{Log: w.readers, Router: router, Connections: w, Heartbeats: w}, w.history, nodes)
 	linked := links.New(router, w.Sessions(), w.history.Called, w.history.Flush, nodes)
-	run(func() error { return w.history.Start(matcher, linked) }, w.history.Close)
+	w.history.Follow(matcher, linked)
+	runtest.Start(t, w.history.Run)
 	w.reporter = overview.New(overview.Sources{
 		Registry: services, Records: router, Configs: w.configs, Nodes: alone{}, Checker: checker,
 		Health:  instances.New(services, router, heartbeats, checker, linked, nodes),
@@ -95,7 +93,7 @@ func (w *week) startNode(t *testing.T, receiver http.RoundTripper) {
 		Problems: w.reporter.Latest.Listing, Transport: receiver,
 	}, nodes, w.log)
 	require.NoError(t, err)
-	run(webhooks.Start, webhooks.Close)
+	runtest.Start(t, webhooks.Run)
 }
 
 func (w *week) Publishers() map[string]int {

@@ -11,7 +11,7 @@
 //
 // # Goroutines
 //
-//   - One checks the directory and writes the snapshots ([Schedule.Start]).
+//   - One checks the directory and writes the snapshots ([Schedule.Run]).
 //
 // # Decisions
 //

@@ -18,7 +18,7 @@ import (
 
 const (
 	kept     = 7
-	interval = 5 * time.Second // between two checks of the directory, and the longest wait of Close
+	interval = 5 * time.Second // between two checks of the directory, and the longest wait at the shutdown
 	// renewal is the time between two saves of ordinary changes. It leaves ten minutes of the hour for a large snapshot.
 	renewal = 50 * time.Minute
 )
@@ -80,9 +80,6 @@ type Schedule struct {
 	empty   *State      // the last state that had no data
 
 	last atomic.Int64 // when the newest file was written, in Unix seconds
-
-	stop   context.CancelFunc
-	doneCh chan struct{}
 }
 
 // New returns the schedule of a node for a directory, and registers its metric.
@@ -96,32 +93,22 @@ func New(node, dir string, source Source, metrics prometheus.Registerer, log *pr
 	return s
 }
 
-// Start starts the goroutine.
-func (s *Schedule) Start() error {
-	ctx, stop := context.WithCancel(context.Background())
-	s.stop, s.doneCh = stop, make(chan struct{})
+// Run saves backups until ctx ends. It then gives up on a backup that waits for its file system.
+func (s *Schedule) Run(ctx context.Context) {
+	doneCh := make(chan struct{})
 	go func() {
-		defer close(s.doneCh)
-		s.run(ctx)
+		defer close(doneCh)
+		s.repeat(ctx)
 	}()
-	return nil
-}
-
-// Close returns when the goroutine has ended. It gives up on one that waits for a file system.
-func (s *Schedule) Close() error {
-	if s.stop == nil {
-		return nil
-	}
-	s.stop()
+	<-ctx.Done()
 	select {
-	case <-s.doneCh:
+	case <-doneCh:
 	case <-time.After(interval):
 		problem.Passing(s.log, "a backup was not finished at the shutdown")
 	}
-	return nil
 }
 
-func (s *Schedule) run(ctx context.Context) {
+func (s *Schedule) repeat(ctx context.Context) {
 	about := problem.Named(s.dir)
 	for overdue := error(nil); ; {
 		if overdue == nil { // a round that never returns must be reported too

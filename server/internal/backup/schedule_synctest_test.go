@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/internal/problem/problemtest"
+	"rollcall/internal/runtest"
 	"rollcall/naming"
 )
 
@@ -109,8 +110,7 @@ func (f *fixture) start() {
 	log, status := problemtest.Part()
 	s := New("n1", f.dir, f, prometheus.NewRegistry(), log)
 	f.schedule, f.status = s, status
-	require.NoError(f.t, s.Start())
-	f.t.Cleanup(func() { require.NoError(f.t, s.Close()) })
+	runtest.Start(f.t, s.Run)
 	synctest.Wait()
 }
 

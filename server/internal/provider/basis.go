@@ -45,7 +45,7 @@ func (s *Set) Withdrawn(provider string, b Basis, accepted time.Time) bool {
 	return slices.Contains(keys.known, b.Key) || keys.fetched.After(accepted.Add(ClockSkew))
 }
 
-// Listen adds a function that runs when a result of [Set.Withdrawn] may have changed. Call it before [Set.Start].
+// Listen adds a function that runs when a result of [Set.Withdrawn] may have changed. Call it before [Set.Run].
 func (s *Set) Listen(fn func()) {
 	for _, i := range s.issuers {
 		i.listeners = append(i.listeners, fn)

@@ -39,7 +39,7 @@ type issuer struct {
 	store  KeyStore
 	log    *problem.Reporter
 	client *http.Client
-	ctx    context.Context // ends with [Set.Close]
+	ctx    context.Context // ends with [Set.Run]
 
 	listeners      []func()
 	sharesAudience bool        // the audience is also the client id of a provider of people

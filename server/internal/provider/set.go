@@ -27,10 +27,7 @@ type Set struct {
 	directories []*directory
 	refused     *refusals
 	log         *problem.Reporter
-
-	ctx    context.Context // ends with Close
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
+	endFetches  context.CancelFunc // a fetch of keys is shared, so it outlives the request that began it
 }
 
 // KeyStore keeps the last keys of each issuer between the runs of a node.
@@ -42,13 +39,13 @@ type KeyStore interface {
 // New returns the providers of [ReadFile].
 func New(configs []Config, store KeyStore, log *problem.Reporter) *Set {
 	log = log.With("component", "provider")
-	s := &Set{configs: configs, refused: newRefusals(), log: log}
-	s.ctx, s.cancel = context.WithCancel(context.Background())
+	fetches, cancel := context.WithCancel(context.Background())
+	s := &Set{configs: configs, refused: newRefusals(), log: log, endFetches: cancel}
 	for _, c := range configs {
 		if c.Type == api.ProviderLDAP {
 			s.directories = append(s.directories, newDirectory(c, s.refused, log))
 		} else {
-			i := newIssuer(s.ctx, c, store, log)
+			i := newIssuer(fetches, c, store, log)
 			i.findSharedAudience(configs)
 			s.issuers = append(s.issuers, i)
 		}
@@ -56,24 +53,18 @@ func New(configs []Config, store KeyStore, log *problem.Reporter) *Set {
 	return s
 }
 
-// Start begins to fetch the keys of the issuers, and to retry failed LDAP servers. It waits for neither.
-func (s *Set) Start() error {
+// Run fetches the keys of the issuers, and retries failed LDAP servers, until ctx ends.
+func (s *Set) Run(ctx context.Context) {
+	var wg sync.WaitGroup
 	for _, i := range s.issuers {
-		s.wg.Go(func() { i.maintain(s.ctx) })
+		wg.Go(func() { i.maintain(ctx) })
 	}
 	for _, d := range s.directories {
-		s.wg.Go(func() { d.maintain(s.ctx) })
+		wg.Go(func() { d.maintain(ctx) })
 	}
-	return nil
-}
-
-// Close waits for the goroutines.
-func (s *Set) Close() error {
-	if s.cancel != nil {
-		s.cancel()
-	}
-	s.wg.Wait()
-	return nil
+	<-ctx.Done()
+	s.endFetches()
+	wg.Wait()
 }
 
 // Empty reports whether there is no provider.

@@ -2,6 +2,7 @@
 package timers
 
 import (
+	"context"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -20,8 +21,6 @@ type Wheel struct {
 	due       atomic.Int64 // when run should wake up, likewise; 0: it does not run
 	resumed   atomic.Pointer[time.Time]
 
-	stopCh    chan struct{}
-	wg        sync.WaitGroup
 	earlierCh chan struct{} // signals a function that is due before run wakes up
 
 	mu    sync.Mutex
@@ -45,21 +44,8 @@ const (
 func New(log *slog.Logger) *Wheel {
 	return &Wheel{
 		log:   log.With("component", "presence"), // a pause concerns the liveness of clients
-		start: time.Now(), stopCh: make(chan struct{}), earlierCh: make(chan struct{}, 1), slots: make(map[int64][]func(time.Time)),
+		start: time.Now(), earlierCh: make(chan struct{}, 1), slots: make(map[int64][]func(time.Time)),
 	}
-}
-
-// Start starts the goroutine that calls the functions.
-func (w *Wheel) Start() error {
-	w.wg.Go(w.run)
-	return nil
-}
-
-// Close returns when the goroutine has ended. Call it once.
-func (w *Wheel) Close() error {
-	close(w.stopCh)
-	w.wg.Wait()
-	return nil
 }
 
 // Restart sets the time that Restarted returns. After a pause of the process, the wheel calls it
@@ -102,8 +88,8 @@ func (w *Wheel) At(when time.Time, fn func(now time.Time)) {
 // slot returns the first tick that is not before a time.
 func (w *Wheel) slot(when time.Time) int64 { return int64((when.Sub(w.start) + tick - 1) / tick) }
 
-// run calls the functions when they are due, until Close.
-func (w *Wheel) run() {
+// Run calls the functions when they are due, until ctx ends.
+func (w *Wheel) Run(ctx context.Context) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	defer w.due.Store(0)
@@ -117,7 +103,7 @@ func (w *Wheel) run() {
 		w.due.Store(int64(next.Sub(w.start)))
 		timer.Reset(time.Until(next))
 		select {
-		case <-w.stopCh:
+		case <-ctx.Done():
 			return
 		case <-w.earlierCh:
 		case <-timer.C:

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/internal/runtest"
 )
 
 const ms = time.Millisecond
@@ -24,8 +26,7 @@ func runTimers(t *testing.T, after time.Duration) *Wheel {
 	t.Helper()
 	x := New(slog.New(slog.DiscardHandler))
 	time.Sleep(after)
-	require.NoError(t, x.Start())
-	t.Cleanup(func() { require.NoError(t, x.Close()) })
+	runtest.Start(t, x.Run)
 	return x
 }
 
@@ -110,8 +111,7 @@ func TestTimers_ReportPauseBeforeTasksRun(t *testing.T) {
 func TestWheel_ResumedTellsOfALongPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := New(slog.New(slog.DiscardHandler))
-		require.NoError(t, w.Start())
-		defer func() { require.NoError(t, w.Close()) }()
+		runtest.Start(t, w.Run)
 		stall := func(d time.Duration) { // the goroutine of the wheel stands in for the process
 			w.At(time.Now(), func(time.Time) { time.Sleep(d) })
 		}

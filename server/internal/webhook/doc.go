@@ -9,7 +9,7 @@
 //
 // # Goroutines
 //
-//   - One for each webhook reads its bookmark every second, and at the leader makes its requests ([Set.Start]).
+//   - One for each webhook reads its bookmark every second, and at the leader makes its requests ([Set.Run]).
 //   - One compares the webhooks of the nodes.
 //
 // # Decisions

@@ -25,6 +25,7 @@ import (
 
 	"rollcall/consistency/storetest"
 	"rollcall/internal/problem/problemtest"
+	"rollcall/internal/runtest"
 	"rollcall/naming"
 	"rollcall/raftstore"
 	"rollcall/server/appconfig"
@@ -123,8 +124,7 @@ func (f *fixture) start(name, file string) {
 	}, nodes, log)
 	require.NoError(f.t, err)
 	f.with(func() { f.sets[name], f.status[name], f.nodes[name] = set, status, nodes })
-	require.NoError(f.t, set.Start())
-	f.t.Cleanup(func() { require.NoError(f.t, set.Close()) })
+	runtest.Start(f.t, set.Run)
 }
 
 type peers struct {

@@ -116,11 +116,11 @@ func (s *Set) localDigests(context.Context, struct{}) (map[string]string, error)
 }
 
 // compareNodes reports the webhooks of this node that another node lacks or has with other settings.
-func (s *Set) compareNodes() {
+func (s *Set) compareNodes(ctx context.Context) {
 	for {
 		select {
 		case <-time.After(compareInterval):
-		case <-s.ctx.Done():
+		case <-ctx.Done():
 			return
 		}
 		configs := s.all()
@@ -130,7 +130,7 @@ func (s *Set) compareNodes() {
 		if len(configs) == 0 {
 			continue
 		}
-		answers, failures := s.askDigests.Gather(s.ctx, fanout.Timeout, struct{}{})
+		answers, failures := s.askDigests.Gather(ctx, fanout.Timeout, struct{}{})
 		for _, f := range failures {
 			if errors.Is(f.Err, fanout.ErrOutdated) {
 				answers = append(answers, fanout.Answer[map[string]string]{Node: f.Node})

@@ -40,12 +40,6 @@ type sender struct {
 
 func (s *sender) run(ctx context.Context) {
 	problem.WebhookSelectsNothing.Set(s.log, problem.Named(s.name), s.mistake, "webhook", s.name)
-	defer func() {
-		if s.ctx.Err() == nil { // the webhook was changed or removed
-			problem.WebhookFailing.Set(s.log, problem.Named(s.name), nil)
-			problem.WebhookSelectsNothing.Set(s.log, problem.Named(s.name), nil)
-		}
-	}()
 	for {
 		s.step(ctx)
 		var failure error

@@ -44,14 +44,10 @@ type Set struct {
 	node       string
 	askDigests fanout.Question[struct{}, map[string]string]
 	askTest    fanout.Question[string, string]
-
-	ctx  context.Context // ends with Close
-	stop context.CancelFunc
-	wg   sync.WaitGroup
+	reloadedCh chan struct{} // of capacity 1
 
 	mu      sync.Mutex
 	configs []Config
-	running map[string]*run // by name; nil before Start
 	tests   map[string]test // the last one of each webhook
 }
 
@@ -73,32 +69,28 @@ func New(file string, from Sources, nodes *fanout.Nodes, log *problem.Reporter) 
 		Proxy: http.ProxyFromEnvironment, DialContext: socket.Dial, ForceAttemptHTTP2: true,
 		IdleConnTimeout: firstRetry - pollInterval,
 	})
-	s.ctx, s.stop = context.WithCancel(context.Background())
+	s.reloadedCh = make(chan struct{}, 1)
 	s.askDigests = fanout.Register(nodes, "webhooks", s.localDigests)
 	s.askTest = fanout.Register(nodes, "webhooks.test", s.testHere)
 	return s, nil
 }
 
-// Start starts the goroutines.
-func (s *Set) Start() error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.running = make(map[string]*run)
-	s.applyLocked()
-	s.wg.Go(s.compareNodes)
-	return nil
-}
-
-// Close ends the requests in progress, and returns when the goroutines have ended.
-func (s *Set) Close() error {
-	s.mu.Lock()
-	s.stop()
-	s.mu.Unlock()
-	s.wg.Wait()
+// Run sends messages until ctx ends, which also ends the requests in progress.
+func (s *Set) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	wg.Go(func() { s.compareNodes(ctx) })
+	running := make(map[string]*run) // by name
+	for ctx.Err() == nil {
+		s.replaceSenders(ctx, running, &wg)
+		select {
+		case <-s.reloadedCh:
+		case <-ctx.Done():
+		}
+	}
+	wg.Wait()
 	if t, ok := s.transport.(*http.Transport); ok {
 		t.CloseIdleConnections()
 	}
-	return nil
 }
 
 // Reload reads the files again. After an error the previous webhooks keep running.
@@ -112,39 +104,44 @@ func (s *Set) Reload() error {
 		return err
 	}
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	s.configs = configs
-	if s.running != nil && s.ctx.Err() == nil {
-		s.applyLocked()
+	s.mu.Unlock()
+	select {
+	case s.reloadedCh <- struct{}{}:
+	default: // Run has yet to read the previous change, and will see both
 	}
 	return nil
 }
 
-// applyLocked replaces the senders whose webhooks have changed. A sender begins when its predecessor has ended.
-func (s *Set) applyLocked() {
-	before := maps.Clone(s.running)
-	for _, c := range s.configs {
+// replaceSenders replaces the senders whose webhooks have changed. A sender begins when its predecessor has ended.
+func (s *Set) replaceSenders(ctx context.Context, running map[string]*run, wg *sync.WaitGroup) {
+	before := maps.Clone(running)
+	for _, c := range s.all() {
 		previous := before[c.name]
 		if previous != nil && previous.digest == c.digest() {
 			delete(before, c.name)
 			continue
 		}
-		ctx, stop := context.WithCancel(s.ctx)
+		sending, stop := context.WithCancel(ctx)
 		r := &run{c.digest(), stop, make(chan struct{})}
-		s.running[c.name] = r
+		running[c.name] = r
 		s.log.Info("webhook started", "webhook", c.name, "type", c.kind, "host", c.url.Host)
-		s.wg.Go(func() {
+		wg.Go(func() {
 			defer close(r.doneCh)
 			if previous != nil {
 				<-previous.doneCh
 			}
-			(&sender{Set: s, Config: c}).run(ctx)
+			(&sender{Set: s, Config: c}).run(sending)
+			if ctx.Err() == nil { // the webhook was changed or removed
+				problem.WebhookFailing.Set(s.log, problem.Named(c.name), nil)
+				problem.WebhookSelectsNothing.Set(s.log, problem.Named(c.name), nil)
+			}
 		})
 	}
 	for name, r := range before {
 		r.stop()
-		if s.running[name] == r {
-			delete(s.running, name)
+		if running[name] == r {
+			delete(running, name)
 		}
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -71,16 +70,11 @@ type Seed struct {
 	log      *slog.Logger
 	waiting  atomic.Pointer[error] // nil: clients can be served
 	failedCh chan error
-
-	ctx    context.Context // ends with Close
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
 }
 
 // NewSeed returns a seed that is not started. Without sources it is ready at once.
 func NewSeed(sources []Source, log *slog.Logger) *Seed {
 	s := &Seed{sources: sources, log: log.With("component", "appconfig"), failedCh: make(chan error, 1)}
-	s.ctx, s.cancel = context.WithCancel(context.Background())
 	if len(sources) > 0 {
 		s.waiting.Store(new(fmt.Errorf("%w: the configurations of appconfig-seed are not loaded yet", consistency.ErrNotReady)))
 	}
@@ -99,19 +93,14 @@ func (s *Seed) Ready() error {
 // Failed returns a channel that receives the fault of a source.
 func (s *Seed) Failed() <-chan error { return s.failedCh }
 
-// Start begins to load in the background.
-func (s *Seed) Start(store *appconfig.Store, records appconfig.Records) error {
-	if len(s.sources) > 0 {
-		s.wg.Go(func() { s.load(store, records) })
+// Run tries to load the seed until that succeeds, a source has a fault, or ctx ends. The next start completes it.
+func (s *Seed) Run(ctx context.Context, store *appconfig.Store, records appconfig.Records) {
+	if len(s.sources) == 0 {
+		return
 	}
-	return nil
-}
-
-// load repeats the attempt until it succeeds, a source has a fault, or the seed is closed.
-func (s *Seed) load(store *appconfig.Store, records appconfig.Records) {
 	notices := rate.Sometimes{Interval: time.Minute}
 	for {
-		err := s.attempt(store, records)
+		err := s.attempt(ctx, store, records)
 		if err == nil {
 			s.waiting.Store(nil)
 			return
@@ -120,23 +109,16 @@ func (s *Seed) load(store *appconfig.Store, records appconfig.Records) {
 			s.failedCh <- fmt.Errorf("appconfig-seed cannot be loaded; correct it, and start the node again:\n%w", err)
 			return
 		}
-		if s.Ready() != nil && s.ctx.Err() == nil {
+		if s.Ready() != nil && ctx.Err() == nil {
 			notices.Do(func() { s.log.Info("appconfig-seed is not loaded yet, so the node is not ready", "err", err) })
 			s.waiting.Store(new(fmt.Errorf("%w: the configurations of appconfig-seed are not loaded yet: %w", consistency.ErrNotReady, err)))
 		}
 		select {
-		case <-s.ctx.Done():
+		case <-ctx.Done():
 			return
 		case <-time.After(retryPause):
 		}
 	}
-}
-
-// Close stops the loading and waits for it. The next start completes it.
-func (s *Seed) Close() error {
-	s.cancel()
-	s.wg.Wait()
-	return nil
 }
 
 // sourceError is a fault that no repetition corrects.
@@ -155,7 +137,7 @@ func stateOf(records appconfig.Records) (state string, version uint64) {
 	return m.State, r.Version
 }
 
-func (s *Seed) attempt(store *appconfig.Store, records appconfig.Records) error {
+func (s *Seed) attempt(ctx context.Context, store *appconfig.Store, records appconfig.Records) error {
 	if state, version := stateOf(records); state == loaded || state == skipped {
 		s.waiting.Store(nil) // a later start needs no leader
 		if version != 0 {
@@ -163,7 +145,7 @@ func (s *Seed) attempt(store *appconfig.Store, records appconfig.Records) error 
 			return nil
 		}
 	}
-	wait, cancel := context.WithTimeout(s.ctx, leaderWait)
+	wait, cancel := context.WithTimeout(ctx, leaderWait)
 	defer cancel()
 	if err := records.WaitConsistent(wait); err != nil {
 		return err
@@ -171,7 +153,7 @@ func (s *Seed) attempt(store *appconfig.Store, records appconfig.Records) error 
 	state, version := stateOf(records)
 	mark := func(state string, ifVersion *uint64) error {
 		value, _ := json.Marshal(marker{state}) // a string has no error
-		return records.Update(consistency.WithActor(s.ctx, ""), consistency.Update{RecordKey: markerKey(), Value: value, IfVersion: ifVersion})
+		return records.Update(consistency.WithActor(ctx, ""), consistency.Update{RecordKey: markerKey(), Value: value, IfVersion: ifVersion})
 	}
 	switch {
 	case state == skipped && version == 0:
@@ -187,14 +169,14 @@ func (s *Seed) attempt(store *appconfig.Store, records appconfig.Records) error 
 		return sourceError{err}
 	}
 	if state != loading { // a faulty seed leaves no trace
-		if _, err := s.write(store, items, true); err != nil {
+		if _, err := s.write(ctx, store, items, true); err != nil {
 			return err
 		}
 		if err := mark(loading, &version); err != nil {
 			return err
 		}
 	}
-	created, err := s.write(store, items, false)
+	created, err := s.write(ctx, store, items, false)
 	if err != nil {
 		return err
 	}
@@ -265,10 +247,10 @@ func (storeAudit) Wrote()                                    {}
 
 // write imports the items. Its errors go to the log, so they leave out the parser's message, which may quote
 // a content.
-func (s *Seed) write(store *appconfig.Store, items []appconfig.Item, dryRun bool) (created int, err error) {
+func (s *Seed) write(ctx context.Context, store *appconfig.Store, items []appconfig.Item, dryRun bool) (created int, err error) {
 	const author = "appconfig-seed"
 	w := appconfig.Write{User: author, Note: "first start", Syntax: appconfig.SyntaxRefuse, DryRun: dryRun}
-	ctx := consistency.WithAuthor(s.ctx, consistency.Author{Actor: author, User: author, Auditor: storeAudit{}})
+	ctx = consistency.WithAuthor(ctx, consistency.Author{Actor: author, User: author, Auditor: storeAudit{}})
 	outcomes, err := store.Import(ctx, items, appconfig.Skip, w)
 	var faults []error
 	for n, o := range outcomes {

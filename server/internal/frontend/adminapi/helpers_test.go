@@ -25,6 +25,7 @@ import (
 	"rollcall/consistency/storetest"
 	"rollcall/distro"
 	"rollcall/internal/problem"
+	"rollcall/internal/runtest"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/access"
@@ -127,13 +128,12 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 		EmptyServiceExpiry: time.Hour, OverrideExpiry: time.Hour, MetadataLimit: naming.DefaultMetadataLimit,
 	}, router, tracker, wheel, state, engine, registry.Standalone{Clock: ephemeral}, log, metrics)
 	require.NoError(t, engine.Start(reg))
-	require.NoError(t, wheel.Start())
+	runtest.Start(t, wheel.Run)
 	require.NoError(t, ephemeral.Start(tracker))
 	require.NoError(t, reg.Start(noConnections{}))
 	t.Cleanup(func() {
 		require.NoError(t, reg.Close())
 		require.NoError(t, ephemeral.Close())
-		require.NoError(t, wheel.Close())
 		require.NoError(t, engine.Close())
 	})
 	guard := access.NewWithReporter(cfg, router, peernet.NewWithReporter("", log), log, nil)

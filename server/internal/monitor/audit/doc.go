@@ -2,5 +2,5 @@
 // such as the drain of a node. Package raftstore keeps the lines, and makes those of its own writes.
 //
 // One goroutine writes the notes in their order. Without a quorum they wait in memory, at most
-// maxWaiting; further ones, and those that wait at Close, are only logged.
+// maxWaiting; further ones, and those that wait at the shutdown, are only logged.
 package audit

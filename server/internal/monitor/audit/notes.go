@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -29,10 +28,6 @@ type Notes struct {
 	log       *slog.Logger
 	waitingCh chan *note
 	stalled   atomic.Bool // a request has waited in vain, so the next ones do not wait
-
-	ctx    context.Context // ends with Close
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
 }
 
 type note struct {
@@ -43,25 +38,7 @@ type note struct {
 
 // NewNotes returns a writer of notes that is not started.
 func NewNotes(store Writer, log *slog.Logger) *Notes {
-	n := &Notes{store: store, log: log.With("component", "audit"), waitingCh: make(chan *note, maxWaiting)}
-	n.ctx, n.cancel = context.WithCancel(context.Background())
-	return n
-}
-
-// Start starts the goroutine.
-func (n *Notes) Start() error {
-	n.wg.Go(n.run)
-	return nil
-}
-
-// Close ends the goroutine, and logs the notes that are not written.
-func (n *Notes) Close() error {
-	n.cancel()
-	n.wg.Wait()
-	for len(n.waitingCh) > 0 {
-		n.lost(<-n.waitingCh)
-	}
-	return nil
+	return &Notes{store: store, log: log.With("component", "audit"), waitingCh: make(chan *note, maxWaiting)}
 }
 
 // Add writes a line. It returns when this node shows it, or after a second.
@@ -84,12 +61,16 @@ func (n *Notes) Add(a consistency.Author, change consistency.Note) {
 	}
 }
 
-func (n *Notes) run() {
+// Run writes the notes until ctx ends, and then logs those that are not written.
+func (n *Notes) Run(ctx context.Context) {
 	for {
 		select {
 		case next := <-n.waitingCh:
-			n.write(next)
-		case <-n.ctx.Done():
+			n.write(ctx, next)
+		case <-ctx.Done():
+			for len(n.waitingCh) > 0 {
+				n.lost(<-n.waitingCh)
+			}
 			return
 		}
 	}
@@ -97,8 +78,8 @@ func (n *Notes) run() {
 
 // write deletes a record that never exists. So the operation changes nothing but the audit, also
 // on the nodes of a release that has none.
-func (n *Notes) write(next *note) {
-	ctx := consistency.WithAuthor(n.ctx, next.author)
+func (n *Notes) write(ctx context.Context, next *note) {
+	ctx = consistency.WithAuthor(ctx, next.author)
 	for n.store.Update(ctx, consistency.Update{RecordKey: consistency.RecordKey{Collection: "audit"}, Delete: true, Note: &next.Note}) != nil {
 		select {
 		case <-time.After(patience):

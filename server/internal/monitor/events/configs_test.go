@@ -18,7 +18,7 @@ func TestLog_EventsOfConfigurations_StayApartAndSurviveARestart(t *testing.T) {
 	n.Record(e)
 	n.Record(e) // numbers start again after a removal is forgotten
 	require.Empty(t, n.all(t, api.EventQuery{}))
-	require.NoError(t, n.Close())
+	n.stop()
 
 	list, err := cluster{}.start(t, "n1", dir).QueryWithConfigs(t.Context(), api.EventQuery{DataID: "shop"}, nil, nil)
 	require.NoError(t, err)

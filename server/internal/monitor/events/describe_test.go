@@ -91,7 +91,7 @@ func TestLog_DescribesRecordsWithoutSecrets(t *testing.T) {
 		require.NoError(t, n.router.Update(t.Context(), consistency.Update{RecordKey: step.key, Value: []byte(step.value), Delete: step.value == "-"}))
 		require.Equal(t, step.want, n.summary(t, began), step.value)
 	}
-	require.NoError(t, n.Close())
+	n.stop()
 	written, err := os.ReadFile(filepath.Join(dir, currentFile))
 	require.NoError(t, err)
 	require.Contains(t, string(written), "service-removed")

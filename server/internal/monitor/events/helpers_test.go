@@ -16,6 +16,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/consistency/storetest"
 	"rollcall/internal/problem/problemtest"
+	"rollcall/internal/runtest"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
 )
@@ -31,6 +32,7 @@ func ipOf(n int) string { return fmt.Sprintf("127.%d.%d.%d", 1+n>>16, n>>8&255, 
 // node is a log over fake stores.
 type node struct {
 	*Log
+	stop       func()
 	status     problemtest.Status
 	router     *consistency.Router
 	persistent *storetest.Fake
@@ -68,8 +70,7 @@ func (c cluster) start(tb testing.TB, name, dir string) *node {
 	log, status := problemtest.Part()
 	n.Log, n.status = New(dir, n.router, n, n.nodes, log), status
 	n.router.Watch(n.Watch)
-	require.NoError(tb, n.Start())
-	tb.Cleanup(func() { require.NoError(tb, n.Close()) })
+	n.stop = runtest.Start(tb, n.Run)
 	require.NoError(tb, n.lock(tb.Context()))
 	n.mu.Unlock()
 	c[name] = n

@@ -53,9 +53,6 @@ type Log struct {
 
 	ready    atomic.Bool   // the stores have been ready; set with protected
 	loadedCh chan struct{} // closed when the files are read
-	ctx      context.Context
-	cancel   context.CancelFunc
-	wg       sync.WaitGroup
 
 	mu        sync.Mutex
 	store     store
@@ -73,25 +70,11 @@ func New(dir string, stores Stores, heartbeats Heartbeats, nodes *fanout.Nodes, 
 		store:     store{byID: make(map[uint64]*entry), newest: make(map[facts]*entry), seed: maphash.MakeSeed(), since: time.Now().UnixNano()},
 		followers: make(map[*func(api.Event)]bool),
 	}
-	l.ctx, l.cancel = context.WithCancel(context.Background())
 	l.pages = fanout.Register(nodes, "events", l.localPage)
 	l.copies = fanout.Register(nodes, "events.copies", l.localCopies)
 	l.services = fanout.Register(nodes, "events.services", l.localKeys(serviceOf))
 	l.configs = fanout.Register(nodes, "events.configs", l.localKeys(configOf))
 	return l
-}
-
-// Start reads the files in the background.
-func (l *Log) Start() error {
-	l.wg.Go(l.run)
-	return nil
-}
-
-// Close writes the remaining events.
-func (l *Log) Close() error {
-	l.cancel()
-	l.wg.Wait()
-	return nil
 }
 
 // Record adds a fact that is no change of a store. It sets the time, the node and the count, and does
@@ -116,11 +99,11 @@ func (l *Log) Follow(fn func(api.Event)) (stop func()) {
 	}
 }
 
-// run is the goroutine of the log. It sleeps while nothing happens.
-func (l *Log) run() {
+// Run reads the files, and records events until ctx ends. It then writes the remaining ones.
+func (l *Log) Run(ctx context.Context) {
 	l.load()
 	defer l.files.close()
-	for l.ctx.Err() == nil {
+	for ctx.Err() == nil {
 		var retryCh <-chan time.Time
 		if !l.flush() {
 			retryCh = time.After(retryTime)
@@ -128,11 +111,11 @@ func (l *Log) run() {
 		select {
 		case <-l.queue.wakeCh:
 		case <-retryCh:
-		case <-l.ctx.Done():
+		case <-ctx.Done():
 		}
 		select {
 		case <-time.After(batchTime):
-		case <-l.ctx.Done():
+		case <-ctx.Done():
 		}
 	}
 	l.flush()

@@ -67,7 +67,7 @@ func TestStore_FullMemoryKeepsRemovalsAndQuietServices(t *testing.T) {
 	require.Len(t, n.all(t, api.EventQuery{Kind: "drained"}), 1)
 	flood(strconv.Itoa)
 	require.Len(t, n.all(t, api.EventQuery{ServiceName: api.ServiceName{Service: "orders"}, Page: api.Page{Size: 500}}), 1000)
-	require.NoError(t, n.Close())
+	n.stop()
 	require.LessOrEqual(t, len(n.store.entries), maxEvents)
 	grown := heapBytes() - before
 	t.Log(len(n.store.entries), "events in", grown, "bytes")
@@ -90,7 +90,7 @@ func TestQueue_CountsRegistrationsBeyondTheRate(t *testing.T) {
 
 func TestLog_WatchDoesNotAllocate(t *testing.T) {
 	n, c := alone(t), change("a", 1, consistency.CauseRegistered)
-	require.NoError(t, n.Close())
+	n.stop()
 	require.Zero(t, testing.AllocsPerRun(5000, func() { n.Watch(c) }))
 }
 
@@ -112,7 +112,7 @@ func TestLog_RestartShowsEachEventOnce(t *testing.T) {
 	}
 	want := n.all(t, api.EventQuery{})
 	require.Len(t, want, 2)
-	require.NoError(t, n.Close())
+	n.stop()
 
 	n = cluster{}.start(t, "n1", dir)
 	for _, source := range []consistency.Source{consistency.SourceDisk, consistency.SourceCatchUp} {
@@ -143,7 +143,7 @@ func TestFiles_DamageCostsOnlyItsLines(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, currentFile), []byte(content), 0o600))
 	n := cluster{}.start(t, "n1", dir)
 	n.Record(event(api.EventExpired, "a", 4))
-	require.NoError(t, n.Close())
+	n.stop()
 	require.Len(t, cluster{}.start(t, "n1", dir).all(t, api.EventQuery{}), 3)
 }
 
@@ -160,7 +160,7 @@ func TestFiles_FailingDiskLosesNothingInMemoryAndCatchesUp(t *testing.T) {
 	require.Len(t, n.all(t, api.EventQuery{}), 2)
 	problemtest.Await(t, n.status, "write-failed")
 	require.NoError(t, os.Remove(dir))
-	require.NoError(t, n.Close())
+	n.stop()
 	problemtest.AwaitEnd(t, n.status, "write-failed")
 	require.Len(t, cluster{}.start(t, "n1", dir).all(t, api.EventQuery{}), 2)
 }
@@ -189,7 +189,7 @@ func TestFiles_RotateAndKeepTheNewest(t *testing.T) {
 // BenchmarkRecord measures the work behind the queue for a registration that changes the weight.
 func BenchmarkRecord(b *testing.B) {
 	n, it := alone(b), item{change: change("a", 1, consistency.CauseRegistered)}
-	require.NoError(b, n.Close())
+	n.stop()
 	it.change.After.Metadata = map[string]string{"zone": "east", "version": "2"}
 	it.change.Before = it.change.After.With(func(i *naming.Instance) { i.Weight = 2 })
 	b.ReportAllocs()

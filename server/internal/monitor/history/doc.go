@@ -54,7 +54,7 @@
 //
 // # Goroutines
 //
-//   - One applies the queue, writes the records and the file, and runs each [Follower] ([Tracker.Start]).
+//   - One applies the queue, writes the records and the file, and runs each [Follower] ([Tracker.Run]).
 //
 // # Decisions
 //

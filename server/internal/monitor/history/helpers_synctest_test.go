@@ -12,13 +12,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/stretchr/testify/require"
-
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/consistency/storetest"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
+	"rollcall/internal/runtest"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/fanout"
@@ -38,6 +37,7 @@ type fixture struct {
 	router                *consistency.Router
 	log                   *problem.Reporter
 	conditions            problemtest.Status
+	stops                 map[*Tracker]func()
 
 	mu      sync.Mutex
 	nodes   map[string]*fanout.Nodes // that run
@@ -49,7 +49,7 @@ func run(t *testing.T, test func(t *testing.T, f *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		f := &fixture{t: t, dir: t.TempDir(), ephemeral: storetest.NewFake(), nodes: make(map[string]*fanout.Nodes)}
-		f.persistent = storetest.NewFake()
+		f.persistent, f.stops = storetest.NewFake(), make(map[*Tracker]func())
 		f.router = consistency.NewRouter(f.ephemeral, f.persistent)
 		f.log, f.conditions = problemtest.Part()
 		test(t, f)
@@ -102,14 +102,13 @@ func (f *fixture) start(name string) *Tracker {
 	f.mu.Lock()
 	f.nodes[name] = nodes
 	f.mu.Unlock()
-	require.NoError(f.t, tracker.Start())
-	f.t.Cleanup(func() { require.NoError(f.t, tracker.Close()) })
+	f.stops[tracker] = runtest.Start(f.t, tracker.Run)
 	synctest.Wait()
 	return tracker
 }
 
 func (f *fixture) stop(name string, tracker *Tracker) {
-	require.NoError(f.t, tracker.Close())
+	f.stops[tracker]()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.nodes, name)

@@ -106,7 +106,7 @@ func TestTracker_RestartKeepsTheBeginningAndTheCause(t *testing.T) {
 		want := Outage{orders(), time.Now().UTC(), message.New("service.emptied", "cause", "heartbeat expired"), 0}
 		pass(15 * time.Second)
 		f.publish(orders(), "p", consistency.CauseHeartbeatExpired)
-		require.NoError(t, n1.Close())
+		f.stops[n1]()
 
 		f.call("n1")
 		n1 = f.start("n1")
@@ -209,7 +209,7 @@ func TestTracker_ReportsInstancesThatWereLostInACrash(t *testing.T) {
 		f.publish(orders(), "p", consistency.CauseNone, new(naming.NewInstance("127.0.0.1", 80)))
 		time.Sleep(2 * interval)
 		require.FileExists(t, crashed.file, "a new service is saved at once")
-		require.NoError(t, crashed.Close())
+		f.stops[crashed]()
 
 		f.ephemeral = storetest.NewFake()
 		f.router = consistency.NewRouter(f.ephemeral, f.persistent)

@@ -72,7 +72,7 @@ func (t *Tracker) Stored() map[naming.ServiceKey]bool {
 }
 
 // store records the outages that have callers at this node, and adds the cause of a later removal to a record.
-// It also runs during Close, so it has a deadline of its own; the next round writes the rest.
+// It also runs at the shutdown, so it has a deadline of its own; the next round writes the rest.
 func (t *Tracker) store() error {
 	ctx, cancel := context.WithTimeout(context.Background(), interval)
 	defer cancel()

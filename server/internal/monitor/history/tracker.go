@@ -47,9 +47,6 @@ type Tracker struct {
 	askDismiss fanout.Question[naming.ServiceKey, bool]
 	askOutages fanout.Question[outageQuestion, []Report]
 
-	stop context.CancelFunc
-	wg   sync.WaitGroup
-
 	// Only the goroutine uses these.
 	expired, saved, synced, swept time.Time
 	uncalled                      map[naming.ServiceKey]time.Time // since when a record has had no callers
@@ -77,7 +74,7 @@ type Tracker struct {
 func New(file string, router *consistency.Router, clients Clients, nodes *fanout.Nodes, log *problem.Reporter) *Tracker {
 	t := &Tracker{
 		router: router, clients: clients, log: log.With("component", "history"), file: file, started: time.Now(),
-		queue: queue{wakeCh: make(chan struct{}, 1)}, stop: func() {}, saveAfter: saveInterval,
+		queue: queue{wakeCh: make(chan struct{}, 1)}, saveAfter: saveInterval,
 		all: services{}, changed: services{}, departed: services{}, unmatched: services{}, empty: services{},
 		publications: make(map[Version]*publication), moved: make(map[consistency.Key]bool),
 	}
@@ -90,22 +87,11 @@ func New(file string, router *consistency.Router, clients Clients, nodes *fanout
 	return t
 }
 
-// Start starts the goroutine.
-func (t *Tracker) Start(followers ...Follower) error {
-	ctx, stop := context.WithCancel(context.Background())
-	t.stop, t.followers = stop, followers
-	t.wg.Go(func() { t.run(ctx) })
-	return nil
-}
+// Follow adds parts that the goroutine of the tracker calls. Call it before Run.
+func (t *Tracker) Follow(followers ...Follower) { t.followers = append(t.followers, followers...) }
 
-// Close saves the history, and returns when the goroutine has ended.
-func (t *Tracker) Close() error {
-	t.stop()
-	t.wg.Wait()
-	return nil
-}
-
-func (t *Tracker) run(ctx context.Context) {
+// Run follows the changes of the stores until ctx ends, and then saves the history.
+func (t *Tracker) Run(ctx context.Context) {
 	if !t.load(ctx) {
 		return
 	}

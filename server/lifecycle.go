@@ -1,0 +1,121 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"rollcall/server/internal/frontend/dnsapi"
+	"rollcall/server/peers"
+)
+
+// part is something that is started and closed.
+type part struct {
+	name         string
+	start, close func() error
+}
+
+// run adds a part that works until its context ends. Its close waits for that.
+func (n *Node) run(name string, work func(context.Context)) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var wg sync.WaitGroup
+	start := func() error {
+		wg.Go(func() { work(ctx) })
+		return nil
+	}
+	n.add(name, start, func() error {
+		cancel()
+		wg.Wait()
+		return nil
+	})
+}
+
+// add adds a part that owns a port or a file, or whose Start and Close are released. start may be nil.
+func (n *Node) add(name string, start, stop func() error) {
+	n.parts = append(n.parts, part{name, start, stop})
+}
+
+// Start starts every part in order. After an error, Close stops those that run.
+func (n *Node) Start() error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, p := range n.parts {
+		if p.start != nil {
+			if err := p.start(); err != nil {
+				return fmt.Errorf("start %s: %w", p.name, err)
+			}
+		}
+	}
+	n.log.Info("node started", "http", n.http.Addr().String(), "grpc", n.grpc.Addr().String(), "data", n.cfg.DataDir)
+	if p := n.cfg.contextPath(); !p.IsDefault() {
+		n.log.Info("context path of the Nacos API", "path", p.String(), "also", "/nacos")
+	}
+	if url := n.ConsoleURL(); url != "" {
+		n.log.Info("web console", "url", url)
+	}
+	if n.dns != nil {
+		n.log.Info("DNS without credentials", "dns", n.dns.Addr(), "zone", dnsapi.Zone, "namespaces", n.cfg.DNSNamespaces)
+	}
+	return nil
+}
+
+// Close stops every part, the last first, and returns all their errors.
+func (n *Node) Close() error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.closed {
+		return nil
+	}
+	n.closed = true
+	n.drain.Stop()
+	if n.lifecycle != nil && n.cfg.LeaveOnStop {
+		n.lifecycle.LeaveOnClose()
+	}
+	var errs []error
+	for _, p := range slices.Backward(n.parts) {
+		if err := p.close(); err != nil {
+			errs = append(errs, fmt.Errorf("close %s: %w", p.name, err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// handOver moves the clients of a node that shuts down. It accepts no new ones: a client that came back, for example
+// through a load balancer, would have to move again before it has recovered.
+func (n *Node) handOver() error {
+	return errors.Join(ignoreClosed(n.grpc.Close()), n.lifecycle.HandOver())
+}
+
+// LeaveTimeout is how much longer than the shutdown timeout the node may take to close after
+// Left.
+const LeaveTimeout = peers.LeaveTimeout
+
+// Left returns a channel that is closed when an operator told the node to leave the cluster
+// permanently: the process should close the node and exit.
+func (n *Node) Left() <-chan struct{} {
+	if n.lifecycle == nil {
+		return nil
+	}
+	return n.lifecycle.Left()
+}
+
+// Failed returns a channel that receives an error when the node cannot continue, such as
+// when the leader writes data that this version cannot read, or the seed has a fault: the
+// process should close the node and exit.
+func (n *Node) Failed() <-chan error { return n.failedCh }
+
+// watchFailures passes the first fatal error of a part on to [Node.Failed].
+func (n *Node) watchFailures(raft, seed <-chan error) {
+	n.failedCh = make(chan error, 1)
+	n.run("failures", func(ctx context.Context) {
+		select {
+		case err := <-raft:
+			n.failedCh <- err
+		case err := <-seed:
+			n.failedCh <- err
+		case <-ctx.Done():
+		}
+	})
+}
