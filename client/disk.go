@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"rollcall/client/internal/work"
+	"rollcall/internal/durable"
 	"rollcall/internal/textfile"
 	"rollcall/naming"
 	"rollcall/server/wire"
@@ -95,14 +96,10 @@ func replaceFile(path string, content []byte, finish func(*os.File) error) error
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(content)
-	if err = errors.Join(err, finish(f), f.Close()); err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
-		_ = os.Remove(f.Name())
-	}
-	return err
+	return durable.Replace(path, f, func() error {
+		_, err := f.Write(content)
+		return errors.Join(err, finish(f))
+	})
 }
 
 // tempPattern is the name of incomplete files.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"rollcall/distro/replica"
+	"rollcall/internal/durable"
 	"rollcall/internal/problem"
 )
 
@@ -130,15 +131,14 @@ func (j *journal) rewrite() (err error) {
 	if j.file, err = os.OpenFile(j.path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600); err != nil {
 		return err
 	}
-	if _, err = j.file.Write([]byte{journalVersion}); err == nil {
-		err = j.append()
-	}
-	err = errors.Join(err, j.file.Sync(), j.file.Close()) // Windows cannot rename an open file
+	err = durable.Replace(j.path, j.file, func() error {
+		if _, err := j.file.Write([]byte{journalVersion}); err != nil {
+			return err
+		}
+		return errors.Join(j.append(), j.file.Sync())
+	})
 	j.file, j.limit = nil, 2*j.size+journalSlack
 	if err != nil {
-		return err
-	}
-	if err := os.Rename(j.path+".new", j.path); err != nil {
 		return err
 	}
 	j.file, err = os.OpenFile(j.path, os.O_WRONLY|os.O_APPEND, 0)

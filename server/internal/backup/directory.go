@@ -124,21 +124,17 @@ func (d directory) write(name, writer string, save func(io.Writer) error, verify
 	if err != nil {
 		return err
 	}
-	err = save(file)
-	if err == nil {
-		err = file.Sync()
-	}
-	if closeErr := file.Close(); err == nil {
-		err = closeErr
-	}
-	if err == nil {
-		err = d.read(temporary, verify)
-	}
-	if err == nil {
-		err = os.Rename(file.Name(), filepath.Join(d.path, name))
-	}
+	err = durable.Replace(filepath.Join(d.path, name), file, func() error {
+		if err := save(file); err != nil {
+			return err
+		}
+		if err := file.Sync(); err != nil {
+			return err
+		}
+		return d.read(temporary, verify)
+	})
 	if err != nil {
-		return errors.Join(err, d.remove(temporary))
+		return err
 	}
 	return durable.SyncDir(d.path)
 }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -104,11 +105,21 @@ func saveFile(path string, force bool, fetch func(io.Writer) error) (b api.Backu
 	if err != nil {
 		return b, cli.NotCreated(path, err)
 	}
-	defer func() {
+	err = durable.Replace(path, file, func() (err error) {
+		b, err = fetchAndInspect(file, fetch)
 		if err != nil {
-			err = errors.Join(err, ignoreClosed(file.Close()), os.Remove(file.Name()))
+			return err
 		}
-	}()
+		return file.Sync()
+	})
+	if err != nil {
+		return api.Backup{}, fmt.Errorf("%s was not written: %w", path, err)
+	}
+	return b, durable.SyncDir(filepath.Dir(path))
+}
+
+// fetchAndInspect verifies a backup while it is written to file.
+func fetchAndInspect(file io.Writer, fetch func(io.Writer) error) (api.Backup, error) {
 	read, write := io.Pipe()
 	type inspected struct {
 		backup api.Backup
@@ -120,30 +131,8 @@ func saveFile(path string, force bool, fetch func(io.Writer) error) (b api.Backu
 		_, _ = io.Copy(io.Discard, read) // the rest after an error
 		inspectedCh <- inspected{b, err}
 	}()
-	err = fetch(io.MultiWriter(file, write))
+	err := fetch(io.MultiWriter(file, write))
 	_ = write.CloseWithError(err)
 	seen := <-inspectedCh
-	if err == nil {
-		err = seen.err
-	}
-	if err == nil {
-		err = file.Sync()
-	}
-	if err == nil {
-		err = file.Close()
-	}
-	if err == nil {
-		err = os.Rename(file.Name(), path)
-	}
-	if err != nil {
-		return b, fmt.Errorf("%s was not written: %w", path, err)
-	}
-	return seen.backup, durable.SyncDir(filepath.Dir(path))
-}
-
-func ignoreClosed(err error) error {
-	if errors.Is(err, os.ErrClosed) {
-		return nil
-	}
-	return err
+	return seen.backup, cmp.Or(err, seen.err)
 }
