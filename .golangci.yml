@@ -81,6 +81,13 @@ linters:
             - {pkg: rollcall/server, desc: imports only point down}
             - {pkg: rollcall/client, desc: imports only point down}
             - {pkg: rollcall/cmd, desc: imports only point down}
+        shared:
+          # Like clienttest, the recorded Nacos of the tests is a server.
+          files: ["${config-path}/internal/**.go", "!**/nacostest/*.go", "!$test"]
+          deny:
+            - {pkg: rollcall/server, desc: imports only point down}
+            - {pkg: rollcall/client, desc: imports only point down}
+            - {pkg: rollcall/cmd, desc: imports only point down}
         core:
           files: ["${config-path}/{consistency,distro,raftstore,push}/**.go", "${config-path}/internal/problem/*.go", "!$test"]
           deny:
@@ -112,7 +119,7 @@ linters:
         # Requests reach the stores through consistency.Router. Tests may run the ephemeral
         # store of a standalone node.
         yaml:
-          files: [$all, "!$test", "!${config-path}/internal/syntax/*.go", "!${config-path}/integration/**"]
+          files: [$all, "!$test", "!${config-path}/internal/config/syntax/*.go", "!${config-path}/integration/**"]
           deny:
             - {pkg: go.yaml.in/yaml/v4, desc: "it refuses files that earlier releases accept; only the syntax check needs its columns"}
         stores:
@@ -243,7 +250,7 @@ linters:
         linters: [forbidigo]
         text: 'fmt\.Print|time\.Sleep'
       # These files write the warnings of conditions and of libraries, or belong to programs without `rollcall status`.
-      - path: '^(internal/problem/|(distro|raftstore)/log\.go$|client/|examples/|integration/)|_test\.go$'
+      - path: '^(internal/problem/[^/]+$|(distro|raftstore)/log\.go$|client/|examples/|integration/)|_test\.go$'
         linters: [forbidigo]
         text: 'package problem'
       # These messages are constants of the callers and of the catalog.

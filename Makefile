@@ -44,7 +44,7 @@ RACE_FLAGS := -race -gcflags=golang.org/x/crypto/blowfish=-race=false
 export GORACE ?= atexit_sleep_ms=0
 # The race detector runs everything but these packages and tests, which are slow with it and have no concurrency.
 # A test is named in full, or by its subject.
-RACE_SKIP_PACKAGES := deploy distro/replica docs examples internal/bundle internal/syntax naming server/internal/alarmtest
+RACE_SKIP_PACKAGES := deploy distro/replica docs examples internal/config/bundle internal/config/syntax naming server/internal/alarmtest
 RACE_SKIP_TESTS := TestAllocations_.* TestBadInput_.* TestOpenAPI_.* TestLimit_.* \
   TestCache_CountsTheRealSizeOfEncodings TestConfig_LargestContent_PassesFullyEscaped \
   TestConfigLists_LargeFiles_NeedLittleMemory TestDataStore_AgreesWithTheModel TestJudge_Simulate \

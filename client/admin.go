@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/address"
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
+	"rollcall/internal/text/address"
 )
 
 // Admin makes single calls to one server over HTTP, for the command line. Most calls need a Rollcall node that has

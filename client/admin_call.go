@@ -11,8 +11,8 @@ import (
 	"net/url"
 	"strings"
 
-	"rollcall/internal/address"
-	"rollcall/internal/redirect"
+	"rollcall/internal/system/redirect"
+	"rollcall/internal/text/address"
 )
 
 // url returns the URL of an escaped path. The context path of the server replaces /nacos.

@@ -17,8 +17,8 @@ import (
 	"unicode/utf8"
 
 	"rollcall/api"
-	"rollcall/internal/attribute"
-	"rollcall/internal/hint"
+	"rollcall/internal/config/attribute"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )

@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/address"
-	"rollcall/internal/printable"
+	"rollcall/internal/text/address"
+	"rollcall/internal/text/printable"
 )
 
 // NoAnswerError is returned for an HTTP request without a response. A change may have been made, unless Err

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/address"
+	"rollcall/internal/text/address"
 )
 
 func TestAdmin_PathOfTheURLIsTheContextPath(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/verdict"
+	"rollcall/internal/problem/verdict"
 )
 
 // Overview returns the problems of the cluster with their remedies, its counts and its nodes. It needs no quorum.

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/internal/verdict"
+	"rollcall/internal/problem/verdict"
 )
 
 // A node of an earlier release has a fresh state of itself, and older ones of its peers.

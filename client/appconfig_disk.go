@@ -10,7 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"rollcall/internal/textfile"
+	"rollcall/internal/text/textfile"
 	"rollcall/naming"
 )
 

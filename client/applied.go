@@ -3,7 +3,7 @@ package client
 import (
 	"slices"
 
-	"rollcall/internal/applied"
+	"rollcall/internal/protocol/applied"
 	"rollcall/naming"
 )
 

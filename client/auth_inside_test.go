@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/clienthook"
+	"rollcall/internal/protocol/clienthook"
 )
 
 func TestAuth_ConcurrentCallsAndSharingClients_LogInOnce(t *testing.T) {

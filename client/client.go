@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"rollcall/client/internal/work"
-	"rollcall/internal/clienthook"
+	"rollcall/internal/protocol/clienthook"
 	"rollcall/naming"
 )
 

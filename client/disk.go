@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"rollcall/client/internal/work"
-	"rollcall/internal/durable"
-	"rollcall/internal/textfile"
+	"rollcall/internal/system/durable"
+	"rollcall/internal/text/textfile"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/address"
+	"rollcall/internal/text/address"
 	"rollcall/naming"
 )
 

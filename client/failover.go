@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"rollcall/client/internal/work"
-	"rollcall/internal/textfile"
+	"rollcall/internal/text/textfile"
 )
 
 // failoverSwitch is the name of the file that switches failover on with a line 1 and off

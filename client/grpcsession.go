@@ -20,9 +20,9 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
-	"rollcall/internal/applied"
-	"rollcall/internal/clienthook"
-	"rollcall/internal/socket"
+	"rollcall/internal/protocol/applied"
+	"rollcall/internal/protocol/clienthook"
+	"rollcall/internal/system/socket"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )

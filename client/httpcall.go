@@ -14,9 +14,9 @@ import (
 	"syscall"
 	"time"
 
-	"rollcall/internal/neterr"
-	"rollcall/internal/redirect"
-	"rollcall/internal/socket"
+	"rollcall/internal/system/neterr"
+	"rollcall/internal/system/redirect"
+	"rollcall/internal/system/socket"
 	"rollcall/server/wire"
 )
 

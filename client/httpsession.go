@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"rollcall/client/internal/work"
-	"rollcall/internal/applied"
+	"rollcall/internal/protocol/applied"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )

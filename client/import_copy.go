@@ -7,9 +7,9 @@ import (
 	"net/http"
 
 	"rollcall/api"
-	"rollcall/internal/attribute"
-	"rollcall/internal/nacos"
-	"rollcall/internal/quirks"
+	"rollcall/internal/config/attribute"
+	"rollcall/internal/protocol/nacos"
+	"rollcall/internal/protocol/quirks"
 	"rollcall/naming"
 )
 

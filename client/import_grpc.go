@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 
-	"rollcall/internal/copies"
+	"rollcall/internal/protocol/copies"
 	"rollcall/server/wire"
 )
 

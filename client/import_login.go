@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"rollcall/internal/nacos"
+	"rollcall/internal/protocol/nacos"
 )
 
 // ErrNotAllowed means that a server refuses the login of a copy from Nacos, or that the login lacks a right.

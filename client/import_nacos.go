@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"rollcall/internal/nacos"
+	"rollcall/internal/protocol/nacos"
 	"rollcall/naming"
 )
 

@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"sync/atomic"
 
-	"rollcall/internal/address"
+	"rollcall/internal/text/address"
 )
 
 // server is one address of the registry.

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"rollcall/internal/textfile"
+	"rollcall/internal/text/textfile"
 )
 
 // tokenFile is a file whose token another program replaces, as Kubernetes does. Safe for concurrent use.

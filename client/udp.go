@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
 	"rollcall/server/wire"
 )
 

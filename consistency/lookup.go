@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"rollcall/internal/traffic"
+	"rollcall/internal/protocol/traffic"
 	"rollcall/naming"
 )
 

@@ -19,8 +19,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
-	"rollcall/internal/simulation"
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
+	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
 	"rollcall/server"
 )

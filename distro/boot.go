@@ -5,7 +5,7 @@ import (
 	"os"
 	"time"
 
-	"rollcall/internal/durable"
+	"rollcall/internal/system/durable"
 )
 
 // A node's file "boot" holds a time of the clock that the nodes share, which the node writes

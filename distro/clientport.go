@@ -7,7 +7,7 @@ import (
 	"io"
 	"net/netip"
 
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
 )
 
 // errClientPort means that an address to join serves clients, as those in the cluster.conf of Nacos do.

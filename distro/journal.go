@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"rollcall/distro/replica"
-	"rollcall/internal/durable"
 	"rollcall/internal/problem"
+	"rollcall/internal/system/durable"
 )
 
 const (

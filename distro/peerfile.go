@@ -8,7 +8,7 @@ import (
 	"os"
 	"slices"
 
-	"rollcall/internal/durable"
+	"rollcall/internal/system/durable"
 )
 
 // peerFile stores the addresses of the other nodes. At a start it replaces the configured

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 )
 
 // nodesPerCPU is how many nodes, with the clients of their tests, meet the timeouts of Raft on one CPU.

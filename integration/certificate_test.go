@@ -5,7 +5,7 @@ import (
 	"net"
 	"testing"
 
-	"rollcall/internal/certtest"
+	"rollcall/internal/testing/certtest"
 )
 
 // certificateFiles has the paths of a server's PEM files.

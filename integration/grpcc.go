@@ -23,7 +23,7 @@ import (
 
 	"rollcall/integration/internal/rerun"
 	"rollcall/integration/wire"
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
 )
 
 const (

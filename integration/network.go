@@ -16,7 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 )
 
 // Network is a network of virtual hosts: each node has a network namespace with an address,

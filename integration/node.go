@@ -25,9 +25,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/integration/internal/rerun"
-	"rollcall/internal/program"
-	"rollcall/internal/simulation"
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
+	"rollcall/internal/testing/program"
+	"rollcall/internal/testing/simulation"
 )
 
 const (

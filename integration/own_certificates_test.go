@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"rollcall/client"
-	"rollcall/internal/certtest"
+	"rollcall/internal/testing/certtest"
 	"rollcall/naming"
 )
 

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"syscall"
 
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 )
 
 // portsOf returns all ports of the node with this main port.

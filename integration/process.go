@@ -17,8 +17,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"rollcall/internal/program"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/program"
+	"rollcall/internal/testing/simulation"
 )
 
 // process is one run of a node.

@@ -14,7 +14,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem/problemtest"
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 )
 
 const directoryPassword = "secret of the directory"

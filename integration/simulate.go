@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/program"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/program"
+	"rollcall/internal/testing/simulation"
 )
 
 // Simulate runs a parallel test by the rules of [simulation.Run]. Its nodes and commands are the program itself,

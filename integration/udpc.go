@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/integration/internal/rerun"
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
 )
 
 // PushAgent is a User-Agent that the server pushes to over UDP.

@@ -3,7 +3,7 @@ package push
 import (
 	"slices"
 
-	"rollcall/internal/applied"
+	"rollcall/internal/protocol/applied"
 	"rollcall/naming"
 )
 

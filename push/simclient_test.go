@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/applied"
+	"rollcall/internal/protocol/applied"
 	"rollcall/naming"
 )
 

@@ -18,7 +18,7 @@ import (
 	"go.etcd.io/bbolt"
 	bbolterrors "go.etcd.io/bbolt/errors"
 
-	"rollcall/internal/durable"
+	"rollcall/internal/system/durable"
 	"rollcall/raftstore/internal/boltcheck"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/internal/problem"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 )
 
 // smallDisk is a file system of a given size that holds only the data folder.

@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 )
 
 func TestConfirmLeadership_CountsOnlyVoters(t *testing.T) {

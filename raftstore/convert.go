@@ -13,8 +13,8 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
-	"rollcall/internal/durable"
 	"rollcall/internal/problem"
+	"rollcall/internal/system/durable"
 )
 
 // Suffixes of the folders that a conversion puts beside Config.Dir.

@@ -14,7 +14,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 )
 
 // faulty is a disk that can fail.

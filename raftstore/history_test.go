@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 )
 
 // step is one operation on one service. The value is the port of the service's only

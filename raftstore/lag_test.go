@@ -12,7 +12,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 )
 
 func TestLags_MeasureTheAgeOfTheOldestMissingEntry(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 )
 
 func TestNodes_BeginTogetherAndRedirect(t *testing.T) {

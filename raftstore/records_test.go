@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
 )
 

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"rollcall/consistency"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 )
 
 // largeBackup returns a backup that a restore writes in four parts, and its values.

@@ -20,7 +20,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"rollcall/consistency"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 )
 
 // sink is a snapshot sink in memory that fails after limit bytes, if that is set.

@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 )
 
 // delayedTransport delays the heartbeats of a leader, and the entries that are not pipelined.

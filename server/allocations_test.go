@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/allocationtest"
+	"rollcall/internal/testing/allocationtest"
 	"rollcall/server/wire"
 )
 

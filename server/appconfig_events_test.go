@@ -13,7 +13,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 )
 
 // auditCall sends a request with headers, given as names and values, and returns the response with its body.

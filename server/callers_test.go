@@ -13,8 +13,8 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"rollcall/api"
-	"rollcall/internal/simulation"
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
+	"rollcall/internal/testing/simulation"
 	"rollcall/server/wire"
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
 	"rollcall/raftstore"
 )

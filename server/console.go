@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"rollcall/api"
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
 	"rollcall/server/access"
 	"rollcall/server/internal/frontend/adminapi"
 	"rollcall/server/internal/frontend/console"

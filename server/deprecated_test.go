@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency/peernet"
-	"rollcall/internal/durable"
+	"rollcall/internal/system/durable"
 )
 
 // Keys of 16 and 32 bytes, and the secret that the short one stands for.

@@ -5,7 +5,7 @@ import (
 	"net"
 	"net/netip"
 
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
 	"rollcall/server/internal/frontend/dnsapi"
 )
 

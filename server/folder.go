@@ -9,8 +9,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"rollcall/internal/hint"
 	"rollcall/internal/problem"
+	"rollcall/internal/text/hint"
 	"rollcall/raftstore"
 )
 

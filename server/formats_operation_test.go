@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 )
 
 // fixtureOperation is what the fixtures since release 0.5.0 record about approval, mutes and webhooks.

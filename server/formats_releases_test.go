@@ -17,7 +17,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 )
 
 // fixtureAccess is what the fixture of a release records beside its answers. An earlier release has fewer fields.

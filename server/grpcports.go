@@ -6,7 +6,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem"
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
 )
 
 // portsInterval is the time between two tests of the gRPC ports of the peers.

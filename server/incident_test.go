@@ -16,7 +16,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem/problemtest"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 	"rollcall/server/wire"

@@ -11,8 +11,8 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/consistency"
-	"rollcall/internal/simulation"
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
+	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
 )
 

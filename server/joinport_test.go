@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency/peernet"
-	"rollcall/internal/durable"
-	"rollcall/internal/simulation"
+	"rollcall/internal/system/durable"
+	"rollcall/internal/testing/simulation"
 )
 
 // The node that is joined has no leader, as when every node has the lines of a cluster.conf.

@@ -9,7 +9,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem/problemtest"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 )
 
 func TestLocalSwitch_IsSeenFromOtherNodes_AndAudited(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"rollcall/api"
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 )
 
 func TestSession_LimitOfTheAddress_IsNoWrongPassword(t *testing.T) {

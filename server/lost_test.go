@@ -17,7 +17,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
 	"rollcall/server/access"
 )

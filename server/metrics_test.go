@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
-	"rollcall/internal/metricstest"
+	"rollcall/internal/testing/metricstest"
 	"rollcall/naming"
 )
 

@@ -22,7 +22,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
 	"rollcall/naming"
 )
 

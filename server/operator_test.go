@@ -11,7 +11,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem/problemtest"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 )
 
 func TestDrainNode_ReachesAnyNodeOrSaysWhyNot(t *testing.T) {

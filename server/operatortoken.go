@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/durable"
+	"rollcall/internal/system/durable"
 )
 
 // A node writes these files into its data folder at each start.

@@ -10,7 +10,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem/problemtest"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 	"rollcall/server/appconfig"
 	"rollcall/server/wire"
 )

@@ -6,7 +6,7 @@ import (
 	"net"
 	"strconv"
 
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
 )
 
 // openPorts opens the ports of clients, of the console and of the profiles.

@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"rollcall/consistency/peernet"
-	"rollcall/internal/socket"
-	"rollcall/internal/textfile"
+	"rollcall/internal/system/socket"
+	"rollcall/internal/text/textfile"
 	"rollcall/server/access"
 	"rollcall/server/internal/provider"
 	"rollcall/server/internal/webhook"

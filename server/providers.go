@@ -4,7 +4,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"rollcall/internal/durable"
+	"rollcall/internal/system/durable"
 	"rollcall/server/internal/provider"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 )
 
 func TestProviders_WithdrawnKeyOrIssuer_EndsItsTokens(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
 	"rollcall/server/access"
 	"rollcall/server/wire"
 )

@@ -12,7 +12,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem/problemtest"
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 )
 
 func TestFiles_UnusableOne_IsFoundWithoutASignal(t *testing.T) {

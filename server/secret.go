@@ -15,8 +15,8 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
-	"rollcall/internal/durable"
-	"rollcall/internal/textfile"
+	"rollcall/internal/system/durable"
+	"rollcall/internal/text/textfile"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 )
 
 // seedFolder returns a folder with pairs of name and content.

@@ -10,7 +10,7 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/internal/problem/problemtest"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
 	"rollcall/server/registry"
 )

@@ -11,7 +11,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/internal/problem/problemtest"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
 )
 

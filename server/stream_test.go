@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
-	"rollcall/internal/simulation"
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
+	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
 )
 

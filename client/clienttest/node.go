@@ -20,7 +20,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/neterr"
+	"rollcall/internal/system/neterr"
 	"rollcall/naming"
 	"rollcall/server"
 )

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"rollcall/internal/problem"
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
 )
 
 // Network makes the connections of one node. Safe for concurrent use.

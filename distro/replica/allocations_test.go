@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
-	"rollcall/internal/allocationtest"
+	"rollcall/internal/testing/allocationtest"
 )
 
 // An operation is ten registrations, their message, its merge at a peer, and the answer. The limit is about a tenth

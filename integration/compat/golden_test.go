@@ -16,7 +16,7 @@ import (
 
 	_ "rollcall/cmd/rollcall/inprocess"
 	"rollcall/integration"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 )
 
 func TestMain(m *testing.M) {

@@ -17,7 +17,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"rollcall/integration/wire"
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
 )
 
 // listener is a TCP or HTTP port of the test, for health checks.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
 )
 
 // Target is the node that scenarios are played against.

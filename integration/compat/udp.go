@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
 )
 
 // gzipFrom is the size of a text from which a datagram is compressed.

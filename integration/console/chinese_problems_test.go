@@ -14,8 +14,8 @@ import (
 
 	"rollcall/api"
 	"rollcall/integration"
-	"rollcall/internal/message"
-	"rollcall/internal/verdict"
+	"rollcall/internal/problem/message"
+	"rollcall/internal/problem/verdict"
 )
 
 // faultyNodes returns the states of a leader and of followers, one for each fault.

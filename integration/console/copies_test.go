@@ -7,7 +7,7 @@ import (
 
 	"rollcall/client"
 	"rollcall/integration"
-	"rollcall/internal/copies"
+	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 )
 

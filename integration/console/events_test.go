@@ -9,7 +9,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/integration"
-	"rollcall/internal/message"
+	"rollcall/internal/problem/message"
 )
 
 const eventFilter = "Filter by name, kind, address or time"

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 
 	"rollcall/integration"
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 )
 
 const keycloakPassword = "password of the test"

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/integration"
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 )
 
 // balancer sends requests to nodes in turn. It has its address before they start, because their settings contain it.

@@ -10,6 +10,9 @@ import (
 // No other module can name such a package, but it can use the fields and methods of its types. Empty the table after a release.
 func movedPackages() map[string][]string {
 	return map[string][]string{
+		"rollcall/internal/copies":  {"rollcall/internal/protocol/copies"},
+		"rollcall/internal/nacos":   {"rollcall/internal/protocol/nacos"},
+		"rollcall/internal/syntax":  {"rollcall/internal/config/syntax"},
 		"rollcall/internal/problem": {"rollcall/internal/problem", "rollcall/internal/problem/problemapi"},
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"rollcall/client"
-	"rollcall/internal/textfile"
+	"rollcall/internal/text/textfile"
 	"rollcall/naming"
 )
 

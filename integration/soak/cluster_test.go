@@ -18,7 +18,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/integration"
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 	"rollcall/naming"
 )
 

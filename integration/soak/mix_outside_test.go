@@ -12,7 +12,7 @@ import (
 
 	"rollcall/client"
 	"rollcall/integration"
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 )
 
 // workloads is the provider of the tokens of workloads.

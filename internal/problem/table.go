@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"rollcall/internal/printable"
+	"rollcall/internal/text/printable"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"rollcall/internal/problem"
-	"rollcall/internal/textfile"
+	"rollcall/internal/text/textfile"
 )
 
 var errNoCertificate = errors.New("this server requires a client certificate (tls-client-ca), and has received none: " +

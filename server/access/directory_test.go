@@ -8,7 +8,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem"
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 	"rollcall/server/internal/provider"
 )
 

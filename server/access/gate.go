@@ -7,9 +7,9 @@ import (
 	"net"
 	"net/http"
 
-	"rollcall/internal/approval"
-	"rollcall/internal/panics"
+	"rollcall/internal/config/approval"
 	"rollcall/naming"
+	"rollcall/server/internal/panics"
 )
 
 // Readiness is the state of the node that decides whether a request can be served.

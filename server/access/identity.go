@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/printable"
+	"rollcall/internal/text/printable"
 	"rollcall/server/internal/provider"
 )
 

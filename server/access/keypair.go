@@ -4,7 +4,7 @@ import (
 	"crypto/tls"
 	"strings"
 
-	"rollcall/internal/textfile"
+	"rollcall/internal/text/textfile"
 )
 
 // ReadKeyPair reads the PEM files of a certificate and its key, which may be the same file.

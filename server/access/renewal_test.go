@@ -11,7 +11,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem"
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 	"rollcall/naming"
 	"rollcall/server/internal/provider"
 )

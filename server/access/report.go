@@ -10,7 +10,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"rollcall/api"
-	"rollcall/internal/printable"
+	"rollcall/internal/text/printable"
 	"rollcall/naming"
 )
 

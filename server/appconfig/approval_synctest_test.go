@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
-	"rollcall/internal/approval"
+	"rollcall/internal/config/approval"
 	"rollcall/naming"
 )
 

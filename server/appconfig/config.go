@@ -9,7 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"rollcall/internal/attribute"
+	"rollcall/internal/config/attribute"
 	"rollcall/naming"
 	"rollcall/server/internal/config/gray"
 )

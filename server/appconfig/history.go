@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"rollcall/consistency"
-	"rollcall/internal/hint"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
 

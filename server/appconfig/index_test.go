@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
-	"rollcall/internal/panics"
 	"rollcall/server/internal/config/gray"
 	"rollcall/server/internal/config/watch"
+	"rollcall/server/internal/panics"
 )
 
 func TestChanged_DoesNotWaitForTheIndexOrForListeners(t *testing.T) {

@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"rollcall/consistency"
-	"rollcall/internal/panics"
-	"rollcall/internal/quirks"
+	"rollcall/internal/protocol/quirks"
 	"rollcall/naming"
 	"rollcall/server/internal/config/gray"
+	"rollcall/server/internal/panics"
 )
 
 // joining are the names that wait for the next write of one mapping.

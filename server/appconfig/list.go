@@ -10,7 +10,7 @@ import (
 	"sort"
 	"time"
 
-	"rollcall/internal/attribute"
+	"rollcall/internal/config/attribute"
 	"rollcall/naming"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/quirks"
-	"rollcall/internal/syntax"
+	"rollcall/internal/config/syntax"
+	"rollcall/internal/protocol/quirks"
 	"rollcall/naming"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/syntax"
+	"rollcall/internal/config/syntax"
 )
 
 func TestEdit_WithoutAConflict_RunsOnce(t *testing.T) {

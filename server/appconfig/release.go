@@ -10,7 +10,7 @@ import (
 	"unicode"
 
 	"rollcall/api"
-	"rollcall/internal/hint"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 	"rollcall/server/internal/config/gray"
 )

@@ -16,12 +16,12 @@ import (
 	"golang.org/x/time/rate"
 
 	"rollcall/consistency"
-	"rollcall/internal/panics"
 	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/server/internal/config/gray"
 	"rollcall/server/internal/config/parsing"
 	"rollcall/server/internal/config/watch"
+	"rollcall/server/internal/panics"
 )
 
 // The collections of the records.

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"rollcall/consistency"
+	"rollcall/internal/config/syntax"
 	"rollcall/internal/problem"
-	"rollcall/internal/syntax"
 	"rollcall/naming"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/printable"
+	"rollcall/internal/text/printable"
 	"rollcall/server/internal/config/gray"
 )
 

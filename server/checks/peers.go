@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"rollcall/consistency"
-	"rollcall/internal/panics"
 	"rollcall/naming"
+	"rollcall/server/internal/panics"
 	"rollcall/server/internal/probe"
 )
 

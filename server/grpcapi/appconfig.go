@@ -11,8 +11,8 @@ import (
 
 	"google.golang.org/grpc"
 
-	"rollcall/internal/approval"
-	"rollcall/internal/attribute"
+	"rollcall/internal/config/approval"
+	"rollcall/internal/config/attribute"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"

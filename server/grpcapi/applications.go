@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"rollcall/internal/printable"
+	"rollcall/internal/text/printable"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/copies"
-	"rollcall/internal/printable"
+	"rollcall/internal/protocol/copies"
+	"rollcall/internal/text/printable"
 	"rollcall/naming"
 	"rollcall/server/internal/monitor/callers"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"rollcall/internal/copies"
+	"rollcall/internal/protocol/copies"
 )
 
 const (

@@ -16,11 +16,10 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
-	"rollcall/internal/applied"
-	"rollcall/internal/clienthook"
-	"rollcall/internal/copies"
-	"rollcall/internal/entries"
-	"rollcall/internal/panics"
+	"rollcall/internal/protocol/applied"
+	"rollcall/internal/protocol/clienthook"
+	"rollcall/internal/protocol/copies"
+	"rollcall/internal/text/entries"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/access"
@@ -29,6 +28,7 @@ import (
 	"rollcall/server/internal/agent"
 	"rollcall/server/internal/config/watch"
 	"rollcall/server/internal/frontend/web"
+	"rollcall/server/internal/panics"
 	"rollcall/server/wire"
 )
 

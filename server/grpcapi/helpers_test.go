@@ -21,7 +21,7 @@ import (
 	"rollcall/consistency/storetest"
 	"rollcall/distro"
 	"rollcall/internal/problem/problemtest"
-	"rollcall/internal/runtest"
+	"rollcall/internal/testing/runtest"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/access"

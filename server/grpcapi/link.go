@@ -10,8 +10,8 @@ import (
 
 	"google.golang.org/grpc"
 
-	"rollcall/internal/clienthook"
-	"rollcall/internal/copies"
+	"rollcall/internal/protocol/clienthook"
+	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/internal/monitor/links"

@@ -10,8 +10,8 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency/peernet"
-	"rollcall/internal/copies"
 	"rollcall/internal/problem/problemtest"
+	"rollcall/internal/protocol/copies"
 	"rollcall/server/access"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/monitor/links"

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency/peernet"
-	"rollcall/internal/copies"
+	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/wire"

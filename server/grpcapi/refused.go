@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 
-	"rollcall/internal/copies"
+	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 	"rollcall/server/internal/refused"
 	"rollcall/server/wire"

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"rollcall/internal/clienthook"
-	"rollcall/internal/hint"
 	"rollcall/internal/problem"
+	"rollcall/internal/protocol/clienthook"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/internal/agent"

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency/peernet"
-	"rollcall/internal/clienthook"
 	"rollcall/internal/problem/problemtest"
+	"rollcall/internal/protocol/clienthook"
 	"rollcall/server/access"
 	"rollcall/server/wire"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"rollcall/internal/copies"
+	"rollcall/internal/protocol/copies"
 	"rollcall/server/wire"
 )
 

@@ -10,15 +10,15 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 
-	"rollcall/internal/clienthook"
-	"rollcall/internal/copies"
-	"rollcall/internal/entries"
-	"rollcall/internal/panics"
+	"rollcall/internal/protocol/clienthook"
+	"rollcall/internal/protocol/copies"
+	"rollcall/internal/text/entries"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/agent"
 	"rollcall/server/internal/frontend/nacos"
+	"rollcall/server/internal/panics"
 	"rollcall/server/wire"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/entries"
+	"rollcall/internal/text/entries"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/internal/config/transfer"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"rollcall/internal/bundle"
+	"rollcall/internal/config/bundle"
 	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/server/access"

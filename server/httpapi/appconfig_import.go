@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/bundle"
+	"rollcall/internal/config/bundle"
 	"rollcall/server/internal/config/transfer"
 	"rollcall/server/internal/frontend/web"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"rollcall/internal/nearest"
+	"rollcall/internal/text/nearest"
 	"rollcall/naming"
 	"rollcall/server/internal/frontend/nacos"
 	"rollcall/server/internal/probe"

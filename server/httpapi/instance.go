@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/applied"
-	"rollcall/internal/entries"
+	"rollcall/internal/protocol/applied"
+	"rollcall/internal/text/entries"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/agent"

@@ -20,7 +20,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
 	"rollcall/distro"
-	"rollcall/internal/panics"
+	"rollcall/server/internal/panics"
 )
 
 // Members are the live nodes of the cluster, this one included; see distro.Members.

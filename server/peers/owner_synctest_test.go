@@ -20,7 +20,7 @@ import (
 	"rollcall/consistency/storetest"
 	"rollcall/distro"
 	"rollcall/internal/problem"
-	"rollcall/internal/runtest"
+	"rollcall/internal/testing/runtest"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/raftstore"

@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"rollcall/consistency"
-	"rollcall/internal/panics"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/panics"
 	"rollcall/server/peers/internal/peerpb"
 )
 

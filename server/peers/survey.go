@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/panics"
 	"rollcall/raftstore"
+	"rollcall/server/internal/panics"
 	"rollcall/server/peers/internal/peerpb"
 )
 

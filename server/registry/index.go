@@ -12,7 +12,7 @@ import (
 	"github.com/google/btree"
 
 	"rollcall/consistency"
-	"rollcall/internal/traffic"
+	"rollcall/internal/protocol/traffic"
 	"rollcall/naming"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/internal/problem"
-	"rollcall/internal/quirks"
+	"rollcall/internal/protocol/quirks"
 	"rollcall/naming"
 	"rollcall/server/internal/refused"
 	"rollcall/server/internal/timers"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"rollcall/internal/entries"
+	"rollcall/internal/text/entries"
 	"rollcall/naming"
 
 	"github.com/tidwall/gjson"

@@ -6,7 +6,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"rollcall/internal/entries"
+	"rollcall/internal/text/entries"
 	"rollcall/naming"
 
 	"github.com/tidwall/gjson"

@@ -9,7 +9,7 @@ import (
 	"rollcall/cmd/rollcall/internal/command"
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/profile"
-	"rollcall/internal/program"
+	"rollcall/internal/testing/program"
 )
 
 func init() { program.Run = run } //nolint:gochecknoinits // an exported function would be promised to other modules

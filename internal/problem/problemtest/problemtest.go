@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/message"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/message"
 	"rollcall/internal/problem/problemapi"
-	"rollcall/internal/verdict"
+	"rollcall/internal/problem/verdict"
 )
 
 const (

@@ -18,7 +18,7 @@ import (
 	"rollcall/distro"
 	"rollcall/internal/problem/problemapi"
 	"rollcall/internal/problem/problemtest"
-	"rollcall/internal/runtest"
+	"rollcall/internal/testing/runtest"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/access"

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"rollcall/internal/durable"
+	"rollcall/internal/system/durable"
 )
 
 const suffix = ".snapshot"

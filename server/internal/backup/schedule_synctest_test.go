@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/internal/problem/problemtest"
-	"rollcall/internal/runtest"
+	"rollcall/internal/testing/runtest"
 	"rollcall/naming"
 )
 

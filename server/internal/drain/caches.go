@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"rollcall/internal/quirks"
+	"rollcall/internal/protocol/quirks"
 	"rollcall/naming"
 	"rollcall/push"
 )

@@ -8,8 +8,8 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/selection"
-	"rollcall/internal/traffic"
+	"rollcall/internal/protocol/traffic"
+	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/registry"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/copies"
+	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/confirm"

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/panics"
 	"rollcall/naming"
+	"rollcall/server/internal/panics"
 )
 
 const (

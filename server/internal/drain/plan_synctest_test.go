@@ -12,7 +12,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/selection"
+	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/registry"
 )

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"rollcall/api"
-	"rollcall/internal/selection"
+	"rollcall/internal/text/selection"
 	"rollcall/naming"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/internal/applied"
-	"rollcall/internal/copies"
+	"rollcall/internal/protocol/applied"
+	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/confirm"

@@ -7,9 +7,9 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/message"
-	"rollcall/internal/selection"
-	"rollcall/internal/traffic"
+	"rollcall/internal/problem/message"
+	"rollcall/internal/protocol/traffic"
+	"rollcall/internal/text/selection"
 	"rollcall/naming"
 )
 

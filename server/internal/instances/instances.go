@@ -7,13 +7,13 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/message"
-	"rollcall/internal/panics"
-	"rollcall/internal/selection"
+	"rollcall/internal/problem/message"
+	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/checks"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/monitor/links"
+	"rollcall/server/internal/panics"
 	"rollcall/server/presence"
 	"rollcall/server/registry"
 )

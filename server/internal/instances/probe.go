@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/panics"
 	"rollcall/naming"
 	"rollcall/server/checks"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/panics"
 )
 
 // Probe has every node probe persistent instances once, and returns the results by instance and node. A node

@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"time"
 
-	"rollcall/internal/neterr"
-	"rollcall/internal/socket"
+	"rollcall/internal/system/neterr"
+	"rollcall/internal/system/socket"
 	"rollcall/naming"
 )
 

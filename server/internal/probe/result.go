@@ -6,7 +6,7 @@ import (
 	"net"
 	"syscall"
 
-	"rollcall/internal/neterr"
+	"rollcall/internal/system/neterr"
 )
 
 // Class is the kind of a probe's result.

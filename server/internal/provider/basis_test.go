@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 )
 
 func basisAt(t *testing.T, s *Set, token string) Basis {

@@ -16,7 +16,7 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"rollcall/api"
-	"rollcall/internal/textfile"
+	"rollcall/internal/text/textfile"
 )
 
 // Config has the settings of one provider. The tag types lists the types that have a key, with ! where it is required.

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 )
 
 // withAnna returns a directory in which anna has the password "right", and its provider dir.

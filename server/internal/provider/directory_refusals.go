@@ -13,7 +13,7 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 	"golang.org/x/sync/singleflight"
 
-	"rollcall/internal/textfile"
+	"rollcall/internal/text/textfile"
 )
 
 // resendInterval is the time after which a refused password is sent again, in case of a change that the node cannot

@@ -10,7 +10,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 )
 
 const patient = "  timeout: 1m\n"

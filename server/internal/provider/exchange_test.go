@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 )
 
 // endpoint replaces the responses of an issuer at one path. The status 0 stands for a timeout.

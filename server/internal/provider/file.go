@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/yamlfile"
+	"rollcall/internal/text/yamlfile"
 )
 
 // ReadFile returns the providers of a YAML file, sorted by name; none for an empty path. Its error has all faults,

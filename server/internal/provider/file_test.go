@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 )
 
 func TestReadFile_NamesEachFault(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"rollcall/internal/problem"
-	"rollcall/internal/textfile"
+	"rollcall/internal/text/textfile"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"rollcall/internal/textfile"
+	"rollcall/internal/text/textfile"
 )
 
 // keySet has the public keys of an issuer. A key from a PEM file has no id.

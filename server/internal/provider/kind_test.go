@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/internal/problem"
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 )
 
 func TestVerifyToken_RefusesOtherKindsOfTokens(t *testing.T) {

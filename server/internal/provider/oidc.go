@@ -17,7 +17,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem"
-	"rollcall/internal/textfile"
+	"rollcall/internal/text/textfile"
 )
 
 // terminalPrefix begins the state of a login of the command line. The console then shows the callback for copying.

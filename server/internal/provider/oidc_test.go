@@ -8,7 +8,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem"
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 )
 
 const consoleURL = "http://127.0.0.1/registry/console/"

@@ -9,8 +9,8 @@ import (
 	"sync"
 
 	"rollcall/api"
-	"rollcall/internal/printable"
 	"rollcall/internal/problem"
+	"rollcall/internal/text/printable"
 	"rollcall/naming"
 )
 

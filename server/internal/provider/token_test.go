@@ -12,7 +12,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem"
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 )
 
 type memoryStore map[string][]byte

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/runtest"
+	"rollcall/internal/testing/runtest"
 )
 
 const ms = time.Millisecond

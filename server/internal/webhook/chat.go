@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode"
 
-	"rollcall/internal/printable"
+	"rollcall/internal/text/printable"
 	"rollcall/naming"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"rollcall/api"
-	"rollcall/internal/quirks"
+	"rollcall/internal/protocol/quirks"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/internal/monitor/audit"

@@ -13,8 +13,8 @@ import (
 	"slices"
 	"strings"
 
-	"rollcall/internal/textfile"
-	"rollcall/internal/yamlfile"
+	"rollcall/internal/text/textfile"
+	"rollcall/internal/text/yamlfile"
 	"rollcall/naming"
 )
 

@@ -25,7 +25,7 @@ import (
 
 	"rollcall/consistency/storetest"
 	"rollcall/internal/problem/problemtest"
-	"rollcall/internal/runtest"
+	"rollcall/internal/testing/runtest"
 	"rollcall/naming"
 	"rollcall/raftstore"
 	"rollcall/server/appconfig"

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/panics"
 	"rollcall/internal/problem"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/panics"
 )
 
 const (

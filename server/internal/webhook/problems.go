@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/message"
+	"rollcall/internal/problem/message"
 	"rollcall/internal/problem/problemapi"
 	"rollcall/naming"
 	"rollcall/server/internal/monitor/audit"

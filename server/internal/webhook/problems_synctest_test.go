@@ -9,7 +9,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/message"
+	"rollcall/internal/problem/message"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
 	"rollcall/naming/namingpb"

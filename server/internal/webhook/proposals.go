@@ -9,7 +9,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"rollcall/api"
-	"rollcall/internal/printable"
+	"rollcall/internal/text/printable"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/internal/problem"
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/monitor/audit"
 	"rollcall/server/internal/monitor/overview"

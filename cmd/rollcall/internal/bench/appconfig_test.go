@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
 
-	"rollcall/internal/syntax"
+	"rollcall/internal/config/syntax"
 )
 
 func TestConfigSet_PublishesNewValidYAML(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"rollcall/internal/address"
+	"rollcall/internal/text/address"
 )
 
 // Config is the configuration of a measurement. Start from [DefaultConfig].

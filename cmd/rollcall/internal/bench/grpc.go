@@ -22,7 +22,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 
-	"rollcall/internal/address"
+	"rollcall/internal/text/address"
 	"rollcall/server/wire"
 )
 

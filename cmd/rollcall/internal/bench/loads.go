@@ -8,8 +8,8 @@ import (
 	"net/url"
 	"strings"
 
-	"rollcall/internal/address"
-	"rollcall/internal/redirect"
+	"rollcall/internal/system/redirect"
+	"rollcall/internal/text/address"
 	"rollcall/server/wire"
 )
 

@@ -15,8 +15,8 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
-	"rollcall/internal/address"
-	"rollcall/internal/neterr"
+	"rollcall/internal/system/neterr"
+	"rollcall/internal/text/address"
 )
 
 // HasCode reports whether a server has answered with an error that has one of the codes.

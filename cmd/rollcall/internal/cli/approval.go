@@ -6,7 +6,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
-	"rollcall/internal/approval"
+	"rollcall/internal/config/approval"
 	"rollcall/naming"
 )
 

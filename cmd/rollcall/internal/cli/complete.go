@@ -10,7 +10,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
-	"rollcall/internal/printable"
+	"rollcall/internal/text/printable"
 	"rollcall/naming"
 )
 

@@ -12,7 +12,7 @@ import (
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/profile"
-	"rollcall/internal/address"
+	"rollcall/internal/text/address"
 	"rollcall/server"
 )
 

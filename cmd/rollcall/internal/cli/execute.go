@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rollcall/internal/printable"
+	"rollcall/internal/text/printable"
 )
 
 // errOutput means that standard output refused a write.

@@ -13,7 +13,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"rollcall/api"
-	"rollcall/internal/printable"
+	"rollcall/internal/text/printable"
 	"rollcall/naming"
 )
 

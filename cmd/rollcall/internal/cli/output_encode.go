@@ -11,7 +11,7 @@ import (
 	"github.com/itchyny/gojq"
 	"go.yaml.in/yaml/v3"
 
-	"rollcall/internal/printable"
+	"rollcall/internal/text/printable"
 )
 
 // outputFormats returns the values of -o.

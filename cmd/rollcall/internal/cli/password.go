@@ -9,7 +9,7 @@ import (
 	"golang.org/x/term"
 
 	"rollcall/cmd/rollcall/internal/input"
-	"rollcall/internal/textfile"
+	"rollcall/internal/text/textfile"
 )
 
 // ReadPassword reads a password from a file, from standard input if the file is -, or without a file from

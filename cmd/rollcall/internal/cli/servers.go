@@ -17,9 +17,9 @@ import (
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/profile"
 	"rollcall/cmd/rollcall/internal/settings"
-	"rollcall/internal/address"
-	"rollcall/internal/hint"
-	"rollcall/internal/neterr"
+	"rollcall/internal/system/neterr"
+	"rollcall/internal/text/address"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 	"rollcall/server"
 )

@@ -8,7 +8,7 @@ import (
 	"github.com/agnivade/levenshtein"
 	"github.com/spf13/cobra"
 
-	"rollcall/internal/nearest"
+	"rollcall/internal/text/nearest"
 )
 
 // readsAnnotation marks the cobra command of a [Spec] that only reads, and groupAnnotation one that only has subcommands.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"crypto/tls"
 
-	"rollcall/internal/textfile"
+	"rollcall/internal/text/textfile"
 )
 
 // Trusted returns the TLS configuration: the CAs of --ca or else of the system, and the client certificate.

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 	"rollcall/server"
 	"rollcall/server/access"
 )

@@ -18,8 +18,8 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/clitest"
-	"rollcall/internal/certtest"
 	"rollcall/internal/problem/problemtest"
+	"rollcall/internal/testing/certtest"
 	"rollcall/naming"
 	"rollcall/server"
 )

@@ -21,7 +21,7 @@ import (
 	"rollcall/cmd/rollcall/internal/command/server"
 	"rollcall/cmd/rollcall/internal/command/service"
 	"rollcall/cmd/rollcall/internal/command/webhook"
-	"rollcall/internal/printable"
+	"rollcall/internal/text/printable"
 )
 
 // rootHelp leads from the questions of an operator to their commands.

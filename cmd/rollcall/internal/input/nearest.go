@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"rollcall/internal/nearest"
+	"rollcall/internal/text/nearest"
 )
 
 // DidYouMean returns the end of a sentence with the names that begin with typed, or else with the one that it misspells.

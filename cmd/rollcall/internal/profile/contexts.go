@@ -10,7 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"rollcall/cmd/rollcall/internal/input"
-	"rollcall/internal/yamlfile"
+	"rollcall/internal/text/yamlfile"
 )
 
 const contextsFile = "contexts.yaml"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"rollcall/client"
-	"rollcall/internal/address"
+	"rollcall/internal/text/address"
 )
 
 // Login is a saved token.

@@ -4,7 +4,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"rollcall/internal/durable"
+	"rollcall/internal/system/durable"
 )
 
 // Store is the directory with the files of contexts and logins.

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"rollcall/cmd/rollcall/internal/input"
-	"rollcall/internal/textfile"
-	"rollcall/internal/yamlfile"
+	"rollcall/internal/text/textfile"
+	"rollcall/internal/text/yamlfile"
 )
 
 // DataDir returns the data directory in a settings file; empty: there is none. The server reports the faults of the file.

@@ -5,7 +5,7 @@ import (
 	"io"
 	"log/slog"
 
-	"rollcall/internal/printable"
+	"rollcall/internal/text/printable"
 )
 
 // NewLogger returns the logger for the settings log-level and log-format.

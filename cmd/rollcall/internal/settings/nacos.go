@@ -10,7 +10,7 @@ import (
 	"unicode"
 
 	"rollcall/cmd/rollcall/internal/input"
-	"rollcall/internal/address"
+	"rollcall/internal/text/address"
 	"rollcall/server"
 )
 

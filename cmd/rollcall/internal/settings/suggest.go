@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"rollcall/internal/nearest"
+	"rollcall/internal/text/nearest"
 )
 
 // suggestSetting returns the advice for an unknown key or variable: the nearest setting as spell

@@ -9,7 +9,7 @@ import (
 	"io"
 	"strings"
 
-	"rollcall/internal/entries"
+	"rollcall/internal/text/entries"
 )
 
 // Limits of the state of a wait, in bytes of JSON.

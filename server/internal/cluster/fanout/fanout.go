@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"rollcall/internal/panics"
+	"rollcall/server/internal/panics"
 )
 
 // Timeout is how long a read waits for other nodes.

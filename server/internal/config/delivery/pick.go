@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/hint"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/config/gray"

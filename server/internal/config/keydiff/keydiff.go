@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"rollcall/api"
-	"rollcall/internal/printable"
-	"rollcall/internal/syntax"
+	"rollcall/internal/config/syntax"
+	"rollcall/internal/text/printable"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/config/parsing"

@@ -3,7 +3,7 @@ package parsing
 import (
 	"context"
 
-	"rollcall/internal/syntax"
+	"rollcall/internal/config/syntax"
 )
 
 // Flatten returns the result of [syntax.Flatten]. It waits as [Queue.Check] does, and also fails with [ErrBusy].

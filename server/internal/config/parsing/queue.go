@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"rollcall/consistency"
-	"rollcall/internal/syntax"
+	"rollcall/internal/config/syntax"
 )
 
 // laneBytes bounds the texts that wait or run in a lane. Imports take at most a quarter of it.

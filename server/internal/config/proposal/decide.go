@@ -10,7 +10,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/printable"
+	"rollcall/internal/text/printable"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 )

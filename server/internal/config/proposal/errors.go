@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 
 	"rollcall/api"
-	"rollcall/internal/printable"
+	"rollcall/internal/text/printable"
 	"rollcall/naming"
 )
 

@@ -10,9 +10,9 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/panics"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/panics"
 )
 
 const (

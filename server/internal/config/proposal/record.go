@@ -11,7 +11,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/printable"
+	"rollcall/internal/text/printable"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 )

@@ -7,7 +7,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/approval"
+	"rollcall/internal/config/approval"
 )
 
 // DescribeRestore marks the change of a proposal or of a namespace's approval if a restore takes protection away with

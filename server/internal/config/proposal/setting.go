@@ -11,7 +11,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/approval"
+	"rollcall/internal/config/approval"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 )

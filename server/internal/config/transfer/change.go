@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"rollcall/api"
-	"rollcall/internal/attribute"
+	"rollcall/internal/config/attribute"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/config/delivery"

@@ -9,7 +9,7 @@ import (
 	"github.com/aymanbagabas/go-udiff"
 
 	"rollcall/api"
-	"rollcall/internal/attribute"
+	"rollcall/internal/config/attribute"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/config/delivery"

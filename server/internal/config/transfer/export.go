@@ -3,8 +3,8 @@ package transfer
 import (
 	"context"
 
-	"rollcall/internal/attribute"
-	"rollcall/internal/bundle"
+	"rollcall/internal/config/attribute"
+	"rollcall/internal/config/bundle"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 )

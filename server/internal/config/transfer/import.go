@@ -9,8 +9,8 @@ import (
 	"unicode"
 
 	"rollcall/api"
-	"rollcall/internal/bundle"
-	"rollcall/internal/printable"
+	"rollcall/internal/config/bundle"
+	"rollcall/internal/text/printable"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 )

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"rollcall/consistency"
-	"rollcall/internal/bundle"
+	"rollcall/internal/config/bundle"
 	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/server/appconfig"

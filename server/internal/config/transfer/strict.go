@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"rollcall/internal/bundle"
+	"rollcall/internal/config/bundle"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 )

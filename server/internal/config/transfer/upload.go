@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"rollcall/consistency"
-	"rollcall/internal/bundle"
-	"rollcall/internal/printable"
-	"rollcall/internal/syntax"
+	"rollcall/internal/config/bundle"
+	"rollcall/internal/config/syntax"
+	"rollcall/internal/text/printable"
 )
 
 // MaxUpload is the size of the largest zip in bytes.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/bundle"
+	"rollcall/internal/config/bundle"
 )
 
 // send passes a small zip through an upload, which it leaves open.

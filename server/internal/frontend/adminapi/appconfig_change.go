@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/approval"
-	"rollcall/internal/attribute"
-	"rollcall/internal/bundle"
+	"rollcall/internal/config/approval"
+	"rollcall/internal/config/attribute"
+	"rollcall/internal/config/bundle"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"

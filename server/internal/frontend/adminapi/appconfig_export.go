@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/bundle"
+	"rollcall/internal/config/bundle"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/bundle"
+	"rollcall/internal/config/bundle"
 )
 
 func TestExport_NamesEmptyAttributes(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/bundle"
+	"rollcall/internal/config/bundle"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/config/transfer"

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/bundle"
-	"rollcall/internal/hint"
+	"rollcall/internal/config/bundle"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/bundle"
+	"rollcall/internal/config/bundle"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"

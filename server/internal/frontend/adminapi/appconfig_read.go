@@ -6,8 +6,8 @@ import (
 	"math"
 
 	"rollcall/api"
-	"rollcall/internal/attribute"
-	"rollcall/internal/hint"
+	"rollcall/internal/config/attribute"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"

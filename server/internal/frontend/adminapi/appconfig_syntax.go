@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/syntax"
+	"rollcall/internal/config/syntax"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"

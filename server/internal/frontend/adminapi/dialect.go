@@ -21,7 +21,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"rollcall/api"
-	"rollcall/internal/entries"
+	"rollcall/internal/text/entries"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"

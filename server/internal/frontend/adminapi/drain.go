@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/selection"
+	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/internal/drain"

@@ -9,7 +9,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemapi"
-	"rollcall/internal/selection"
+	"rollcall/internal/text/selection"
 	"rollcall/server/access"
 	"rollcall/server/internal/monitor/explain"
 	"rollcall/server/internal/paging"

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/panics"
-	"rollcall/internal/selection"
+	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/internal/instances"
+	"rollcall/server/internal/panics"
 	"rollcall/server/registry"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/selection"
+	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/internal/paging"

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/nearest"
+	"rollcall/internal/text/nearest"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"

@@ -7,7 +7,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/verdict"
+	"rollcall/internal/problem/verdict"
 	"rollcall/server/access"
 	"rollcall/server/internal/cluster/fanout"
 )

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/nearest"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemapi"
+	"rollcall/internal/text/nearest"
 	"rollcall/naming"
 	"rollcall/server/internal/monitor/overview"
 )

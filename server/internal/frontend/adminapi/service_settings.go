@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"rollcall/api"
-	"rollcall/internal/traffic"
+	"rollcall/internal/protocol/traffic"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/checks"

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"rollcall/api"
-	"rollcall/internal/nearest"
+	"rollcall/internal/text/nearest"
 	"rollcall/server/access"
 	"rollcall/server/internal/frontend/web"
 )

@@ -7,8 +7,8 @@ import (
 
 	"github.com/miekg/dns"
 
-	"rollcall/internal/panics"
 	"rollcall/naming"
+	"rollcall/server/internal/panics"
 )
 
 const (

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/hint"
-	"rollcall/internal/message"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/message"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"rollcall/internal/traffic"
+	"rollcall/internal/protocol/traffic"
 	"rollcall/naming"
 )
 

@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"rollcall/consistency"
-	"rollcall/internal/approval"
+	"rollcall/internal/config/approval"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )

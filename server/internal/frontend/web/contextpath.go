@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"rollcall/internal/address"
+	"rollcall/internal/text/address"
 )
 
 // ContextPath is a further place of the routes below /nacos: "/", or a clean path without a slash at the

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/copies"
+	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/fanout"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"rollcall/internal/printable"
+	"rollcall/internal/text/printable"
 	"rollcall/naming"
 )
 

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/internal/message"
+	"rollcall/internal/problem/message"
 	"rollcall/naming"
 )
 

@@ -11,11 +11,10 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/message"
-	"rollcall/internal/panics"
 	"rollcall/internal/problem"
-	"rollcall/internal/selection"
-	"rollcall/internal/traffic"
+	"rollcall/internal/problem/message"
+	"rollcall/internal/protocol/traffic"
+	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/checks"
 	"rollcall/server/internal/cluster/fanout"
@@ -24,6 +23,7 @@ import (
 	"rollcall/server/internal/monitor/callers"
 	"rollcall/server/internal/monitor/events"
 	"rollcall/server/internal/paging"
+	"rollcall/server/internal/panics"
 	"rollcall/server/registry"
 )
 

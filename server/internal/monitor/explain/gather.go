@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/panics"
 	"rollcall/internal/problem/problemapi"
-	"rollcall/internal/selection"
+	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/drain"
+	"rollcall/server/internal/panics"
 )
 
 // gathering has the answers of all nodes about some addresses of a service.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/message"
+	"rollcall/internal/problem/message"
 	"rollcall/naming"
 )
 

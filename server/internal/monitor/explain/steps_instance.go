@@ -7,7 +7,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/message"
+	"rollcall/internal/problem/message"
 	"rollcall/naming"
 )
 

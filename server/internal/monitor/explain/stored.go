@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/message"
-	"rollcall/internal/selection"
+	"rollcall/internal/problem/message"
+	"rollcall/internal/text/selection"
 	"rollcall/naming"
 )
 

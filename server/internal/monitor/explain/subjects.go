@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/message"
-	"rollcall/internal/nearest"
-	"rollcall/internal/selection"
+	"rollcall/internal/problem/message"
+	"rollcall/internal/text/nearest"
+	"rollcall/internal/text/selection"
 	"rollcall/naming"
 )
 

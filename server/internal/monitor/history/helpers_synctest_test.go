@@ -17,7 +17,7 @@ import (
 	"rollcall/consistency/storetest"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
-	"rollcall/internal/runtest"
+	"rollcall/internal/testing/runtest"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/fanout"

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/copies"
-	"rollcall/internal/message"
+	"rollcall/internal/problem/message"
+	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/fanout"

@@ -8,7 +8,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/consistency/storetest"
-	"rollcall/internal/message"
+	"rollcall/internal/problem/message"
 	"rollcall/naming"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/quirks"
+	"rollcall/internal/protocol/quirks"
 	"rollcall/naming"
 )
 

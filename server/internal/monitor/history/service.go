@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"rollcall/consistency"
-	"rollcall/internal/printable"
-	"rollcall/internal/traffic"
+	"rollcall/internal/protocol/traffic"
+	"rollcall/internal/text/printable"
 	"rollcall/naming"
 )
 

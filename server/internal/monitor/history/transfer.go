@@ -15,8 +15,8 @@ import (
 	"sort"
 	"time"
 
-	"rollcall/internal/durable"
 	"rollcall/internal/problem"
+	"rollcall/internal/system/durable"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
 )

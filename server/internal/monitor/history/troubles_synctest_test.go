@@ -10,9 +10,9 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/message"
+	"rollcall/internal/problem/message"
 	"rollcall/internal/problem/problemtest"
-	"rollcall/internal/verdict"
+	"rollcall/internal/problem/verdict"
 	"rollcall/naming"
 )
 

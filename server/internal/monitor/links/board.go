@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"rollcall/internal/copies"
+	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
 )

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/copies"
+	"rollcall/internal/protocol/copies"
 	"rollcall/server/internal/cluster/fanout"
 )
 

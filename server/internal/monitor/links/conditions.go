@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"rollcall/internal/copies"
-	"rollcall/internal/printable"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemapi"
+	"rollcall/internal/protocol/copies"
+	"rollcall/internal/text/printable"
 	"rollcall/naming"
 	"rollcall/server/internal/monitor/callers"
 )

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/copies"
-	"rollcall/internal/printable"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemapi"
+	"rollcall/internal/protocol/copies"
+	"rollcall/internal/text/printable"
 	"rollcall/naming"
 )
 

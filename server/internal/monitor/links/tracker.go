@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"rollcall/consistency"
-	"rollcall/internal/copies"
+	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/monitor/callers"

@@ -13,7 +13,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/consistency/storetest"
-	"rollcall/internal/copies"
+	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/fanout"

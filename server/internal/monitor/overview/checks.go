@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"rollcall/api"
-	"rollcall/internal/hint"
-	"rollcall/internal/message"
+	"rollcall/internal/problem/message"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 	"rollcall/server/checks"
 	"rollcall/server/internal/probe"

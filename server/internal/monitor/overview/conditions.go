@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"rollcall/api"
-	"rollcall/internal/message"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/message"
 	"rollcall/internal/problem/problemapi"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"

@@ -2,9 +2,9 @@ package overview
 
 import (
 	"rollcall/api"
-	"rollcall/internal/hint"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemapi"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"rollcall/api"
-	"rollcall/internal/message"
+	"rollcall/internal/problem/message"
 )
 
 // configUsage has the sizes of the configurations in bytes; see appconfig.Store.

@@ -10,10 +10,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"rollcall/api"
-	"rollcall/internal/panics"
 	"rollcall/internal/problem"
-	"rollcall/internal/verdict"
+	"rollcall/internal/problem/verdict"
 	"rollcall/naming"
+	"rollcall/server/internal/panics"
 )
 
 const gatherInterval = 10 * time.Second

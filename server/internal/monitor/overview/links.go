@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/message"
+	"rollcall/internal/problem/message"
 	"rollcall/naming"
 	"rollcall/server/internal/monitor/links"
 )

@@ -5,10 +5,10 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/message"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/message"
 	"rollcall/internal/problem/problemapi"
-	"rollcall/internal/verdict"
+	"rollcall/internal/problem/verdict"
 	"rollcall/server/internal/cluster/fanout"
 )
 

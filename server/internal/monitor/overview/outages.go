@@ -7,8 +7,8 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/hint"
-	"rollcall/internal/message"
+	"rollcall/internal/problem/message"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/monitor/history"

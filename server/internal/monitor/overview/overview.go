@@ -21,16 +21,16 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/message"
-	"rollcall/internal/panics"
+	"rollcall/internal/problem/message"
 	"rollcall/internal/problem/problemapi"
-	"rollcall/internal/verdict"
+	"rollcall/internal/problem/verdict"
 	"rollcall/server/appconfig"
 	"rollcall/server/checks"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/instances"
 	"rollcall/server/internal/monitor/history"
 	"rollcall/server/internal/monitor/links"
+	"rollcall/server/internal/panics"
 	"rollcall/server/registry"
 )
 

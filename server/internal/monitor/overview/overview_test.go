@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/internal/panics"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/panics"
 )
 
 type faultyNodes struct{}

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/hint"
-	"rollcall/internal/message"
-	"rollcall/internal/selection"
+	"rollcall/internal/problem/message"
+	"rollcall/internal/text/hint"
+	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/registry"
 )

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/internal/message"
-	"rollcall/internal/verdict"
+	"rollcall/internal/problem/message"
+	"rollcall/internal/problem/verdict"
 	"rollcall/naming"
 	"rollcall/server/checks"
 	"rollcall/server/internal/cluster/fanout"

@@ -10,10 +10,10 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"rollcall/api"
-	"rollcall/internal/message"
-	"rollcall/internal/panics"
-	"rollcall/internal/verdict"
+	"rollcall/internal/problem/message"
+	"rollcall/internal/problem/verdict"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/panics"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/internal/verdict"
+	"rollcall/internal/problem/verdict"
 )
 
 type fixedNodes []api.NodeState

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/message"
+	"rollcall/internal/problem/message"
 	"rollcall/naming"
 )
 

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/hint"
-	"rollcall/internal/message"
+	"rollcall/internal/problem/message"
 	"rollcall/internal/problem/problemapi"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/monitor/history"

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"rollcall/api"
-	"rollcall/internal/message"
+	"rollcall/internal/problem/message"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/registry"
 )

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"rollcall/consistency"
-	"rollcall/internal/copies"
-	"rollcall/internal/quirks"
+	"rollcall/internal/protocol/copies"
+	"rollcall/internal/protocol/quirks"
 	"rollcall/naming"
 	"rollcall/server/internal/config/gray"
 	"rollcall/server/internal/monitor/callers"

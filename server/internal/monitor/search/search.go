@@ -13,13 +13,13 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/panics"
-	"rollcall/internal/selection"
+	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/monitor/callers"
 	"rollcall/server/internal/monitor/events"
+	"rollcall/server/internal/panics"
 	"rollcall/server/registry"
 )
 

@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"rollcall/api"
-	"rollcall/internal/nearest"
+	"rollcall/internal/text/nearest"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 )

@@ -15,7 +15,7 @@ import (
 	"rollcall/cmd/rollcall/internal/clitest"
 
 	"rollcall/api"
-	"rollcall/internal/simulation"
+	"rollcall/internal/testing/simulation"
 	"rollcall/server"
 )
 

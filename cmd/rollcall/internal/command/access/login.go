@@ -15,7 +15,7 @@ import (
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/profile"
-	"rollcall/internal/address"
+	"rollcall/internal/text/address"
 )
 
 // Login returns the command login.

@@ -14,7 +14,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/clitest"
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 )
 
 const consoleURL = "http://127.0.0.1/console/"

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/cmd/rollcall/internal/clitest"
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 )
 
 func TestRoleBind_WarnsOfAPatternThatIsWiderThanItLooks(t *testing.T) {

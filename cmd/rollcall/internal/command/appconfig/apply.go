@@ -13,7 +13,7 @@ import (
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/settings"
-	"rollcall/internal/bundle"
+	"rollcall/internal/config/bundle"
 	"rollcall/naming"
 )
 

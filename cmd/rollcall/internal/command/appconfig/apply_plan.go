@@ -14,7 +14,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/internal/printable"
+	"rollcall/internal/text/printable"
 )
 
 // importedName names an item, with its namespace if the result has several.

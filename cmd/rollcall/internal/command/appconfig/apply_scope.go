@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/internal/bundle"
+	"rollcall/internal/config/bundle"
 	"rollcall/naming"
 )
 

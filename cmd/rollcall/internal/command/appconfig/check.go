@@ -11,8 +11,8 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/input"
-	"rollcall/internal/syntax"
-	"rollcall/internal/textfile"
+	"rollcall/internal/config/syntax"
+	"rollcall/internal/text/textfile"
 	"rollcall/server/appconfig"
 )
 

@@ -15,9 +15,9 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/internal/bundle"
-	"rollcall/internal/hint"
-	"rollcall/internal/printable"
+	"rollcall/internal/config/bundle"
+	"rollcall/internal/text/hint"
+	"rollcall/internal/text/printable"
 	"rollcall/naming"
 )
 

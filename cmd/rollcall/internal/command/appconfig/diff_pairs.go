@@ -9,8 +9,8 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/internal/attribute"
-	"rollcall/internal/bundle"
+	"rollcall/internal/config/attribute"
+	"rollcall/internal/config/bundle"
 	"rollcall/naming"
 )
 

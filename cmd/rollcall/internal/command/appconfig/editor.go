@@ -15,7 +15,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/internal/bundle"
+	"rollcall/internal/config/bundle"
 )
 
 // editorOf returns the command line of the user's editor; empty: there is none.

@@ -17,9 +17,9 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/internal/attribute"
-	"rollcall/internal/bundle"
-	"rollcall/internal/durable"
+	"rollcall/internal/config/attribute"
+	"rollcall/internal/config/bundle"
+	"rollcall/internal/system/durable"
 	"rollcall/naming"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
-	"rollcall/internal/attribute"
-	"rollcall/internal/bundle"
+	"rollcall/internal/config/attribute"
+	"rollcall/internal/config/bundle"
 	"rollcall/naming"
 )
 

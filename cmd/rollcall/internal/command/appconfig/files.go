@@ -13,8 +13,8 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/internal/bundle"
-	"rollcall/internal/textfile"
+	"rollcall/internal/config/bundle"
+	"rollcall/internal/text/textfile"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 )

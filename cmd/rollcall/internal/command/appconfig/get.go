@@ -8,7 +8,7 @@ import (
 
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/internal/hint"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/internal/hint"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
 

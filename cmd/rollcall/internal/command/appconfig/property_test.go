@@ -18,7 +18,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/clitest"
-	"rollcall/internal/bundle"
+	"rollcall/internal/config/bundle"
 	"rollcall/naming"
 )
 

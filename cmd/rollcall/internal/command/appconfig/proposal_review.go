@@ -11,8 +11,8 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/internal/hint"
-	"rollcall/internal/printable"
+	"rollcall/internal/text/hint"
+	"rollcall/internal/text/printable"
 )
 
 // printReview prints a proposal for the person who decides on it. A pipe gets the escapes too, as it may be a pager.

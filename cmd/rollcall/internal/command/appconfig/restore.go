@@ -8,7 +8,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/internal/hint"
+	"rollcall/internal/text/hint"
 )
 
 // restoreCommand has the options of appconfig restore.

@@ -10,7 +10,7 @@ import (
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/input"
-	"rollcall/internal/attribute"
+	"rollcall/internal/config/attribute"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 )

@@ -13,7 +13,7 @@ import (
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/pause"
-	"rollcall/internal/hint"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
 

@@ -20,8 +20,8 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"rollcall/cmd/rollcall/internal/clitest"
-	"rollcall/internal/simulation"
-	"rollcall/internal/socket"
+	"rollcall/internal/system/socket"
+	"rollcall/internal/testing/simulation"
 	"rollcall/server"
 	"rollcall/server/access"
 	"rollcall/server/wire"

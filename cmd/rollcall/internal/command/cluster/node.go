@@ -12,7 +12,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/internal/verdict"
+	"rollcall/internal/problem/verdict"
 )
 
 // Node returns the command node.

@@ -12,7 +12,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/consistency/peernet"
-	"rollcall/internal/textfile"
+	"rollcall/internal/text/textfile"
 )
 
 // Secret returns the command secret.

@@ -15,7 +15,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/internal/durable"
+	"rollcall/internal/system/durable"
 	"rollcall/server"
 )
 

@@ -14,7 +14,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/profile"
-	"rollcall/internal/textfile"
+	"rollcall/internal/text/textfile"
 	"rollcall/naming"
 )
 

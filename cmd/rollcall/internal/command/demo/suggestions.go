@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"rollcall/internal/hint"
+	"rollcall/internal/text/hint"
 )
 
 // scriptName is the file in the demo's directory that runs the command line against the demo's cluster.

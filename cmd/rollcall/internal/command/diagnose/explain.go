@@ -15,7 +15,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/internal/selection"
+	"rollcall/internal/text/selection"
 )
 
 // maxChains is the number of instances up to which the table shows the steps of each.

@@ -11,7 +11,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/internal/printable"
+	"rollcall/internal/text/printable"
 	"rollcall/naming"
 )
 

@@ -16,7 +16,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/settings"
 	"rollcall/consistency/peernet"
-	"rollcall/internal/textfile"
+	"rollcall/internal/text/textfile"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/clitest"
-	"rollcall/internal/copies"
+	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 )
 

@@ -16,8 +16,8 @@ import (
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/selector"
-	"rollcall/internal/copies"
-	"rollcall/internal/selection"
+	"rollcall/internal/protocol/copies"
+	"rollcall/internal/text/selection"
 	"rollcall/naming"
 )
 

@@ -14,7 +14,7 @@ import (
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/selector"
-	"rollcall/internal/address"
+	"rollcall/internal/text/address"
 	"rollcall/naming"
 )
 

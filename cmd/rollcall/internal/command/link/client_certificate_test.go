@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"rollcall/cmd/rollcall/internal/clitest"
-	"rollcall/internal/certtest"
+	"rollcall/internal/testing/certtest"
 	"rollcall/server"
 )
 

@@ -10,9 +10,9 @@ import (
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/move/link"
-	"rollcall/internal/address"
-	"rollcall/internal/copies"
-	"rollcall/internal/nacos"
+	"rollcall/internal/protocol/copies"
+	"rollcall/internal/protocol/nacos"
+	"rollcall/internal/text/address"
 )
 
 // remaining lists the applications that are connected to Nacos, in any namespace.

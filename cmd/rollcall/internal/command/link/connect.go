@@ -13,8 +13,8 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/move/link"
-	"rollcall/internal/address"
-	"rollcall/internal/nacos"
+	"rollcall/internal/protocol/nacos"
+	"rollcall/internal/text/address"
 	"rollcall/server/access"
 )
 

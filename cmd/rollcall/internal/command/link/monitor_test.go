@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"rollcall/cmd/rollcall/internal/move/link"
-	"rollcall/internal/metricstest"
+	"rollcall/internal/testing/metricstest"
 )
 
 var update = flag.Bool("update", false, "rewrite the generated files")

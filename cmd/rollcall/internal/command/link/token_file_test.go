@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/cmd/rollcall/internal/clitest"
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 	"rollcall/naming"
 	"rollcall/server"
 	"rollcall/server/access"

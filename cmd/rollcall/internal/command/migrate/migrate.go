@@ -14,7 +14,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/move/migrate"
 	"rollcall/cmd/rollcall/internal/move/nacosimport"
-	"rollcall/internal/hint"
+	"rollcall/internal/text/hint"
 )
 
 const help = `Copy all stored data from a running Nacos server, or back to it: namespaces, users and roles,

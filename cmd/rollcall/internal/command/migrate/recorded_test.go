@@ -7,7 +7,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/clitest"
-	"rollcall/internal/nacos/nacostest"
+	"rollcall/internal/protocol/nacos/nacostest"
 )
 
 func TestRecorded_Migrate(t *testing.T) {

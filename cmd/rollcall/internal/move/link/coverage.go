@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"rollcall/cmd/rollcall/internal/pause"
-	"rollcall/internal/copies"
+	"rollcall/internal/protocol/copies"
 )
 
 // cover exchanges the coverage of a shard with the other links at a Rollcall side, until ctx ends.

@@ -13,7 +13,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/move/link"
-	"rollcall/internal/copies"
+	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )

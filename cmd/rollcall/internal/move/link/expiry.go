@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"rollcall/cmd/rollcall/internal/pause"
-	"rollcall/internal/traffic"
+	"rollcall/internal/protocol/traffic"
 	"rollcall/naming"
 )
 

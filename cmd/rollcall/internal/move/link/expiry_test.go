@@ -10,7 +10,7 @@ import (
 
 	"rollcall/client"
 	"rollcall/client/clienttest"
-	"rollcall/internal/copies"
+	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 )
 

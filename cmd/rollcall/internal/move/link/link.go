@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"rollcall/cmd/rollcall/internal/pause"
-	"rollcall/internal/nacos"
 	"rollcall/internal/problem"
+	"rollcall/internal/protocol/nacos"
 	"rollcall/naming"
 )
 

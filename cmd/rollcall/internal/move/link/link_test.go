@@ -19,8 +19,8 @@ import (
 	"rollcall/client"
 	"rollcall/client/clienttest"
 	"rollcall/cmd/rollcall/internal/move/link"
-	"rollcall/internal/copies"
 	"rollcall/internal/problem/problemtest"
+	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )

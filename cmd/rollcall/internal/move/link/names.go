@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"rollcall/client"
-	"rollcall/internal/nacos"
+	"rollcall/internal/protocol/nacos"
 )
 
 // catalog returns a client that reads the names of services and namespaces from the connection's current server.

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"sync"
 
-	"rollcall/internal/copies"
-	"rollcall/internal/nacos"
 	"rollcall/internal/problem"
+	"rollcall/internal/protocol/copies"
+	"rollcall/internal/protocol/nacos"
 	"rollcall/naming"
 )
 

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"rollcall/client"
-	"rollcall/internal/clienthook"
-	"rollcall/internal/copies"
+	"rollcall/internal/protocol/clienthook"
+	"rollcall/internal/protocol/copies"
 )
 
 // Registry says how to reach one side.

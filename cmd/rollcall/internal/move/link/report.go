@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/message"
 	"rollcall/internal/problem"
+	"rollcall/internal/problem/message"
 	"rollcall/internal/problem/problemapi"
 )
 

@@ -11,9 +11,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/copies"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemapi"
+	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 )
 

@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"rollcall/api"
-	"rollcall/internal/copies"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemapi"
+	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"rollcall/client"
-	"rollcall/internal/printable"
 	"rollcall/internal/problem"
+	"rollcall/internal/text/printable"
 )
 
 // Status is the state of a link. Its arrays are indexed by [Side].

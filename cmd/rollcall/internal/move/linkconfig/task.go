@@ -14,7 +14,7 @@ import (
 	"rollcall/cmd/rollcall/internal/move/nacosimport"
 	"rollcall/cmd/rollcall/internal/pause"
 	"rollcall/internal/problem"
-	"rollcall/internal/quirks"
+	"rollcall/internal/protocol/quirks"
 	"rollcall/naming"
 )
 

@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"rollcall/api"
-	"rollcall/internal/hint"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"rollcall/internal/nacos"
+	"rollcall/internal/protocol/nacos"
 	"rollcall/naming"
 )
 

@@ -12,8 +12,8 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/move/nacosimport"
-	"rollcall/internal/hint"
-	"rollcall/internal/quirks"
+	"rollcall/internal/protocol/quirks"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
 

@@ -8,9 +8,9 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/move/nacosimport"
-	"rollcall/internal/hint"
-	"rollcall/internal/nacos"
-	"rollcall/internal/quirks"
+	"rollcall/internal/protocol/nacos"
+	"rollcall/internal/protocol/quirks"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
 

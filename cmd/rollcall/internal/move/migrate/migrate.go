@@ -14,7 +14,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/pause"
 	"rollcall/consistency"
-	"rollcall/internal/nacos"
+	"rollcall/internal/protocol/nacos"
 )
 
 const (

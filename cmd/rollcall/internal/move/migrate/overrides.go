@@ -8,8 +8,8 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/internal/hint"
-	"rollcall/internal/traffic"
+	"rollcall/internal/protocol/traffic"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"rollcall/client"
-	"rollcall/internal/nacos"
+	"rollcall/internal/protocol/nacos"
 	"rollcall/naming"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
-	"rollcall/internal/hint"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
 

@@ -11,7 +11,7 @@ import (
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/cmd/rollcall/internal/move/migrate"
-	"rollcall/internal/providertest"
+	"rollcall/internal/testing/providertest"
 )
 
 func TestImportUsers_UsersOfLDAP_AreReplacedByBindings(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/hint"
+	"rollcall/internal/text/hint"
 )
 
 // The kinds of items in the baseline of the accounts. They are stored, and so must not change.

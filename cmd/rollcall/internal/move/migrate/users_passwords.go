@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/hint"
+	"rollcall/internal/text/hint"
 	"rollcall/server/access"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
-	"rollcall/internal/nacos"
+	"rollcall/internal/protocol/nacos"
 	"rollcall/naming"
 )
 

@@ -16,10 +16,10 @@ import (
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/pause"
-	"rollcall/internal/address"
-	"rollcall/internal/hint"
 	"rollcall/internal/problem"
-	"rollcall/internal/quirks"
+	"rollcall/internal/protocol/quirks"
+	"rollcall/internal/text/address"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 )

@@ -11,7 +11,7 @@ import (
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/problem"
-	"rollcall/internal/quirks"
+	"rollcall/internal/protocol/quirks"
 	"rollcall/naming"
 )
 

@@ -19,7 +19,7 @@ const read = (path: string) => readFileSync(root + path, 'utf8')
 const all = (text: string, pattern: RegExp) => [...new Set([...text.matchAll(pattern)].map((match) => match[1] ?? ''))].sort()
 const joinLiterals = (source: string) => source.replace(/" ?\+\s+"/g, '')
 
-const catalogSource = joinLiterals(read('internal/message/catalog.go'))
+const catalogSource = joinLiterals(read('internal/problem/message/catalog.go'))
 const recovery = /const recovery = "(.*)"/.exec(catalogSource)?.[1]
 const problems: { codes: string[]; templates: Record<string, string> } = JSON.parse(
   execFileSync('go', ['run', './internal/problem/problemtest/templates'], { cwd: root, encoding: 'utf8' }),
@@ -121,7 +121,7 @@ test('each fix can do without its reference', () => {
 })
 
 test('each warning of an import, and each reason for leaving out a file, is translated', () => {
-  const source = joinLiterals([...goFiles('internal/bundle'), ...goFiles('server/internal/config/transfer')].map(read).join('\n'))
+  const source = joinLiterals([...goFiles('internal/config/bundle'), ...goFiles('server/internal/config/transfer')].map(read).join('\n'))
   const texts = all(source, /(?:(?:Warnings|Guesses), fmt\.Sprintf\(|Guesses, |\.unfit = |return key\{\}, )"([^"]+)"/g)
   assert.ok(texts.length > 10)
   for (const text of texts) assert.ok(!phrase(text.replace(/%[dqs]/g, '1')).includes(quoteMark), text)

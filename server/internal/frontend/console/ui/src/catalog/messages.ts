@@ -8,7 +8,7 @@ const recovery = '手册《备份与恢复》的“多数派丢失后的恢复�
 const failures = '手册《故障与恢复》（`docs/operate/failures.md`）'
 const lostData = '手册《故障与恢复》的“数据丢失”一节（`docs/operate/failures.md#lost-data`）'
 
-/** The Chinese templates of the codes in internal/message/catalog.go, in their order. chinese.ts has the formats. */
+/** The Chinese templates of the codes in internal/problem/message/catalog.go, in their order. chinese.ts has the formats. */
 export const templates: Record<string, string> = {
   ...clients,
   ...link,

@@ -7,7 +7,7 @@ export const [codeMark, quoteMark] = ['\uE000', '\uE001']
 export const quoted = (text: string) => quoteMark + text + quoteMark
 
 /**
- * Fills a template in the syntax of the Go package internal/message. Commands and flags stand between backticks.
+ * Fills a template in the syntax of the Go package internal/problem/message. Commands and flags stand between backticks.
  * textOf returns the text of a placeholder; nothing if it has no value.
  */
 export function fill(template: string, textOf: (name: string, format: string) => string | undefined): string {

@@ -1,0 +1,164 @@
+// Package selection reads the texts that select instances: addresses and metadata selectors. The command
+// line and the server share it, so that both refuse the same input with the same sentence.
+package selection
+
+import (
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"rollcall/api"
+	"rollcall/internal/text/entries"
+	"rollcall/naming"
+)
+
+// AnyPort is the port of an [Address] that names a whole host.
+const AnyPort = -1
+
+const withPort = "be IP:PORT, such as 10.0.0.7:8080 or [fd00::7]:8080"
+
+// Address is a host with or without a port.
+type Address struct {
+	IP   string // without brackets
+	Port int
+}
+
+// ParseAddress reads ip:port or ip. An IPv6 address with a port needs brackets.
+func ParseAddress(text string) (Address, error) {
+	a := Address{naming.WithoutBrackets(text), AnyPort}
+	if naming.CheckIP(text) == nil {
+		return a, nil
+	}
+	host, port, err := net.SplitHostPort(text)
+	if err != nil || strings.Contains(text, "/") {
+		return a, invalid("address", text, withPort)
+	}
+	if a.Port, err = naming.ParsePort(port); err != nil {
+		return a, err
+	}
+	a.IP = host
+	return a, naming.CheckIP(host)
+}
+
+// ParseInstance is [ParseAddress] for an address that needs a port.
+func ParseInstance(text string) (Address, error) {
+	a, err := ParseAddress(text)
+	if err == nil && a.Port == AnyPort {
+		err = invalid("address", text, withPort)
+	}
+	return a, err
+}
+
+// String returns the text that [ParseAddress] reads.
+func (a Address) String() string {
+	if a.Port == AnyPort {
+		return a.IP
+	}
+	return net.JoinHostPort(naming.WithoutBrackets(a.IP), strconv.Itoa(a.Port))
+}
+
+// Matches reports whether an instance is at the address, in any spelling.
+func (a Address) Matches(ip string, port int) bool {
+	return (a.Port == AnyPort || a.Port == port) && naming.SameHost(a.IP, ip)
+}
+
+// requirement is one part of a selector.
+type requirement struct {
+	key, value      string
+	compare, negate bool // without compare the key must exist
+}
+
+func parseRequirement(text string) (r requirement, err error) {
+	r.key, r.value, r.compare = strings.Cut(text, "=")
+	if r.compare {
+		if r.key, r.negate = strings.CutSuffix(r.key, "!"); !r.negate {
+			r.value = strings.TrimPrefix(r.value, "=")
+		}
+	} else {
+		r.key, r.negate = strings.CutPrefix(r.key, "!")
+	}
+	r.key, r.value = strings.TrimSpace(r.key), strings.TrimSpace(r.value)
+	if r.key == "" || r.key[0] == '!' || !r.compare && strings.ContainsAny(r.key, " ()<>") {
+		return r, invalid("selector", text, "be key=value, key!=value, key or !key, several with commas")
+	}
+	// A value that must be equal may be Chinese text. Elsewhere the comma is meant as a separator, and would select too much.
+	if _, rest, found := strings.Cut(text, "\uff0c"); found && (r.negate || !r.compare || strings.Contains(rest, "=")) {
+		return r, invalid("selector", text, "have ASCII commas between its parts, not full-width ones (U+FF0C)")
+	}
+	return r, nil
+}
+
+func (r requirement) matches(metadata map[string]string) bool {
+	value, ok := metadata[r.key]
+	return (ok && (!r.compare || value == r.value)) != r.negate
+}
+
+// Filter is a parsed [api.InstanceFilter]. The zero value passes all instances.
+type Filter struct {
+	Addresses []Address
+
+	clusters []string
+	state    string
+	selector []requirement
+}
+
+// Parse reads a filter, except for its service. The error is a [*naming.InvalidError].
+func Parse(q api.InstanceFilter) (f Filter, err error) {
+	if f.state = q.State; f.state != "" && !slices.Contains(api.InstanceStates(), f.state) {
+		return f, invalid("state", f.state, "be one of "+strings.Join(api.InstanceStates(), ", "))
+	}
+	if f.Addresses, err = parseList("address", q.Address, ParseAddress); err != nil {
+		return f, err
+	}
+	if f.selector, err = parseList("selector", q.Selector, parseRequirement); err != nil {
+		return f, err
+	}
+	f.clusters, err = parseList("cluster", q.Cluster, func(name string) (string, error) {
+		if name == "" {
+			return "", invalid("cluster", q.Cluster, "be the name of a cluster, or several with commas")
+		}
+		return name, naming.CheckClusters(name)
+	})
+	return f, err
+}
+
+func parseList[T any](field, text string, parse func(string) (T, error)) (out []T, err error) {
+	if text == "" {
+		return nil, nil
+	}
+	if strings.Count(text, ",") >= entries.Free {
+		return nil, invalid(field, text, fmt.Sprintf("have at most %d entries", entries.Free))
+	}
+	for part := range strings.SplitSeq(text, ",") {
+		value, err := parse(strings.TrimSpace(part))
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, value)
+	}
+	return out, nil
+}
+
+// Matches reports whether an instance passes the filter.
+func (f Filter) Matches(i *api.Instance) bool {
+	return (f.Addresses == nil || slices.ContainsFunc(f.Addresses, func(a Address) bool { return a.Matches(i.IP, i.Port) })) &&
+		(f.clusters == nil || slices.Contains(f.clusters, i.Cluster)) &&
+		(f.state == "" || f.state == i.State || f.state == "overridden" && i.Override != nil) &&
+		!slices.ContainsFunc(f.selector, func(r requirement) bool { return !r.matches(i.Metadata) })
+}
+
+// Unmatched returns an address of the filter at which none of the instances is.
+func (f Filter) Unmatched(instances []api.Instance) (Address, bool) {
+	for _, a := range f.Addresses {
+		if !slices.ContainsFunc(instances, func(i api.Instance) bool { return a.Matches(i.IP, i.Port) }) {
+			return a, true
+		}
+	}
+	return Address{}, false
+}
+
+func invalid(field, value, must string) error {
+	return &naming.InvalidError{Fault: naming.FaultValue, Field: field, Text: fmt.Sprintf("%s is %q: it must %s", field, naming.Clip(value), must)}
+}
