@@ -61,7 +61,7 @@ func BenchmarkLargeRegistry(b *testing.B) {
 	measure("save", func() { require.NoError(b, t.save()) })
 	measure("idle", func() {
 		t.round(b.Context())
-		t.Troubles()
+		t.Incidents()
 		t.Reports()
 	})
 	// This is all that the matching of a publication reads from the store, and only if clients use HTTP.

@@ -154,7 +154,7 @@ func (a *application) crashLoop() {
 // outcome counts the histories of one kind by the worst thing that was reported.
 type outcome struct{ warnings, notices, nothing int }
 
-// check runs the histories of some seeds at the same time, and looks at the troubles as often as a node does.
+// check runs the histories of some seeds at the same time, and looks at the incidents as often as a node does.
 func check(t *testing.T, seeds int, orderly float64, fault func(*application)) (o outcome) {
 	t.Helper()
 	run(t, func(_ *testing.T, f *fixture) {
@@ -185,7 +185,7 @@ func check(t *testing.T, seeds int, orderly float64, fault func(*application)) (
 				running = false
 			case <-time.After(10 * time.Second):
 			}
-			for _, found := range n1.Troubles() {
+			for _, found := range n1.Incidents() {
 				warned[found.Service] = warned[found.Service] || found.Certain || found.Code == api.ProblemInstancesRestarting
 			}
 		}

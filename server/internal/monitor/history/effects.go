@@ -38,7 +38,9 @@ func (s *service) effectOf(p *publication, k naming.ServiceKey, now time.Time) (
 	for instance, all := range s.byInstance() {
 		last := all[len(all)-1]
 		emptied := last.Remaining == 0 && s.isDown()
-		failed := last.isLooping(now) || last.Open && (last.isCrash() || emptied)
+		unplanned := last.isCrash() || emptied
+		missing := last.Open && unplanned
+		failed := missing || last.isLooping(now)
 		n := slices.IndexFunc(all, func(d *departure) bool { return p.precedes(d.At) })
 		switch {
 		case n >= 0 && p.justPrecedes(all[n]) && p.Sent[k].of(instance) > Unsure:
@@ -67,7 +69,8 @@ func (s *service) restartsAgain(departures []*departure, now time.Time) bool {
 			break
 		}
 		applies := slices.ContainsFunc(s.received, func(p *publication) bool { return p.Time.After(previous.At) && p.precedes(d.At) })
-		if !applies && (d.isCrash() || d.Remaining > 0) {
+		endsJob := !d.isCrash() && d.Remaining <= 0
+		if !applies && !endsJob {
 			return now.Sub(departures[len(departures)-1].At) < restartQuiet
 		}
 	}
@@ -103,7 +106,8 @@ func (e *effect) isLoss(inTraffic int, now time.Time) bool {
 	remaining = max(remaining, inTraffic)
 	lost := summarize(e.left)
 	halfCrashed := !lost.Orderly && lost.Count >= max(remaining, 2)
-	return (lost.Count > remaining || halfCrashed) && now.Sub(lost.Since) >= lossDelay
+	isLarge := lost.Count > remaining || halfCrashed
+	return isLarge && now.Sub(lost.Since) >= lossDelay
 }
 
 // isStrong reports whether the effect justifies an undo. Most failed instances must have crashed just after the
@@ -172,7 +176,8 @@ func (t *Tracker) ChangedBefore(k naming.ServiceKey, visible func(naming.Service
 		}
 		survivors, _ := t.spreadLocked(p)
 		for _, other := range survivors {
-			if other != k && t.all[other].Timeline.InTraffic > 0 && (visible == nil || visible(other)) {
+			isVisible := visible == nil || visible(other)
+			if isVisible && other != k && t.all[other].Timeline.InTraffic > 0 {
 				c.HealthyServices++
 			}
 		}
@@ -204,12 +209,12 @@ func (t *Tracker) CrashedWith(v Version, by time.Time) bool {
 	return false
 }
 
-func (p *publication) describe(r *receipts, failed map[naming.InstanceKey]*departure, present []*naming.Instance) api.PrecedingChange {
+func (p *publication) describe(r *audience, failed map[naming.InstanceKey]*departure, present []*naming.Instance) api.PrecedingChange {
 	c := api.PrecedingChange{
 		ConfigName: api.ConfigNameOf(p.Version.Config), Version: p.Version.Number, Release: p.Release, Removed: p.Removed,
 		Author: p.Author, Time: p.Time, LeadMs: Window.Milliseconds(),
 	}
-	count := func(reach *api.Reach, how Receipt) {
+	count := func(reach *api.Reach, how Evidence) {
 		reach.Instances++
 		if how > Unsure {
 			reach.Sent++

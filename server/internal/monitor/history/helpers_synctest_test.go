@@ -161,7 +161,7 @@ func send(t *Tracker, number int64, ports ...int) Version {
 	return v
 }
 
-func receive(t *Tracker, v Version, k naming.ServiceKey, port int, how Receipt) {
+func receive(t *Tracker, v Version, k naming.ServiceKey, port int, how Evidence) {
 	t.Received(v, 1, Recipients{k: {at(port).Key(): how}})
 }
 
@@ -170,9 +170,9 @@ func pass(d time.Duration) {
 	synctest.Wait()
 }
 
-// troubles returns the troubles of a tracker in a few words each.
-func troubles(t *Tracker) (out []string) {
-	for _, found := range t.Troubles() {
+// incidents returns the incidents of a tracker in a few words each.
+func incidents(t *Tracker) (out []string) {
+	for _, found := range t.Incidents() {
 		text := fmt.Sprintf("%s %d of %d", found.Code, found.Count, found.InTraffic)
 		if found.Code == api.ProblemInstancesLost && !found.Certain {
 			text += ", doubtful"

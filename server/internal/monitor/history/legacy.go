@@ -8,8 +8,8 @@ import (
 	"rollcall/naming"
 )
 
-// legacyEnds has the crashes of a service in a history of release 0.5.0.
-type legacyEnds struct {
+// legacyCrashes has the crashes of a service in a history of release 0.5.0.
+type legacyCrashes struct {
 	Recent    habit
 	Addresses map[naming.InstanceKey]*struct {
 		Last, Restarting, Arrived time.Time

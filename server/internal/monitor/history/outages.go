@@ -37,12 +37,12 @@ type Outage struct {
 
 // Report is what one node knows of a service that has no instance in traffic there.
 type Report struct {
-	Loss    downtime
-	Stored  bool
-	Cause   string       // only between a node and one of release 0.4.0 or older
-	Message *api.Message // of the cause; nil from an older node
-	Callers []uint64     // hashes, because a client over HTTP calls several nodes
-	Awaited bool         // the service had callers before this node started, and they may still return
+	Downtime downtime `json:"Loss"`
+	Stored   bool
+	Cause    string       // only between a node and one of release 0.4.0 or older
+	Message  *api.Message // of the cause; nil from an older node
+	Callers  []uint64     // hashes, because a client over HTTP calls several nodes
+	Awaited  bool         // the service had callers before this node started, and they may still return
 }
 
 // outageQuestion asks a node for the reports that have callers or are stored.
@@ -56,7 +56,7 @@ func (t *Tracker) Reports() []Report { return t.reports(outageQuestion{}) }
 func (t *Tracker) reports(q outageQuestion) (out []Report) {
 	current, records := t.downtimes(q.All)
 	for k, d := range current {
-		r := Report{Loss: d}
+		r := Report{Downtime: d}
 		if _, r.Stored = records[k]; r.Stored {
 			r.Awaited = d.Since.Before(t.started) && time.Since(t.started) < reconnectTime
 		}
@@ -146,7 +146,7 @@ func flatten(answers []fanout.Answer[[]Report]) (all []Report) {
 func (r Report) compare(o Report) int {
 	switch {
 	case r.Stored == o.Stored:
-		return r.Loss.Since.Compare(o.Loss.Since)
+		return r.Downtime.Since.Compare(o.Downtime.Since)
 	case r.Stored:
 		return -1
 	}
@@ -157,21 +157,23 @@ func (r Report) compare(o Report) int {
 func Merge(reports []Report) (out []Outage) {
 	byService := make(map[naming.ServiceKey][]Report)
 	for _, r := range reports {
-		byService[r.Loss.Service] = append(byService[r.Loss.Service], r)
+		byService[r.Downtime.Service] = append(byService[r.Downtime.Service], r)
 	}
 	for k, all := range byService {
 		var callers []uint64
 		var dismissed, awaited bool
 		for _, r := range all {
-			callers, dismissed, awaited = append(callers, r.Callers...), dismissed || r.Loss.Dismissed, awaited || r.Awaited
+			callers, dismissed, awaited = append(callers, r.Callers...), dismissed || r.Downtime.Dismissed, awaited || r.Awaited
 		}
 		slices.Sort(callers)
-		if first := slices.MinFunc(all, Report.compare); !dismissed && (len(callers) > 0 || awaited) {
+		isNeeded := len(callers) > 0 || awaited
+		if isNeeded && !dismissed {
+			first := slices.MinFunc(all, Report.compare)
 			why := first.Message
 			if why == nil {
 				why = message.Plain(first.Cause)
 			}
-			out = append(out, Outage{k, first.Loss.Since.UTC(), why, len(slices.Compact(callers))})
+			out = append(out, Outage{k, first.Downtime.Since.UTC(), why, len(slices.Compact(callers))})
 		}
 	}
 	slices.SortFunc(out, func(a, b Outage) int { return cmp.Or(cmp.Compare(b.Callers, a.Callers), a.Service.Compare(b.Service)) })

@@ -11,12 +11,12 @@ import (
 	"rollcall/naming"
 )
 
-// Window is how long after a publication its recipients are noted, and their ends count as following it.
+// Window is how long after a publication its recipients are noted, and their departures count as following it.
 const Window = 15 * time.Minute
 
 const (
 	maxPublications = 10_000
-	maxReceipts     = 200_000 // in all publications; about 5 MB
+	maxRecipients   = 200_000 // in all publications; about 5 MB
 )
 
 // Version is one version of a configuration.
@@ -25,15 +25,15 @@ type Version struct {
 	Number int64
 }
 
-// Receipt says how well it is known that an instance was sent a version. Better knowledge has a higher value.
-type Receipt uint8
+// Evidence says how well it is known that an instance was sent a version. Better knowledge has a higher value.
+type Evidence uint8
 
-// The receipts. Zero means that nothing suggests that the instance got the version.
+// The degrees of evidence. Zero means that nothing suggests that the instance got the version.
 const (
-	Unsure       Receipt = iota + 1 // some process at its address got it
-	ByAddress                       // the only process at its address got it
-	ByEnd                           // a connection with its address got it, and has ended with it
-	ByConnection                    // the connection that has registered it got it
+	Unsure       Evidence = iota + 1 // some process at its address got it
+	ByAddress                        // the only process at its address got it
+	ByEnd                            // a connection with its address got it, and has ended with it
+	ByConnection                     // the connection that has registered it got it
 )
 
 // publication is a recent version with its recipients. Its exported fields are saved.
@@ -44,16 +44,16 @@ type publication struct {
 	Release string
 	Removed bool
 	Readers int // the most running clients that were known to have read it
-	Sent    map[naming.ServiceKey]*receipts
+	Sent    map[naming.ServiceKey]*audience
 }
 
-// receipts are the recipients of a publication in one service.
-type receipts struct {
-	Instances map[uint64]Receipt // by hashOf
-	Certain   bool               // one of them is better than Unsure
+// audience has the recipients of a publication in one service.
+type audience struct {
+	Instances map[uint64]Evidence // by hashOf
+	Certain   bool                // one of them is better than Unsure
 }
 
-func (r *receipts) of(k naming.InstanceKey) Receipt { return r.Instances[hashOf(k)] }
+func (r *audience) of(k naming.InstanceKey) Evidence { return r.Instances[hashOf(k)] }
 
 func hashOf(k naming.InstanceKey) uint64 {
 	h := fnv.New64a()
@@ -129,34 +129,36 @@ func (s *service) mayBeFailing() bool {
 	return open > 0 && open >= s.Timeline.InTraffic
 }
 
-// Recipients has the instances that were sent a version. The receipt 0 refutes an earlier match by address.
-type Recipients map[naming.ServiceKey]map[naming.InstanceKey]Receipt
+// Recipients has the instances that were sent a version. The value 0 refutes an earlier match by address.
+type Recipients map[naming.ServiceKey]map[naming.InstanceKey]Evidence
 
-// Received records the recipients of a recent version, and the number of its readers. It keeps the better of two receipts.
+// Received records the recipients of a recent version, and the number of its readers. It keeps the better evidence.
 func (t *Tracker) Received(v Version, readers int, recipients Recipients) {
 	t.lockCurrent()
 	defer t.mu.Unlock()
 	p := t.publications[v]
-	if p == nil || t.receipts >= maxReceipts {
+	if p == nil || t.recipients >= maxRecipients {
 		return
 	}
 	p.Readers = max(p.Readers, readers)
 	if p.Sent == nil {
-		p.Sent = make(map[naming.ServiceKey]*receipts)
+		p.Sent = make(map[naming.ServiceKey]*audience)
 	}
 	for k, instances := range recipients {
 		if p.Sent[k] == nil {
-			p.Sent[k] = &receipts{Instances: make(map[uint64]Receipt)}
+			p.Sent[k] = &audience{Instances: make(map[uint64]Evidence)}
 		}
 		r := p.Sent[k]
-		t.receipts -= len(r.Instances)
+		t.recipients -= len(r.Instances)
 		for instance, how := range instances {
-			if before := r.of(instance); how > before || how == 0 && before <= ByAddress {
+			before := r.of(instance)
+			refutes := how == 0 && before <= ByAddress
+			if refutes || how > before {
 				r.Instances[hashOf(instance)] = how
 			}
 		}
-		t.receipts += len(r.Instances)
-		certain := slices.ContainsFunc(slices.Collect(maps.Values(r.Instances)), func(how Receipt) bool { return how > Unsure })
+		t.recipients += len(r.Instances)
+		certain := slices.ContainsFunc(slices.Collect(maps.Values(r.Instances)), func(how Evidence) bool { return how > Unsure })
 		if certain != r.Certain {
 			r.Certain = certain
 			t.touchLocked(k).setReceived(p, certain)
@@ -192,7 +194,9 @@ func (t *Tracker) expirePublicationsLocked(now time.Time) {
 	for v, p := range t.publications {
 		needed := now.Sub(p.Time) < Window
 		for k, r := range p.Sent {
-			needed = needed || r.Certain && t.departed[k].departedAfter(p)
+			if !needed && r.Certain {
+				needed = t.departed[k].departedAfter(p)
+			}
 		}
 		if !needed {
 			t.forgetLocked(v)
@@ -203,7 +207,7 @@ func (t *Tracker) expirePublicationsLocked(now time.Time) {
 func (t *Tracker) forgetLocked(v Version) {
 	if p := t.publications[v]; p != nil {
 		for k, r := range p.Sent {
-			t.receipts -= len(r.Instances)
+			t.recipients -= len(r.Instances)
 			if s := t.all[k]; s != nil {
 				s.forget(p)
 			}

@@ -104,7 +104,7 @@ func (t *Tracker) sweep(ctx context.Context) error {
 	answers, missing := t.askOutages.AskAll(ctx, fanout.Timeout, outageQuestion{})
 	callers := make(map[naming.ServiceKey]int)
 	for _, r := range flatten(answers) {
-		callers[r.Loss.Service] += len(r.Callers)
+		callers[r.Downtime.Service] += len(r.Callers)
 	}
 	before := t.uncalled
 	t.swept, t.uncalled = now, make(map[naming.ServiceKey]time.Time)
@@ -115,10 +115,14 @@ func (t *Tracker) sweep(ctx context.Context) error {
 		if !uncalled {
 			since = now
 		}
-		if uncalled = n == 0 && len(missing) == 0; uncalled {
+		uncalled = n == 0 && len(missing) == 0
+		if uncalled {
 			t.uncalled[k] = since
 		}
-		if s, _ := t.router.Service(k); !reported && len(inTraffic(&s)) > 0 || uncalled && now.Sub(since) >= retention {
+		s, _ := t.router.Service(k)
+		recovered := !reported && len(inTraffic(&s)) > 0
+		retired := uncalled && now.Sub(since) >= retention
+		if recovered || retired {
 			ended = append(ended, r)
 		}
 	}
@@ -138,7 +142,7 @@ func (t *Tracker) remove(ctx context.Context, records []record) error {
 	return nil
 }
 
-// Dismiss makes all nodes forget the departures of a service, and reports whether one had a trouble with it.
+// Dismiss makes all nodes forget the departures of a service, and reports whether one had an incident with it.
 // A node that does not answer keeps reporting its own.
 func (t *Tracker) Dismiss(ctx context.Context, k naming.ServiceKey) bool {
 	answers, _ := t.askDismiss.AskAll(ctx, fanout.Timeout, k)
@@ -151,11 +155,11 @@ func (t *Tracker) DismissOutage(ctx context.Context, k naming.ServiceKey) error 
 		return err
 	}
 	answers, _ := t.askOutages.AskAll(ctx, fanout.Timeout, outageQuestion{All: true})
-	reports := slices.DeleteFunc(flatten(answers), func(r Report) bool { return r.Loss.Service != k })
+	reports := slices.DeleteFunc(flatten(answers), func(r Report) bool { return r.Downtime.Service != k })
 	if len(reports) == 0 {
 		return ErrNoOutage
 	}
-	l := slices.MinFunc(reports, Report.compare).Loss
+	l := slices.MinFunc(reports, Report.compare).Downtime
 	l.Dismissed = true
 	value, err := json.Marshal(l)
 	if err != nil {

@@ -24,7 +24,7 @@ type service struct {
 	Arrived    time.Time // when an instance with a new address last arrived
 	Emptied    time.Time // since when it has had no instance in traffic; zero: it has one
 	Removal    string    // the cause of the removal of its last instance; empty: that is no outage
-	Ends       *legacyEnds
+	Ends       *legacyCrashes // only in a history of release 0.5.0
 
 	received []*publication                   // that are known to have reached an instance
 	gone     bool                             // it has no instances
@@ -36,7 +36,10 @@ type service struct {
 }
 
 // isDown reports whether the service has had instances, and has none in traffic.
-func (s *service) isDown() bool { return !s.Emptied.IsZero() && (!s.gone || s.Removal != "") }
+func (s *service) isDown() bool {
+isUnused := s.gone && s.Removal == ""
+return !s.Emptied.IsZero() && !isUnused
+}
 
 // touchLocked returns a service, and has it counted again.
 func (t *Tracker) touchLocked(k naming.ServiceKey) *service {

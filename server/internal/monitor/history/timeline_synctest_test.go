@@ -98,7 +98,7 @@ func incident(f *fixture, tracker *Tracker) {
 
 func requireIncident(t *testing.T, tracker *Tracker) {
 	t.Helper()
-	require.Equal(t, []string{"instances-lost 3 of 1"}, troubles(tracker))
+	require.Equal(t, []string{"instances-lost 3 of 1"}, incidents(tracker))
 	require.Len(t, tracker.ChangedBefore(orders(), nil), 1)
 	require.Len(t, tracker.Timeline(orders(), api.PeriodHour, nil).Marks, 1)
 }
@@ -129,7 +129,7 @@ func TestTracker_WithoutAnOlderPeer_ReadsItsFileAndShowsTheGap(t *testing.T) {
 
 		f.stop("n1", n1)
 		f.register(1, 2)
-		require.Empty(t, troubles(f.start("n1")), "the instances have returned meanwhile")
+		require.Empty(t, incidents(f.start("n1")), "the instances have returned meanwhile")
 	})
 }
 
@@ -145,7 +145,7 @@ func TestTracker_StartsEmptyWithADamagedFile(t *testing.T) {
 		for _, damaged := range [][]byte{nil, saved[:len(saved)/2], flipped, []byte("\ufeff{}\r\n")} {
 			require.NoError(t, os.WriteFile(path, damaged, 0o600))
 			n1 = f.start("n1")
-			require.Empty(t, troubles(n1))
+			require.Empty(t, incidents(n1))
 			require.Equal(t, []string{"?", "1-1-1"}, lastBuckets(n1, api.PeriodHour, 2))
 			f.stop("n1", n1)
 		}

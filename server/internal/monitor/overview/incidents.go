@@ -12,19 +12,19 @@ import (
 	"rollcall/server/internal/monitor/history"
 )
 
-// troubleProblems returns the services with lost or restarting instances, those with the most first. A loss that may be
+// incidentProblems returns the services with lost or restarting instances, those with the most first. A loss that may be
 // a scale-down is a notice.
-func troubleProblems(shares []fanout.Answer[share], visible func(naming.ServiceKey) bool) (out []finding) {
-	var all []history.Trouble
+func incidentProblems(shares []fanout.Answer[share], visible func(naming.ServiceKey) bool) (out []finding) {
+	var all []history.Incident
 	witnesses := make(map[naming.ServiceKey][]string)
 	for _, s := range shares {
-		all = append(all, s.Value.Troubles...)
-		for _, t := range s.Value.Troubles {
+		all = append(all, s.Value.Incidents...)
+		for _, t := range s.Value.Incidents {
 			witnesses[t.Service] = append(witnesses[t.Service], s.Node)
 		}
 	}
 	evidence := map[bool]int{true: 1}
-	slices.SortStableFunc(all, func(a, b history.Trouble) int {
+	slices.SortStableFunc(all, func(a, b history.Incident) int {
 		return cmp.Or(evidence[b.Certain]-evidence[a.Certain], b.Count-a.Count, a.Service.Compare(b.Service))
 	})
 	type key struct {
@@ -37,7 +37,7 @@ func troubleProblems(shares []fanout.Answer[share], visible func(naming.ServiceK
 			continue
 		}
 		listed[key{t.Code, t.Service}] = true
-		f := ofService(t.Code, t.Service, func() api.Problem { return troubleProblem(t) })
+		f := ofService(t.Code, t.Service, func() api.Problem { return incidentProblem(t) })
 		f.instances, f.witnesses = t.Count, witnesses[t.Service]
 		if t.Code == api.ProblemInstancesLost && !t.Certain {
 			f.severity = api.SeverityNotice
@@ -47,7 +47,7 @@ func troubleProblems(shares []fanout.Answer[share], visible func(naming.ServiceK
 	return out
 }
 
-func troubleProblem(t history.Trouble) api.Problem {
+func incidentProblem(t history.Incident) api.Problem {
 	since, events := t.Since.UTC(), hint.Service("events", t.Service)
 	text := message.New("service.restarting", "count", t.Count, "address", t.Address, "since", since)
 	if t.Orderly {

@@ -19,9 +19,9 @@ func (r *Reporter) Outages() map[naming.ServiceKey]bool { return r.from.History.
 
 // Dismiss ends the problems of a service that lacks instances.
 func (r *Reporter) Dismiss(ctx context.Context, k naming.ServiceKey) error {
-	lackedCopies, troubled := r.from.Links.Dismiss(ctx, k), r.from.History.Dismiss(ctx, k)
+	lackedCopies, failing := r.from.Links.Dismiss(ctx, k), r.from.History.Dismiss(ctx, k)
 	err := r.from.History.DismissOutage(ctx, k)
-	onlyOthers := errors.Is(err, history.ErrNoOutage) && (lackedCopies || troubled)
+	onlyOthers := errors.Is(err, history.ErrNoOutage) && (lackedCopies || failing)
 	if err != nil && !onlyOthers {
 		return err
 	}
@@ -39,7 +39,7 @@ func outageProblems(shares []fanout.Answer[share], visible func(naming.ServiceKe
 	for _, s := range shares {
 		reports = append(reports, s.Value.Outages...)
 		for _, r := range s.Value.Outages {
-			witnesses[r.Loss.Service] = append(witnesses[r.Loss.Service], s.Node)
+			witnesses[r.Downtime.Service] = append(witnesses[r.Downtime.Service], s.Node)
 		}
 	}
 	outages := slices.DeleteFunc(history.Merge(reports), func(o history.Outage) bool { return visible != nil && !visible(o.Service) })

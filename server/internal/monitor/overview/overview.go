@@ -90,8 +90,8 @@ type share struct {
 	Files         []api.Problem // its conditions, if it or the caller runs release 0.4.0
 	TestsRaft     bool          // it can test Raft ports; false up to release 0.4.0
 	Conditions    []problemapi.Condition
-	KeepsHistory  bool // false up to release 0.4.0
-	Troubles      []history.Trouble
+	KeepsHistory  bool               // false up to release 0.4.0
+	Incidents     []history.Incident `json:"Troubles"`
 }
 
 // New returns a reporter, and registers its questions. Call it before the node starts.
@@ -113,7 +113,7 @@ func (r *Reporter) share(_ context.Context, asked shareRequest) (share, error) {
 		Checks: from.Checker.Troubles(), Switches: localSwitches(from.Registry), Outages: from.History.Reports(),
 		Unreached: Unreached(from.Nodes.Nodes()), Conditions: from.Conditions(),
 		Auth: from.Auth, Observes: from.Auth == "observe", TracksOutages: true, TestsRaft: true,
-		KeepsHistory: true, Troubles: from.History.Troubles(),
+		KeepsHistory: true, Incidents: from.History.Incidents(),
 	}
 	if !asked.Conditions {
 		for n, o := range s.Outages {
@@ -172,11 +172,11 @@ func (r *Reporter) gather(ctx context.Context, reader Reader, maxPortAge time.Du
 	gaps := ports.gaps(g.nodes)
 	reasons = append(reasons, markGaps(g.nodes, withoutNodes(gaps, exhausted...))...)
 
-	var troubles []checks.Trouble
+	var failedChecks []checks.Trouble
 	var files []api.Problem
 	for _, s := range shares {
 		files = append(files, s.Value.Files...)
-		troubles = append(troubles, s.Value.Checks...)
+		failedChecks = append(failedChecks, s.Value.Checks...)
 		g.subscriptions += s.Value.Subscriptions
 	}
 	v := verdict.Of(g.nodes, reasons...)
@@ -188,8 +188,8 @@ func (r *Reporter) gather(ctx context.Context, reader Reader, maxPortAge time.Du
 		stoppingSwitches(r.from.Registry.SharedSwitches()), limitProblems(r.nearLimits()), historyProblems(r.from.Configs),
 		r.drainProblems(visible, began), files, switchProblems(shares), unjudgedProblems(shares), notices,
 	))
-	judged = slices.Concat(judged, linkProblems(gone), outageProblems(shares, visible), troubleProblems(shares, visible),
-		r.healthProblems(visible), checkProblems(troubles, visible))
+	judged = slices.Concat(judged, linkProblems(gone), outageProblems(shares, visible), incidentProblems(shares, visible),
+		r.healthProblems(visible), checkProblems(failedChecks, visible))
 	r.weigh(judged) // first, because a muted warning explains no condition
 	conditions := joinConditions(shares, judged, reader)
 	r.weigh(conditions)

@@ -17,7 +17,7 @@ const (
 	// is also long enough for all connections of a frozen process to time out.
 	startup = 30 * time.Second
 	// refuted is the result for a publisher that a reader has outlived.
-	refuted history.Receipt = 0
+	refuted history.Evidence = 0
 	// maxNeighbors is the number of publishers at one address beyond which the address says nothing.
 	maxNeighbors = 64
 )
@@ -53,8 +53,8 @@ func (h *host) countReaders(v history.Version) int {
 
 // match returns the publishers that got a version of some age; 0: it is older than all clients. Unless the survey is
 // complete, an address may have publishers that are not known.
-func (h *host) match(v history.Version, age time.Duration, complete bool) map[*client]history.Receipt {
-	got := make(map[*client]history.Receipt)
+func (h *host) match(v history.Version, age time.Duration, complete bool) map[*client]history.Evidence {
+	got := make(map[*client]history.Evidence)
 	var open, closed []*client
 	for _, r := range h.readers[v] {
 		switch {
@@ -84,10 +84,11 @@ func (h *host) match(v history.Version, age time.Duration, complete bool) map[*c
 		certain := complete && sameServices(candidates) && outnumber(open, r, candidates)
 		for _, p := range candidates {
 			how := history.ByAddress
+			mayBeAnotherProcess := r.Opened < startup || p.Opened > r.Opened+together
 			switch {
 			case outlived(r, p, candidates):
 				how = refuted
-			case !certain, late && (r.Opened < startup || p.Opened > r.Opened+together):
+			case !certain, late && mayBeAnotherProcess:
 				how = history.Unsure
 			}
 			got[p] = max(got[p], how)
@@ -119,7 +120,7 @@ func (h *host) candidates(r *client, age time.Duration) (out []*client) {
 }
 
 // matchEnd returns the publisher that has ended with a reader, and is not taken yet; nil if that is not certain.
-func matchEnd(r *client, candidates []*client, taken map[*client]bool, got map[*client]history.Receipt) *client {
+func matchEnd(r *client, candidates []*client, taken map[*client]bool, got map[*client]history.Evidence) *client {
 	distance := func(p *client) time.Duration { return (p.Closed - r.Closed).Abs() }
 	near := slices.DeleteFunc(candidates, func(p *client) bool { return p.Closed == 0 || distance(p) > together })
 	if !sameServices(near) {

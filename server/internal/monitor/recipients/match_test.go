@@ -43,7 +43,7 @@ func publisher(service string, port int, options ...option) *client {
 func TestMatch_TiesAReaderOnlyToItsOwnProcess(t *testing.T) {
 	t.Parallel()
 	const s, unsure, address, own = time.Second, history.Unsure, history.ByAddress, history.ByConnection
-	type ports = map[int]history.Receipt
+	type ports = map[int]history.Evidence
 	for name, c := range map[string]struct {
 		clients []*client
 		partial bool

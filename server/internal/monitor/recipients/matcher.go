@@ -185,12 +185,12 @@ func (m *Matcher) match(ctx context.Context, addresses []string) map[history.Ver
 	return found
 }
 
-func (r *reach) add(readers int, got map[*client]history.Receipt) {
+func (r *reach) add(readers int, got map[*client]history.Evidence) {
 	r.readers += readers
 	for p, how := range got {
 		for _, i := range p.Instances {
 			if r.recipients[i.Service] == nil {
-				r.recipients[i.Service] = make(map[naming.InstanceKey]history.Receipt)
+				r.recipients[i.Service] = make(map[naming.InstanceKey]history.Evidence)
 			}
 			r.recipients[i.Service][i.Key] = max(r.recipients[i.Service][i.Key], how)
 		}
@@ -234,7 +234,7 @@ func (m *Matcher) survey(ctx context.Context, q surveyQuestion) (map[string]*hos
 func (m *Matcher) Listened(ctx context.Context, svc naming.ServiceKey) (out []api.ServiceConfig, missing []string) {
 	addresses := m.presentAddresses(ctx, maxSample, svc)
 	hosts, failures := m.survey(ctx, surveyQuestion{Addresses: addresses, Listening: true})
-	complete, found := len(m.running(failures)) == 0, make(map[naming.ServiceKey]history.Receipt)
+	complete, found := len(m.running(failures)) == 0, make(map[naming.ServiceKey]history.Evidence)
 	for _, h := range hosts {
 		for v := range h.readers {
 			for p, how := range h.match(v, 0, complete) {

@@ -14,12 +14,12 @@ const lossDelay = time.Minute
 
 // The number of deregistrations after which an application is known to deregister when it stops.
 const (
-	fewEnds  = 3
-	manyEnds = 12 // if some instances have deregistered while the others crashed, as in a scale-down
+	fewDeregistrations  = 3
+	manyDeregistrations = 12 // if some instances have deregistered while the others crashed, as in a scale-down
 )
 
-// Trouble is a service that has lost instances, or has restarting ones. Nodes of different releases exchange it.
-type Trouble struct {
+// Incident is a service that has lost instances, or has restarting ones. Nodes of different releases exchange it.
+type Incident struct {
 	Service   naming.ServiceKey
 	Code      api.ProblemCode
 	Since     time.Time // of the first departure
@@ -30,30 +30,31 @@ type Trouble struct {
 	Address   string // that has been restarting for longest
 }
 
-// Troubles returns the troubles of the services that have callers at this node, in any order. A service without an
+// Incidents returns the incidents of the services that have callers at this node, in any order. A service without an
 // instance in traffic has no loss, but an [Outage].
-func (t *Tracker) Troubles() (out []Trouble) {
+func (t *Tracker) Incidents() (out []Incident) {
 	t.lockCurrent()
 	defer t.mu.Unlock()
 	harmless := make(map[*publication]bool)
 	for k, s := range t.departed {
-		if found := t.troublesLocked(k, s, harmless); len(found) > 0 && t.Called(k) {
+		if found := t.incidentsLocked(k, s, harmless); len(found) > 0 && t.Called(k) {
 			out = append(out, found...)
 		}
 	}
 	return out
 }
 
-// troublesLocked judges one service. harmless keeps the results of mostSurvivedLocked, because thousands of services
+// incidentsLocked judges one service. harmless keeps the results of mostSurvivedLocked, because thousands of services
 // can fail after the same publication.
-func (t *Tracker) troublesLocked(k naming.ServiceKey, s *service, harmless map[*publication]bool) []Trouble {
+func (t *Tracker) incidentsLocked(k naming.ServiceKey, s *service, harmless map[*publication]bool) []Incident {
 	now := time.Now()
 	loss, loop := s.loss(now), s.crashLoop(now)
 	for _, p := range s.received {
 		e := s.effectOf(p, k, now)
 		lost := summarize(e.left)
 		// A first version may be only what the instances were started with.
-		loss.Certain = loss.Certain || slices.ContainsFunc(e.left, (*departure).isCrash) || len(e.crashed) > 0 && p.Version.Number > 1
+		crashedAfterChange := len(e.crashed) > 0 && p.Version.Number > 1
+		loss.Certain = loss.Certain || crashedAfterChange || slices.ContainsFunc(e.left, (*departure).isCrash)
 		isLoss, isLoop := !loss.isWarning() && e.isLoss(s.Timeline.InTraffic, now), loop.Count == 0 && len(e.repeated) > 0
 		if !isLoss && !isLoop {
 			continue
@@ -68,8 +69,8 @@ func (t *Tracker) troublesLocked(k naming.ServiceKey, s *service, harmless map[*
 			loop = summarize(e.repeated)
 		}
 	}
-	var out []Trouble
-	add := func(found Trouble, code api.ProblemCode) {
+	var out []Incident
+	add := func(found Incident, code api.ProblemCode) {
 		found.Service, found.Code, found.InTraffic = k, code, s.Timeline.InTraffic
 		out = append(out, found)
 	}
@@ -82,9 +83,9 @@ func (t *Tracker) troublesLocked(k naming.ServiceKey, s *service, harmless map[*
 	return out
 }
 
-func (t Trouble) isWarning() bool { return t.Count > 0 && t.Certain }
+func (t Incident) isWarning() bool { return t.Count > 0 && t.Certain }
 
-func summarize(departures []*departure) (t Trouble) {
+func summarize(departures []*departure) (t Incident) {
 	for _, d := range departures {
 		if t.Count == 0 || d.At.Before(t.Since) {
 			t.Since, t.Address = d.At, d.Instance.Address()
@@ -97,28 +98,31 @@ func summarize(departures []*departure) (t Trouble) {
 
 // loss finds open crashes that outnumber the instances in traffic. They must have done so at one of the crashes, so
 // that a later scale-down or drain begins no loss.
-func (s *service) loss(now time.Time) Trouble {
+func (s *service) loss(now time.Time) Incident {
 	var open []*departure
 	var lasting bool
-	needed := fewEnds
+	needed := fewDeregistrations
 	for n := range s.Departures {
 		switch d := &s.Departures[n]; {
 		case d.endedAlone() && d.Open:
 			open = append(open, d)
-			lasting = lasting || len(open) > max(d.Remaining, s.Timeline.InTraffic) && now.Sub(d.At) >= lossDelay
+			outnumber := len(open) > max(d.Remaining, s.Timeline.InTraffic)
+			if outnumber && now.Sub(d.At) >= lossDelay {
+				lasting = true
+			}
 		case !d.isCrash() && len(open) > 0 && d.At.Sub(open[len(open)-1].At) < lossDelay:
-			needed = manyEnds
+			needed = manyDeregistrations
 		}
 	}
 	if !lasting {
-		return Trouble{}
+		return Incident{}
 	}
 	loss := summarize(open)
 	loss.Certain = open[0].Habit.deregisters(needed)
 	return loss
 }
 
-func (s *service) crashLoop(now time.Time) Trouble {
+func (s *service) crashLoop(now time.Time) Incident {
 	var starts []*departure
 	seen := make(map[naming.InstanceKey]bool)
 	for n := range s.Departures {
@@ -167,13 +171,13 @@ func (t *Tracker) Knows(k naming.ServiceKey) bool {
 	return t.all[k] != nil
 }
 
-func (t *Tracker) dismissHere(_ context.Context, k naming.ServiceKey) (troubled bool, _ error) {
+func (t *Tracker) dismissHere(_ context.Context, k naming.ServiceKey) (failing bool, _ error) {
 	t.lockCurrent()
 	defer t.mu.Unlock()
 	if s := t.departed[k]; s != nil {
-		troubled = len(t.troublesLocked(k, s, make(map[*publication]bool))) > 0
+		failing = len(t.incidentsLocked(k, s, make(map[*publication]bool))) > 0
 		t.departures -= len(s.Departures)
 		t.touchLocked(k).Departures = nil
 	}
-	return troubled, nil
+	return failing, nil
 }

@@ -21,7 +21,7 @@ func TestTracker_ALossBeginsAfterAMinute_AndEndsWithTheArrivals(t *testing.T) {
 		n1 := f.start("n1")
 		status := func() api.Overview {
 			var all []api.Problem
-			for _, found := range n1.Troubles() {
+			for _, found := range n1.Incidents() {
 				all = append(all, message.Problem(found.Code, message.Plain("text"), nil))
 			}
 			return verdict.Summarize(nil, 0, all)
@@ -29,29 +29,29 @@ func TestTracker_ALossBeginsAfterAMinute_AndEndsWithTheArrivals(t *testing.T) {
 		f.deploy()
 		f.crash(1, 2)
 		pass(10 * time.Minute)
-		require.Empty(t, troubles(n1), "half of the instances are left")
+		require.Empty(t, incidents(n1), "half of the instances are left")
 		f.crash(3)
 		pass(lossDelay - 5*time.Second)
-		require.Empty(t, troubles(n1))
+		require.Empty(t, incidents(n1))
 		problemtest.Await(t, status, api.ProblemInstancesLost)
-		require.Equal(t, []string{"instances-lost 3 of 1"}, troubles(n1))
+		require.Equal(t, []string{"instances-lost 3 of 1"}, incidents(n1))
 
 		f.register(11) // a pod with a new address
 		problemtest.AwaitEnd(t, status, api.ProblemInstancesLost)
 		f.register(12, 13)
 		f.crash(11, 12, 13)
 		pass(lossDelay)
-		require.Equal(t, []string{"instances-lost 3 of 1"}, troubles(n1), "one incident does not hide the next")
+		require.Equal(t, []string{"instances-lost 3 of 1"}, incidents(n1), "one incident does not hide the next")
 		f.crash(4)
-		require.Empty(t, troubles(n1), "no-instances replaces it")
+		require.Empty(t, incidents(n1), "no-instances replaces it")
 		f.register(4)
-		require.Equal(t, []string{"instances-lost 3 of 1"}, troubles(n1))
+		require.Equal(t, []string{"instances-lost 3 of 1"}, incidents(n1))
 		pass(departureLife)
-		require.Empty(t, troubles(n1))
+		require.Empty(t, incidents(n1))
 	})
 }
 
-func TestTracker_OnlyUnannouncedEndsLeaveVacancies(t *testing.T) {
+func TestTracker_OnlyCrashesCountAsLost(t *testing.T) {
 	ports := []int{1, 2, 3}
 	change := func(f *fixture, edit func(*naming.Instance)) {
 		for _, port := range ports {
@@ -93,12 +93,12 @@ func TestTracker_OnlyUnannouncedEndsLeaveVacancies(t *testing.T) {
 			}
 			f.end(c.cause, ports...)
 			pass(lossDelay)
-			require.Equal(t, c.lost, len(troubles(n1)) > 0, name)
+			require.Equal(t, c.lost, len(incidents(n1)) > 0, name)
 		})
 	}
 }
 
-func TestTracker_AClientThatReconnectsFillsNoVacancy(t *testing.T) {
+func TestTracker_AClientThatReconnectsClosesNoDeparture(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
 		n1 := f.start("n1")
 		f.register(1, 2, 3, 4)
@@ -108,12 +108,12 @@ func TestTracker_AClientThatReconnectsFillsNoVacancy(t *testing.T) {
 		f.publish(orders(), "third", 0, at(4))
 		f.publish(orders(), "second", consistency.CauseRegisteredElsewhere)
 		pass(lossDelay)
-		require.Equal(t, []string{"instances-lost 3 of 1, doubtful"}, troubles(n1))
+		require.Equal(t, []string{"instances-lost 3 of 1, doubtful"}, incidents(n1))
 	})
 }
 
 // The store can have removed the old entry already, while that change is still on its way to the queue.
-func TestTracker_AReconnectionThatShowsLateFillsNoVacancy(t *testing.T) {
+func TestTracker_AReconnectionThatShowsLateClosesNoDeparture(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
 		n1 := f.start("n1")
 		f.register(1, 2, 3, 4)
@@ -135,7 +135,7 @@ func TestTracker_AReconnectionThatShowsLateFillsNoVacancy(t *testing.T) {
 	})
 }
 
-func TestTracker_AnArrivalFillsNoLaterVacancy(t *testing.T) {
+func TestTracker_AnArrivalClosesNoLaterDeparture(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
 		n1 := f.start("n1")
 		f.register(1, 2, 3, 4, 5)
@@ -144,7 +144,7 @@ func TestTracker_AnArrivalFillsNoLaterVacancy(t *testing.T) {
 		f.publish(orders(), "7", 0, at(7))
 		f.crash(2, 3, 4, 5) // before the next review
 		pass(lossDelay)
-		require.Equal(t, []string{"instances-lost 4 of 2, doubtful"}, troubles(n1))
+		require.Equal(t, []string{"instances-lost 4 of 2, doubtful"}, incidents(n1))
 	})
 }
 
@@ -160,23 +160,23 @@ func TestTracker_ThreeReturnsOfOneAddressAreACrashLoop(t *testing.T) {
 			}
 		}
 		loop(5, 11*time.Minute)
-		require.Empty(t, troubles(n1))
+		require.Empty(t, incidents(n1))
 		pass(restartSpan)
 		began := time.Now().Add(time.Minute)
 		loop(2, time.Minute)
-		require.Empty(t, troubles(n1))
+		require.Empty(t, incidents(n1))
 		loop(1, time.Minute)
-		require.Equal(t, []Trouble{{
+		require.Equal(t, []Incident{{
 			Service: orders(), Code: api.ProblemInstancesRestarting, Since: began, Count: 1, InTraffic: 3, Address: "127.0.0.1:1",
-		}}, n1.Troubles())
+		}}, n1.Incidents())
 		loop(10, restartQuiet-time.Minute)
-		require.Equal(t, began, n1.Troubles()[0].Since)
+		require.Equal(t, began, n1.Incidents()[0].Since)
 		pass(restartQuiet)
-		require.Empty(t, troubles(n1))
+		require.Empty(t, incidents(n1))
 	})
 }
 
-func TestDismiss_EndsTheTroublesAtAllNodes(t *testing.T) {
+func TestDismiss_EndsTheIncidentsAtAllNodes(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
 		n1, n2 := f.start("n1"), f.start("n2")
 		f.deploy()
@@ -185,11 +185,11 @@ func TestDismiss_EndsTheTroublesAtAllNodes(t *testing.T) {
 		pass(lossDelay)
 		require.True(t, n1.Dismiss(t.Context(), orders()))
 		pass(2 * lossDelay)
-		require.Empty(t, append(troubles(n1), troubles(n2)...))
+		require.Empty(t, append(incidents(n1), incidents(n2)...))
 		f.register(1, 2, 3)
 		f.crash(1, 2, 3)
 		pass(lossDelay)
-		require.Equal(t, []string{"instances-lost 3 of 1"}, troubles(n2))
+		require.Equal(t, []string{"instances-lost 3 of 1"}, incidents(n2))
 	})
 }
 
@@ -351,7 +351,7 @@ func TestTracker_WeighsAPublication(t *testing.T) {
 				send(n1, 2, 1, 2, 3, 4)
 				c.then(f, n1)
 				pass(lossDelay)
-				require.Equal(t, c.want, fmt.Sprint(troubles(n1)))
+				require.Equal(t, c.want, fmt.Sprint(incidents(n1)))
 				require.Equal(t, c.suspect, slices.ContainsFunc(n1.ChangedBefore(orders(), nil), func(c api.PrecedingChange) bool { return c.Suspect }))
 			})
 		})
@@ -383,7 +383,7 @@ func TestTracker_AmbiguousScenes(t *testing.T) {
 			}
 			f.end(c.cause, ports[:c.count]...)
 			pass(lossDelay)
-			require.Equal(t, c.want, fmt.Sprint(troubles(n1)), name)
+			require.Equal(t, c.want, fmt.Sprint(incidents(n1)), name)
 		})
 	}
 }
