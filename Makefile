@@ -244,14 +244,42 @@ test-console: build $(GOTESTSUM) $(UI)/node_modules ## the web console in Chromi
 console-screenshots: ## write the screenshots of the console into docs/images
 	ROLLCALL_TEST_IMAGES=$(CURDIR)/docs/images $(MAKE) test-console RUN='^TestScreenshots'
 
-# The last command runs the tests of one node on a build with the race detector.
-.PHONY: test-long
-test-long: build simulate console-check test-deploy ## before a release: all of integration at full size, clients and chaos included, and simulations
+.PHONY: release-check
+release-check: ## all checks of a release on a clone of the last commit; it continues an interrupted run (ONLY=regexp)
+	@scripts/release-check.sh '$(value ONLY)'
+
+# scripts/release-check.sh runs these parts one by one.
+LONG_PARTS := test-long-cluster test-long-console test-long-manual test-long-race test-long-alarms
+
+.PHONY: test-long $(LONG_PARTS)
+test-long: simulate test-deploy $(LONG_PARTS) ## before a release: all of integration at full size, clients and chaos included, and simulations
+
+test-long-cluster: build
 	cd integration && ROLLCALL_LONG=1 ROLLCALL_TEST_PROCESSES=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -timeout 0 -run . $(GOTESTFLAGS) ./...
-	ROLLCALL_LONG=1 $(MAKE) test-console test-manual test-alarms WEEKS=100
+
+test-long-console:
+	ROLLCALL_LONG=1 $(MAKE) console-check test-console
+
+test-long-manual:
+	ROLLCALL_LONG=1 $(MAKE) test-manual
+
+# The second command runs the tests of one node on a build with the race detector.
+test-long-race:
 	$(MAKE) race RACE_LONG_TESTS=
-	ROLLCALL_LONG=1 $(GO) test -count=1 -run '^TestChecker_' $(GOTESTFLAGS) ./server/internal/monitor/history
 	cd integration && ROLLCALL_RACE=1 ROLLCALL_TEST_PROCESSES=1 $(GO) test -count=1 -timeout 30m -run '^Test([A-Z][0-9]|SDK)' $(GOTESTFLAGS) .
+
+test-long-alarms:
+	ROLLCALL_LONG=1 $(MAKE) test-alarms WEEKS=100
+	ROLLCALL_LONG=1 $(GO) test -count=1 -run '^TestChecker_' $(GOTESTFLAGS) ./server/internal/monitor/history
+
+.PHONY: test-nacos
+test-nacos: RUN = _RealNacos
+test-nacos: build ## imports, links and moves against the Nacos at ROLLCALL_TEST_NACOS (RUN=regexp)
+	cd integration && ROLLCALL_LONG=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -v -timeout 1h -run '$(RUN)' .
+
+.PHONY: test-differential
+test-differential: build ## compare the answers of a node with those of the Nacos 2.5.1 at ROLLCALL_TEST_NACOS
+	cd integration && ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -v -parallel 32 -timeout 1h ./differential
 
 .PHONY: test-alarms
 test-alarms: ## count false and missing alarms in WEEKS (2) simulated weeks

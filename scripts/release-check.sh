@@ -1,0 +1,70 @@
+#!/usr/bin/env bash
+# Runs all checks of a release on a clone of the last commit, and writes a table of their results to
+# bin/release/COMMIT/results.md. A later run on the same commit continues with the checks that have no result, and tries
+# the skipped ones again. A failed check stays failed.
+#
+# Usage: release-check.sh [REGEXP]; it selects the checks to run now. The exit code is 1 if any has failed or has not run.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+exec </dev/null
+
+selected=${1:-.}
+commit=$(git rev-parse HEAD)
+results=$PWD/bin/release/${commit:0:8}
+checkout=$results/checkout
+
+# The variables of the caller must not shorten a check. Only the tests against Nacos get its address.
+nacos=${ROLLCALL_TEST_NACOS:-}
+unset MAKEFLAGS MFLAGS MAKELEVEL GOFLAGS GOTESTFLAGS RUN SDKS SEED SEEDS FIRST WEEKS VERSION PLATFORMS ROLLCALL_BINARY ROLLCALL_TEST_NACOS
+
+# Calls a function with the name and the command of each check.
+each_check() {
+  "$1" ci .ci/run
+  for target in test-dist test-deploy test-fleet test-long-{cluster,console,manual,race,alarms} simulate; do
+    "$1" "$target" make "$target" GOTESTFLAGS=-v
+  done
+  "$1" fuzz make fuzz FUZZTIME=30s
+  "$1" soak make soak SOAK=60m
+  for test in Zip Link Move Drift; do
+    "$1" "nacos-${test,,}" make test-nacos "ROLLCALL_TEST_NACOS=$nacos" "RUN=Test${test}_RealNacos"
+  done
+  "$1" nacos-differential make test-differential "ROLLCALL_TEST_NACOS=$nacos" # last, because it changes the settings of Nacos
+}
+
+run() { # NAME COMMAND...
+  local record=$results/$1.result log=$results/$1.log began=$SECONDS result=passed skips
+  if [[ ! $1 =~ $selected ]] || grep -qsE '^(passed|failed)' "$record"; then
+    return
+  fi
+  echo "== $1, with its output in $log"
+  git -C "$checkout" reset -q --hard "$commit"
+  git -C "$checkout" clean -qfd
+  (cd "$checkout" && "${@:2}") >"$log" 2>&1 || result=failed
+  skips=$(grep -cE '^ *--- SKIP' "$log" || true)
+  if [[ $result == passed ]] && ((skips > 0)); then
+    result="passed; skipped tests: $skips"
+    [[ $1 != nacos-* ]] || ! grep -q '^--- SKIP' "$log" || result=skipped
+  fi
+  printf '%s | %d:%02d\n' "$result" $(((SECONDS - began) / 60)) $(((SECONDS - began) % 60)) >"$record"
+}
+
+row() { # NAME
+  echo "| $1 | $(cat "$results/$1.result" 2>/dev/null || echo 'not run |') |"
+}
+
+write_table() {
+  {
+    printf 'Commit %s\n\n| check | result | minutes |\n|---|---|--:|\n' "$commit"
+    each_check row
+  } | tee "$results/results.md"
+}
+
+git diff --quiet HEAD || echo "WARNING: uncommitted changes are not checked" >&2
+mkdir -p "$results"
+[[ -d $checkout ]] || git clone -q --no-checkout . "$checkout"
+
+# The shell handles a signal when the check has ended, and before its result is recorded.
+trap 'write_table; exit 130' INT TERM HUP
+each_check run
+write_table
+! grep -qE '\| (failed|not run)' "$results/results.md"
