@@ -17,11 +17,13 @@ func (s *Subscriber) Ack(seq uint64, ok bool) {
 	s.mu.Lock()
 	p, last := s.resolveLocked(seq)
 	x, now := p.x, e.now()
+	// Even the acknowledgement of a replaced push shows which list the client has. Only that of the last push
+	// completes the delivery.
 	if x != nil {
 		x.evidence.acknowledged(p.list, now, s.reports)
 		s.lastAck = e.started.Add(now)
 		s.releaseLocked(x)
-		x.view.topic.progressed()
+		x.view.topic.signalProgress()
 	}
 	if !last {
 		s.mu.Unlock()
@@ -30,15 +32,15 @@ func (s *Subscriber) Ack(seq uint64, ok bool) {
 	}
 	d := &x.delivery
 	d.acknowledge()
-	s.reached = true
+	s.reachable = true
 	repeat := x.evidence.resolveAnswer(d.sentMs, d.sentAt, s.reports)
 	if repeat {
 		d.repeat()
 		e.schedule.after(e.cfg.First, timer{kind: postponedDue, x: x})
 	}
-	took, waiting := now-d.sentAt, d.changed != 0
+	took, changeWaits := now-d.sentAt, d.changed != 0
 	s.mu.Unlock()
-	if waiting {
+	if changeWaits { // a full window may have kept it out of the queue
 		s.enqueue(x)
 	}
 	s.debug("push acknowledged", seq, x)
@@ -64,6 +66,11 @@ const (
 )
 
 // fail counts a push as failed and schedules its retry, unless it has a result or was replaced.
+//
+// A lost push and a lost acknowledgement look the same here. The client may have the list or not, so the evidence
+// keeps it as unconfirmed, next to the confirmed one. The retry carries the newest list, and its acknowledgement rules
+// out the older ones. Over gRPC the retries have no limit. Over UDP the push is given up after [Policy].Sends, and
+// the client catches up with its next query or the next change.
 func (s *Subscriber) fail(seq uint64, why cause) {
 	s.mu.Lock()
 	p, last := s.resolveLocked(seq)
@@ -75,11 +82,12 @@ func (s *Subscriber) fail(seq uint64, why cause) {
 		s.refusals++
 	}
 	retry := p.x.delivery.fail(s.policy.Sends)
-	s.reached = s.reached && retry
+	s.reachable = s.reachable && retry
 	s.mu.Unlock()
 	s.debug(string(why), seq, p.x)
 	e := s.engine
-	if !retry || s.policy.Sends == 0 {
+	// A push with unlimited retries is never given up, so each of its failures is reported.
+	if !retry || !s.policy.limitsSends() {
 		e.metrics.failed.WithLabelValues(s.policy.Transport).Inc()
 		e.counts.note(false, 0)
 		e.report(p.x, Failure{})

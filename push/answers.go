@@ -23,8 +23,11 @@ func (s *Subscriber) Answered(svc naming.ServiceKey, f naming.Filter, info *nami
 	x.delivery.answer(list.ms())
 	x.evidence.answered(list, now, s.reports)
 	s.lastAck = time.Now()
-	v.topic.progressed()
-	if x.evidence.confirmed != list && s.policy.Sends != 0 && !s.reached {
+	v.topic.signalProgress()
+	// A UDP client behind NAT or a firewall never acknowledges a push, so only time can confirm its answer before
+	// it asks again.
+	mayMissPushes := s.policy.limitsSends() && !s.reachable
+	if mayMissPushes && x.evidence.confirmed != list {
 		s.engine.schedule.after(storeTime, timer{kind: answerStored, x: x})
 	}
 }
@@ -51,8 +54,8 @@ func (s *Subscriber) PushFirst(
 		return nil, err
 	}
 	s.mu.Lock()
-	first := x.evidence.shown(x.view.contentOf(answer, e.now()))
-	x.view.topic.progressed()
+	first := x.evidence.recordShown(x.view.contentOf(answer, e.now()))
+	x.view.topic.signalProgress()
 	if first && maxWait > 0 && !x.delivery.ended() {
 		if s.answers == nil {
 			s.answers = make(map[*subscription]chan struct{})

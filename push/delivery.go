@@ -67,6 +67,7 @@ func (d *delivery) retry(seq uint64) bool { return d.seq == seq && d.move(backof
 
 // change records that the view has a list since a time, and reports whether that adds a push.
 func (d *delivery) change(listMs int64, at time.Duration) bool {
+	// The first push, and one that is waiting already, will carry the newest list anyway.
 	if d.state == starting || d.ended() || d.changed != 0 || listMs == d.sentMs {
 		return false
 	}
@@ -77,7 +78,8 @@ func (d *delivery) change(listMs int64, at time.Duration) bool {
 // take removes the waiting change and returns its time. needed reports whether the list must be sent.
 func (d *delivery) take(listMs int64) (changed time.Duration, needed bool) {
 	changed, d.changed = d.changed, 0
-	return changed, d.forced() || !d.ended() && listMs != d.sentMs
+	hasNewList := !d.ended() && listMs != d.sentMs
+	return changed, d.forced() || hasNewList
 }
 
 // resends reports whether a push of a list is the retry of one that has left the node.

@@ -166,7 +166,7 @@ func (e *Engine) Notify(svc naming.ServiceKey) {
 	e.mu.RUnlock()
 	if t != nil {
 		e.schedule.changed(t, time.Now())
-		t.progressed()
+		t.signalProgress()
 	}
 	if watched {
 		e.schedule.check(svc)
@@ -176,7 +176,8 @@ func (e *Engine) Notify(svc naming.ServiceKey) {
 // Enable turns pushes on or off; they are on at first. Services that change while pushes
 // are off are pushed when they are on again.
 func (e *Engine) Enable(on bool) {
-	if e.paused.Swap(!on) == !on || !on {
+	wasPaused := e.paused.Swap(!on)
+	if resumed := on && wasPaused; !resumed {
 		return
 	}
 	e.mu.RLock()
@@ -290,7 +291,8 @@ func (e *Engine) remove(x *subscription) {
 	t.subscriptions[x.index] = t.subscriptions[last]
 	t.subscriptions = slices.Delete(t.subscriptions, last, last+1)
 	e.byTransport[x.subscriber.policy.Transport]--
-	if v.subscriptions--; v.subscriptions == 0 {
+	v.subscriptions--
+	if v.subscriptions == 0 {
 		delete(t.views, v.filter)
 	}
 	idle := len(t.subscriptions) == 0
@@ -298,7 +300,7 @@ func (e *Engine) remove(x *subscription) {
 		delete(e.topics, t.key)
 	}
 	e.mu.Unlock()
-	t.progressed()
+	t.signalProgress()
 	if idle {
 		e.source.Idle(t.key)
 	}

@@ -15,6 +15,10 @@ const (
 
 // evidence records which lists the client of a subscription may hold. Drains rest on it. It has no lock, clock or
 // timer. Times count from the creation of the engine.
+//
+// It errs on the side of too many lists. A list is added when it is sent, and removed only when the client is known
+// to have a newer one. For example, if A is confirmed and B and C are pushed, the client may hold any of the three.
+// The acknowledgement of C leaves only C, whatever happened to B.
 type evidence struct {
 	confirmed   *content      // the client has stored this list or a newer one; nil: none
 	unconfirmed []*content    // newer lists that it was sent, oldest first
@@ -79,6 +83,8 @@ func (e *evidence) sent(c *content) {
 	}
 	e.unconfirmed = withContent(e.unconfirmed, c)
 	if len(e.unconfirmed) > maxUnconfirmed {
+		// Replace the two oldest lists by a placeholder. Until a confirmation removes it, held reports that the
+		// client may have unknown instances.
 		gap := &content{changedMs: e.unconfirmed[1].ms(), forgotten: true}
 		gap.outdated.Store(e.unconfirmed[0].outdated.Load())
 		e.unconfirmed = slices.Replace(e.unconfirmed, 0, 2, gap)
@@ -94,7 +100,8 @@ func (e *evidence) confirm(c *content) {
 	e.unconfirmed = slices.DeleteFunc(e.unconfirmed, func(u *content) bool { return u.ms() <= c.ms() })
 }
 
-// received records what acknowledgements and answers have in common.
+// received notes when the client got a newer list, by an acknowledged push or an answer. For a client that sends
+// reports it also adds the list to the usage.
 func (e *evidence) received(c *content, now time.Duration, reports bool) {
 	if c.ms() > e.latest().ms() {
 		e.updated = now
@@ -104,10 +111,10 @@ func (e *evidence) received(c *content, now time.Duration, reports bool) {
 	}
 	for _, earlier := range e.unconfirmed { // the application may have one whose acknowledgement came too late
 		if earlier.ms() <= c.ms() {
-			e.reported().acknowledged(earlier)
+			e.ensureUsage().acknowledged(earlier)
 		}
 	}
-	e.reported().acknowledged(c)
+	e.ensureUsage().acknowledged(c)
 }
 
 // acknowledged records that the client has accepted a push.
@@ -127,7 +134,8 @@ func (e *evidence) resolveAnswer(sentMs int64, sentAt time.Duration, reports boo
 	if a == nil || sentMs < a.list.ms() {
 		return false
 	}
-	if a.overtaken || sentAt-a.at >= storeTime || reports {
+	storedBeforePush := sentAt-a.at >= storeTime
+	if a.overtaken || storedBeforePush || reports {
 		e.answer = nil
 		return false
 	}
@@ -146,9 +154,9 @@ func (e *evidence) answered(c *content, now time.Duration, reports bool) {
 	*e.answer, e.served = answer{list: c, at: now}, true
 }
 
-// shown records an answer that the application may use, but that does not replace a push. It reports whether the
+// recordShown records an answer that the application may use, but that does not replace a push. It reports whether the
 // client has no other list from this subscription.
-func (e *evidence) shown(c *content) (first bool) {
+func (e *evidence) recordShown(c *content) (first bool) {
 	first = !e.served && e.confirmed == nil
 	e.served = true
 	e.sent(c)

@@ -66,7 +66,9 @@ func (e *Engine) turn(f *fanOut, now time.Time) time.Duration {
 			before, info := x.view.list.Load(), x.view.read(e)
 			size = listBytes(info)
 			sizes[x.view] = size
-			if info != before || len(sizes) == 1 && f.rest == 0 { // a change costs a list even if it is invisible
+			firstList := len(sizes) == 1 && f.rest == 0 // of the whole fan-out
+			// A change costs one list even if no view shows it.
+			if info != before || firstList {
 				lists += time.Duration(size * listNsPerByte)
 				// Each list has its own millisecond as lastRefTime, which must not overtake the clock.
 				f.rest += time.Millisecond

@@ -78,7 +78,8 @@ func (s *pollShard) sweepLocked(now time.Time) {
 	s.size, s.sweepAt = 0, now.Add(time.Second)
 	for svc, clients := range s.byService {
 		maps.DeleteFunc(clients, func(_ Client, p *Poll) bool { return p.expired(now) })
-		if s.size += len(clients); len(clients) == 0 {
+		s.size += len(clients)
+		if len(clients) == 0 {
 			delete(s.byService, svc)
 		}
 	}

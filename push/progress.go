@@ -75,7 +75,9 @@ func (e *Engine) Follow(svc naming.ServiceKey, match func(*naming.Instance) bool
 			if seen[x] {
 				continue
 			}
-			if p := in.progress(x); p.Holds || p.Dropped && p.Arriving {
+			p := in.progress(x)
+			mayKeepForeignList := p.Dropped && p.Arriving // one from another node
+			if p.Holds || mayKeepForeignList {
 				out = append(out, p)
 			}
 		}
@@ -137,7 +139,8 @@ func (t *topic) nextProgress() <-chan struct{} {
 	}
 }
 
-func (t *topic) progressed() {
+// signalProgress wakes the callers that wait on the channel of nextProgress.
+func (t *topic) signalProgress() {
 	if event := t.event.Load(); event != nil && t.event.CompareAndSwap(event, nil) {
 		close(*event)
 	}
@@ -182,7 +185,12 @@ func (in inspection) progress(x *subscription) Progress {
 	}
 	held, known := x.evidence.held(s.reports)
 	s.mu.Unlock()
-	p.Holds = !known || slices.ContainsFunc(held, in.has) || !p.Current && in.has(newest)
+	switch {
+	case !known, slices.ContainsFunc(held, in.has):
+		p.Holds = true
+	case !p.Current: // the client is yet to receive the newest list
+		p.Holds = in.has(newest)
+	}
 	return p
 }
 

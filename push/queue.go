@@ -30,7 +30,8 @@ func (s *Subscriber) enqueue(x *subscription) {
 		return
 	}
 	x.queued = true
-	if s.queue = append(s.queue, x); len(s.queue) > 1 {
+	s.queue = append(s.queue, x)
+	if len(s.queue) > 1 {
 		s.single[0] = nil // the queue has moved
 	}
 	s.mu.Unlock()
@@ -102,6 +103,7 @@ func (s *Subscriber) nextSeqLocked(c *content) uint64 {
 	if !s.policy.SharedSeq {
 		return s.engine.seq.Add(1)
 	}
+	// Reuse the number with which other subscribers got this list, unless this one has had it or a higher one.
 	seq := c.seq.Load()
 	for ; seq <= s.lastSeq; seq = c.seq.Load() {
 		c.seq.CompareAndSwap(seq, s.engine.seq.Add(1))

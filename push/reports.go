@@ -36,7 +36,7 @@ func (s *Subscriber) Report(encoded []byte) {
 	if x == nil {
 		return
 	}
-	u := x.evidence.reported()
+	u := x.evidence.ensureUsage()
 	u.listMs, u.kept = r.ListMs, nil
 	if len(r.Kept) > 0 {
 		u.kept = new(content)
@@ -45,11 +45,11 @@ func (s *Subscriber) Report(encoded []byte) {
 		u.kept.hosts = append(u.kept.hosts, &naming.Instance{Cluster: k.Cluster, IP: k.IP, Port: k.Port})
 	}
 	u.trim()
-	v.topic.progressed()
+	v.topic.signalProgress()
 }
 
-// reported returns the usage, and creates it if necessary.
-func (e *evidence) reported() *usage {
+// ensureUsage returns the usage, and creates it if necessary.
+func (e *evidence) ensureUsage() *usage {
 	if e.usage == nil {
 		e.usage = new(usage)
 	}
@@ -61,11 +61,16 @@ func (u *usage) acknowledged(c *content) {
 	u.trim()
 }
 
+// trim drops the lists before the one that the application has applied. It also drops the oldest lists beyond
+// window; contents then reports them as unknown until the reports catch up.
 func (u *usage) trim() {
-	for len(u.lists) > window || len(u.lists) > 1 && u.lists[1].ms() <= u.listMs {
+	for len(u.lists) > window || u.oldestReplaced() {
 		u.lists = slices.Delete(u.lists, 0, 1)
 	}
 }
+
+// oldestReplaced reports whether the application has applied a successor of the oldest list.
+func (u *usage) oldestReplaced() bool { return len(u.lists) > 1 && u.lists[1].ms() <= u.listMs }
 
 // contents returns the instances that the application can get. known is false if it may get others too.
 func (u *usage) contents() (all []*content, known bool) {

@@ -35,7 +35,7 @@ func TestEvidence_KeepsAReportedListWhoseAcknowledgementWasLost(t *testing.T) {
 	first, lost, last := &content{changedMs: 10}, &content{changedMs: 20}, &content{changedMs: 30}
 	e.acknowledged(first, 0, true)
 	e.sent(lost)
-	e.reported().listMs = lost.ms()
+	e.ensureUsage().listMs = lost.ms()
 	e.sent(last)
 	e.acknowledged(last, 0, true)
 	held, known := e.held(true)

@@ -114,11 +114,15 @@ func (s *schedule) take(now time.Time) (w tasks) {
 	for delay, q := range s.timeouts {
 		var next time.Time
 		due := q.take(now, &next)
-		if w.timeouts = append(w.timeouts, due...); len(due) > 0 {
+		w.timeouts = append(w.timeouts, due...)
+		if len(due) > 0 {
 			q.restUntil = now.Add(delay / timeoutSteps)
 		}
-		if !next.IsZero() && (w.next.IsZero() || later(next, q.restUntil).Before(w.next)) {
-			w.next = later(next, q.restUntil)
+		if next.IsZero() {
+			continue
+		}
+		if wakeAt := later(next, q.restUntil); w.next.IsZero() || wakeAt.Before(w.next) {
+			w.next = wakeAt
 		}
 	}
 	return w
@@ -148,7 +152,8 @@ func (e *Engine) dispatch() {
 			running[0], running = nil, running[1:]
 			cost := e.turn(f, now)
 			node.spend(now, min(time.Duration(float64(cost)/e.cores), burst)) // one huge list must not stall other services
-			if queued += cost; queued >= turnCost {
+			queued += cost
+			if queued >= turnCost {
 				queued = 0
 				e.pace()
 			}

@@ -38,6 +38,9 @@ type Policy struct {
 	SharedSeq bool
 }
 
+// limitsSends reports whether a push can be given up, as it is over UDP.
+func (p *Policy) limitsSends() bool { return p.Sends != 0 }
+
 // Subscriber is one connection or UDP client. Its methods are safe for
 // concurrent use, except that only one goroutine may call Next.
 type Subscriber struct {
@@ -58,18 +61,21 @@ type Subscriber struct {
 	lastAck       time.Time
 	refusals      int
 	reports       bool // see ExpectReports
-	reached       bool // it has acknowledged a push, and none has been given up since
+	reachable     bool // it has acknowledged a push, and none has been given up since
 	closed        bool
 }
 
 // subscription connects a subscriber to a view. The subscriber's mutex guards the fields
 // below index. The struct is kept small because there are many.
+//
+// delivery decides what to send next, and follows only the last push. evidence tells a drain which instances the
+// client may still use, and so also keeps the lists of pushes that were replaced or have failed.
 type subscription struct {
 	subscriber *Subscriber
 	view       *view
 	index      int32 // in the subscriptions of the topic; guarded by Engine.mu
 
-	queued   bool
+	queued   bool // in the queue of the subscriber
 	delivery delivery
 	evidence evidence
 }

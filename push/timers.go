@@ -39,7 +39,7 @@ func (t timer) expire() {
 		send = x.delivery.retry(t.seq)
 	case answerStored:
 		x.evidence.assumeStored(s.engine.now())
-		x.view.topic.progressed()
+		x.view.topic.signalProgress()
 	}
 	s.mu.Unlock()
 	if send {

@@ -116,7 +116,8 @@ func (w *Watch) Close() {
 	e := w.engine
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if delete(e.watches[w.pattern], w); len(e.watches[w.pattern]) == 0 {
+	delete(e.watches[w.pattern], w)
+	if len(e.watches[w.pattern]) == 0 {
 		delete(e.watches, w.pattern)
 	}
 }
