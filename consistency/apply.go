@@ -23,8 +23,8 @@ type Write struct {
 // publisher in one service should be adjacent; of two with one key the later counts. The
 // slice may be reused.
 func (d *DataStore) Apply(writes []Write) {
-	loud := make([]ServiceChanged, 0, 1) // on the stack
-	var known map[naming.ServiceKey]bool
+	notices := make([]ServiceChanged, 0, 1) // on the stack
+	var hasNotice map[naming.ServiceKey]bool
 	d.mu.Lock()
 	for start := 0; start < len(writes); {
 		end := start + 1
@@ -34,15 +34,16 @@ func (d *DataStore) Apply(writes []Write) {
 		group := writes[start:end]
 		d.applyLocked(group)
 		k := group[0].Service
-		if start = end; known[k] || !slices.ContainsFunc(group, func(w Write) bool { return !w.Quiet }) {
+		start = end
+		if hasNotice[k] || !slices.ContainsFunc(group, func(w Write) bool { return !w.Quiet }) {
 			continue
 		}
-		loud = append(loud, ServiceChanged{Service: k})
+		notices = append(notices, ServiceChanged{Service: k})
 		if end < len(writes) {
-			if known == nil {
-				known = make(map[naming.ServiceKey]bool)
+			if hasNotice == nil {
+				hasNotice = make(map[naming.ServiceKey]bool)
 			}
-			known[k] = true
+			hasNotice[k] = true
 		}
 	}
 	d.mu.Unlock()
@@ -54,7 +55,7 @@ func (d *DataStore) Apply(writes []Write) {
 		})
 		w.before = nil
 	}
-	for _, c := range loud {
+	for _, c := range notices {
 		d.fire(c)
 	}
 }

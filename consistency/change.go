@@ -81,8 +81,7 @@ func (d *DataStore) SetSource(s Source) { d.source.Store(uint32(s)) }
 
 // emit passes a change to the watchers unless its two sides are equal. It reports whether they differ.
 func (d *DataStore) emit(c Change) bool {
-	sameInstance := c.Before == c.After || c.Before != nil && c.After != nil && c.Before.Equal(c.After)
-	if sameInstance && (c.Old == nil) == (c.New == nil) && bytes.Equal(c.Old, c.New) {
+	if sameInstance(c.Before, c.After) && sameValue(c.Old, c.New) {
 		return false
 	}
 	if c.Collection == "" && c.Source != SourceSnapshot {
@@ -95,10 +94,22 @@ func (d *DataStore) emit(c Change) bool {
 	return true
 }
 
+// sameInstance reports whether two instances are equal or both absent.
+func sameInstance(a, b *naming.Instance) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return a.Equal(b)
+}
+
+// sameValue compares the values of records. An empty value differs from an absent one.
+func sameValue(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
+
 // attribute sets the cause and the actor of a client's own routine, which the stores leave out.
 func (c *Change) attribute() {
 	if c.Cause == CauseNone {
-		if c.Cause = CauseRegistered; c.After == nil {
+		c.Cause = CauseRegistered
+		if c.After == nil {
 			c.Cause = CauseReplaced
 		}
 	}
@@ -122,7 +133,8 @@ func (d *DataStore) emitPublication(c Change, old, now []record) (differs bool) 
 		differs = d.emit(c) || differs
 	}
 	for _, r := range old {
-		if c.Instance = r.instance.Key(); left[c.Instance] != nil {
+		c.Instance = r.instance.Key()
+		if left[c.Instance] != nil {
 			c.Before, c.After, c.Version = r.instance, nil, cmp.Or(written, ChangeVersion{r.version, StepRemoved})
 			differs = d.emit(c) || differs
 		}

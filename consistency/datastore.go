@@ -166,6 +166,8 @@ func (d *DataStore) Service(k naming.ServiceKey) (naming.Service, bool) {
 			out.Instances = append(out.Instances, r.instance)
 		}
 	}
+	// Writers do not search for addresses with several publishers. The first reader that finds one sets the flag,
+	// and from then on Publish notifies the listeners even of an equal publication.
 	if len(out.Instances) < len(rows) && !doubled {
 		d.mu.Lock()
 		s.doubled = true
@@ -244,7 +246,8 @@ func (d *DataStore) keys(namespace string) (list []naming.ServiceKey, generation
 		if namespace == "" || k.Namespace == namespace {
 			part = append(part, k)
 		}
-		if visited++; visited%partSize == 0 {
+		visited++
+		if visited%partSize == 0 {
 			d.mu.RUnlock()
 			list, part = append(list, part...), part[:0]
 			d.mu.RLock()

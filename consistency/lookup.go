@@ -113,7 +113,10 @@ func (d *DataStore) ServiceAt(svc naming.ServiceKey, k naming.InstanceKey) (nami
 	}
 	var shown record
 	s.candidates(k.Address(), s.connections > 0, func(_ string, r record) {
-		if r.instance.Key() == k && (shown.instance == nil || r.comparePrecedence(shown) < 0) {
+		if r.instance.Key() != k {
+			return
+		}
+		if shown.instance == nil || r.comparePrecedence(shown) < 0 {
 			shown = r
 		}
 	})

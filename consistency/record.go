@@ -119,7 +119,8 @@ type Update struct {
 // By returns the update with the actor of a request, whose cause is CauseOperator unless it has
 // one. Outside a request the actor is the node. A store calls it before it passes the update on.
 func (u Update) By(ctx context.Context, node string) Update {
-	if u.Actor = ActorOf(ctx); u.Actor == "" {
+	u.Actor = ActorOf(ctx)
+	if u.Actor == "" {
 		u.Actor = node
 	} else if u.Cause == CauseNone {
 		u.Cause = CauseOperator
@@ -184,7 +185,8 @@ func setField(object json.RawMessage, path []string, value json.RawMessage) (jso
 	if fields == nil {
 		fields = make(map[string]json.RawMessage)
 	}
-	if fields[path[0]] = inner; len(inner) == 0 {
+	fields[path[0]] = inner
+	if len(inner) == 0 {
 		delete(fields, path[0])
 	}
 	if len(fields) == 0 {

@@ -61,7 +61,8 @@ func (d *DataStore) emitService(k naming.ServiceKey, old, now *service) (differs
 		for _, name := range keysOfBoth(old.records[collection], now.records[collection]) {
 			before, after := old.record(collection, name), now.record(collection, name)
 			c := Change{Key: Key{Service: k}, Collection: collection, Name: name, Old: before.Value, New: after.Value, Source: SourceSnapshot}
-			if c.Version.Time = after.Version; after.Value == nil {
+			c.Version.Time = after.Version
+			if after.Value == nil {
 				c.Version = ChangeVersion{Version{Time: before.Version}, StepRemoved}
 			}
 			differs = d.emit(c) || differs

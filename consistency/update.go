@@ -48,8 +48,9 @@ func (d *DataStore) planLocked(outer Update) ([]rewrite, error) {
 	rewrites := make([]rewrite, 0, len(updates))
 	planned := make(map[RecordKey][]byte)
 	for _, u := range updates {
-		// Alone, such an update renews the version: later conditions in existing logs depend on that.
-		if len(outer.With) > 0 && !u.Delete && u.Value == nil && len(u.Set) == 0 {
+		onlyCondition := !u.Delete && u.Value == nil && len(u.Set) == 0
+		// Outside a group, such an update renews the version: later conditions in existing logs depend on that.
+		if onlyCondition && len(outer.With) > 0 {
 			continue
 		}
 		before, again := planned[u.RecordKey]
@@ -60,7 +61,8 @@ func (d *DataStore) planLocked(outer Update) ([]rewrite, error) {
 		if err != nil {
 			return nil, err
 		}
-		if planned[u.RecordKey] = after; before != nil || after != nil {
+		planned[u.RecordKey] = after
+		if before != nil || after != nil {
 			rewrites = append(rewrites, rewrite{u.RecordKey, before, after})
 		}
 	}

@@ -29,10 +29,14 @@ func MetadataBytes(i *naming.Instance) int {
 // RecordBytes returns the size of a record of a service with a value, which may be nil. Only the
 // records that users write count.
 func RecordBytes(k RecordKey, value []byte) int {
-	if value == nil || k.Collection != CollectionSettings && k.Collection != CollectionClusters && k.Collection != CollectionOverrides {
+	if value == nil || !writtenByUsers(k.Collection) {
 		return 0
 	}
 	return len(k.Name) + len(value)
+}
+
+func writtenByUsers(collection string) bool {
+	return collection == CollectionSettings || collection == CollectionClusters || collection == CollectionOverrides
 }
 
 func bytesOf(records []record) (size int) {

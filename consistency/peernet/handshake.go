@@ -162,7 +162,8 @@ func (n *Network) count(address string, by int) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	now := n.pending[address] + by
-	if n.pending[address] = now; now == 0 {
+	n.pending[address] = now
+	if now == 0 {
 		delete(n.pending, address)
 	}
 	return now
