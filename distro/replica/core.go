@@ -62,7 +62,7 @@ type Core struct {
 	ticked    time.Time // the last tick
 	pausedAt  time.Time // the last pause of this process was noticed
 	contactAt time.Time // the last contact to a Raft leader
-	calmAt    time.Time // until then this node removes nothing
+	resumeAt  time.Time // until then this node removes nothing
 	clock     clock
 
 	overloaded   bool      // this node makes clients wait
@@ -135,12 +135,13 @@ func New(cfg Config, table *consistency.DataStore, now time.Time) *Core {
 	return c
 }
 
-// begin starts a call.
+// begin starts a call. A tick that is long overdue means that the process was paused. Its membership list and
+// heartbeat timers are then out of date, so removals are suspended until the peers had time to report.
 func (c *Core) begin(now time.Time) {
 	c.now = now
 	if !c.ticked.IsZero() && now.Sub(c.ticked) > Tick+pause {
-		c.ticked, c.pausedAt, c.calmAt = now, now, now.Add(2*missed)
-		c.reset()
+		c.ticked, c.pausedAt, c.resumeAt = now, now, now.Add(2*missed)
+		c.cancelHTTPWaits()
 	}
 }
 
@@ -151,7 +152,8 @@ func (c *Core) flush() {
 	}
 	c.table.Apply(c.changes)
 	clear(c.changes)
-	if c.changes = c.changes[:0]; cap(c.changes) > 40*slice {
+	c.changes = c.changes[:0]
+	if cap(c.changes) > 40*tickBudget {
 		c.changes = nil
 	}
 }
@@ -162,7 +164,7 @@ func (c *Core) Ahead() time.Duration { return c.clock.ahead }
 // Loaded reports whether this node has what its peers had when it started.
 func (c *Core) Loaded() bool { return c.loaded }
 
-// Tick does what time calls for, but not too much at once. If it returns true, there is more to do: call
+// Tick runs the periodic work, for a limited number of entries. If it returns true, there is more to do: call
 // it again soon, otherwise after a Tick.
 func (c *Core) Tick(now time.Time) (more bool) {
 	c.begin(now)
@@ -170,9 +172,10 @@ func (c *Core) Tick(now time.Time) (more bool) {
 	if !c.ticked.IsZero() {
 		c.clock.ahead -= min(c.clock.ahead, now.Sub(c.ticked)/100)
 	}
-	c.ticked, c.left = now, slice
-	c.contact()
-	if c.overloaded = c.cfg.Overloaded != nil && c.cfg.Overloaded(); c.overloaded {
+	c.ticked, c.left = now, tickBudget
+	c.noteContact()
+	c.overloaded = c.cfg.Overloaded != nil && c.cfg.Overloaded()
+	if c.overloaded {
 		c.noteOverload()
 	}
 	c.want = time.Time{}
@@ -180,7 +183,7 @@ func (c *Core) Tick(now time.Time) (more bool) {
 	c.remove()
 	c.examine()
 	c.dropReplicas()
-	c.forget()
+	c.pruneTombstones()
 	c.ask()
 	if len(c.alive) == 0 || now.Before(c.statusAt) {
 		return c.left == 0
@@ -205,8 +208,9 @@ func (c *Core) load() {
 			return
 		}
 	}
-	c.loaded = !slices.ContainsFunc(c.ordered, func(l *log) bool { return l.restored && (l.dropping || l.outdated) }) ||
-		c.now.Sub(c.begun) >= c.cfg.Grace
+	// Instances from the journal that are known to be obsolete must be gone before clients read.
+	obsolete := func(l *log) bool { return l.restored && (l.dropping || l.outdated) }
+	c.loaded = !slices.ContainsFunc(c.ordered, obsolete) || c.now.Sub(c.begun) >= c.cfg.Grace
 }
 
 // Node is the state of another node in the membership list.
@@ -254,8 +258,8 @@ func (c *Core) Observe(now time.Time, n Node) {
 	}
 }
 
-// run returns the peer that an origin is the present run of, nil if there is none.
-func (c *Core) run(o Origin) *peer {
+// peerOf returns the peer that an origin is the present run of, nil if there is none.
+func (c *Core) peerOf(o Origin) *peer {
 	if p := c.peers[o.Node]; p != nil && p.boot == o.Boot {
 		return p
 	}
@@ -269,8 +273,10 @@ func (c *Core) log(o Origin) *log {
 	}
 	l := &log{Origin: o, alive: true}
 	c.logs[o], c.ordered = l, append(c.ordered, l)
-	switch p := c.peers[o.Node]; {
-	case o.Node == c.own.Node || p != nil && p.boot != o.Boot && p.alive:
+	p := c.peers[o.Node]
+	otherRunAlive := p != nil && p.boot != o.Boot && p.alive
+	switch {
+	case o.Node == c.own.Node || otherRunAlive:
 		c.died(o, Restarted)
 	case p == nil || !p.alive:
 		c.died(o, Unknown)
@@ -281,14 +287,16 @@ func (c *Core) log(o Origin) *log {
 // maxOrigins bounds what other nodes can make this one remember.
 const maxOrigins = 1 << 12
 
-// died notes that an origin does not run, or why.
+// died starts the grace period of an origin. That is the long one at first, because a node that does not answer may
+// still serve its clients behind a partition. A reason that proves the end of the process shortens it.
 func (c *Core) died(o Origin, why Death) {
 	l := c.logs[o]
 	if l == nil {
 		return
 	}
 	if l.alive {
-		l.alive, l.lostAt, l.deadline, l.why = false, c.now, c.now.Add(cmp.Or(c.cfg.SilentGrace, silentGraces*c.cfg.Grace)), min(why, Silent)
+		l.alive, l.lostAt, l.why = false, c.now, min(why, Silent)
+		l.deadline = c.now.Add(cmp.Or(c.cfg.SilentGrace, silentGraces*c.cfg.Grace))
 	}
 	if why > max(l.why, Silent) {
 		l.why = why
@@ -301,7 +309,7 @@ func (c *Core) died(o Origin, why Death) {
 // returned notes that an origin runs.
 func (c *Core) returned(o Origin) {
 	delete(c.dropped, o)
-	c.reset()
+	c.cancelHTTPWaits()
 	if l := c.log(o); l != nil && !l.alive {
 		l.alive, l.why, l.deadline = true, Alive, time.Time{}
 		l.reviewing, l.reviewed = true, 0

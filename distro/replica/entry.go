@@ -56,6 +56,9 @@ const (
 
 func (s state) tombstone() bool { return s >= pending }
 
+// showable reports whether readers may see an entry in this state. That includes a pending removal.
+func (s state) showable() bool { return s < unseen }
+
 // attached reports whether a living node has the client. Every other entry that can be shown
 // is an orphan.
 func (e *entry) attached() bool { return e.state == live && e.log.alive }
@@ -76,8 +79,13 @@ func unhealthy(i *naming.Instance) { i.Healthy = false }
 // newer reports whether e is the later of two statements. The last run of a node is later than its
 // earlier ones, whatever their clocks said.
 func (e *entry) newer(o *entry) bool {
-	if a, b := e.log, o.log; a.Node == b.Node && (a.alive != b.alive || (a.why == Restarted) != (b.why == Restarted)) {
-		return a.alive || !b.alive && b.why == Restarted
+	if a, b := e.log, o.log; a.Node == b.Node {
+		if a.alive != b.alive {
+			return a.alive
+		}
+		if aReplaced, bReplaced := a.why == Restarted, b.why == Restarted; aReplaced != bReplaced {
+			return a.alive || bReplaced
+		}
 	}
 	return e.version().Compare(o.version()) > 0
 }
@@ -169,10 +177,13 @@ func (c *Core) drop(e *entry, a address) {
 			first = first.next
 		}
 		first.next = e.next
-	} else if c.entries[a.hash] = e.next; e.next == nil {
+	} else if e.next != nil {
+		c.entries[a.hash] = e.next
+	} else {
 		delete(c.entries, a.hash)
 	}
-	if a.service.entries--; a.service.entries == 0 {
+	a.service.entries--
+	if a.service.entries == 0 {
 		delete(c.services, a.service.key)
 	}
 }

@@ -99,7 +99,7 @@ func (c *Core) showRestored() {
 			if l.restored && e.listed {
 				c.review(e.address(), nil, e)
 			}
-			if len(c.changes) >= slice {
+			if len(c.changes) >= tickBudget {
 				c.flush()
 			}
 			return true
@@ -110,7 +110,8 @@ func (c *Core) showRestored() {
 
 // noteEnded records that the log of an origin was dropped, and that its process is known to have ended.
 func (c *Core) noteEnded(o Origin) {
-	if c.ended = append(c.ended, o); len(c.ended) > maxEnded {
+	c.ended = append(c.ended, o)
+	if len(c.ended) > maxEnded {
 		c.ended = slices.Delete(c.ended, 0, 1)
 	}
 }

@@ -54,7 +54,7 @@ type log struct {
 // Death says why an origin is not alive.
 type Death int
 
-// The reasons.
+// The reasons, in rising order of certainty. Those after Silent prove that the process has ended.
 const (
 	Alive     Death = iota
 	Unknown         // this node has never seen it run
@@ -89,13 +89,17 @@ func (l *log) set(seq uint64, e *entry) {
 		l.pages = slices.Insert(l.pages, n, &page{number: seq / pageSize})
 	}
 	p := l.pages[n]
-	if p.entries[seq%pageSize] = e; *p == (page{number: p.number}) {
+	p.entries[seq%pageSize] = e
+	if *p == (page{number: p.number}) {
 		l.pages = slices.Delete(l.pages, n, n+1)
 	}
 }
 
 // complete reports whether the replica is a state of the log.
 func (l *log) complete() bool { return l.length >= l.goal }
+
+// covers reports whether the replica is complete and has all changes up to a length.
+func (l *log) covers(length uint64) bool { return l.length >= length && l.complete() }
 
 // meet notes the length of a log when this node first learns it.
 func (l *log) meet(length uint64) {

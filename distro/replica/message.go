@@ -78,8 +78,8 @@ const maxWords = 1 << 14
 const maxTime = 1 << 62
 
 var (
-	errCutOff = errors.New("message is truncated")
-	errValue  = errors.New("message has a value out of range")
+	errTruncated = errors.New("message is truncated")
+	errValue     = errors.New("message has a value out of range")
 )
 
 // codec writes values, or reads them in the same order, so that each format stands in one
@@ -116,7 +116,7 @@ func (c *codec) uint(v *uint64) {
 	}
 	x, n := binary.Uvarint(c.b)
 	if n <= 0 {
-		c.fail(errCutOff)
+		c.fail(errTruncated)
 		return
 	}
 	*v, c.b = x, c.b[n:]
@@ -131,24 +131,25 @@ func (c *codec) uints(values ...*uint64) {
 // count is the number of things that follow, each of which takes so many bytes at least.
 func (c *codec) count(n, size int) int {
 	v := uint64(n) //nolint:gosec // not negative
-	if c.uint(&v); c.reading && v > uint64(len(c.b)/size) {
-		c.fail(errCutOff)
+	c.uint(&v)
+	if c.reading && v > uint64(len(c.b)/size) {
+		c.fail(errTruncated)
 		return 0
 	}
 	return int(v) //nolint:gosec // checked
 }
 
-// flags are truths as bits, the first one lowest.
-func (c *codec) flags(truths ...*bool) {
+// flags writes or reads booleans as the bits of one number, the first one lowest.
+func (c *codec) flags(values ...*bool) {
 	var v uint64
-	for n, t := range truths {
+	for n, t := range values {
 		if *t {
 			v |= 1 << n
 		}
 	}
 	c.uint(&v)
-	for n := 0; c.reading && n < len(truths); n++ {
-		*truths[n] = v&(1<<n) != 0
+	for n := 0; c.reading && n < len(values); n++ {
+		*values[n] = v&(1<<n) != 0
 	}
 }
 
@@ -166,7 +167,8 @@ func (c *codec) bytes(b *[]byte) {
 func (c *codec) text(s *string) {
 	var n uint64
 	if !c.reading {
-		if n = c.words[*s]; *s == "" {
+		n = c.words[*s]
+		if *s == "" {
 			n = 1
 		}
 	}
@@ -182,7 +184,8 @@ func (c *codec) text(s *string) {
 	case c.reading:
 		var b []byte
 		c.bytes(&b)
-		if *s = string(b); len(c.texts) < maxWords {
+		*s = string(b)
+		if len(c.texts) < maxWords {
 			c.texts = append(c.texts, *s)
 		}
 	default:
@@ -304,7 +307,7 @@ func (m *Message) encode() []byte {
 // Decode reads a message. It keeps nothing of b.
 func Decode(b []byte) (*Message, error) {
 	if len(b) == 0 {
-		return nil, errCutOff
+		return nil, errTruncated
 	}
 	if b[0] != messageVersion {
 		return nil, fmt.Errorf("message of format %d", b[0])

@@ -19,7 +19,7 @@ const (
 )
 
 // scanLimit is the number of entries of each log that one call of NewTargets visits.
-const scanLimit = 100 * slice
+const scanLimit = 100 * tickBudget
 
 func (e *entry) target() consistency.ProbeTarget {
 	return consistency.ProbeTarget{IP: e.instance.IP, Port: e.instance.Port, Ref: e}
@@ -35,7 +35,8 @@ func (e *entry) marked() bool { return e.reach == unreachable || e.instance.Unre
 func (c *Core) NewTargets() (targets []consistency.ProbeTarget) {
 	for _, l := range c.ordered {
 		for _, e := range l.first(l.scanned, scanLimit) {
-			switch l.scanned = e.seq; {
+			l.scanned = e.seq
+			switch {
 			case !e.mayBeProbed() || e.reach != unprobed:
 			case slices.ContainsFunc(c.at(e.address()), (*entry).wasReached): // its client has moved
 				e.reach = reached
@@ -77,7 +78,9 @@ func (c *Core) isLost(l *log) bool { return !l.alive && !l.outdated }
 
 func (c *Core) unconfirmed(e *entry) bool {
 	switch {
-	case !e.wasReached() || e.http && e.log != c.own: // the owner of an HTTP client decides for all nodes
+	case !e.wasReached():
+		return false
+	case e.http && e.log != c.own: // the owner of an HTTP client decides for all nodes
 		return false
 	case e.marked():
 		return true
@@ -86,7 +89,7 @@ func (c *Core) unconfirmed(e *entry) bool {
 	case e.http:
 		return e.silence != heard
 	}
-	return c.isLost(e.log) && !c.reported(c.run(e.log.Origin))
+	return c.isLost(e.log) && !c.reportedAlive(c.peerOf(e.log.Origin))
 }
 
 // Probed takes a verdict: a target has accepted a connection, or has failed to several times in a row.
@@ -101,7 +104,7 @@ func (c *Core) Probed(now time.Time, t consistency.ProbeTarget, reachable bool) 
 		c.write(e, e.address(), e.instance.With(healthy), e.time, live, consistency.CauseCheckPassed)
 	case reachable:
 		c.showReach(e, reached, consistency.CauseCheckPassed)
-	case !c.calm() || !c.cfg.Contact(): // this node may be the one that is partitioned
+	case !c.mayRemove() || !c.cfg.Contact(): // this node may be the one that is partitioned
 	case e.http:
 		c.write(e, e.address(), e.instance.With(failsProbes), e.time, live, consistency.CauseHeartbeatExpired)
 	default:

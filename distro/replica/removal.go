@@ -29,8 +29,8 @@ const (
 	missed = 6 * statusInterval
 )
 
-// slice is how many entries a tick removes or reviews at most, so that no call waits long for it.
-const slice = 100
+// tickBudget is how many entries a tick removes or reviews at most, so that no call waits long for it.
+const tickBudget = 100
 
 // wait is an entry that is removed or marked unhealthy after a sync round, because its client is
 // lost or silent. The client may be at another node, and this node may not know it yet.
@@ -45,8 +45,15 @@ type wait struct {
 }
 
 func (w *wait) before(o *wait) bool {
-	return w.since.Before(o.since) || w.since.Equal(o.since) && w.id < o.id
+	if w.since.Equal(o.since) {
+		return w.id < o.id
+	}
+	return w.since.Before(o.since)
 }
+
+// canceled reports whether the entry has had a write, a heartbeat or another wait since. Those only raise the epoch
+// of the entry; the wait stays in its queue until it is due.
+func (w *wait) canceled() bool { return w.epoch != w.e.epoch }
 
 func (c *Core) wait(e *entry, w *wait) {
 	e.epoch++
@@ -62,17 +69,30 @@ func (c *Core) wait(e *entry, w *wait) {
 // remove handles the waits that are due.
 func (c *Core) remove() {
 	for _, waits := range [...]*btree.BTreeG[*wait]{c.connWaits, c.httpWaits} {
-		// Without a majority nothing is known of HTTP clients: they may send their heartbeats there.
-		for ; c.left > 0 && (c.calm() || waits == c.connWaits && !c.now.Before(c.calmAt)); c.left-- {
+		for ; c.left > 0 && c.mayConclude(waits); c.left-- {
 			w, ok := waits.Min()
-			if !ok || c.now.Before(w.since) || w.epoch == w.e.epoch && !c.synced(w.since, w.lost, w.e.http && w.e.log == c.own) {
+			if !ok || c.now.Before(w.since) {
 				break
 			}
-			if waits.DeleteMin(); w.epoch == w.e.epoch {
+			ownHTTPClient := w.e.http && w.e.log == c.own
+			if !w.canceled() && !c.requestSync(w.since, w.lost, ownHTTPClient) {
+				break
+			}
+			waits.DeleteMin()
+			if !w.canceled() {
 				c.conclude(w)
 			}
 		}
 	}
+}
+
+// mayConclude reports whether the waits of a queue are handled now. Without a majority, those of connections still
+// are, so that their instances show as unhealthy. HTTP clients may be sending their heartbeats to the majority.
+func (c *Core) mayConclude(waits *btree.BTreeG[*wait]) bool {
+	if waits == c.connWaits {
+		return !c.removalsSuspended()
+	}
+	return c.mayRemove()
 }
 
 // conclude acts on a client that no peer knows to be elsewhere.
@@ -84,7 +104,7 @@ func (c *Core) conclude(w *wait) {
 		c.wait(e, w)
 	case w.mark:
 		c.write(e, a, e.instance.With(unhealthy), e.time, live, w.cause)
-	case !c.calm(): // without a majority nothing is removed
+	case !c.mayRemove(): // without a majority nothing is removed
 		if e.state == lost && c.now.Sub(w.lost) >= c.cfg.Grace {
 			before := seen(c.at(a))
 			e.state = absent
@@ -97,15 +117,16 @@ func (c *Core) conclude(w *wait) {
 	default: // the removal of another log's entry takes effect here
 		before := seen(c.at(a))
 		e.state, e.instance = removed, keyOnly(e.instance)
-		if c.review(a, before, nil); e.seq == 0 {
+		c.review(a, before, nil)
+		if e.seq == 0 {
 			c.drop(e, a)
 		}
 	}
 }
 
-// synced reports whether this node knows everything that any peer knew at a time. If not, it
-// asks. It does not wait longer than the grace period.
-func (c *Core) synced(since, lost time.Time, http bool) bool {
+// requestSync makes the tick start a sync round, unless this node knows everything that any peer knew at since.
+// It returns true once that is so, or after the grace period; see silentGraces for HTTP clients. It does not block.
+func (c *Core) requestSync(since, lost time.Time, http bool) bool {
 	limit := c.cfg.Grace
 	if http {
 		limit *= silentGraces
@@ -116,7 +137,7 @@ func (c *Core) synced(since, lost time.Time, http bool) bool {
 	done := true
 	for _, p := range c.peers {
 		switch {
-		case p.alive || c.reported(p):
+		case p.alive || c.reportedAlive(p):
 			if p.synced.Before(since) {
 				c.want = later(c.want, since)
 				done = false
@@ -129,11 +150,11 @@ func (c *Core) synced(since, lost time.Time, http bool) bool {
 	return done && !(http && slices.ContainsFunc(c.ordered, func(l *log) bool { return !l.alive && l.Node != c.own.Node }))
 }
 
-// reset forgets which HTTP clients of this node are gone or silent, because their heartbeats
+// cancelHTTPWaits cancels the pending expiry of this node's HTTP clients, because their heartbeats
 // may have gone to a node that was not reachable. They get a full period from now on.
-func (c *Core) reset() {
+func (c *Core) cancelHTTPWaits() {
 	c.httpWaits.Ascend(func(w *wait) bool {
-		if e := w.e; e.log == c.own && e.epoch == w.epoch {
+		if e := w.e; e.log == c.own && !w.canceled() {
 			e.epoch++
 			e.silence = heard
 		}
@@ -141,8 +162,8 @@ func (c *Core) reset() {
 	})
 }
 
-// reported reports whether a node has lately said that it runs, or another one has.
-func (c *Core) reported(p *peer) bool {
+// reportedAlive reports whether a node has lately said that it runs, or another one has.
+func (c *Core) reportedAlive(p *peer) bool {
 	return p != nil && !p.reportedAt.IsZero() && c.now.Sub(p.reportedAt) < c.missed()
 }
 
@@ -151,20 +172,27 @@ func (c *Core) missed() time.Duration {
 	return max(missed, 3*statusInterval*time.Duration(len(c.alive)))
 }
 
-// calm reports whether this node can know who is alive. It cannot after a pause, after a time
-// without a Raft leader, or without contact to one: then it may be partitioned.
-func (c *Core) calm() bool {
-	without := c.now.Sub(c.contactAt)
-	return !c.now.Before(c.calmAt) && (without < missed || without >= isolationGraces*c.cfg.Grace)
+// mayRemove reports whether this node may remove instances that no client has deregistered. Without contact to a
+// Raft leader it may be partitioned, and cannot know who is alive. That safeguard ends after isolationGraces, or a
+// cluster that has lost its quorum would list dead instances for ever.
+func (c *Core) mayRemove() bool {
+	withoutLeader := c.now.Sub(c.contactAt)
+	mayBePartitioned := withoutLeader >= missed && withoutLeader < isolationGraces*c.cfg.Grace
+	return !c.removalsSuspended() && !mayBePartitioned
 }
 
-// contact notes whether this node has contact to a Raft leader.
-func (c *Core) contact() {
+// removalsSuspended reports whether a pause of the process, or a time without a Raft leader, has only just ended.
+func (c *Core) removalsSuspended() bool {
+	return c.now.Before(c.resumeAt)
+}
+
+// noteContact notes whether this node has contact to a Raft leader.
+func (c *Core) noteContact() {
 	if !c.cfg.Contact() {
 		return
 	}
 	if c.now.Sub(c.contactAt) >= missed {
-		c.calmAt = c.now.Add(2 * missed)
+		c.resumeAt = c.now.Add(2 * missed)
 		for _, l := range c.ordered {
 			if l.restored { // a starting node admits no clients without a leader
 				c.restartGrace(l)
@@ -177,14 +205,15 @@ func (c *Core) contact() {
 // dropReplicas drops the replicas of dead origins whose grace period is over, and outdated ones.
 func (c *Core) dropReplicas() {
 	for _, l := range slices.Clone(c.ordered) {
-		if n := c.logs[l.Origin]; l.outdated && l.deadline.IsZero() && (n == nil || n.complete() && n.length > 0) {
+		if l.outdated && l.deadline.IsZero() && !c.awaitsReplacement(l) {
 			l.deadline, l.dropping = c.now, l.dropping || l.restored
 		}
 		if l.alive || l.deadline.IsZero() {
 			continue
 		}
-		l.dropping = l.dropping || c.calm() && !c.now.Before(l.deadline) && !l.reviewing &&
-			(l.outdated || !c.reported(c.run(l.Origin))) && c.synced(l.deadline, l.lostAt, false)
+		if !l.dropping && c.dueForDrop(l) {
+			l.dropping = c.requestSync(l.deadline, l.lostAt, false)
+		}
 		if !l.dropping {
 			continue
 		}
@@ -208,6 +237,23 @@ func (c *Core) dropReplicas() {
 			c.noteEnded(l.Origin)
 		}
 	}
+}
+
+// awaitsReplacement reports whether the successor of an outdated replica is still being transferred.
+func (c *Core) awaitsReplacement(l *log) bool {
+	next := c.logs[l.Origin]
+	if next == nil {
+		return false
+	}
+	return !next.complete() || next.length == 0
+}
+
+// dueForDrop reports whether only a sync round is missing before a dead or outdated replica is dropped.
+func (c *Core) dueForDrop(l *log) bool {
+	if !c.mayRemove() || c.now.Before(l.deadline) || l.reviewing {
+		return false
+	}
+	return l.outdated || !c.reportedAlive(c.peerOf(l.Origin))
 }
 
 // droppedByPeer ends the grace period of an origin that this node has not seen run. A log from an old journal goes
@@ -239,8 +285,9 @@ func (c *Core) lose(e *entry) {
 // inheritTombstone copies a tombstone of a dead origin into this node's log if it still hides an orphan, whose grace
 // period may be longer.
 func (c *Core) inheritTombstone(e *entry, a address) {
-	hides := func(o *entry) bool { return o.state < unseen && !o.log.alive && ended(o, []*entry{e}) }
-	if e.http && !e.cause.Requested() || !slices.ContainsFunc(c.at(a), hides) {
+	hides := func(o *entry) bool { return o.state.showable() && !o.log.alive && ended(o, []*entry{e}) }
+	unrequestedHTTPRemoval := e.http && !e.cause.Requested() // no statement of the client; see ended
+	if unrequestedHTTPRemoval || !slices.ContainsFunc(c.at(a), hides) {
 		return
 	}
 	if own := c.enter(c.own, a, e.publisher, e.instance); own.time <= e.time {
@@ -287,13 +334,13 @@ func (c *Core) adopt(e *entry, a address) {
 	c.cfg.Adopt(e.service.key, e.publisher, e.instance)
 }
 
-// forget drops tombstones: this node's by their number, and those of a replica that its origin
+// pruneTombstones drops tombstones: this node's by their number, and those of a replica that its origin
 // has forgotten. The floor travels with each message, so all replicas forget the same ones.
-func (c *Core) forget() {
+func (c *Core) pruneTombstones() {
 	for _, l := range c.ordered {
 		for ; c.left > 0 && len(l.tombstones) > 0; c.left-- {
 			if g := l.tombstones[0]; !g.outdated() {
-				if g.seq > l.floor && (l != c.own || c.needed(g)) {
+				if g.seq > l.floor && c.keepsTombstone(l, g) {
 					break
 				}
 				l.floor = max(l.floor, g.seq)
@@ -308,14 +355,22 @@ func (c *Core) forget() {
 // maxTombstones is the most that a log keeps.
 const maxTombstones = 1 << 18
 
-// needed reports whether this node keeps a tombstone: it is one of the newest, a client is waited
-// for, a peer has not received it, or it still hides an orphan.
-func (c *Core) needed(g slot) bool {
+// keepsTombstone reports whether the oldest tombstone above the floor of a log must stay.
+func (c *Core) keepsTombstone(l *log, g slot) bool {
+	if l != c.own { // only the origin raises the floor
+		return true
+	}
 	n, all := len(c.own.tombstones), c.at(g.e.address())
-	return n <= c.cfg.Tombstones+int(c.own.live/8) || n <= maxTombstones && //nolint:gosec // a number of entries
-		(c.connWaits.Len()+c.httpWaits.Len() > 0 ||
-			slices.ContainsFunc(c.alive, func(p *peer) bool { return p.position < g.seq }) ||
-			slices.ContainsFunc(all, func(e *entry) bool { return e.state < unseen && ended(e, all) }))
+	if n <= c.cfg.Tombstones+int(c.own.live/8) { //nolint:gosec // a number of entries
+		return true
+	}
+	if n > maxTombstones {
+		return false
+	}
+	awaitsClients := c.connWaits.Len()+c.httpWaits.Len() > 0
+	lacksTombstone := func(p *peer) bool { return p.position < g.seq }
+	hiddenOrphan := func(e *entry) bool { return e.state.showable() && ended(e, all) }
+	return awaitsClients || slices.ContainsFunc(c.alive, lacksTombstone) || slices.ContainsFunc(all, hiddenOrphan)
 }
 
 // erase removes a tombstone from its log. The entry stays until its removal is in effect.

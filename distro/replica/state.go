@@ -54,7 +54,9 @@ func (c *Core) Length() uint64 { return c.own.length }
 // more because another run of the node exists.
 func (c *Core) Has(o Origin, length uint64) bool {
 	l, p := c.logs[o], c.peers[o.Node]
-	return l != nil && l.length >= length && l.complete() || p != nil && p.boot != o.Boot || o.Node == c.own.Node
+	arrived := l != nil && l.covers(length)
+	restarted := p != nil && p.boot != o.Boot
+	return arrived || restarted || o.Node == c.own.Node
 }
 
 // Save returns this node's log, and those of its earlier runs, for Load after a restart. It has the format

@@ -35,7 +35,8 @@ type peer struct {
 	wanted   []request // what it asked for
 	stale    []Origin  // dropped origins that it still has
 
-	// Messages from it.
+	// Messages from it. A sync round has three steps: compose sends the request and sets asked, compare stores
+	// the reply in goals, and finishRound sets synced once the replicas cover all goals.
 	seen    uint64    // the highest number
 	asked   time.Time // when it was asked what it has; zero: it has answered
 	askedIn uint64    // number of that message
@@ -82,7 +83,8 @@ func (c *Core) compose(p *peer, send bool) []byte {
 		p.asked, p.askedIn = c.now, p.number
 	}
 	for _, l := range c.ordered {
-		if l != c.own && !l.outdated && (l.Node != p.name || l.Boot != p.boot) {
+		peersOwn := l.Origin == Origin{p.name, p.boot}
+		if l != c.own && !peersOwn && !l.outdated {
 			m.statuses = append(m.statuses, status{Origin: l.Origin, length: l.length, complete: l.complete(), alive: l.alive})
 		}
 	}
@@ -128,14 +130,15 @@ func (c *Core) ownPart(from uint64) []byte {
 }
 
 // encodePart encodes the entries after a position in a complete log, and returns the position of the last
-// one. It does
-// not split a publication, unless that is huge, so that readers see all its instances at once.
+// one. It does not split a publication, unless that is huge, so that readers see all its instances at once.
 func (c *Core) encodePart(l *log, from uint64) ([]byte, uint64) {
 	data := writer(min(c.cfg.PartSize, 64+int(l.length-from)*datumSize)) //nolint:gosec // small or cut
 	p := part{Origin: l.Origin, from: from, to: l.length, length: l.length, floor: l.floor}
 	last := entry{seq: from}
 	l.after(from, func(e *entry) bool {
-		if len(data.b) >= c.cfg.PartSize && (e.time != last.time || len(data.b) >= 16*c.cfg.PartSize) {
+		// The entries of one publication have the same time.
+		maySplit := e.time != last.time || len(data.b) >= 16*c.cfg.PartSize
+		if len(data.b) >= c.cfg.PartSize && maySplit {
 			p.to = last.seq
 			return false
 		}
@@ -180,7 +183,10 @@ func (c *Core) Handle(now time.Time, from string, m *Message) {
 	for n := range m.parts {
 		part := &m.parts[n]
 		if l := c.log(part.Origin); l != nil && l != c.own {
-			if l = c.apply(l, part); part.to < part.length && part.Node != from && l.length == part.to { // the peer has more
+			l = c.apply(l, part)
+			// A peer sends the rest of its own log by itself, but each part of another log only on request.
+			relaysMore := part.to < part.length && part.Node != from
+			if relaysMore && l.length == part.to {
 				c.fetch(p, l)
 			}
 		}
@@ -189,7 +195,7 @@ func (c *Core) Handle(now time.Time, from string, m *Message) {
 		c.verify(p, l, m)
 	}
 	c.compare(p, m)
-	c.check(p)
+	c.finishRound(p)
 	c.cfg.Wake(p.name)
 }
 
@@ -203,7 +209,8 @@ func (c *Core) verify(p *peer, l *log, m *Message) {
 	if l.length != m.length || !l.complete() {
 		return
 	}
-	if (l.live != m.live || l.digest != m.digest) && c.now.Sub(l.repairedAt) >= c.cfg.Grace {
+	diverged := l.live != m.live || l.digest != m.digest
+	if diverged && c.now.Sub(l.repairedAt) >= c.cfg.Grace {
 		l.repairedAt = c.now
 		c.repairs++
 		c.renew(l)
@@ -215,8 +222,10 @@ func (c *Core) verify(p *peer, l *log, m *Message) {
 
 // compare looks for logs of which a peer has more.
 func (c *Core) compare(p *peer, m *Message) {
-	if !p.asked.IsZero() && m.to == c.own.Boot && m.echo >= p.askedIn {
-		p.goals, p.goalAt, p.asked = append(p.goals[:0], status{Origin: Origin{p.name, p.boot}, length: m.length}), p.asked, time.Time{}
+	repliesToRound := !p.asked.IsZero() && m.to == c.own.Boot && m.echo >= p.askedIn
+	if repliesToRound {
+		p.goals = append(p.goals[:0], status{Origin: Origin{p.name, p.boot}, length: m.length})
+		p.goalAt, p.asked = p.asked, time.Time{}
 		for _, s := range m.statuses {
 			if s.complete {
 				p.goals = append(p.goals, s)
@@ -227,7 +236,7 @@ func (c *Core) compare(p *peer, m *Message) {
 		if s.Origin == c.own.Origin {
 			continue
 		}
-		if o := c.run(s.Origin); o != nil && s.alive {
+		if o := c.peerOf(s.Origin); o != nil && s.alive {
 			o.reportedAt = c.now
 		}
 		if s.dropped {
@@ -243,7 +252,8 @@ func (c *Core) compare(p *peer, m *Message) {
 		case l == nil || !s.complete || s.length <= l.length:
 		case l.behindAt.IsZero() && l.alive:
 			l.behindAt = c.now
-		case (!l.alive || c.now.Sub(l.behindAt) >= c.missed()) && c.now.Sub(l.askedAt) >= resend:
+		case l.alive && c.now.Sub(l.behindAt) < c.missed(): // the origin may still deliver it
+		case c.now.Sub(l.askedAt) >= resend:
 			c.fetch(p, l)
 		}
 	}
@@ -255,14 +265,14 @@ func (c *Core) fetch(p *peer, l *log) {
 	p.requests = append(p.requests, request{l.Origin, l.length})
 }
 
-// check finds out whether everything has arrived that a peer knew when it was asked.
-func (c *Core) check(p *peer) {
+// finishRound ends the sync round with a peer if everything has arrived that the peer knew when it was asked.
+func (c *Core) finishRound(p *peer) {
 	if p.goalAt.IsZero() {
 		return
 	}
 	p.goals = slices.DeleteFunc(p.goals, func(s status) bool {
 		l := c.logs[s.Origin]
-		return l == nil || l == c.own || l.length >= s.length && l.complete()
+		return l == nil || l == c.own || l.covers(s.length)
 	})
 	if len(p.goals) > 0 {
 		return
@@ -279,7 +289,11 @@ func (c *Core) ask() {
 		if !p.synced.Before(c.want) {
 			continue
 		}
-		if last := later(p.asked, p.goalAt); c.now.Sub(last) >= missed || p.goalAt.IsZero() && c.now.Sub(last) >= resend {
+		retryAfter := resend
+		if !p.goalAt.IsZero() { // the peer has replied, and the logs that it listed need time to arrive
+			retryAfter = missed
+		}
+		if c.now.Sub(later(p.asked, p.goalAt)) >= retryAfter {
 			p.due, p.question = true, true
 			c.cfg.Wake(p.name)
 		}
@@ -337,7 +351,7 @@ func (c *Core) merge(l *log, d *datum) {
 		e.reach = min(e.reach, reached) // a registration ends a mark
 	case d.cause.Requested() || l.restored || elsewhere(e, all):
 		to = removed
-	case e.state < unseen:
+	case e.state.showable():
 		to = pending
 	default:
 		to = unseen

@@ -30,9 +30,9 @@ func visible(all []*entry) []*entry {
 	var attached []*entry
 	for _, e := range slices.SortedFunc(slices.Values(all), (*entry).comparePrecedence) {
 		switch {
-		case e.state >= unseen || ended(e, all):
+		case !e.state.showable() || ended(e, all):
 		case !e.attached():
-			if orphan == nil || e.instance.IsCopy() == orphan.instance.IsCopy() && e.newer(orphan) {
+			if orphan == nil || e.replacesOrphan(orphan) {
 				orphan = e
 			}
 		// Of an HTTP client that several nodes have, only the newest entry counts.
@@ -44,6 +44,12 @@ func visible(all []*entry) []*entry {
 		return []*entry{orphan}
 	}
 	return attached
+}
+
+// replacesOrphan reports whether e is shown instead of an orphan that precedes it in the order of the table. That
+// order goes by clocks, which [entry.newer] overrules for the runs of one node. A copy never replaces a registration.
+func (e *entry) replacesOrphan(o *entry) bool {
+	return e.instance.IsCopy() == o.instance.IsCopy() && e.newer(o)
 }
 
 // ended reports whether another entry of the address ends e.
@@ -83,10 +89,12 @@ func (o *entry) deregisters(e *entry) bool {
 func claim(publisher string, i *naming.Instance, all []*entry) *[]uint64 {
 	var out []uint64
 	for _, e := range all {
-		if e.state >= unseen || e.http || e.publisher == publisher {
+		if !e.state.showable() || e.http || e.publisher == publisher {
 			continue
 		}
-		if copied := i.IsCopy(); copied == e.instance.IsCopy() && (!copied || !e.attached()) {
+		copied := e.instance.IsCopy()
+		attachedCopy := copied && e.attached() // it may belong to a second link
+		if copied == i.IsCopy() && !attachedCopy {
 			out = append(out, hashText(0, e.publisher))
 		}
 	}
@@ -101,7 +109,10 @@ func claim(publisher string, i *naming.Instance, all []*entry) *[]uint64 {
 func claimOrphans(tombstone *entry, all []*entry) *[]uint64 {
 	claims := tombstone.claims
 	for _, e := range all {
-		if e.listed && !e.attached() && !e.http && (!e.instance.IsCopy() || e.publisher == tombstone.publisher) {
+		if !e.listed || e.attached() || e.http {
+			continue
+		}
+		if !e.instance.IsCopy() || e.publisher == tombstone.publisher {
 			claims = new(append(slices.Clone(*cmp.Or(claims, new([]uint64))), hashText(0, e.publisher)))
 		}
 	}
@@ -112,7 +123,10 @@ func claimOrphans(tombstone *entry, all []*entry) *[]uint64 {
 func seen(all []*entry) *naming.Instance {
 	var best *entry
 	for _, e := range all {
-		if e.listed && (best == nil || e.comparePrecedence(best) < 0) {
+		if !e.listed {
+			continue
+		}
+		if best == nil || e.comparePrecedence(best) < 0 {
 			best = e
 		}
 	}
@@ -129,14 +143,14 @@ func (c *Core) review(a address, before *naming.Instance, changed *entry) {
 	show := all
 	if len(all) > 1 {
 		show = visible(all)
-	} else if all[0].state >= unseen {
+	} else if !all[0].state.showable() {
 		show = nil
 	}
 	var after *naming.Instance
 	if len(show) > 0 {
 		after = show[0].shown()
 	}
-	quiet := before == after || before != nil && after != nil && before.Equal(after)
+	quiet := sameInstance(before, after)
 	change := func(e *entry, i *naming.Instance) {
 		w := c.describe(e, i, changed)
 		if i == nil && quiet && after != nil && after.IsCopy() { // another link has the same copy
@@ -165,16 +179,27 @@ func (c *Core) review(a address, before *naming.Instance, changed *entry) {
 	}
 }
 
+// sameInstance reports whether two instances are equal or both absent.
+func sameInstance(a, b *naming.Instance) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return a.Equal(b)
+}
+
 // describe returns the write that shows an entry as i, or hides it if i is nil. Version, cause and
 // actor come from the logs, so that all nodes agree about them. An actor differs only where each
 // node concludes by itself.
 func (c *Core) describe(e *entry, i *naming.Instance, changed *entry) consistency.Write {
 	var w consistency.Write
-	if e.log.outdated || changed != nil && changed.seq <= changed.log.backlog {
+	fromBacklog := changed != nil && changed.seq <= changed.log.backlog
+	if e.log.outdated || fromBacklog {
 		w.Source = consistency.SourceCatchUp
 	}
-	if i == nil && changed != nil && (changed.publisher == e.publisher || changed.deregisters(e)) {
-		e = changed // the client has deregistered, perhaps at another node
+	if i == nil && changed != nil {
+		if changed.publisher == e.publisher || changed.deregisters(e) {
+			e = changed // the client has deregistered, perhaps at another node
+		}
 	}
 	w.Instance, w.Version, w.Cause = i, e.version(), e.cause
 	node := e.log.Node
@@ -200,7 +225,11 @@ func (c *Core) describe(e *entry, i *naming.Instance, changed *entry) consistenc
 // yield removes this node's entries of clients that are elsewhere.
 func (c *Core) yield(all []*entry) {
 	for _, e := range all {
-		if e.log == c.own && !e.state.tombstone() && (e.state != live || e.http) && (elsewhere(e, all) || ended(e, all)) {
+		connected := e.state == live && !e.http // an open connection proves that the client is here
+		if e.log != c.own || e.state.tombstone() || connected {
+			continue
+		}
+		if elsewhere(e, all) || ended(e, all) {
 			c.withdraw(e, consistency.CauseRegisteredElsewhere)
 		}
 	}
