@@ -35,7 +35,9 @@ func (d delegate) NotifyAlive(n *memberlist.Node) error {
 func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
 	for _, n := range nodes {
 		member, err := d.decode(n)
-		if n.State == memberlist.StateLeft || err != nil && n.State != memberlist.StateAlive {
+		// Unreadable metadata prevents the merge only if its node is alive.
+		harmlessError := err != nil && n.State != memberlist.StateAlive
+		if n.State == memberlist.StateLeft || harmlessError {
 			continue
 		}
 		if err != nil {

@@ -174,12 +174,17 @@ func (m *Members) notify(e Event) {
 			log.Debug("node changed")
 		}
 	}
-	if m.streams != nil && e.Before.IP != "" && (e.Member.Boot != e.Before.Boot || !e.Member.Alive || e.Member.gossip() != e.Before.gossip()) {
+	if m.streams != nil && e.Before.IP != "" && e.endsConnection() {
 		m.streams.drop(e.Before.gossip())
 	}
 	for _, fn := range m.listeners {
 		fn(e)
 	}
+}
+
+// endsConnection reports whether the member has restarted, stopped or moved, so that a connection to it is stale.
+func (e Event) endsConnection() bool {
+	return e.Member.Boot != e.Before.Boot || !e.Member.Alive || e.Member.gossip() != e.Before.gossip()
 }
 
 // forget removes members that have been dead for a long time.

@@ -19,18 +19,18 @@ const (
 
 // inbox holds messages of other nodes.
 type inbox struct {
-	ch      chan letter
+	ch      chan inboundMessage
 	bytes   *atomic.Int64
 	dropped *atomic.Uint64
 }
 
-type letter struct {
+type inboundMessage struct {
 	from    string
 	payload []byte
 }
 
 func newInbox() inbox {
-	return inbox{ch: make(chan letter, inboxLength), bytes: new(atomic.Int64), dropped: new(atomic.Uint64)}
+	return inbox{ch: make(chan inboundMessage, inboxLength), bytes: new(atomic.Int64), dropped: new(atomic.Uint64)}
 }
 
 // put takes a message; it does not block.
@@ -38,7 +38,7 @@ func (i inbox) put(from string, payload []byte) {
 	size := int64(len(payload))
 	if i.bytes.Add(size) <= inboxBytes {
 		select {
-		case i.ch <- letter{from, payload}:
+		case i.ch <- inboundMessage{from, payload}:
 			return
 		default:
 		}
@@ -80,13 +80,15 @@ func (s *Store) run() {
 	}
 }
 
-// pieces is how much work waits for the next tick at the earliest: it must leave time for all else.
-const pieces = 10
+// maxTickBatches limits the batches of work in one tick. The lock is released between them, and the remaining work
+// waits for the next tick, so that a mass removal does not starve the requests of clients.
+const maxTickBatches = 10
 
 func (s *Store) tick() {
-	for range pieces {
+	for range maxTickBatches {
 		more := false
-		if s.do(func(now time.Time) { more = s.core.Tick(now) }); !more {
+		s.do(func(now time.Time) { more = s.core.Tick(now) })
+		if !more {
 			break
 		}
 	}
@@ -108,7 +110,7 @@ func (s *Store) observe(e Event) {
 	if s.state.Load() == closed {
 		return
 	}
-	s.share()
+	s.updateOwners()
 	var m Member
 	s.do(func(now time.Time) {
 		var ok bool

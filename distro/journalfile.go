@@ -29,7 +29,8 @@ func frame(record []byte) []byte {
 func readJournal(b []byte) (records [][]byte, shutDown bool, err error) {
 	for len(b) >= recordHeader {
 		size, sum := binary.BigEndian.Uint32(b), binary.BigEndian.Uint64(b[4:])
-		if b = b[recordHeader:]; uint64(size) > uint64(len(b)) {
+		b = b[recordHeader:]
+		if uint64(size) > uint64(len(b)) {
 			break
 		}
 		record, rest := b[:size], b[size:]

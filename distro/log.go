@@ -30,7 +30,10 @@ type bridge struct {
 // Write takes one message, as log.Logger writes it.
 func (b *bridge) Write(line []byte) (int, error) {
 	level, text := bridged(strings.TrimSpace(string(line)))
-	if b.log.Enabled(context.Background(), level) && (level < slog.LevelWarn || b.fresh(text)) {
+	if !b.log.Enabled(context.Background(), level) {
+		return len(line), nil
+	}
+	if level < slog.LevelWarn || b.admit(text) {
 		b.log.Log(context.Background(), level, text) //nolint:sloglint // the message is the library's
 	}
 	return len(line), nil
@@ -69,8 +72,9 @@ func bridged(line string) (slog.Level, string) {
 	return slog.LevelWarn, text
 }
 
-// fresh reports whether a message that begins like this one was not logged lately.
-func (b *bridge) fresh(text string) bool {
+// admit records that a warning is being logged. It returns false instead if one with the same beginning was logged
+// within the quiet period.
+func (b *bridge) admit(text string) bool {
 	start := text[:min(len(text), 40)]
 	b.mu.Lock()
 	defer b.mu.Unlock()

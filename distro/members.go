@@ -363,11 +363,22 @@ func (m *Members) ByID(id string) (found Member, ok bool) {
 		return m.self, true
 	}
 	for _, o := range m.others {
-		if o.ID == id && (!ok || o.Alive && !found.Alive || o.Alive == found.Alive && o.Boot > found.Boot) {
+		if o.ID != id {
+			continue
+		}
+		if !ok || o.outranks(found) {
 			found, ok = o.Member, true
 		}
 	}
 	return found, ok
+}
+
+// outranks reports whether [Members.ByID] prefers m to another node with the same id.
+func (m Member) outranks(o Member) bool {
+	if m.Alive != o.Alive {
+		return m.Alive
+	}
+	return m.Boot > o.Boot
 }
 
 // Update changes the meta data of this node: everything except its name and address. It

@@ -39,9 +39,9 @@ func score(texts ...string) uint64 {
 	return h ^ h>>33
 }
 
-// share chooses the nodes that HTTP clients are assigned to: the living ones that stay so, if
-// there are any.
-func (s *Store) share() {
+// updateOwners chooses the nodes that HTTP clients are assigned to: the living ones that are neither draining nor
+// leaving, or all living ones if that leaves none.
+func (s *Store) updateOwners() {
 	all := sharers{s.cfg.Node}
 	var staying sharers
 	if !s.draining.Load() {
@@ -76,5 +76,5 @@ func (s *Store) Owner(publisher string) (node string, self bool) {
 // flag of the member.
 func (s *Store) Drain(on bool) {
 	s.draining.Store(on)
-	s.share()
+	s.updateOwners()
 }

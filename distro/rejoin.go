@@ -363,28 +363,32 @@ func (m *Members) logFailure(a *attempts, addr string, err error) {
 // name. It returns the time until the next round.
 func (m *Members) evaluate(found evidence, answered int) time.Duration {
 	m.mu.Lock()
-	before, self := m.confirmed, m.self
+	confirmedBefore, self := m.confirmed, m.self
 	m.mu.Unlock()
-	now := found.confirmed && !found.selfJoin
+	confirmedNow := found.confirmed && !found.selfJoin
 	alone := len(m.Alive()) == 1
 	var refused *ConflictError
 	switch {
-	case found.claim == nil && !now && !alone,
-		found.claim != nil && before && answered == 0:
+	case found.claim == nil && !confirmedNow && !alone,
+		found.claim != nil && confirmedBefore && answered == 0:
 		return m.pause() // there is no new information
-	case found.claim == nil, before && now:
+	case found.claim == nil, confirmedBefore && confirmedNow:
 		// The other nodes accept this node and refuse the other one, or there are no other
 		// nodes.
 	default:
 		refused = &ConflictError{Name: self.Name, Mine: self.gossip(), Theirs: found.claim.other}
-		// If two nodes start at the same time, the older one keeps the name.
-		if before || found.claim.boot < self.Boot || found.claim.boot == self.Boot && refused.Theirs < refused.Mine {
+		// If two nodes start at the same time, the older one keeps the name. The address breaks a tie.
+		otherIsOlder := cmp.Or(cmp.Compare(found.claim.boot, self.Boot), cmp.Compare(refused.Theirs, refused.Mine)) < 0
+		if confirmedBefore || otherIsOlder {
 			refused.Answers = m.answers(found.claim)
 		}
 	}
 	m.mu.Lock()
 	m.refused = refused
-	m.confirmed = before || refused == nil && (now || len(m.cfg.Join) == 0)
+	m.confirmed = confirmedBefore
+	if refused == nil && !confirmedBefore {
+		m.confirmed = confirmedNow || len(m.cfg.Join) == 0 // without addresses to join there is nobody to ask
+	}
 	m.mu.Unlock()
 	return m.pause()
 }
@@ -394,7 +398,8 @@ func (m *Members) evaluate(found evidence, answered int) time.Duration {
 func (m *Members) pause() time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.refused != nil || !m.confirmed && len(m.Alive()) > 1 {
+	awaitsConfirmation := !m.confirmed && len(m.Alive()) > 1
+	if m.refused != nil || awaitsConfirmation {
 		return min(confirmInterval, m.cfg.RejoinInterval)
 	}
 	return m.cfg.RejoinInterval

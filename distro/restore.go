@@ -43,7 +43,8 @@ func (s *Store) restore() {
 // restoreJournal loads all logs after a blackout. Otherwise it loads those of this node if that was shut down.
 func (s *Store) restoreJournal(b []byte) error {
 	records, shutDown, err := readJournal(b)
-	if s.crashed = !shutDown; len(records) == 0 {
+	s.crashed = !shutDown
+	if len(records) == 0 {
 		return err
 	}
 	last, err := replica.Decode(records[len(records)-1])

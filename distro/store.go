@@ -137,7 +137,7 @@ func NewWithReporter(cfg Config, log *problem.Reporter) (*Store, error) {
 		s.journal = &journal{path: cfg.File, next: s.nextRecord, wakeCh: make(chan struct{}, 1)}
 		s.data.Listen(func(consistency.ServiceChanged) { s.journal.wake() })
 	}
-	s.share()
+	s.updateOwners()
 	s.core = replica.New(core, s.data, s.now())
 	s.ahead.Store(int64(s.core.Ahead()))
 	s.metrics = newStoreMetrics(s, cfg.Metrics)
