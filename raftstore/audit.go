@@ -39,7 +39,8 @@ func (t *trail) add(line *AuditLine) (added bool) {
 		return false
 	}
 	at, _ := slices.BinarySearchFunc(*lines, line, compareLines) // the end, unless a backup came from a faster clock
-	if *lines = slices.Insert(*lines, at, line); len(*lines) > AuditLines {
+	*lines = slices.Insert(*lines, at, line)
+	if len(*lines) > AuditLines {
 		(*lines)[0], *lines = nil, (*lines)[1:]
 	}
 	return true
@@ -185,7 +186,9 @@ func AuditedUpdate(ctx context.Context, node string, u consistency.Update) ([]by
 func AuditedPublish(ctx context.Context, node string, p consistency.Publication) ([]byte, error) {
 	op := publishOperation(p)
 	a := consistency.AuthorOf(ctx)
-	if registers := a.Publishes && len(p.Instances) > 0; a.Auditor != nil && (!registers || !a.Routine) {
+	registers := a.Publishes && len(p.Instances) > 0
+	sdkRegistration := registers && a.Routine
+	if a.Auditor != nil && !sdkRegistration {
 		a.Auditor.Wrote()
 		a.Routine = a.Routine || registers
 		op.Audit = newLine(a, node, consistency.RecordKey{Collection: consistency.CollectionInstances, Service: p.Service, Name: p.Publisher})

@@ -123,10 +123,13 @@ func mask(parent, name string, v any) any {
 }
 
 func isSecret(parent, name string) bool {
+	checkerSecret := name == "user" || name == "headers" || name == "command"
+	if parent == "checker" && checkerSecret {
+		return true
+	}
 	words := []string{"passw", "pwd", "secret", "token", "hash", "credential", "authorization", "sealed", "logins"}
 	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(name, word) }) ||
-		strings.HasSuffix(name, "key") || name == "content" ||
-		parent == "checker" && (name == "user" || name == "headers" || name == "command")
+		strings.HasSuffix(name, "key") || name == "content"
 }
 
 // clip returns valid UTF-8 of at most limit bytes.

@@ -69,7 +69,7 @@ func (s *Store) newestState() (io.ReadCloser, error) {
 	if node == nil || s.closed() {
 		return nil, consistency.ErrClosed
 	}
-	if usable := s.logs.damage() == nil && s.logs.writeError() == nil; !usable { // Raft may be waiting for the disk
+	if usable := s.logs.checkFile() == nil && s.logs.writeError() == nil; !usable { // Raft may be waiting for the disk
 		return s.readTable(), nil
 	}
 	future := node.Snapshot()

@@ -44,9 +44,9 @@ type disk interface {
 	logBytes() (taken, reusable uint64)
 	// shrink returns the reusable space to the file system. Everything else waits meanwhile.
 	shrink() error
-	// damage returns an error if the log was found damaged, or is no longer in the folder. All
+	// checkFile returns an error if the log was found damaged, or is no longer in the folder. All
 	// other methods fail with the same error from then on.
-	damage() error
+	checkFile() error
 }
 
 // boltDisk is a disk with log and stable store in a bbolt file. It adds a checksum to each entry,
@@ -108,7 +108,9 @@ func openError(path string, err error) error {
 
 // verify checks the structure of the file, if there is one, and changes nothing.
 func (d *boltDisk) verify() error {
-	if file, err := os.Stat(d.path()); errors.Is(err, fs.ErrNotExist) || err == nil && file.Size() == 0 {
+	file, err := os.Stat(d.path())
+	empty := err == nil && file.Size() == 0
+	if errors.Is(err, fs.ErrNotExist) || empty {
 		return nil
 	}
 	return d.guarded(func() error {
@@ -176,13 +178,15 @@ func read[T any](d *boltDisk, work func() (T, error)) (value T, err error) {
 	return value, err
 }
 
-func (d *boltDisk) damage() error {
+func (d *boltDisk) checkFile() error {
 	return d.use(func() error {
 		file, err := os.Stat(d.path())
-		switch {
-		case errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(file, d.file):
+		replaced := err == nil && !os.SameFile(file, d.file)
+		if errors.Is(err, fs.ErrNotExist) || replaced {
 			return d.fail(errors.New("it was removed or replaced while the node ran"))
-		case err == nil && file.Size() < d.size.Swap(file.Size()):
+		}
+		shrunk := err == nil && file.Size() < d.size.Swap(file.Size())
+		if shrunk {
 			return d.fail(errors.New("it was cut while the node ran"))
 		}
 		return nil
@@ -360,7 +364,8 @@ func (d *boltDisk) copyLocked(to *raftboltdb.BoltStore) error {
 		if err != nil {
 			return err
 		}
-		if batch, size = append(batch, entry), size+len(entry.Data)+os.Getpagesize(); size >= copyBytes {
+		batch, size = append(batch, entry), size+len(entry.Data)+os.Getpagesize()
+		if size >= copyBytes {
 			if err := to.StoreLogs(withSums(batch)); err != nil {
 				return err
 			}

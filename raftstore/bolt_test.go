@@ -24,7 +24,7 @@ func TestShrink_KeepsTheContent_AlsoIfOpenFilesCannotBeRenamed(t *testing.T) {
 		after, _ := d.logBytes()
 		require.Less(t, after, before)
 		require.NoError(t, d.StoreLog(&raft.Log{Index: 3}))
-		require.NoError(t, d.damage())
+		require.NoError(t, d.checkFile())
 		require.NoFileExists(t, d.path()+unfinished)
 		require.NoError(t, d.Close())
 

@@ -38,7 +38,8 @@ func (s *Store) compact() {
 				err = s.reclaim()
 			}
 			problem.LogNotShrunk.Set(s.log, problem.Self(), s.unexpected(err))
-			if failed = now; err == nil {
+			failed = now
+			if err == nil {
 				failed = time.Time{}
 			}
 		case <-s.stopCh:
@@ -66,7 +67,9 @@ func (s *Store) wastesSpace() bool {
 	snapshot := uint64(s.fsm.growth.kept.Load())
 	cycle := max(uint64(s.cfg.SnapshotBytes), snapshot*5/4)
 	scarce := free < minFreeBytes+cycle+snapshot
-	return scarce && taken > max(cycle/4, minShrinkBytes) || taken > max(8*cycle, minShrinkBytes)
+	neededByDisk := scarce && taken > max(cycle/4, minShrinkBytes)
+	oversized := taken > max(8*cycle, minShrinkBytes)
+	return neededByDisk || oversized
 }
 
 // minShrinkBytes is more than a log takes right after reclaim.

@@ -16,6 +16,13 @@ import (
 // request that was sent during a round or later.
 type confirmation struct{ term, round uint64 }
 
+func (c confirmation) after(o confirmation) bool {
+	if c.term != o.term {
+		return c.term > o.term
+	}
+	return c.round > o.round
+}
+
 // confirmations holds the newest confirmation of each server.
 type confirmations struct {
 	round   atomic.Uint64
@@ -31,7 +38,7 @@ func newConfirmations() *confirmations {
 
 func (c *confirmations) add(id raft.ServerID, next confirmation) {
 	c.mu.Lock()
-	if last := c.newest[id]; next.term > last.term || next.term == last.term && next.round > last.round {
+	if next.after(c.newest[id]) {
 		c.newest[id] = next
 	}
 	c.mu.Unlock()

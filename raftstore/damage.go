@@ -54,6 +54,7 @@ func entrySum(entry *raft.Log) []byte {
 // checkEntry returns an error if an entry from the disk is not the one that was stored at an index.
 // Entries of release 7ef36c7 have no checksum, except that in a command, so their form is checked.
 func checkEntry(index uint64, entry *raft.Log) error {
+	emptyType := entry.Type == raft.LogNoop || entry.Type == raft.LogBarrier
 	switch {
 	case entry.Index != index:
 		return fmt.Errorf("it calls itself entry %d", entry.Index)
@@ -67,7 +68,7 @@ func checkEntry(index uint64, entry *raft.Log) error {
 		return err
 	case entry.Type == raft.LogConfiguration:
 		return checkConfiguration(entry.Data)
-	case entry.Type != raft.LogNoop && entry.Type != raft.LogBarrier || len(entry.Data) > 0:
+	case !emptyType || len(entry.Data) > 0:
 		return fmt.Errorf("it has the type %d and %d bytes", entry.Type, len(entry.Data))
 	}
 	return nil

@@ -162,7 +162,7 @@ func TestDamage_WhileTheNodeRuns_RefusesWritesAndKeepsTheData(t *testing.T) {
 			t.Parallel()
 			s := ready(t, start(t, testConfig(t.TempDir())))
 			writeAll(t, s, 0, 3)
-			require.NoError(t, s.logs.damage())
+			require.NoError(t, s.logs.checkFile())
 			require.NoError(t, damage(filepath.Join(s.cfg.Dir, logFile)))
 			if name == "cut" {
 				// Publish would not reach Raft if the node has noticed the damage already.

@@ -22,7 +22,7 @@ func (s *Store) watchDisk() {
 	for {
 		problem.RaftStalled.Set(s.log, problem.Self(), s.stalled())
 		s.checkSpace()
-		damage := s.logs.damage()
+		damage := s.logs.checkFile()
 		if damage != nil {
 			_ = s.logs.note(damage)
 		}

@@ -186,8 +186,8 @@
 // Reads:
 //
 //   - A consistent read asks the leader for a read index, and does not write to the log. One
-//     round of heartbeats serves all waiting reads. The index is that of the last applied
-//     command, because the library counts an entry as applied before the FSM has it.
+//     round of heartbeats serves all waiting reads. The index is that of the last committed
+//     command, because the FSM does not see Raft's other entries; see verifiedIndex.
 //   - A restarted node without a leader becomes ready after 5 s and reports that it is
 //     stale. So clients can read without a majority. A node without data never does this.
 //

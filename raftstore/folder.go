@@ -319,7 +319,8 @@ func (f *folder) replay(m machine, s *folderState, commit uint64, committedOnly 
 		if err != nil {
 			return fmt.Errorf("log entry %d: %w", index, err)
 		}
-		if s.Term, s.Index = entry.Term, index; servers != nil {
+		s.Term, s.Index = entry.Term, index
+		if servers != nil {
 			s.servers = servers
 		}
 	}

@@ -121,7 +121,8 @@ func (f *fsm) apply(entry *raft.Log) ([]result, error) {
 				continue
 			}
 		}
-		if results[n].err = f.applyAudited(op, v); results[n].err == nil && len(op.request) > 0 {
+		results[n].err = f.applyAudited(op, v)
+		if results[n].err == nil && len(op.request) > 0 {
 			f.requests.add(op.request, f.timeMs, v.Time)
 		}
 	}
@@ -131,7 +132,8 @@ func (f *fsm) apply(entry *raft.Log) ([]result, error) {
 		f.metrics.applied.Add(float64(len(results)))
 		f.metrics.batch.Observe(float64(len(results)))
 	}
-	if f.growth.add(len(entry.Data), len(results)); f.growth.due() && f.staged.Load() == nil {
+	f.growth.add(len(entry.Data), len(results))
+	if f.growth.due() && f.staged.Load() == nil {
 		wake(f.fullCh)
 	}
 	return results, nil

@@ -74,7 +74,8 @@ func (f *lag) advance(newest sample, reached uint64) {
 	for len(f.missing) > 0 && f.missing[0].index <= reached {
 		f.missing = f.missing[1:]
 	}
-	if f.delay = 0; len(f.missing) > 0 {
+	f.delay = 0
+	if len(f.missing) > 0 {
 		f.delay = newest.at.Sub(f.missing[0].at)
 	}
 }

@@ -105,7 +105,8 @@ const leadFactor = 2
 func (s *Store) role(previous role) role {
 	voters := s.voters()
 	l, _ := s.currentLeader()
-	next := role{solo: len(voters) == 1 && voters[0] == s.id, leads: l.self || previous.leads && l.id == ""}
+	ledLast := previous.leads && l.id == ""
+	next := role{solo: len(voters) == 1 && voters[0] == s.id, leads: l.self || ledLast}
 	if !next.solo {
 		next.stretch = s.cfg.stretch()
 	}
@@ -211,7 +212,7 @@ func (s *Store) awaitLeader(ctx context.Context, toWrite bool) error {
 		}
 		fault := s.diskFault()
 		switch {
-		case toWrite && fault != nil && (l.self || l.id == "" && s.onlyVoter()):
+		case toWrite && fault != nil && s.mustWriteItself(l):
 			return fmt.Errorf("%w: %w", consistency.ErrReadOnly, fault)
 		case l.self:
 			return nil
@@ -229,6 +230,14 @@ func (s *Store) awaitLeader(ctx context.Context, toWrite bool) error {
 			return fmt.Errorf("%w: %w", s.noLeader(), ctx.Err())
 		}
 	}
+}
+
+// mustWriteItself returns whether this node leads, or is the only one that could.
+func (s *Store) mustWriteItself(l leader) bool {
+	if l.self {
+		return true
+	}
+	return l.id == "" && s.onlyVoter()
 }
 
 // onlyVoter returns whether no other node can lead.

@@ -127,7 +127,8 @@ func (s *Store) updateView() {
 	for _, server := range s.servers() {
 		id := string(server.ID)
 		if _, ok := v.endpoints[id]; !ok {
-			if v.endpoints[id], ok = old.endpoints[id]; !ok {
+			v.endpoints[id], ok = old.endpoints[id]
+			if !ok {
 				v.endpoints[id] = parseEndpoint(server.Address)
 			}
 		}
@@ -219,8 +220,12 @@ func (s *Store) establish(term uint64) bool {
 func (s *Store) bootstrapTogether() time.Duration {
 	v := s.view()
 	ids := candidates(v, s.cfg.Expect)
-	if s.cfg.Expect < 1 || s.hasState() || s.clusterID() != "" || len(ids) < s.cfg.Expect || ids[0] != string(s.id) ||
-		slices.ContainsFunc(v.peers, func(p Peer) bool { return p.Alive && p.HasState }) { // their leader adds this node
+	if s.cfg.Expect < 1 || s.hasState() || s.clusterID() != "" {
+		return 0
+	}
+	firstOfExpected := len(ids) >= s.cfg.Expect && ids[0] == string(s.id)
+	inCluster := func(p Peer) bool { return p.Alive && p.HasState } // its leader adds this node
+	if !firstOfExpected || slices.ContainsFunc(v.peers, inCluster) {
 		return 0
 	}
 	if wait := time.Until(v.since.Add(s.cfg.bootstrapWait())); wait > 0 {
@@ -343,7 +348,9 @@ func (s *Store) CheckFormat(operation []byte) error {
 func (v *view) replaced(id string, healthy func(id string) bool) bool {
 	dead, ok := v.endpoints[id]
 	return ok && !v.byID[id].Alive && slices.ContainsFunc(v.peers, func(p Peer) bool {
-		return p.Alive && p.ID != id && (p.Name == dead.name || p.Addr != "" && p.Addr == dead.addr) && healthy(p.ID)
+		sameAddr := p.Addr != "" && p.Addr == dead.addr
+		successor := p.Name == dead.name || sameAddr
+		return p.Alive && p.ID != id && successor && healthy(p.ID)
 	})
 }
 

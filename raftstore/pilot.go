@@ -286,7 +286,8 @@ func (p *pilot) FilterFailedServerRemovals(_ *autopilot.Config, state *autopilot
 	removable := func(servers []*autopilot.Server, limit time.Duration) []*autopilot.Server {
 		return slices.DeleteFunc(servers, func(f *autopilot.Server) bool {
 			since, away := view.away[string(f.ID)]
-			return !away || time.Since(since) < limit && !view.replaced(string(f.ID), healthy)
+			mayReturn := away && time.Since(since) < limit && !view.replaced(string(f.ID), healthy)
+			return !away || mayReturn
 		})
 	}
 	limit := p.s.cfg.DeadAfter

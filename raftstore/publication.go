@@ -117,7 +117,8 @@ func readInstance(s string, i *naming.Instance) bool {
 		case 8<<3 | typeVarint:
 			i.Ephemeral = number != 0
 		case 9<<3 | typeBytes:
-			if hasKey = !hasKey; hasKey {
+			hasKey = !hasKey
+			if hasKey {
 				return readText(value, &key)
 			}
 			if i.Metadata == nil {

@@ -51,7 +51,8 @@ func (s *Store) WaitConsistent(ctx context.Context) error {
 			return s.WaitApplied(ctx, index)
 		}
 		// A node that has just lost leadership returns ErrNoLeader, too.
-		if !errors.Is(err, errNotAccepted) || errors.Is(err, consistency.ErrNoLeader) && time.Now().After(deadline) {
+		leaderOverdue := errors.Is(err, consistency.ErrNoLeader) && time.Now().After(deadline)
+		if !errors.Is(err, errNotAccepted) || leaderOverdue {
 			return err
 		}
 		select {
@@ -160,9 +161,12 @@ func (s *Store) awaitReady() {
 			s.log.Info("raft is ready", "index", s.fsm.index.load(), "services", services, "instances", instances)
 			return
 		case s.lostWithoutCluster(): // it has no data from before the start
-		case l.id == "" && s.hasState() && staleIn <= 0 && s.ready.Swap(readyStale) != readyStale:
-			problem.Passing(s.log, "no raft leader, serving persistent data from before the start",
-				"index", s.fsm.index.load())
+		case l.id == "" && s.hasState() && staleIn <= 0:
+			previous := s.ready.Swap(readyStale)
+			if previous != readyStale {
+				problem.Passing(s.log, "no raft leader, serving persistent data from before the start",
+					"index", s.fsm.index.load())
+			}
 		}
 		var retryCh <-chan time.Time
 		if l.id != "" {

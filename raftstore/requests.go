@@ -59,7 +59,8 @@ func (r *requests) expire(nowMs uint64) {
 
 func (r *requests) drop() {
 	delete(r.byID, r.order[r.dropped].id)
-	if r.dropped++; r.dropped > 1024 && r.dropped > len(r.order)/2 {
+	r.dropped++
+	if r.dropped > 1024 && r.dropped > len(r.order)/2 {
 		r.order = slices.Clone(r.order[r.dropped:])
 		r.dropped = 0
 	}

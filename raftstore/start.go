@@ -176,7 +176,9 @@ func (s *Store) replay(restored, newest, commit uint64) error {
 		return missing(restored+1, first-1)
 	}
 	var entry raft.Log
-	for index := min(restored, last); ; index-- { // followers get these; a snapshot from the leader leaves a gap
+	// Verify the entries that the snapshot covers too, because followers may be sent them. A missing one is no
+	// damage: the log begins there, or a snapshot from the leader has left a gap.
+	for index := min(restored, last); ; index-- {
 		if err := s.logs.GetLog(index, &entry); errors.Is(err, raft.ErrLogNotFound) {
 			break
 		} else if err != nil {
@@ -193,7 +195,8 @@ func (s *Store) replay(restored, newest, commit uint64) error {
 		if entry.Term < term {
 			return damaged(s.cfg.Dir, fmt.Errorf("entry %d has term %d after term %d", index, entry.Term, term))
 		}
-		if term = entry.Term; entry.Type == raft.LogCommand && index <= commit {
+		term = entry.Term
+		if entry.Type == raft.LogCommand && index <= commit {
 			s.fsm.Apply(&entry)
 		}
 		if err := s.fsm.failure(); err != nil {
@@ -238,7 +241,8 @@ func (s *Store) resetTerm() error {
 		return err
 	}
 	term, err := s.logs.GetUint64([]byte(keyCurrentTerm))
-	if errors.Is(err, raftboltdb.ErrKeyNotFound) || term > firstTerm && s.cfg.Expect != 1 {
+	peersMayKnowTerm := term > firstTerm && s.cfg.Expect != 1
+	if errors.Is(err, raftboltdb.ErrKeyNotFound) || peersMayKnowTerm {
 		return nil
 	}
 	return errors.Join(err, s.logs.SetUint64([]byte(keyCurrentTerm), 0))

@@ -113,7 +113,8 @@ func (t *peerTransport) send(id raft.ServerID, to raft.ServerAddress, args *raft
 func fitting(entries []*raft.Log) int {
 	size := 0
 	for n, entry := range entries {
-		if size += len(entry.Data); size > maxAppendBytes && n > 0 {
+		size += len(entry.Data)
+		if size > maxAppendBytes && n > 0 {
 			return n
 		}
 	}

@@ -169,7 +169,9 @@ func (t *tree) page(id uint64) error {
 func (t *tree) node(name string, b []byte) error {
 	kind, count := order.Uint16(b[8:]), uint64(order.Uint16(b[10:]))
 	next := pageHeader + count*element
-	if kind != leafPage && (kind != branchPage || count == 0) || next > uint64(len(b)) {
+	validBranch := kind == branchPage && count > 0 // only a leaf may be empty
+	validKind := kind == leafPage || validBranch
+	if !validKind || next > uint64(len(b)) {
 		return faultf("the header of %s is not valid", name)
 	}
 	for n := range count {
