@@ -21,7 +21,7 @@ const (
 // habit says how the last 32 instances of a service have ended.
 type habit struct {
 	Orderly uint32 // one bit for each, the newest lowest; 1: the client has deregistered
-	Ends    uint8 // the number of valid bits; files have this name
+	Ends    uint8  // the number of valid bits; files have this name
 }
 
 func (h *habit) add(orderly bool) {

@@ -21,9 +21,9 @@ type service struct {
 	Versions   []uint32    // checksums of the values of version that its instances had last
 	Departures []departure // the oldest first
 	Habit      habit
-	Arrived    time.Time // when an instance with a new address last arrived
-	Emptied    time.Time // since when it has had no instance in traffic; zero: it has one
-	Removal    string    // the cause of the removal of its last instance; empty: that is no outage
+	Arrived    time.Time      // when an instance with a new address last arrived
+	Emptied    time.Time      // since when it has had no instance in traffic; zero: it has one
+	Removal    string         // the cause of the removal of its last instance; empty: that is no outage
 	Ends       *legacyCrashes // only in a history of release 0.5.0
 
 	received []*publication                   // that are known to have reached an instance
@@ -37,8 +37,8 @@ type service struct {
 
 // isDown reports whether the service has had instances, and has none in traffic.
 func (s *service) isDown() bool {
-isUnused := s.gone && s.Removal == ""
-return !s.Emptied.IsZero() && !isUnused
+	isUnused := s.gone && s.Removal == ""
+	return !s.Emptied.IsZero() && !isUnused
 }
 
 // touchLocked returns a service, and has it counted again.

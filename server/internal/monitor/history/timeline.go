@@ -175,7 +175,7 @@ func (t *Tracker) Timeline(k naming.ServiceKey, period string, readable func(nam
 	for _, m := range l.Marks {
 		d := m.describe()
 		isVisible := d.Config == nil || readable == nil || readable(d.Config.ConfigKey())
-if isVisible && !d.Time.Before(out.Start) {
+		if isVisible && !d.Time.Before(out.Start) {
 			out.Marks = append(out.Marks, d)
 		}
 	}

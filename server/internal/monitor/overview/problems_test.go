@@ -52,7 +52,7 @@ func TestOutageProblems_AreFilteredAndBounded(t *testing.T) {
 	var s share
 	for n := range 14 {
 		r := history.Report{Callers: []uint64{1, 2}}
-		r.Loss.Service.Name = fmt.Sprint("db", n)
+		r.Downtime.Service.Name = fmt.Sprint("db", n)
 		s.Outages = append(s.Outages, r)
 	}
 	problems := shorten(outageProblems([]fanout.Answer[share]{{Node: "n1", Value: s}}, func(k naming.ServiceKey) bool { return k.Name != "db0" }))

@@ -116,7 +116,9 @@ func (l *Log) expire(now time.Time) {
 }
 
 // coversByTime reports whether a legacy request, which asks for all recent clients, includes one that was seen at a time.
-func (q addressQuestion) coversByTime(seen time.Time) bool { return q.isLegacy() && time.Since(seen) <= q.Within }
+func (q addressQuestion) coversByTime(seen time.Time) bool {
+	return q.isLegacy() && time.Since(seen) <= q.Within
+}
 
 // addresses returns those of the readers and the ended publishers that a question asks for.
 func (l *Log) addresses(q addressQuestion, services map[naming.ServiceKey]bool) (out []string) {
@@ -126,7 +128,7 @@ func (l *Log) addresses(q addressQuestion, services map[naming.ServiceKey]bool) 
 	for _, r := range l.readers {
 		for v, sent := range r.notes {
 			isSample := wanted[v] && sampled[v] < maxReaders
-if isSample || q.coversByTime(sent) {
+			if isSample || q.coversByTime(sent) {
 				sampled[v]++
 				out = append(out, r.address)
 			}
