@@ -102,17 +102,22 @@ func (s *incidentStory) start(t *testing.T, ip string) {
 	s.awaitListed(t, ip, true)
 }
 
-// awaitListed waits until a node that is ready lists an address, or does not list it.
+// awaitListed waits until all nodes that are ready list an address, or none does. A node that has just started applies
+// removals late, and would not count a crash if the process returned before that.
 func (s *incidentStory) awaitListed(t *testing.T, ip string, want bool) {
 	t.Helper()
 	for end := time.Now().Add(incidentTime); ; pause(t, 250*time.Millisecond) {
-		var info ServiceInfo
-		n := s.nodes[rand.IntN(len(s.nodes))]
-		if r, err := n.TryRaw(http.MethodGet, v1List, "serviceName="+s.service, ""); err == nil && r.Status == http.StatusOK {
-			r.JSON(t, &info)
-			if _, listed := info.Host(ip + ":80"); listed == want && len(info.Hosts) > 0 {
-				return
+		var agree []bool
+		for _, n := range s.nodes {
+			if r, err := n.TryRaw(http.MethodGet, v1List, "serviceName="+s.service, ""); err == nil && r.Status == http.StatusOK {
+				var info ServiceInfo
+				r.JSON(t, &info)
+				_, listed := info.Host(ip + ":80")
+				agree = append(agree, listed == want && len(info.Hosts) > 0)
 			}
+		}
+		if len(agree) > 0 && !slices.Contains(agree, false) {
+			return
 		}
 		require.True(t, time.Now().Before(end), "%s is listed: want %t", ip, want)
 	}
@@ -172,6 +177,7 @@ func (s *incidentStory) crash(t *testing.T, count int) (ips []string) {
 // play makes deployments and scale-downs, and then the fault.
 func (s *incidentStory) play(t *testing.T) {
 	t.Helper()
+	began := time.Now()
 	for range 4 + s.random.IntN(3) {
 		s.start(t, "")
 	}
@@ -194,6 +200,9 @@ func (s *incidentStory) play(t *testing.T) {
 	}
 	for keep := least + s.random.IntN(2); len(s.running) > keep; {
 		s.end(t, s.deregisters)
+	}
+	if s.want == api.SeverityNotice { // a crash within a minute of the publication would be a warning
+		pause(t, time.Until(began.Add(time.Minute)))
 	}
 	if s.fault == api.ProblemInstancesLost {
 		s.due.Store(new(time.Now().Add(lossDelay)))
@@ -222,7 +231,7 @@ func (s *incidentStory) past(t *testing.T, n *Node, before time.Time) (problem, 
 	t.Helper()
 	p, line := incidentAt(t, n, s.service, s.fault), ofService[api.Timeline](t, n, "timeline", s.service)
 	problem = string(p.Severity)
-	// Without deregistrations, deployments leave vacancies too. Their number depends on timing.
+	// Without deregistrations, deployments leave open departures too. Their number depends on timing.
 	if s.want == api.SeverityWarning {
 		require.Equal(t, s.crashed, p.Count, "%s at %s", s.service, n.name)
 		if s.since.IsZero() {
