@@ -180,14 +180,18 @@ func read[T any](d *boltDisk, work func() (T, error)) (value T, err error) {
 
 func (d *boltDisk) checkFile() error {
 	return d.use(func() error {
+		before := d.size.Load() // first, because another caller may store a newer size meanwhile
 		file, err := os.Stat(d.path())
 		replaced := err == nil && !os.SameFile(file, d.file)
 		if errors.Is(err, fs.ErrNotExist) || replaced {
 			return d.fail(errors.New("it was removed or replaced while the node ran"))
 		}
-		shrunk := err == nil && file.Size() < d.size.Swap(file.Size())
+		shrunk := err == nil && file.Size() < before
 		if shrunk {
 			return d.fail(errors.New("it was cut while the node ran"))
+		}
+		if err == nil {
+			d.size.Store(file.Size())
 		}
 		return nil
 	})

@@ -1,6 +1,10 @@
 package raftstore
 
 import (
+	"errors"
+	"os"
+	"path/filepath"
+	"sync"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -39,4 +43,27 @@ func TestShrink_KeepsTheContent_AlsoIfOpenFilesCannotBeRenamed(t *testing.T) {
 		require.EqualValues(t, 7, term)
 		require.NoError(t, again.Close())
 	}
+}
+
+// The disk watcher and a backup check the file at the same time.
+func TestCheckFile_ConcurrentCallsWhileItGrows_FindNoDamage(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	d, err := openDisk(dir)
+	require.NoError(t, err)
+	defer func() { require.NoError(t, d.Close()) }()
+	var checkers sync.WaitGroup
+	for range 4 {
+		checkers.Go(func() {
+			file, err := os.OpenFile(filepath.Join(dir, logFile), os.O_WRONLY|os.O_APPEND, 0)
+			for n := 0; n < 5000 && err == nil; n++ {
+				_, err = file.Write([]byte{0})
+				err = errors.Join(err, d.checkFile())
+			}
+			if err := errors.Join(err, file.Close()); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	checkers.Wait()
 }
