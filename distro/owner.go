@@ -42,6 +42,8 @@ func score(texts ...string) uint64 {
 // updateOwners chooses the nodes that HTTP clients are assigned to: the living ones that are neither draining nor
 // leaving, or all living ones if that leaves none.
 func (s *Store) updateOwners() {
+	s.mu.Lock() // or an older list could replace that of a concurrent call
+	defer s.mu.Unlock()
 	all := sharers{s.cfg.Node}
 	var staying sharers
 	if !s.draining.Load() {

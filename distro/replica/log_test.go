@@ -218,6 +218,17 @@ func TestCore_ADifferenceIsRepaired(t *testing.T) {
 	}
 }
 
+func TestCore_ALastingDifferenceIsFetchedOncePerGracePeriod(t *testing.T) {
+	g := groupOf(t, asIs, "n1", "n2")
+	g.fill("n1", 0, 3)
+	g.pass(time.Second)
+	g.cores["n1"].own.digest++
+	n2 := g.cores["n2"]
+	g.pass(n2.cfg.Grace * 3 / 2)
+	require.EqualValues(t, 2, n2.State(g.now).Repairs)
+	require.Equal(t, 3, g.shows("n2"))
+}
+
 func TestCore_AForgottenTombstoneTakesNoMemory(t *testing.T) {
 	const count = 1000
 	g := groupOf(t, func(cfg *Config) { cfg.Tombstones = 0 }, "n1", "n2")

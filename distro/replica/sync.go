@@ -211,9 +211,10 @@ func (c *Core) verify(p *peer, l *log, m *Message) {
 	}
 	diverged := l.live != m.live || l.digest != m.digest
 	if diverged && c.now.Sub(l.repairedAt) >= c.cfg.Grace {
-		l.repairedAt = c.now
 		c.repairs++
-		c.renew(l)
+		if next := c.renew(l); next != nil {
+			next.repairedAt = c.now
+		}
 		p.due = true
 		return
 	}
