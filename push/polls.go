@@ -54,7 +54,7 @@ func (e *Engine) Polled(client Client, transport string, list *naming.ServiceInf
 	p := clients[client]
 	if p == nil {
 		if s.size == pollsPerShard {
-			s.fullUntil = next
+			s.fullUntil = later(s.fullUntil, next)
 			return
 		}
 		// The texts are cloned because they may be parts of a large request.

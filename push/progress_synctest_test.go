@@ -159,6 +159,10 @@ func TestPolls_AreCountedOnceExpireAndAreBounded(t *testing.T) {
 		require.Len(t, polls, pollsPerShard-1)
 		require.True(t, more)
 
+		e.Polled(Client{IP: "brief"}, "http", &naming.ServiceInfo{Key: list.Key})
+		_, more = e.Polls(list.Key)
+		require.True(t, more, "a shorter cache time does not end the wait for the others")
+
 		time.Sleep(13 * time.Second)
 		e.Polled(Client{IP: "new"}, "http", list)
 		polls, more = e.Polls(list.Key)
