@@ -39,8 +39,10 @@ func newAbsences(expiry time.Duration, cause consistency.Cause) *absences {
 func (all *absences) begin(s subject, nodeLost bool) *absence {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	earlier := all.bySubject[s]
-	all.bySubject[s] = &absence{s, all, time.Now(), nodeLost || earlier != nil && earlier.nodeLost}
+	if earlier := all.bySubject[s]; earlier != nil && earlier.nodeLost {
+		nodeLost = true
+	}
+	all.bySubject[s] = &absence{s, all, time.Now(), nodeLost}
 	return all.bySubject[s]
 }
 

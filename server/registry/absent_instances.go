@@ -17,8 +17,8 @@ type AbsentInstance struct {
 // namespace, group or name stands for all.
 func (r *Registry) AbsentInstances(within naming.ServiceKey) (all []AbsentInstance) {
 	fits := func(k naming.ServiceKey) bool {
-		return (within.Namespace == "" || within.Namespace == k.Namespace) && (within.Group == "" || within.Group == k.Group) &&
-			(within.Name == "" || within.Name == k.Name)
+		nameFits := within.Name == "" || within.Name == k.Name
+		return nameFits && scope{within.Namespace, within.Group}.contains(k)
 	}
 	candidates := make(map[subject]*naming.Instance)
 	services := []naming.ServiceKey{within}

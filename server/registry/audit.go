@@ -11,7 +11,8 @@ import (
 // the audit, unless it is the routine of an SDK. The persistent store makes its lines itself.
 func (r *Registry) deregisterAudited(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey, cause consistency.Cause) error {
 	author := consistency.AuthorOf(ctx)
-	if !ephemeral || author.Auditor == nil || author.Publishes && author.Routine {
+	sdkRoutine := author.Publishes && author.Routine
+	if !ephemeral || author.Auditor == nil || sdkRoutine {
 		return r.deregisterSpelling(ctx, svc, ephemeral, k, cause)
 	}
 	before, connected := r.holder(svc, k)

@@ -10,6 +10,11 @@ import (
 	"rollcall/naming"
 )
 
+// The records of a service expire some time after its last instance has gone, and an override some time after its
+// instance. These records are persistent, while ephemeral instances are known only by gossip, so a partitioned or
+// paused node may miss an instance that is back. Therefore every node tracks the absence, but only one that has led the
+// cluster for the whole period deletes, and only the versions that it saw at the beginning.
+
 // noteAbsence receives the changes of both stores, and follows which services and overridden
 // instances are gone. Only a live change begins an absence: an older one may have been undone since.
 func (r *Registry) noteAbsence(c consistency.Change) {
@@ -86,14 +91,15 @@ func (r *Registry) beginExpiry(a *absence) {
 // node joined, and nobody changed the records. Otherwise the time starts again. So every node
 // remembers what is gone, and any of them can finish the work as the leader.
 func (r *Registry) expire(ctx context.Context, e expiry) {
-	if !e.lasts() || e.nodeLost && e.in == r.absent { // that absence protects its override until the instance returns
+	keptUntilReturn := e.nodeLost && e.in == r.absent // the override of an instance that was lost with its node
+	if !e.lasts() || keptUntilReturn {
 		return
 	}
 	if r.listed(e.subject) { // by another publisher
 		e.end()
 		return
 	}
-	if len(e.versions) > 0 && r.certain(e) {
+	if len(e.versions) > 0 && r.mayDelete(e) {
 		if err := r.deleteExpired(ctx, e); err != nil {
 			problem.ExpiredUndeleted.Seen(r.log, problem.Self(), err)
 		} else {
@@ -110,7 +116,10 @@ func (r *Registry) expire(ctx context.Context, e expiry) {
 // listed reports whether an instance is published, or any instance of a service.
 func (r *Registry) listed(s subject) bool {
 	service, _ := r.router.Service(s.service)
-	return service.Find(s.instance) != nil || s.instance == naming.InstanceKey{} && len(service.Instances) > 0
+	if s.instance == (naming.InstanceKey{}) {
+		return len(service.Instances) > 0
+	}
+	return service.Find(s.instance) != nil
 }
 
 // expiring returns the records that end with an absence. Verdicts are left to package checks.
@@ -132,16 +141,17 @@ func (r *Registry) expiring(a *absence) []consistency.Record {
 	})
 }
 
-// certain reports whether nothing has happened since the beginning of an attempt.
-func (r *Registry) certain(e expiry) bool {
+// mayDelete reports whether the conditions of [Registry.expire] have been met since the beginning of an attempt.
+func (r *Registry) mayDelete(e expiry) bool {
 	written := func(c consistency.Record) bool { return c.Version != e.versions[c.RecordKey] }
-	return e.term != 0 && r.cluster.Leads() == e.term && !r.timers.Restarted().After(e.begun) && e.lasts() &&
-		!slices.ContainsFunc(r.expiring(e.absence), written)
+	ledThroughout := e.term != 0 && r.cluster.Leads() == e.term
+	undisturbed := ledThroughout && !r.timers.Restarted().After(e.begun)
+	return undisturbed && e.lasts() && !slices.ContainsFunc(r.expiring(e.absence), written)
 }
 
 // deleteExpired deletes the records of an attempt unless they were written since they were read.
 func (r *Registry) deleteExpired(ctx context.Context, e expiry) error {
-	if err := r.AwaitConsistent(ctx); err != nil || !r.certain(e) { // a majority confirms that this node leads
+	if err := r.AwaitConsistent(ctx); err != nil || !r.mayDelete(e) { // a majority confirms that this node leads
 		return err
 	}
 	for _, record := range r.expiring(e.absence) {

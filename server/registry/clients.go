@@ -21,7 +21,9 @@ func (r *Registry) Clients() []naming.Client {
 	}
 	for _, svc := range r.router.Services("") {
 		r.publications(svc, func(c naming.Client, _ consistency.Publication) {
-			if had, ok := found[key{c.ID, c.Ephemeral}]; !ok || !had.Connection && had.Updated.Before(c.Updated) {
+			had, ok := found[key{c.ID, c.Ephemeral}]
+			newerHeartbeat := !had.Connection && had.Updated.Before(c.Updated)
+			if !ok || newerHeartbeat {
 				found[key{c.ID, c.Ephemeral}] = c
 			}
 		})

@@ -64,7 +64,8 @@ func (a *addressCount) add(i *naming.Instance, delta int32) {
 	hash := maphash.Comparable(a.seed, naming.InstanceKey{IP: i.IP, Port: i.Port})
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.instances[hash] += delta; a.instances[hash] <= 0 {
+	a.instances[hash] += delta
+	if a.instances[hash] <= 0 {
 		delete(a.instances, hash)
 	}
 }

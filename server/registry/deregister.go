@@ -65,7 +65,10 @@ func (r *Registry) deregister(ctx context.Context, p consistency.Publication, ep
 	var kept, gone []*naming.Instance
 	published := r.router.Store(ephemeral).Published(svc, p.Publisher)
 	for _, i := range published {
-		if len(published) > 1 && (i.IP != k.IP || i.Port != k.Port) || k.Cluster != "" && i.Cluster != k.Cluster {
+		sameAddress := i.IP == k.IP && i.Port == k.Port
+		otherBatchMember := len(published) > 1 && !sameAddress
+		otherCluster := k.Cluster != "" && i.Cluster != k.Cluster
+		if otherBatchMember || otherCluster {
 			kept = append(kept, i)
 		} else {
 			gone = append(gone, i)
@@ -75,7 +78,11 @@ func (r *Registry) deregister(ctx context.Context, p consistency.Publication, ep
 		return r.deregisterOrphan(ctx, p, k)
 	}
 	if len(gone) == 0 {
-		if p.Publisher != k.Address() || r.explain(svc, k) || len(published) > 0 || !ephemeral {
+		if p.Publisher != k.Address() { // a connection
+			return nil
+		}
+		exists := r.logNoEffect(svc, k)
+		if exists || len(published) > 0 || !ephemeral {
 			return nil
 		}
 		// Another node may have taken the registration a moment ago.

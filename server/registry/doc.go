@@ -41,7 +41,7 @@
 //     registration. They end when the instance is deregistered, and some time after it was
 //     lost.
 //   - A drain is an override that disables the instance, so every release honours it. It ends when
-//     the process starts again, and both can have an end time: see ends.go.
+//     the process starts again, and both can have an end time: see override_reverts.go.
 //   - A service without instances is listed for a while. That is no stored record: each node
 //     decides by itself.
 //   - Settings and overrides are deleted only after a live change has removed an instance that

@@ -24,7 +24,8 @@ func (r *Registry) Drain(ctx context.Context, svc naming.ServiceKey, k naming.In
 		if lost := r.clients.RecentlyLost(svc, k); len(published) == 0 && lost != nil && !until.IsZero() {
 			published = append(published, lost)
 		}
-		if ok = len(published) > 0; !ok {
+		ok = len(published) > 0
+		if !ok {
 			return nil
 		}
 		for _, i := range published {
@@ -49,7 +50,7 @@ func (r *Registry) Drain(ctx context.Context, svc naming.ServiceKey, k naming.In
 
 // Undrain ends the drain of an instance and keeps the rest of its override. ok is false if it is not drained.
 func (r *Registry) Undrain(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) (ok bool, err error) {
-	return r.endOverride(ctx, subject{svc, k}, consistency.CauseNone, withoutDrain)
+	return r.revertOverride(ctx, subject{svc, k}, consistency.CauseNone, withoutDrain)
 }
 
 // DisabledWithoutDrain reports whether the rest of its override, or its client, disables a drained instance.

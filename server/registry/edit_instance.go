@@ -69,7 +69,8 @@ func (r *Registry) overrideStays(svc naming.ServiceKey, i *naming.Instance, fiel
 	if len(old.Metadata)+len(now.Metadata) == 0 {
 		now.Metadata = old.Metadata
 	}
-	return err == nil && (stored == nil && !now.HasValues() || reflect.DeepEqual(old, now))
+	staysAbsent := stored == nil && !now.HasValues()
+	return err == nil && (staysAbsent || reflect.DeepEqual(old, now))
 }
 
 // planEdit validates an edit. It returns the published instance and the fields of its override.
@@ -104,6 +105,7 @@ func (e InstanceEdit) conflict(s *naming.Service, i *naming.Instance) error {
 		o = new(naming.Override)
 	}
 	expires := e.Until != nil && !e.Until.IsZero()
+	setsValues := e.Weight != nil || e.Enabled != nil || len(e.Metadata) > 0
 	switch check := s.ClusterOf(i.Cluster).Checker.Type; {
 	case e.Healthy != nil && i.Ephemeral:
 		return refuse("healthy", "", "healthy cannot be set for "+at+": it is ephemeral, so its client decides. "+
@@ -111,7 +113,7 @@ func (e InstanceEdit) conflict(s *naming.Service, i *naming.Instance) error {
 	case e.Healthy != nil && check != naming.CheckNone:
 		return refuse("healthy", "", "healthy cannot be set for "+at+": a "+check+" check decides in cluster "+i.Cluster+
 			". Turn it off first with rollcall checks set --type none")
-	case expires && e.Weight == nil && e.Enabled == nil && len(e.Metadata) == 0 && !o.HasValues():
+	case expires && !setsValues && !o.HasValues():
 		return refuse("expiresInMs", "", at+" has no override that could expire: set weight, enabled or metadata too")
 	}
 	for _, key := range slices.Sorted(maps.Keys(e.Metadata)) {

@@ -47,7 +47,9 @@ func (r *Registry) EditService(ctx context.Context, svc naming.ServiceKey, e Ser
 		case old.Version == 0:
 			u.Set = append([]consistency.Field{field(naming.Selector{Type: "none"}, "selector")}, u.Set...)
 		}
-		if kind = max(kind, e.Kind); kind != naming.KindNone && (old.Version == 0 || e.Kind != naming.KindNone) {
+		kind = max(kind, e.Kind) // they are equal, or one is KindNone
+		storesKind := old.Version == 0 || e.Kind != naming.KindNone
+		if storesKind && kind != naming.KindNone {
 			u.Set = append([]consistency.Field{field(kind, "kind")}, u.Set...)
 		}
 		var s naming.Settings

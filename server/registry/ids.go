@@ -6,8 +6,8 @@ import (
 	"rollcall/naming"
 )
 
-// identified gives an instance that asks for one a generated id.
-func (r *Registry) identified(svc naming.ServiceKey, i *naming.Instance) *naming.Instance {
+// withGeneratedID gives an instance that asks for one a generated id.
+func (r *Registry) withGeneratedID(svc naming.ServiceKey, i *naming.Instance) *naming.Instance {
 	if i.ID != "" || i.Metadata[naming.MetaIDGenerator] != "snowflake" {
 		return i
 	}

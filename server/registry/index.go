@@ -136,7 +136,8 @@ func (x *index) changed(k naming.ServiceKey) (stored bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.expireLocked(now)
-	st, _ := x.router.Stat(k)                                                                                                 // with the lock, so that the last caller stores the newest state
+	// Read with the lock held, so that the last caller stores the newest state.
+	st, _ := x.router.Stat(k)
 	e := entry{name: st.Key.Name, changed: now.UnixNano(), instances: int32(st.Instances), metadataKB: int32(st.Bytes >> 10)} //nolint:gosec // far below the range
 	e.states = e.states.with(stateListed, true).with(stateStored, st.Exists).with(stateEmpty, st.Instances == 0)
 	if st.Instances == 0 {
@@ -148,7 +149,7 @@ func (x *index) changed(k naming.ServiceKey) (stored bool) {
 		}
 	}
 	e.in = x.groupLocked(k)
-	if st.Instances > 0 && (st.Doubts > 0 || st.Overrides > 0 || st.Settings != nil && st.Settings.ProtectThreshold >= 1) {
+	if st.Instances > 0 && needsReview(&st) { // it keeps the result of its last review until the next one
 		old, _ := x.all.Get(e)
 		e.states, e.unhealthy = e.states.with(stateDoubtful, true)|old.states&reviewedStates, old.unhealthy
 		if x.unreviewed == nil {
@@ -158,6 +159,13 @@ func (x *index) changed(k naming.ServiceKey) (stored bool) {
 	}
 	x.putLocked(e)
 	return st.Exists
+}
+
+// needsReview reports whether a service with instances may have one of reviewedStates. Most services have only
+// healthy instances without overrides, which the counters of the stores show without a scan.
+func needsReview(st *consistency.Stat) bool {
+	alwaysProtected := st.Settings != nil && st.Settings.ProtectThreshold >= 1
+	return st.Doubts > 0 || st.Overrides > 0 || alwaysProtected
 }
 
 // groupLocked returns the group of a service. It adds a missing one, and its namespace.
@@ -313,10 +321,10 @@ func (x *index) scan(tree *btree.BTreeG[entry], s scope, after naming.ServiceKey
 			x.mu.Lock()
 			x.expireLocked(time.Now())
 			tree.AscendGreaterOrEqual(last, func(e entry) bool {
-				if s.namespace != "" && e.in.namespace != s.namespace || s.group != "" && e.in.group != s.group {
+				if !s.contains(e.key()) {
 					return false
 				}
-				if len(chunk) > 0 || last.before(e) {
+				if len(chunk) > 0 || last.before(e) { // skips last itself
 					chunk = append(chunk, e)
 				}
 				return len(chunk) < cap(chunk)

@@ -81,18 +81,22 @@ func (r *Registry) roomForInstances(p consistency.Publication, st consistency.St
 		more.Bytes -= consistency.MetadataBytes(i)
 	}
 	l := r.exceeded(p.Service.Namespace, more, 1)
-	if l == "" || len(before) == 0 && r.exceeded(p.Service.Namespace, more, 2) == "" && r.returns(p, st) {
+	if l == "" {
+		return nil
+	}
+	newPublisher := len(before) == 0
+	if newPublisher && r.exceeded(p.Service.Namespace, more, 2) == "" && r.isReregistration(p, st) {
 		return nil
 	}
 	return r.refuse(l, p.Service.Namespace)
 }
 
-// maxSearched bounds the service in which returns looks for listed instances. A larger one is the
+// maxSearched bounds the service in which isReregistration looks for listed instances. A larger one is the
 // work of the faulty application, and each of its refusals could cost a scan of the service.
 const maxSearched = 10_000
 
-// returns reports whether all instances of a publication are listed, or were lost a moment ago.
-func (r *Registry) returns(p consistency.Publication, st consistency.Stat) bool {
+// isReregistration reports whether all instances of a publication are listed, or were lost a moment ago.
+func (r *Registry) isReregistration(p consistency.Publication, st consistency.Stat) bool {
 	listed := sync.OnceValue(func() (s naming.Service) {
 		switch {
 		case st.Instances > maxSearched:

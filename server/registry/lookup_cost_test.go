@@ -68,7 +68,7 @@ func costsOfOneInstance(t *testing.T, instances int, ipFormat, kind string) map[
 	costs["SetHealth"] = bytesPerCall(func() { require.Error(t, f.SetHealth(ctx, svc, i.Key(), false)) })
 	costs["return at a limit"] = bytesPerCall(func() {
 		st, _ := f.router.Stat(svc)
-		require.True(t, f.returns(consistency.Publication{Service: svc, Instances: []*naming.Instance{i}}, st))
+		require.True(t, f.isReregistration(consistency.Publication{Service: svc, Instances: []*naming.Instance{i}}, st))
 	})
 	return costs
 }

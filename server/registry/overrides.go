@@ -39,7 +39,7 @@ func (r *Registry) ChangeInstance(ctx context.Context, svc naming.ServiceKey, k 
 	if err := naming.CheckChange(&c, r.cfg.MetadataLimit); err != nil {
 		return err
 	}
-	if err := checkEnd(c.Until); err != nil {
+	if err := checkEndTime(c.Until); err != nil {
 		return err
 	}
 	entries, err := metadataFields(c.Metadata)

@@ -32,8 +32,10 @@ func (r *Registry) awaitClients(now time.Time) {
 	if r.readyAt.IsZero() && r.Ready() == nil {
 		r.readyAt = now
 	}
-	returning := r.clients.LostState(interval) && (r.readyAt.IsZero() || now.Sub(r.readyAt) < interval)
-	if r.returning.Swap(returning) != returning {
+	justStarted := r.readyAt.IsZero() || now.Sub(r.readyAt) < interval
+	returning := r.clients.LostState(interval) && justStarted
+	wasReturning := r.returning.Swap(returning)
+	if returning != wasReturning {
 		r.log.Info("clients register again after a crash; lists are shown afterwards", "done", !returning)
 		r.loadSwitches() // turns pushes off or on
 	}

@@ -146,7 +146,8 @@ func (m limitMetrics) Collect(ch chan<- prometheus.Metric) {
 			return
 		}
 		share := float64(g.used) / float64(g.most)
-		if highest[g.limit] = max(highest[g.limit], share); share >= warningShare {
+		highest[g.limit] = max(highest[g.limit], share)
+		if share >= warningShare {
 			ch <- prometheus.MustNewConstMetric(m.warning, prometheus.GaugeValue, 1, string(g.limit), namespace)
 		}
 	}

@@ -60,7 +60,7 @@ func (r *Registry) publish(ctx context.Context, p consistency.Publication, ephem
 			}
 			return err
 		}
-		published[n] = r.identified(p.Service, i)
+		published[n] = r.withGeneratedID(p.Service, i)
 	}
 	p.Instances = published
 	st, kind := r.router.Stat(p.Service)

@@ -107,7 +107,7 @@ func NewWithReporter(cfg Config, router *consistency.Router, clients *presence.T
 	r.index, r.addresses, r.refusals = newIndex(router, r.empty), newAddressCount(router.Store(false)), newRefusals()
 	r.loadSwitches()
 	router.Watch(r.noteAbsence)
-	router.Watch(r.watchEnds)
+	router.Watch(r.watchOverrides)
 	router.Watch(r.watchNamespaces)
 	router.Watch(refused.Watcher(r.log))
 	router.Listen(r.changed)
@@ -154,7 +154,7 @@ func (r *Registry) changed(c consistency.ServiceChanged) {
 		case CollectionSwitches:
 			r.loadSwitches()
 		case consistency.AwaitRestoreRecord().Collection:
-			r.lossChanged()
+			r.dataLossChanged()
 		}
 		return
 	}

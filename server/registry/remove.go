@@ -71,9 +71,9 @@ func (r *Registry) connectedError(svc naming.ServiceKey, i *naming.Instance) err
 	return err
 }
 
-// explain logs why the deregistration of an address had no effect. It returns false if there is no
+// logNoEffect logs why the deregistration of an address had no effect. It returns false if there is no
 // instance. The paths of Nacos answer ok.
-func (r *Registry) explain(svc naming.ServiceKey, k naming.InstanceKey) bool {
+func (r *Registry) logNoEffect(svc naming.ServiceKey, k naming.InstanceKey) bool {
 	i, connected := r.holder(svc, k)
 	if i == nil {
 		return false

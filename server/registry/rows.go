@@ -58,7 +58,8 @@ func (r *Registry) Services(q ServiceQuery) ServiceRows {
 	wanted := state(max(slices.Index(stateNames[:], q.State), 0)) //nolint:gosec // an index of stateNames
 	var page []Position                                           // with one more, if there is a next page
 	var t tally
-	if fits == nil && (cmp.Or(q.Sort, api.SortName) == api.SortName || q.Sort == api.SortFailing) {
+	indexedOrder := cmp.Or(q.Sort, api.SortName) == api.SortName || q.Sort == api.SortFailing
+	if fits == nil && indexedOrder {
 		t, _ = r.index.count(in)
 		page = r.indexedPage(&q, in, wanted, min(q.Size+1, t[wanted]))
 	} else {
@@ -74,9 +75,10 @@ func (r *Registry) Services(q ServiceQuery) ServiceRows {
 		}
 		page = first.Sorted()
 	}
+	// A service with an outage may have expired from the index. It is still shown, as empty and with the highest rank.
 	for k := range q.Outages {
 		expired := states(1<<stateListed | 1<<stateEmpty)
-		if !in.contains(k) || r.index.get(k).states.has(stateListed) || fits != nil && !fits(k) {
+		if !in.contains(k) || r.index.get(k).states.has(stateListed) || !accepts(fits, k) {
 			continue
 		}
 		t.add(expired, 1)
@@ -89,7 +91,8 @@ func (r *Registry) Services(q ServiceQuery) ServiceRows {
 		All: t[stateListed], Unhealthy: t[stateUnhealthy], Empty: t[stateEmpty], Protected: t[stateProtected], Overridden: t[stateOverridden],
 	}}
 	if len(page) > q.Size {
-		if page = page[:q.Size]; q.Size > 0 {
+		page = page[:q.Size]
+		if q.Size > 0 {
 			out.Next = page[q.Size-1]
 		}
 	}
@@ -100,9 +103,11 @@ func (r *Registry) Services(q ServiceQuery) ServiceRows {
 }
 
 // indexedPage returns up to size positions of an order in which only flagged and losing services have a rank.
+// Those are few, so it sorts them. It fills the page with the others, which the index has in the order of their keys.
 func (r *Registry) indexedPage(q *ServiceQuery, in scope, wanted state, size int) (page []Position) {
 	after := q.After.Service
-	if q.Sort == api.SortFailing && (q.After == Position{} || q.After.Rank > 0) {
+	startsAmongRanked := q.After == Position{} || q.After.Rank > 0
+	if q.Sort == api.SortFailing && startsAmongRanked {
 		first := paging.NewFirst(q.Size+1, Position.compare)
 		add := func(e entry) {
 			if p := (Position{q.rank(e), e.key()}); p.Rank > 0 && e.states.has(wanted) && q.follows(p) {
@@ -141,10 +146,13 @@ func (q *ServiceQuery) follows(p Position) bool {
 	return q.After == Position{} || q.After.compare(p) < 0
 }
 
+// rank returns the [Position.Rank] of a service. api.SortFailing has three tiers: services that can take no traffic,
+// those that are losing instances, and those with unhealthy ones.
 func (q *ServiceQuery) rank(e entry) int64 {
 	switch q.Sort {
 	case api.SortFailing:
-		if e.states.has(stateNoTraffic) || e.states.has(stateEmpty) && q.Outages[e.key()] {
+		outage := e.states.has(stateEmpty) && q.Outages[e.key()]
+		if outage || e.states.has(stateNoTraffic) {
 			return math.MaxInt64
 		}
 		if lost := q.Losing[e.key()]; lost > 0 {
@@ -190,7 +198,8 @@ func (r *Registry) Groups(namespace string, limit int, visible func(naming.Servi
 	for after, more := (naming.ServiceKey{}), true; more && len(groups) < limit; {
 		more = false
 		for e := range r.index.scan(r.index.all, scope{namespace: namespace}, after) {
-			if more = visible == nil || visible(e.key()); more {
+			if accepts(visible, e.key()) {
+				more = true
 				groups = append(groups, e.in.group)
 				after = naming.ServiceKey{Namespace: namespace, Group: e.in.group + "\x00"} // precedes the next group
 				break

@@ -13,7 +13,8 @@ func (r *Registry) Search(q naming.Search) []naming.ServiceKey {
 	var out []naming.ServiceKey
 	fits := searchFilter(q)
 	for e := range r.index.entries(scope{namespace: q.Namespace}) {
-		if (!q.NotEmpty || !e.states.has(stateEmpty)) && (fits == nil || fits(e.key())) {
+		hidden := q.NotEmpty && e.states.has(stateEmpty)
+		if !hidden && accepts(fits, e.key()) {
 			out = append(out, e.key())
 		}
 	}
@@ -35,6 +36,11 @@ func searchFilter(q naming.Search) func(naming.ServiceKey) bool {
 	return both(func(k naming.ServiceKey) bool {
 		return strings.Contains(k.Name, name) && strings.Contains(k.Group, group)
 	}, q.Visible)
+}
+
+// accepts applies a filter. A nil filter accepts everything.
+func accepts(filter func(naming.ServiceKey) bool, k naming.ServiceKey) bool {
+	return filter == nil || filter(k)
 }
 
 // both joins two filters, of which nil accepts everything.
@@ -73,17 +79,21 @@ func (r *Registry) numberedPage(s scope, notEmpty bool, fits func(naming.Service
 		known -= t[stateEmpty]
 	}
 	skipped := max(no, 1) - 1 // pages
-	if fits == nil && (size <= 0 || known == 0 || int64(known-1)/size < skipped) {
+	emptyPage := size <= 0 || known == 0 || int64(known-1)/size < skipped
+	if fits == nil && emptyPage {
 		return nil, known
 	}
 	for e := range r.index.entries(s) {
-		if notEmpty && e.states.has(stateEmpty) || fits != nil && !fits(e.key()) {
+		hidden := notEmpty && e.states.has(stateEmpty)
+		if hidden || !accepts(fits, e.key()) {
 			continue
 		}
 		if size > 0 && int64(count)/size == skipped {
 			keys = append(keys, e.key())
 		}
-		if count++; fits == nil && (int64(len(keys)) == size || count == known) {
+		count++
+		pageComplete := int64(len(keys)) == size || count == known
+		if fits == nil && pageComplete {
 			return keys, known
 		}
 	}
@@ -97,7 +107,7 @@ func (r *Registry) InstancesOfHost(namespace, ip string, port int, visible func(
 	var out []consistency.Datum
 	at := atHost(ip, port)
 	for e := range r.index.entries(scope{namespace: namespace}) {
-		if found := r.router.Matching(e.key(), at); found != nil && (visible == nil || visible(e.key())) {
+		if found := r.router.Matching(e.key(), at); found != nil && accepts(visible, e.key()) {
 			out = append(out, found...)
 		}
 	}
@@ -118,8 +128,13 @@ func (r *Registry) textFilter(text string) func(naming.ServiceKey) bool {
 	key, value, isEntry := strings.Cut(text, "=")
 	at := atAddress(text)
 	return func(k naming.ServiceKey) bool {
-		return strings.Contains(strings.ToLower(k.Grouped()), part) || isEntry && r.hasMetadata(k, key, value) ||
-			at != nil && r.router.Matching(k, at) != nil
+		if strings.Contains(strings.ToLower(k.Grouped()), part) {
+			return true
+		}
+		if isEntry && r.hasMetadata(k, key, value) {
+			return true
+		}
+		return at != nil && r.router.Matching(k, at) != nil
 	}
 }
 

@@ -28,7 +28,9 @@ func parseTerms(expression string) (terms []term, ok bool) {
 		of, what, _ := strings.Cut(left, ".")
 		kind, key, _ := strings.Cut(what, ".")
 		instance := of == "INSTANCE"
-		if !found || key == "" || !instance && of != "SERVICE" || kind != "metadata" && kind != "label" || len(terms) == maxTerms {
+		validSubject := instance || of == "SERVICE"
+		validKind := kind == "metadata" || kind == "label"
+		if !found || key == "" || !validSubject || !validKind || len(terms) == maxTerms {
 			return nil, false
 		}
 		terms = append(terms, term{instance, key, strings.Trim(value, "'")})

@@ -40,7 +40,8 @@ func (s *sizes) update(old, e entry) {
 		s.tree.Delete(item)
 	}
 	if item, ok := s.item(e); ok {
-		if s.tree.ReplaceOrInsert(item); s.tree.Len() > keptSizes {
+		s.tree.ReplaceOrInsert(item)
+		if s.tree.Len() > keptSizes {
 			s.floor, _ = s.tree.DeleteMax()
 		}
 	}

@@ -117,7 +117,9 @@ func (r *Registry) changeLocalSwitch(ctx context.Context, key string, value *str
 	r.local.mu.Unlock()
 	r.loadSwitches()
 	after := switchText(r.Switches(), key)
-	if value == nil && !had || value != nil && had && before == after {
+	nothingToReset := value == nil && !had
+	sameValue := value != nil && had && before == after
+	if nothingToReset || sameValue {
 		consistency.AuditUnchanged(ctx)
 		return
 	}

@@ -89,7 +89,7 @@ func (r *Registry) LargestServices(limit int, visible func(naming.ServiceKey) bo
 	} else {
 		first := paging.NewFirst(limit, Position.compare)
 		for e := range r.index.entries(scope{}) {
-			if e.sizeKB() > 0 && (visible == nil || visible(e.key())) {
+			if e.sizeKB() > 0 && accepts(visible, e.key()) {
 				first.Add(Position{e.sizeKB(), e.key()})
 			}
 		}

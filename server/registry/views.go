@@ -94,6 +94,10 @@ func (vs *views) find(k naming.ServiceKey) *view {
 }
 
 // look returns the view for a filter, nil if v was dropped in the meantime.
+//
+// A change of the service need not change the result of a filter. Then the previous view is used again, with its
+// times. A view that is older than age gets a new lastRefTime. Each new time exceeds the last one of the service, even
+// within one millisecond, because clients would drop the list otherwise.
 func (vs *views) look(v *view, k naming.ServiceKey, f naming.Filter, age time.Duration) *naming.ServiceInfo {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -125,7 +129,8 @@ func (vs *views) look(v *view, k naming.ServiceKey, f naming.Filter, age time.Du
 		v.lastMs = max(now, v.lastMs+1)
 		info = info.At(v.lastMs)
 	}
-	if (v.current[f] != nil || len(v.current) < maxFilters) && len(f.Clusters) <= maxFilterText {
+	hasSlot := v.current[f] != nil || len(v.current) < maxFilters
+	if hasSlot && len(f.Clusters) <= maxFilterText {
 		v.current[f] = info
 	}
 	return info

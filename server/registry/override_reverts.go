@@ -12,32 +12,39 @@ import (
 	"rollcall/naming"
 )
 
-// Every node notes when a drain or an override is to end, and remembers that until the record has
-// changed. Only the leader writes the end, so a change of the leader loses none.
+// Parts of an override are reverted without an operator: a drain when the process has started again, a drain or the
+// values at their end time, and imported values when the other registry has changed them.
+//
+// Every node schedules the revert, but only the leader writes it. The others retry until the record shows that nothing
+// is left to revert, so a change of the leader loses none. Timers are never cancelled: a revert reads the override
+// again, and does nothing if its part was replaced.
 
 const (
 	// restartAbsence is the shortest absence after which a registration ends a drain without an end time.
 	restartAbsence = 10 * time.Second
-	// endRetry is the time between two attempts to write an end.
-	endRetry = time.Second
+	// revertRetry is the time between two attempts to write a revert.
+	revertRetry = time.Second
 	// longestOverride keeps an end time within the range of the timers.
 	longestOverride = 10 * 365 * 24 * time.Hour
 )
 
-// checkEnd validates the end time of a request. nil and the zero time stand for none.
-func checkEnd(until *time.Time) error {
-	if until == nil || until.IsZero() || time.Until(*until) > 0 && time.Until(*until) <= longestOverride {
+// checkEndTime validates the end time of a request. nil and the zero time stand for none.
+func checkEndTime(until *time.Time) error {
+	if until == nil || until.IsZero() {
+		return nil
+	}
+	if left := time.Until(*until); left > 0 && left <= longestOverride {
 		return nil
 	}
 	return &naming.InvalidError{Fault: naming.FaultValue, Field: "until", Text: fmt.Sprintf(
 		"until is %s: it must be in the future, and within 10 years", until.Format(time.RFC3339))}
 }
 
-// ending returns the fields that end a part of an override; nil if it has ended or was replaced.
-type ending func(*naming.Override) []consistency.Field
+// revert returns the fields that end a part of an override; nil if it has ended or was replaced.
+type revert func(*naming.Override) []consistency.Field
 
-// endOf returns the ending of one drain. It leaves a later drain of the instance alone.
-func endOf(d *naming.Drained) ending {
+// revertDrain returns the revert of one drain. It leaves a later drain of the instance alone.
+func revertDrain(d *naming.Drained) revert {
 	return func(o *naming.Override) []consistency.Field {
 		if now := o.Drain(); now == nil || !now.Since.Equal(d.Since) || !now.Until.Equal(d.Until) {
 			return nil
@@ -46,8 +53,8 @@ func endOf(d *naming.Drained) ending {
 	}
 }
 
-// endOfValues returns the ending of the values of an override that has an end time. A drain stays.
-func endOfValues(until time.Time) ending {
+// revertValues returns the revert of the values of an override that has an end time. A drain stays.
+func revertValues(until time.Time) revert {
 	return func(o *naming.Override) []consistency.Field {
 		switch {
 		case o.Until == nil || !o.Until.Equal(until):
@@ -60,10 +67,10 @@ func endOfValues(until time.Time) ending {
 	}
 }
 
-// endOfImport returns an ending that removes the imported values from which a later copy differs. Such values were
+// revertImport returns a revert that removes the imported values from which a later copy differs. Such values were
 // changed at the other registry, and must not apply again when the instance moves here. It has no effect on a later
 // import.
-func endOfImport(at time.Time, copied *naming.Instance) ending {
+func revertImport(at time.Time, copied *naming.Instance) revert {
 	return func(o *naming.Override) (fields []consistency.Field) {
 		if !o.Imported() || !o.At.Equal(at) {
 			return nil
@@ -83,21 +90,28 @@ func endOfImport(at time.Time, copied *naming.Instance) ending {
 	}
 }
 
-// leftovers is the ending of the fields that remain when a node without drains and authors has
+// revertLeftovers is the revert of the fields that remain when a node without drains and authors has
 // enabled an instance or removed all values.
-func leftovers(o *naming.Override) []consistency.Field {
-	if mentionsDrain(o) && o.Drain() == nil || !o.HasValues() && (o.Until != nil || !o.At.IsZero()) {
+func revertLeftovers(o *naming.Override) []consistency.Field {
+	staleDrain := mentionsDrain(o) && o.Drain() == nil
+	hasTimes := o.Until != nil || !o.At.IsZero()
+	staleTimes := hasTimes && !o.HasValues()
+	if staleDrain || staleTimes {
 		return removed("drained")
 	}
 	return nil
 }
 
-// endOverride writes an ending. ok is false if there was nothing to end.
-func (r *Registry) endOverride(ctx context.Context, s subject, cause consistency.Cause, end ending) (ok bool, err error) {
+// revertOverride writes a revert. ok is false if there was nothing to end.
+func (r *Registry) revertOverride(
+	ctx context.Context, s subject, cause consistency.Cause, undo revert,
+) (ok bool, err error) {
 	err = r.router.UntilUnchanged(ctx, func() error {
 		record := r.router.Record(consistency.OverrideKey(s.service, s.instance))
-		u := consistency.Update{RecordKey: record.RecordKey, IfVersion: &record.Version, Set: end(readOverride(record.Value)), Cause: cause}
-		if ok = u.Set != nil; !ok {
+		fields := undo(readOverride(record.Value))
+		u := consistency.Update{RecordKey: record.RecordKey, IfVersion: &record.Version, Set: fields, Cause: cause}
+		ok = u.Set != nil
+		if !ok {
 			return nil
 		}
 		return r.writeOverride(ctx, u, "")
@@ -105,17 +119,17 @@ func (r *Registry) endOverride(ctx context.Context, s subject, cause consistency
 	return ok, err
 }
 
-// planEnd has the leader write an ending at a time or as soon as possible after it.
-func (r *Registry) planEnd(s subject, at time.Time, cause consistency.Cause, end ending) {
-	retry := func() { r.planEnd(s, time.Now().Add(endRetry), cause, end) }
+// scheduleRevert has the leader write a revert at a time or as soon as possible after it.
+func (r *Registry) scheduleRevert(s subject, at time.Time, cause consistency.Cause, undo revert) {
+	retry := func() { r.scheduleRevert(s, time.Now().Add(revertRetry), cause, undo) }
 	r.timers.At(at, func(time.Time) {
 		switch {
-		case end(r.override(s)) == nil:
+		case undo(r.override(s)) == nil:
 		case !r.cluster.IsLeader():
 			retry()
 		default:
 			r.later(func(ctx context.Context) {
-				if _, err := r.endOverride(ctx, s, cause, end); err != nil {
+				if _, err := r.revertOverride(ctx, s, cause, undo); err != nil {
 					problem.OverrideUnended.Seen(r.log, problem.Self(), err,
 						"service", s.service.String(), "instance", s.instance.Address())
 					retry()
@@ -132,8 +146,8 @@ func (r *Registry) override(s subject) *naming.Override {
 	return readOverride(r.router.Record(consistency.OverrideKey(s.service, s.instance)).Value)
 }
 
-// watchEnds receives the changes of both stores, and plans the ends of drains and overrides.
-func (r *Registry) watchEnds(c consistency.Change) {
+// watchOverrides receives the changes of both stores, and schedules the reverts of drains and overrides.
+func (r *Registry) watchOverrides(c consistency.Change) {
 	s := subject{c.Service, c.Instance}
 	if c.Collection == consistency.CollectionOverrides || c.Collection == consistency.CollectionVerdicts {
 		s.instance, _ = naming.ParseInstanceKey(c.Name) // no instance has the zero key
@@ -141,7 +155,7 @@ func (r *Registry) watchEnds(c consistency.Change) {
 		return
 	}
 	if c.Collection == consistency.CollectionOverrides {
-		r.planEndTimes(s, readOverride(c.Old), readOverride(c.New))
+		r.scheduleRevertsOf(s, readOverride(c.Old), readOverride(c.New))
 		return
 	}
 	if !r.hasOverride(s) {
@@ -150,31 +164,39 @@ func (r *Registry) watchEnds(c consistency.Change) {
 	o := r.override(s)
 	switch d := o.Drain(); {
 	case o.Imported() && c.After != nil && c.After.IsCopy() && c.Source != consistency.SourceDisk:
-		r.planEnd(s, time.Now(), consistency.CauseReplaced, endOfImport(o.At, c.After))
+		r.scheduleRevert(s, time.Now(), consistency.CauseReplaced, revertImport(o.At, c.After))
 	case d == nil:
 	case c.Collection == "":
 		r.drainedChanged(s, d, c)
-	case d.Until.IsZero() && c.Source == consistency.SourceLive && c.Old != nil && c.New != nil && c.Cause != consistency.CauseChecksOff:
-		before := consistency.ReadVerdict(c.Old)
-		if !before.Healthy && before.SinceMs >= d.Since.UnixMilli() && consistency.ReadVerdict(c.New).Healthy {
-			r.planEnd(s, time.Now(), consistency.CauseReturned, endOf(d))
-		}
+	case d.Until.IsZero() && recoveredDuring(d, c):
+		r.scheduleRevert(s, time.Now(), consistency.CauseReturned, revertDrain(d))
 	}
 }
 
-// planEndTimes plans the ends that a change of an override has set.
-func (r *Registry) planEndTimes(s subject, old, o *naming.Override) {
-	if d := o.Drain(); d == nil || endOf(d)(old) == nil {
+// recoveredDuring reports whether the change of a health check's result shows an instance that became unhealthy during
+// a drain and is healthy again. A persistent instance need not register after a restart, so this counts as one.
+func recoveredDuring(d *naming.Drained, c consistency.Change) bool {
+	if c.Source != consistency.SourceLive || c.Old == nil || c.New == nil || c.Cause == consistency.CauseChecksOff {
+		return false
+	}
+	before := consistency.ReadVerdict(c.Old)
+	failedDuringDrain := !before.Healthy && before.SinceMs >= d.Since.UnixMilli()
+	return failedDuringDrain && consistency.ReadVerdict(c.New).Healthy
+}
+
+// scheduleRevertsOf schedules the reverts for the new end times and the leftovers of a changed override.
+func (r *Registry) scheduleRevertsOf(s subject, old, o *naming.Override) {
+	if d := o.Drain(); d == nil || revertDrain(d)(old) == nil { // no drain, or a new one
 		r.stops.take(s)
 		if d != nil && !d.Until.IsZero() {
-			r.planEnd(s, d.Until, consistency.CauseEndReached, endOf(d))
+			r.scheduleRevert(s, d.Until, consistency.CauseEndReached, revertDrain(d))
 		}
 	}
-	if o.Until != nil && endOfValues(*o.Until)(old) == nil {
-		r.planEnd(s, *o.Until, consistency.CauseEndReached, endOfValues(*o.Until))
+	if o.Until != nil && revertValues(*o.Until)(old) == nil {
+		r.scheduleRevert(s, *o.Until, consistency.CauseEndReached, revertValues(*o.Until))
 	}
-	if leftovers(o) != nil {
-		r.planEnd(s, time.Now(), consistency.CauseOperator, leftovers)
+	if revertLeftovers(o) != nil {
+		r.scheduleRevert(s, time.Now(), consistency.CauseOperator, revertLeftovers)
 	}
 }
 
@@ -199,14 +221,16 @@ func (r *Registry) drainedChanged(s subject, d *naming.Drained, c consistency.Ch
 	default:
 		stopped, absent := r.stops.take(s)
 		start := c.After.Metadata[naming.MetaStart]
-		known := slices.Contains(d.Starts, start)
+		sameProcess := slices.Contains(d.Starts, start)
+		newProcess := c.After.Ephemeral && start != "" && !sameProcess
+		backAfterAbsence := absent && c.Cause == consistency.CauseRegistered && now.Sub(stopped.since) >= restartAbsence
 		switch {
-		case stopped.deregistered, c.After.Ephemeral && start != "" && !known:
-			r.planEnd(s, now, consistency.CauseProcessStarted, endOf(d))
-		case absent && d.Until.IsZero() && !known && c.Cause == consistency.CauseRegistered && now.Sub(stopped.since) >= restartAbsence:
+		case stopped.deregistered, newProcess:
+			r.scheduleRevert(s, now, consistency.CauseProcessStarted, revertDrain(d))
+		case backAfterAbsence && !sameProcess && d.Until.IsZero():
 			r.timers.At(now, func(time.Time) { // the timers know by then whether this node was paused
 				if !r.timers.Restarted().After(stopped.since) {
-					r.planEnd(s, now, consistency.CauseReturned, endOf(d))
+					r.scheduleRevert(s, now, consistency.CauseReturned, revertDrain(d))
 				}
 			})
 		}

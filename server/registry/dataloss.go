@@ -25,9 +25,9 @@ func (r *Registry) awaitsRestore() bool {
 	return r.router.Record(consistency.AwaitRestoreRecord()).Version != 0
 }
 
-// lossChanged withholds empty lists from a loss until two heartbeat intervals after the restore. Clients that
-// were refused need one interval to log in, and one to register.
-func (r *Registry) lossChanged() {
+// dataLossChanged withholds empty lists from a data loss until two heartbeat intervals after the restore. Clients
+// that were refused need one interval to log in, and one to register.
+func (r *Registry) dataLossChanged() {
 	switch {
 	case r.awaitsRestore():
 		r.withholdFor.Store(math.MaxInt64)
