@@ -49,6 +49,8 @@ func (t *Tracker) find(k key) *heartbeat {
 }
 
 // lock returns the heartbeat of a client with its mutex held; it is created if needed.
+// dropLocked takes the shard's mutex while it holds the heartbeat's, so lock must release the shard's first. If the
+// heartbeat is dropped in between, it starts over.
 func (t *Tracker) lock(k key) *heartbeat {
 	for {
 		s := t.shard(k)
@@ -101,7 +103,7 @@ func (t *Tracker) Register(ctx context.Context, p consistency.Publication) error
 	defer h.mu.Unlock()
 	err := t.store.Publish(ctx, p)
 	if err == nil {
-		h.received(0)
+		h.record(0)
 	}
 	h.planLocked(time.Now().Add(firstTimeout(p.Instances[0])))
 	return err
@@ -131,7 +133,7 @@ func (t *Tracker) Heartbeat(svc naming.ServiceKey, publisher string, ago time.Du
 		h.dropLocked()
 		return nil, err
 	}
-	h.received(ago)
+	h.record(ago)
 	h.planLocked(time.Now().Add(firstTimeout(i) - ago))
 	return i, nil
 }
@@ -177,8 +179,8 @@ func (t *Tracker) Review(svc naming.ServiceKey, publisher string) {
 	}
 }
 
-// received notes a heartbeat that came some time ago.
-func (h *heartbeat) received(ago time.Duration) {
+// record notes a heartbeat that came some time ago.
+func (h *heartbeat) record(ago time.Duration) {
 	at := int64(time.Since(h.tracker.begin) - ago)
 	for {
 		last := h.last.Load()
@@ -235,12 +237,13 @@ func (h *heartbeat) examine(now time.Time, planned int64) {
 		return
 	}
 	last := h.last.Load()
+	// This node may have missed heartbeats before it owned the client or while it was paused.
 	since := t.begin.Add(time.Duration(max(last, h.adopted, int64(t.timers.Restarted().Sub(t.begin)))))
 	silent := now.Sub(since)
 	effective := t.Effective(h.key.service, i)
 	unhealthy, deleted := unhealthyAfter(effective), deletedAfter(effective)
 	switch {
-	case !t.checked(h.key.service, effective):
+	case !t.canExpire(h.key.service, effective):
 		h.planLocked(now.Add(unhealthy))
 	case silent < min(unhealthy, deleted):
 		h.planLocked(since.Add(min(unhealthy, deleted)))
@@ -282,11 +285,15 @@ func (t *Tracker) Effective(svc naming.ServiceKey, i *naming.Instance) *naming.I
 	return o.Apply(i)
 }
 
-// checked reports whether a client that sends no heartbeats expires.
-func (t *Tracker) checked(svc naming.ServiceKey, i *naming.Instance) bool {
+// canExpire reports whether a client that sends no heartbeats expires.
+func (t *Tracker) canExpire(svc naming.ServiceKey, i *naming.Instance) bool {
 	if t.unchecked.Load() {
 		return false
 	}
 	st, _ := t.router.Stat(svc)
-	return i.BeatsChecked() && (st.Settings == nil || st.Settings.Metadata[naming.MetaClientBeat] != "true")
+	if !i.BeatsChecked() {
+		return false
+	}
+	serviceExempt := st.Settings != nil && st.Settings.Metadata[naming.MetaClientBeat] == "true"
+	return !serviceExempt
 }

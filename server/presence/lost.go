@@ -12,11 +12,11 @@ func (t *Tracker) ConnectionLost(publisher string, services []naming.ServiceKey,
 	if t.drain.Stopping() { // the node closes the connections itself
 		return
 	}
-	stay := t.cfg.Grace
+	grace := t.cfg.Grace
 	if moved || t.drain.Draining() {
-		stay = t.cfg.MoveGrace
+		grace = t.cfg.MoveGrace
 	}
 	for _, svc := range services {
-		t.store.Lose(svc, publisher, stay, consistency.CauseConnectionClosed)
+		t.store.Lose(svc, publisher, grace, consistency.CauseConnectionClosed)
 	}
 }

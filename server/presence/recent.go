@@ -19,7 +19,7 @@ type recentlyLost struct {
 	byKey map[instanceKey]*naming.Instance
 }
 
-// maxRecent bounds recentlyLost; further losses are not remembered.
+// maxRecent bounds recentlyLost; further instances are not remembered.
 const maxRecent = 1 << 16
 
 // RecentlyLost returns an instance that was lost within Config.Remember, else nil.

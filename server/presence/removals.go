@@ -9,7 +9,7 @@ import (
 )
 
 // watch receives the changes of both stores. Every node remembers a lost instance, and the node
-// that has concluded the loss logs it.
+// that has removed it logs it.
 func (t *Tracker) watch(c consistency.Change) {
 	if c.Before == nil || c.After != nil || c.Cause == consistency.CauseRegisteredElsewhere {
 		return
@@ -22,10 +22,16 @@ func (t *Tracker) watch(c consistency.Change) {
 	if c.Source != consistency.SourceLive {
 		return
 	}
-	if i := c.Before; t.recent.add(k, i) {
+	i := c.Before
+	remembered := t.recent.add(k, i)
+	if remembered {
 		t.timers.At(time.Now().Add(t.cfg.Remember), func(time.Time) { t.recent.remove(k, i) })
 	}
-	if c.Actor == t.cfg.Node && t.removals.add(c.Cause, k) {
+	if c.Actor != t.cfg.Node {
+		return
+	}
+	first := t.removals.add(c.Cause, k)
+	if first {
 		t.timers.At(time.Now().Add(logInterval), func(time.Time) { t.removals.log(t.log) })
 	}
 }
@@ -50,7 +56,8 @@ type removed struct {
 func (r *removals) add(cause consistency.Cause, k instanceKey) (first bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if first = r.byCause == nil; first {
+	first = r.byCause == nil
+	if first {
 		r.byCause = make(map[consistency.Cause]*removed)
 	}
 	x := r.byCause[cause]
@@ -58,7 +65,8 @@ func (r *removals) add(cause consistency.Cause, k instanceKey) (first bool) {
 		x = new(removed)
 		r.byCause[cause] = x
 	}
-	if x.count++; x.count <= maxLogged {
+	x.count++
+	if x.count <= maxLogged {
 		x.first = append(x.first, k)
 	}
 	return first
