@@ -34,5 +34,8 @@ func (s *Server) answerInTurn(ctx context.Context, c *call) *wire.Payload {
 
 // mayDeregister reports whether a request can remove an instance. A batch removes those that it omits.
 func mayDeregister(p *wire.Payload) bool {
-	return p.Type == wire.TypeBatchInstance || changesInstances(p.Type) && bytes.Contains(p.JSON(), []byte(wire.DeregisterInstance))
+	if p.Type == wire.TypeBatchInstance {
+		return true
+	}
+	return changesInstances(p.Type) && bytes.Contains(p.JSON(), []byte(wire.DeregisterInstance))
 }

@@ -148,7 +148,7 @@ func (s *Server) configListen(ctx context.Context, c *call, body []byte) *wire.P
 	if answer := s.decode(c, body, &q); answer != nil {
 		return answer
 	}
-	known, refusal := s.listened(c, q.Contexts)
+	known, refusal := s.parseListeners(c, q.Contexts)
 	if refusal != nil {
 		return refusal
 	}
@@ -179,8 +179,9 @@ func (s *Server) configListen(ctx context.Context, c *call, body []byte) *wire.P
 	return wire.ConfigChanged(changed)
 }
 
-// listened returns the valid members of a listen request, or a refusal if it has only invalid ones.
-func (s *Server) listened(c *call, members []wire.ConfigKnown) (known []watch.Known, refusal *wire.Payload) {
+// parseListeners returns the valid members of a listen request, or a refusal if it has only invalid ones.
+// It reports each invalid member as skipped.
+func (s *Server) parseListeners(c *call, members []wire.ConfigKnown) (known []watch.Known, refusal *wire.Payload) {
 	for _, x := range members {
 		k := x.Key()
 		if err := appconfig.CheckKey(k); err != nil {

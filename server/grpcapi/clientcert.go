@@ -13,7 +13,11 @@ func (c *call) checkCertificate(token string) error {
 		return nil
 	}
 	err := c.certificateCheck(token, access.Attempt{Permission: c.permission, From: c.from, Agent: c.agent()})
-	if err != nil && !c.uncertified.Swap(true) { // the next connection may have a renewed certificate
+	if err == nil {
+		return nil
+	}
+	refusedBefore := c.uncertified.Swap(true)
+	if !refusedBefore { // the next connection may have a renewed certificate
 		time.AfterFunc(setupTimeout, func() { _ = c.raw.Close() })
 	}
 	return err

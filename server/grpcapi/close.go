@@ -40,7 +40,8 @@ func (c *conn) evictLocked(reason string) {
 // expectedBackLocked reports whether the client's instances get the long grace period when the connection ends. The
 // copies of a link that has stopped reading do not, because they may be outdated.
 func (c *conn) expectedBackLocked() bool {
-	return c.movingLocked() || c.evicted && c.client.App != copies.App
+	evictedSDK := c.evicted && c.client.App != copies.App
+	return c.movingLocked() || evictedSDK
 }
 
 // expectBack counts a client as reconnecting for some time.

@@ -51,8 +51,8 @@ type conn struct {
 	line      admission.Line
 	grants
 
-	refusedByLoss sync.Once   // see resetAfterRestore
-	hadRefusal    atomic.Bool // of a registration
+	restoreReset sync.Once   // see resetAfterRestore
+	hadRefusal   atomic.Bool // of a registration
 
 	inspect    sync.Once // sets showsProxy; see [conn.proxied]
 	showsProxy bool
@@ -124,7 +124,8 @@ func (c *conn) register(setup *wire.ConnectionSetupRequest, client push.Client) 
 	c.isServer = setup.Labels["source"] == "cluster"
 	// Old clients name no module.
 	module, named := setup.Labels["module"]
-	if c.naming = !named || module == wire.ModuleNaming; c.naming {
+	c.naming = !named || module == wire.ModuleNaming
+	if c.naming {
 		c.subscriber = c.server.engine.NewSubscriber(client, c.server.engine.GRPC(), c.wake)
 		c.subscriber.ExpectReports(setup.AbilityTable[applied.Name].Value)
 		c.services = make(map[naming.ServiceKey]int)
@@ -143,9 +144,9 @@ func (c *conn) wake() {
 	}
 }
 
-// isRegistered reports whether the connection is set up. It waits a moment for a setup in
+// awaitSetup reports whether the connection is set up. It waits a moment for a setup in
 // transit, because clients do not wait for its acknowledgement.
-func (c *conn) isRegistered(ctx context.Context) bool {
+func (c *conn) awaitSetup(ctx context.Context) bool {
 	select {
 	case <-c.ready:
 		return true
@@ -194,7 +195,8 @@ func (c *conn) change(svc naming.ServiceKey, call func() error) error {
 	c.mu.Unlock()
 	err := call()
 	c.mu.Lock()
-	if c.services[svc]--; c.services[svc] == 0 && !c.server.clients.Publishes(c.id, svc) {
+	c.services[svc]--
+	if c.services[svc] == 0 && !c.server.clients.Publishes(c.id, svc) {
 		delete(c.services, svc)
 	}
 	closed, moved := c.closed, c.expectedBackLocked()
@@ -279,7 +281,7 @@ func (s *Server) stream(_ any, ss grpc.ServerStream) error {
 	if useGzip(ss.Context()) {
 		ss = gzipStream{ss}
 	}
-	// The Rust SDK ignores the loss of a stream whose headers it has not received.
+	// The Rust SDK ignores the end of a stream whose headers it has not received.
 	if err := ss.SendHeader(nil); err != nil {
 		return err
 	}
@@ -341,7 +343,7 @@ func (c *conn) writePushes(ss grpc.ServerStream, subscriber *push.Subscriber) er
 		if !ok {
 			return nil
 		}
-		if !c.mayRead(p.Service) {
+		if !c.authorizePush(p.Service) {
 			subscriber.Deny(p.Seq)
 			if err := c.writeWithheld(ss, p.Service); err != nil {
 				return err
@@ -367,8 +369,9 @@ func (c *conn) pushMessage(ss grpc.ServerStream, p push.Push) (any, error) {
 	return c.server.pushes.message(ss, c.server.cfg.IP, p)
 }
 
-// mayRead reports whether the client may still read a service, or a pattern with *.
-func (c *conn) mayRead(svc naming.ServiceKey) bool {
+// authorizePush reports whether the client may still read a service, or a pattern with *. It records a
+// missing permission with the guard, which allows the push all the same if it only observes.
+func (c *conn) authorizePush(svc naming.ServiceKey) bool {
 	reader := c.reader.Load().Renewed()
 	return reader.May(access.ReadService, svc) || c.server.guard.Refuse(reader, c.attempt(access.ReadService, svc)) == nil
 }
@@ -426,7 +429,7 @@ func (c *conn) read(ss grpc.ServerStream, began time.Time) {
 			c.server.log.Debug("unreadable message on the stream", "conn", c.id, "type", p.Type, "err", err)
 			continue
 		}
-		c.acked(ack.Seq(), ack.OK())
+		c.handleAck(ack.Seq(), ack.OK())
 	}
 }
 
@@ -442,15 +445,22 @@ func (c *conn) aside(fn func()) {
 	<-done
 }
 
-// acked handles an acknowledgement.
-func (c *conn) acked(seq uint64, ok bool) {
+// handleAck passes an acknowledgement to the sender of the message. Only its sequence number identifies the message,
+// so the senders are tried in turn.
+func (c *conn) handleAck(seq uint64, ok bool) {
 	c.mu.Lock()
 	subscriber, fuzzy, configs := c.subscriber, c.fuzzy, c.configs
 	c.mu.Unlock()
-	if seq == 0 || fuzzy != nil && fuzzy.ack(seq, ok) || configs != nil && configs.Ack(seq) || subscriber == nil {
+	if seq == 0 {
 		return
 	}
-	subscriber.Ack(seq, ok)
+	handled := fuzzy != nil && fuzzy.ack(seq, ok)
+	if !handled && configs != nil {
+		handled = configs.Ack(seq)
+	}
+	if !handled && subscriber != nil {
+		subscriber.Ack(seq, ok)
+	}
 }
 
 func (c *conn) handleSetup(p *wire.Payload) {
@@ -562,7 +572,7 @@ type trackedConn struct {
 
 func (t *trackedConn) Read(p []byte) (int, error) {
 	n, err := t.Conn.Read(p)
-	if refused := t.conn.received(p[:n]); refused != nil {
+	if refused := t.conn.countReceived(p[:n]); refused != nil {
 		return 0, refused
 	}
 	return n, err

@@ -23,7 +23,7 @@ func (d *dismissal) pending() bool { return d != nil && d.leaveLocked != nil }
 // notified of all of them, and its listen requests are refused. It leaves when one request has listed them all, which
 // proves that it has finished with the previous response.
 func (c *conn) dismissLocked(leaveLocked func()) {
-	c.movesLocked()
+	c.noteMoveLocked()
 	switch {
 	case c.dismissal.pending():
 		c.dismissal.leaveLocked = leaveLocked

@@ -215,7 +215,7 @@ func (w *fuzzyWatches) next() *wire.Payload {
 		if !x.begun {
 			continue
 		}
-		if !w.conn.mayRead(naming.ServiceKey(x.selects)) {
+		if !w.conn.authorizePush(naming.ServiceKey(x.selects)) {
 			x.paused = true
 			continue
 		}

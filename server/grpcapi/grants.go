@@ -18,13 +18,15 @@ type grants struct {
 	reviewed  reviewed                            // belongs to [Server.reviewAccess]
 }
 
-// present stores the credentials of an accepted request. They replace those of the same user, anonymous ones, and those
-// that are no longer valid.
-func (g *grants) present(caller *access.Caller) {
+// noteCredentials stores the credentials of an accepted request. They replace those of the same user, anonymous
+// ones, and those that are no longer valid.
+func (g *grants) noteCredentials(caller *access.Caller) {
 	for _, grant := range [...]*atomic.Pointer[access.Caller]{&g.reader, &g.publisher} {
 		old := grant.Load()
-		if old != nil && old != caller &&
-			(old.Name == caller.Name || old.Name == "" || !old.Renewed().May(access.LoggedIn, naming.ServiceKey{})) {
+		if old == nil || old == caller {
+			continue
+		}
+		if old.Name == caller.Name || old.Name == "" || !old.Renewed().May(access.LoggedIn, naming.ServiceKey{}) {
 			grant.Store(caller)
 		}
 	}
@@ -56,6 +58,6 @@ func (s *Server) token(_ context.Context, c *call, _ []byte) *wire.Payload {
 	if err := c.pass.Require(access.LoggedIn, naming.ServiceKey{}); err != nil {
 		return c.denied(err)
 	}
-	c.present(c.pass.Caller())
+	c.noteCredentials(c.pass.Caller())
 	return wire.ConfigDone(c.answer)
 }

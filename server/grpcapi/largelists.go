@@ -72,7 +72,9 @@ func (c *conn) noteSize(info *naming.ServiceInfo) {
 	large.mu.Lock()
 	defer large.mu.Unlock()
 	before, known := large.lists[to]
-	if list.changedMs < before.changedMs || !known && list.share() < nearLimit {
+	outdated := list.changedMs < before.changedMs
+	harmless := !known && list.share() < nearLimit // a known list is updated, so that review sees it shrink
+	if outdated || harmless {
 		return
 	}
 	if large.lists == nil {

@@ -145,8 +145,8 @@ func (s *Server) LastMove() time.Time {
 	return time.Time{}
 }
 
-// movesLocked records that the client goes to another node now.
-func (c *conn) movesLocked() {
+// noteMoveLocked records that the client goes to another node now.
+func (c *conn) noteMoveLocked() {
 	c.resetAt = time.Now()
 	c.server.lastMove.Store(new(c.resetAt))
 }
@@ -205,6 +205,6 @@ func (c *conn) askToReconnect(again bool) {
 }
 
 func (c *conn) requestResetLocked(ip, port string) {
-	c.movesLocked()
+	c.noteMoveLocked()
 	c.sendLocked(wire.ConnectReset(c.server.cfg.IP, c.server.seq.Add(1), c.id, ip, port))
 }

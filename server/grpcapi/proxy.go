@@ -131,7 +131,8 @@ func (s *separation) streamEnded(c *conn, began time.Time) {
 	suspicious := c.checks.Load() == 0 || !x.strayAt.Before(began)
 	// Several streams that end together count once: their process has ended, or this node stops.
 	// The Java SDK opens the next stream before it ends the last, so a new stray call also separates two.
-	if suspicious && (x.unused == 0 || began.After(x.unusedAt) || x.strayAt.After(x.unusedAt)) {
+	separateAttempt := x.unused == 0 || began.After(x.unusedAt) || x.strayAt.After(x.unusedAt)
+	if suspicious && separateAttempt {
 		x.unused, x.unusedAt = x.unused+1, time.Now()
 	}
 	proven := suspicious && x.unused >= unusedStreams

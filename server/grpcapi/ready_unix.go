@@ -55,7 +55,7 @@ func (c *readyConn) ReadOnReady(size int, pool mem.BufferPool) (*[]byte, int, er
 		err = io.EOF
 	}
 	if err == nil {
-		err = c.conn.received((*buf)[:n])
+		err = c.conn.countReceived((*buf)[:n])
 	}
 	c.pool, c.buf, c.n, c.err = nil, nil, 0, nil
 	if err != nil { // n is -1

@@ -282,7 +282,8 @@ func (s *Server) forget(c *conn, admitted string) {
 	}
 	if admitted != "" {
 		s.admitted--
-		if s.admits[admitted]--; s.admits[admitted] == 0 {
+		s.admits[admitted]--
+		if s.admits[admitted] == 0 {
 			delete(s.admits, admitted)
 		}
 	}

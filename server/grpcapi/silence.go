@@ -61,7 +61,23 @@ func (c *conn) expireListenersLocked(now time.Duration) {
 	}
 }
 
-// checkSilence runs on the connection's timer.
+// maxSilenceLocked returns how long a client whose host still acknowledges data may be silent.
+func (c *conn) maxSilenceLocked() time.Duration {
+	cfg := &c.server.cfg
+	usual := cfg.Idle + pausedDetects*cfg.Detect
+	switch {
+	case c.reports != nil:
+		return max(usual, linkPause)
+	case c.client.App == copies.App:
+		// The copies of a silent link may be outdated, and must expire within 30 s, including the grace period.
+		return cfg.Idle + pausedDetects/2*cfg.Detect
+	}
+	return usual
+}
+
+// checkSilence runs on the connection's timer. It asks an idle client whether it is alive; any message counts as the
+// answer. Without one, it closes the connection if the host has failed too. Otherwise the client's process may only be
+// paused, so it asks again until maxSilenceLocked has passed.
 func (c *conn) checkSilence() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -78,15 +94,10 @@ func (c *conn) checkSilence() {
 	active := time.Duration(c.active.Load())
 	silent := now - active
 	idle, detect := c.timeouts()
-	unanswered := c.askedAt > active && now-c.askedAt < detect+checkInterval
-	longestPause := c.server.cfg.Idle + pausedDetects*c.server.cfg.Detect
-	if c.reports != nil {
-		longestPause = max(longestPause, linkPause)
-	} else if c.client.App == copies.App { // its copies may be outdated, and must go within 30 s, including the grace period
-		longestPause = c.server.cfg.Idle + pausedDetects/2*c.server.cfg.Detect
-	}
+	onTime := now-c.askedAt < detect+checkInterval // a late timer shows that this process was paused
+	unanswered := c.askedAt > active && onTime
 	switch {
-	case unanswered && (silent >= longestPause || c.hostFailedLocked()):
+	case unanswered && (silent >= c.maxSilenceLocked() || c.hostFailedLocked()):
 		c.closeLocked(fmt.Sprintf("no answer within %v", detect))
 	case silent <= idle-checkInterval:
 		c.askedAt = 0

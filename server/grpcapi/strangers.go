@@ -7,8 +7,9 @@ import (
 	"rollcall/server/access"
 )
 
-// gRPC has the login inside of messages. So what a caller sends must be limited before anything
-// can be checked: until a request of a connection was allowed.
+// The protocol has the credentials inside its messages, so the node must buffer a request before it can authenticate
+// it. A connection is a stranger until one of its requests has passed a permission check, and may send only a limited
+// amount until then.
 const (
 	maxHeader  = 16 << 10 // bytes of the headers of a call; the library's default takes 300 MB for 2 MB on the wire
 	maxStreams = 100      // calls in progress on one connection
@@ -30,18 +31,20 @@ var (
 	errUntrusted = errors.New("PROXY protocol from an address that is not in --trusted-proxies")
 )
 
-// received counts what arrives. After an error the connection must end.
-func (c *conn) received(data []byte) error {
+// countReceived counts what arrives. After an error the connection must end.
+func (c *conn) countReceived(data []byte) error {
 	n := len(data)
 	if n == 0 || c.stranger.allowed.Load() {
 		return nil
 	}
 	all, own := c.server.strangers.Add(int64(n)), c.stranger.bytes.Add(int64(n))
-	if own == int64(n) && c.via == access.Direct && access.BeginsWithProxyHeader(data) {
+	firstRead := own == int64(n)
+	if firstRead && c.via == access.Direct && access.BeginsWithProxyHeader(data) {
 		c.server.refusals.Add(errUntrusted.Error(), c.from)
 		return errUntrusted
 	}
-	if own > strangerBytes || all > strangersBytes && own > strangerLeast {
+	overSharedLimit := all > strangersBytes && own > strangerLeast
+	if own > strangerBytes || overSharedLimit {
 		c.server.refusals.Add(errStranger.Error(), c.from)
 		return errStranger
 	}

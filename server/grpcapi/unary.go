@@ -137,14 +137,15 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 	if !ok {
 		return wire.ErrorAnswer(500, 302, "RequestHandler Not Found"), nil
 	}
-	served := typ.anytime || c.isRegistered(ctx)
+	served := typ.anytime || c.awaitSetup(ctx)
 	if !typ.anytime && !c.streaming.Load() {
 		s.separation.strayCall(c, p.ClientIP)
 	}
 	if !served {
 		s.cfg.Admission.Request(ctx, c.from) // clients repeat a refused request at once
 		switchesTwice := slices.ContainsFunc(metadata.ValueFromIncomingContext(ctx, "user-agent"), agent.SwitchesTwice)
-		if switchesTwice || p.Type == wire.TypeHealthCheck && c.abandoned() {
+		abandoned := p.Type == wire.TypeHealthCheck && c.abandoned()
+		if switchesTwice || abandoned { // these clients mishandle the code for "unregistered"
 			return wire.ErrorAnswer(500, 500, "Connection is unregistered."), nil
 		}
 		return wire.Unregistered(), nil
@@ -155,7 +156,8 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 		return nil, ctx.Err()
 	}
 	c.noteRequest(p.Type)
-	if changesInstances(p.Type) && (!q.accepted || c.hadRefusal.Load()) {
+	affectsRefusals := !q.accepted || c.hadRefusal.Load() // a success may end an earlier refusal
+	if changesInstances(p.Type) && affectsRefusals {
 		q.reportRegistration(answer)
 	}
 	if !c.tested.Load() {
@@ -187,7 +189,7 @@ func (s *Server) answer(ctx context.Context, c *call) (answer *wire.Payload) {
 		}
 		c.pass, c.registry, c.store = pass, pass.Backend.Registry, pass.Backend.Configs
 		if c.permission != access.Open {
-			c.present(pass.Caller())
+			c.noteCredentials(pass.Caller())
 		}
 		answer = c.serve(ctx, c, c.payload.JSON())
 		return c.outcome
@@ -228,12 +230,14 @@ func (c *call) deny(svc naming.ServiceKey) *wire.Payload {
 	return nil
 }
 
+// denied returns the answer to a caller without permission. After a data loss its account may only be missing until
+// the restore, so it is told that the node is starting. A publisher or subscriber is asked to reconnect afterwards.
 func (c *call) denied(err error) *wire.Payload {
 	if why, _ := access.Refused(err); why == nil || why.Reason != access.ReasonLost {
 		return wire.Denied(c.answer, nacos.Text(err))
 	}
 	if c.permission == access.Publish || c.payload.Type == wire.TypeSubscribeService {
-		c.refusedByLoss.Do(c.resetAfterRestore)
+		c.restoreReset.Do(c.resetAfterRestore)
 	}
 	return wire.Starting(wire.TypeError, nil)
 }
