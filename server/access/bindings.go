@@ -185,8 +185,10 @@ func (g *Guard) boundRoles(id api.ProviderIdentity) []string {
 			return groups[b]
 		case directory && entryID.MatchString(b.Subject):
 			return b.Subject == idPrefix+id.ID
+		case b.Subject == "*":
+			return true
 		default:
-			return b.Subject == "*" || !id.SubjectShared && naming.Matches(b.Subject, subject)
+			return !id.SubjectShared && naming.Matches(b.Subject, subject)
 		}
 	}
 	for role, list := range g.bindingsByRole() {

@@ -1,7 +1,6 @@
 package access
 
 import (
-	"crypto/subtle"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -49,7 +48,7 @@ func (t *TLS) CertificateCheck(conn net.Conn) CertificateCheck {
 	g, verify := t.guard, sync.OnceValue(func() error { return t.verifyClient(conn) })
 	return func(token string, a Attempt) error {
 		err := verify()
-		if err == nil || token != "" && subtle.ConstantTimeCompare([]byte(token), []byte(g.cfg.OperatorToken)) == 1 {
+		if err == nil || g.isOperatorToken(token) {
 			return nil
 		}
 		reason := "invalid client certificate"

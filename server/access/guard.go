@@ -114,7 +114,7 @@ type Guard struct {
 	nameless  map[origin]*Caller // callers without a login
 	owner     *Caller
 
-	links        *lru.Cache[digest, time.Time] // unused ones, with their ends
+	links        *lru.Cache[digest, time.Time] // unused ones, with their expiry times
 	linkSessions *lru.Cache[digest, *Caller]
 
 	report     report
@@ -270,11 +270,17 @@ func (g *Guard) trusts(address netip.Addr, direct bool) bool {
 	})
 }
 
+// isOperatorToken compares in constant time. An empty token never matches.
+func (g *Guard) isOperatorToken(token string) bool {
+	return g.cfg.OperatorToken != "" && subtle.ConstantTimeCompare([]byte(token), []byte(g.cfg.OperatorToken)) == 1
+}
+
 func (g *Guard) byToken(ctx context.Context, token, from string) *Caller {
 	c, known := g.logins.Get(token)
-	if !known || c.basis.Key != "" && c.rights().why == errWithdrawn { // the issuer may publish the key again
+	keyWithdrawn := known && c.basis.Key != "" && c.rights().why == errWithdrawn
+	if !known || keyWithdrawn { // the issuer may publish the key again
 		switch {
-		case g.cfg.OperatorToken != "" && subtle.ConstantTimeCompare([]byte(token), []byte(g.cfg.OperatorToken)) == 1:
+		case g.isOperatorToken(token):
 			sender, _ := netip.ParseAddrPort(from)
 			if !g.isOwn(from) && !g.trusts(sender.Addr().Unmap(), true) { // a copy of the data folder must not be a login
 				return g.refused(errLogin)
@@ -307,7 +313,12 @@ func (g *Guard) byToken(ctx context.Context, token, from string) *Caller {
 func (g *Guard) forgetLogins() {
 	for _, token := range g.logins.Keys() {
 		c, ok := g.logins.Peek(token)
-		if ok && (c.Expired() && !g.stranded(c) || c.expires.IsZero() && !c.rights().why.Known) {
+		if !ok {
+			continue
+		}
+		expiredToken := c.Expired() && !g.stranded(c)
+		removedSecret := c.expires.IsZero() && !c.rights().why.Known
+		if expiredToken || removedSecret {
 			g.logins.Remove(token)
 		}
 	}

@@ -27,7 +27,9 @@ func (g *Guard) byDirectory(ctx context.Context, name, password, from string, fr
 		return known
 	}
 	at, cause := g.providers.LastRefusal(name, password)
-	if password == "" || cause != nil && (time.Since(at) < directoryRetry || len(p.directoryCh) >= directoryChecks/2) {
+	throttled := time.Since(at) < directoryRetry || len(p.directoryCh) >= directoryChecks/2
+	throttledRepeat := cause != nil && throttled
+	if password == "" || throttledRepeat {
 		return g.refusedByDirectory(cause)
 	}
 	ask := func() (any, error) { return g.askDirectory(name, password, from), nil }

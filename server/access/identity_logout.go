@@ -77,8 +77,11 @@ func (g *Guard) LogoutIdentity(ctx context.Context, identity string) error {
 	if err := g.router.Update(ctx, u); err != nil {
 		return err
 	}
+	if len(ids) > 0 {
+		return nil
+	}
 	workload := api.ProviderIdentity{Provider: from, Subject: name} // it may have a JWT that no node has seen
-	if len(ids) > 0 || g.providers.Type(from) == api.ProviderJWT && len(g.boundRoles(workload)) > 0 {
+	if g.providers.Type(from) == api.ProviderJWT && len(g.boundRoles(workload)) > 0 {
 		return nil
 	}
 	return nameError(naming.RuleUnknown, "identity", identity, "no recent login has that name or ID, so sessions "+
