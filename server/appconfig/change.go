@@ -69,7 +69,10 @@ func (s *Store) change(ctx context.Context, k naming.ServiceKey, w Write, next n
 func (s *Store) prepare(ctx context.Context, k naming.ServiceKey, w Write, next nextVersion) (d draft, err error) {
 	err = s.withNewest(ctx, k, func(c *snapshot) (err error) {
 		l := c.Live.Find(w.Rule.Name())
-		if w.IfNumber != nil && *w.IfNumber != l.Number || w.IfMD5 != "" && l.Number != 0 && w.IfMD5 != l.Sum.String() {
+		if w.IfNumber != nil && *w.IfNumber != l.Number {
+			return ErrChanged
+		}
+		if w.IfMD5 != "" && l.Number != 0 && w.IfMD5 != l.Sum.String() {
 			return ErrChanged
 		}
 		c.hot = true // the write may be repeated, and many processes publish what is there already

@@ -154,7 +154,9 @@ func (s *Store) publishApproved(ctx context.Context, item Item, w Write) Outcome
 		if present != nil {
 			before = &present.Config
 		}
-		if v.Action != Created && v.Action != Changed || before.Content == v.Content && before.Type == v.Type {
+		isEdit := v.Action == Created || v.Action == Changed
+		sameContent := before.Content == v.Content && before.Type == v.Type
+		if !isEdit || sameContent {
 			return &v, nil
 		}
 		_, err := s.checkSyntax(ctx, item.Key, &v.Config, before, w)

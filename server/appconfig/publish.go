@@ -103,7 +103,8 @@ func (s *Store) Edit(ctx context.Context, k naming.ServiceKey, w Write, edit fun
 	w.checked = cmp.Or(w.checked, new(check))
 	result, err := s.change(ctx, k, w, func(c *snapshot, present *Version) (_ *Version, err error) {
 		v, before := &Version{Action: Created, Rule: w.Rule}, new(Version)
-		if warning = nil; present != nil {
+		warning = nil // of an earlier attempt
+		if present != nil {
 			present.exempt()
 			v.Action, v.Config, v.Broken, before = Changed, present.Config, present.Broken, present
 		}
@@ -113,8 +114,11 @@ func (s *Store) Edit(ctx context.Context, k naming.ServiceKey, w Write, edit fun
 		if err := edit(&v.Config); err != nil {
 			return nil, err
 		}
-		if err := cmp.Or(c.checkChange(&v.Config), c.fitRelease(v)); err != nil || before.same(&v.Config) && before.Rule == v.Rule {
+		if err := cmp.Or(c.checkChange(&v.Config), c.fitRelease(v)); err != nil {
 			return nil, err
+		}
+		if before.same(&v.Config) && before.Rule == v.Rule {
+			return nil, nil // nothing to write
 		}
 		if before.Content != v.Content || before.Type != v.Type {
 			warning, err = s.checkSyntax(ctx, k, &v.Config, &before.Config, w)
@@ -122,7 +126,9 @@ func (s *Store) Edit(ctx context.Context, k naming.ServiceKey, w Write, edit fun
 		}
 		return v, err
 	})
-	if result.Warning = warning; warning != nil && !warning.Warning && err == nil && !w.dry() {
+	result.Warning = warning
+	broken := warning != nil && !warning.Warning
+	if broken && err == nil && !w.dry() {
 		s.warn(k, warning, w)
 	}
 	return result, err

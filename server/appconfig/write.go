@@ -49,7 +49,8 @@ func (s *Store) withNewest(ctx context.Context, k naming.ServiceKey, use func(*s
 		}
 		c, err = s.load(k)
 	}
-	if c.lost = errors.Is(err, errOtherKey); err != nil && !c.lost {
+	c.lost = errors.Is(err, errOtherKey)
+	if err != nil && !c.lost {
 		return err
 	}
 	if err = use(c); errors.Is(err, errDropped) && c.stale() {
