@@ -93,7 +93,8 @@ func (q *Queue) Pushes() { q.wait(context.Background(), &q.pushes, "", nil) }
 func (q *Queue) wait(ctx context.Context, l *lane, from string, gone func() bool) (admitted bool) {
 	q.mu.Lock()
 	if q.budget > 0 {
-		if q.budget -= l.cost; q.budget <= 0 {
+		q.budget -= l.cost
+		if q.budget <= 0 {
 			q.lag.begin(time.Now())
 			go q.dispatch()
 		}
@@ -145,6 +146,9 @@ func (q *Queue) beginRound(now time.Time) (spent bool) {
 }
 
 // nextLocked returns the waiter whose turn it is; nil if there is none.
+//
+// Requests get the turns by default. Held connections get every second turn while requests wait only briefly, or when
+// they are overdue. So that neither starves, pushes get the first turn of each cycle, and connections the second.
 func (q *Queue) nextLocked(now time.Time) (*lane, *list.Element) {
 	held, alternate := &q.connections, q.turns%2 == 1
 	overdue := held.longestWait(now) > maxHold || held.Len() > maxHeld
