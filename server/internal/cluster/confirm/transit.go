@@ -34,31 +34,33 @@ type Transit struct {
 	node Node
 	run  uint64
 
-	mu     sync.Mutex
-	losses map[loss]time.Time
+	mu          sync.Mutex
+	disconnects map[disconnect]time.Time
 }
 
-// loss is an event by which a node has lost all its clients.
-type loss struct {
+// disconnect is an event by which a node has lost all its clients.
+type disconnect struct {
 	node, event string
 	abrupt      bool
 }
 
 // NewTransit returns the Transit of a node.
 func NewTransit(node Node) *Transit {
-	return &Transit{node: node, run: rand.Uint64() | 1, losses: make(map[loss]time.Time)}
+	return &Transit{node: node, run: rand.Uint64() | 1, disconnects: make(map[disconnect]time.Time)}
 }
 
 // Restarted records that a node has restarted, and has forgotten its clients. See [Reconnecting] for abrupt.
-func (t *Transit) Restarted(node string, abrupt bool) { t.record(loss{node, "restarted", abrupt}) }
+func (t *Transit) Restarted(node string, abrupt bool) {
+	t.record(disconnect{node, "restarted", abrupt})
+}
 
 // Stopped records that another node has shut down or stopped answering.
-func (t *Transit) Stopped(node string, abrupt bool) { t.record(loss{node, "stopped", abrupt}) }
+func (t *Transit) Stopped(node string, abrupt bool) { t.record(disconnect{node, "stopped", abrupt}) }
 
-func (t *Transit) record(l loss) {
+func (t *Transit) record(d disconnect) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.losses[l] = time.Now()
+	t.disconnects[d] = time.Now()
 }
 
 // Status is the part of a node's answer that is the same for all waits.
@@ -101,9 +103,9 @@ func (t *Transit) Status(of Audience, keys ...naming.ServiceKey) Status {
 	returnTime := max(t.node.QueryInterval(), queryInterval) + reconnectTime
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	maps.DeleteFunc(t.losses, func(_ loss, at time.Time) bool { return expired(at.Add(returnTime)) })
-	for l, at := range t.losses {
-		report(Reconnecting{Node: l.node, Event: l.event, Abrupt: l.abrupt}, at.Add(returnTime))
+	maps.DeleteFunc(t.disconnects, func(_ disconnect, at time.Time) bool { return expired(at.Add(returnTime)) })
+	for d, at := range t.disconnects {
+		report(Reconnecting{Node: d.node, Event: d.event, Abrupt: d.abrupt}, at.Add(returnTime))
 	}
 	return s
 }
