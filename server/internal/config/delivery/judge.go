@@ -69,7 +69,11 @@ func (v Version) successor(history []*appconfig.Version) (release, state string)
 	}
 	own := history[n]
 	n = slices.IndexFunc(history, func(h *appconfig.Version) bool {
-		return h.Live && (h.Rule.Name() == own.Rule.Name() || own.HasContent() && h.Action == appconfig.Promoted && h.Origin == v.Number)
+		if !h.Live {
+			return false
+		}
+		promotesOwn := own.HasContent() && h.Action == appconfig.Promoted && h.Origin == v.Number
+		return h.Rule.Name() == own.Rule.Name() || promotesOwn
 	})
 	switch {
 	case n < 0 && !own.HasContent():

@@ -102,7 +102,8 @@ func reasonOf(err error) string {
 func diff(here, there []syntax.Property, limit int) (out api.KeyComparison) {
 	var missing, different []api.ComparedKey
 	add := func(list *[]api.ComparedKey, count *int, item api.ComparedKey) {
-		if *count++; len(*list) < limit {
+		*count++
+		if len(*list) < limit {
 			*list = append(*list, item)
 		}
 	}

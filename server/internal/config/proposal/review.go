@@ -61,11 +61,12 @@ func (s *Store) Pending(namespace string) int {
 
 func (s *Store) selects(c Caller, q api.ProposalsQuery, p *proposal) bool {
 	pending := s.pending(p)
+	countsAsOpen := q.State == api.ProposalOpen && pending
 	named := func(i item) bool { return i.DataID == q.DataID && i.Group == cmp.Or(q.Group, naming.DefaultGroup) }
 	switch {
 	case q.DataID != "" && !slices.ContainsFunc(p.Items, named):
 		return false
-	case q.State != "" && q.State != p.state() && (q.State != api.ProposalOpen || !pending):
+	case q.State != "" && q.State != p.state() && !countsAsOpen:
 		return false
 	case q.Waiting:
 		return pending && !c.wrote(p) && s.checkApprover(c, p) == nil && len(s.standingOf(p).outdated) == 0

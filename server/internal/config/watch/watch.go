@@ -293,7 +293,11 @@ func (w *Watcher) Served(k naming.ServiceKey, md5 string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	x, sum := w.watches[t.entries[k]], gray.ParseSum(md5)
-	if x == nil || x.state == withheld || !x.entry.stored || x.sum == sum && (x.read || !x.reading) {
+	if x == nil || x.state == withheld || !x.entry.stored {
+		return
+	}
+	awaitsRead := x.reading && !x.read
+	if x.sum == sum && !awaitsRead {
 		return
 	}
 	if x.state == silent {
