@@ -65,7 +65,8 @@ func (r *refusals) send(a attempt) error {
 	once := func() (any, error) {
 		sent = true
 		last, known := r.Get(a.key)
-		if known && (a.counted || last.version == a.version && time.Since(last.at) < resendInterval) {
+		stillWrong := last.version == a.version && time.Since(last.at) < resendInterval
+		if known && (a.counted || stillWrong) {
 			return nil, fmt.Errorf("%w (not sent again since %s)", last.err, last.at.UTC().Format(time.RFC3339))
 		}
 		wrong, err := a.bind()

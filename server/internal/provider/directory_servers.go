@@ -55,8 +55,9 @@ func (d *directory) retry(ctx context.Context) {
 	d.mu.Lock()
 	failures := slices.Clone(d.failures)
 	d.mu.Unlock()
+	anyWorks := slices.Contains(failures, nil)
 	for n, last := range failures {
-		if last != nil && (slices.Contains(failures, nil) || !refusesSettings(last)) {
+		if last != nil && (anyWorks || !refusesSettings(last)) {
 			_, err := d.ask(ctx, d.Servers[n], rand.Text(), nil, func(*ldap.Conn, *ldap.Entry) error { return nil })
 			d.record(ctx, n, err)
 		}

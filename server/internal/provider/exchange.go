@@ -15,7 +15,10 @@ import (
 func (i *issuer) authStyle(m metadata) oauth2.AuthStyle {
 	basic := slices.Contains(m.AuthMethods, "client_secret_basic")
 	post := slices.Contains(m.AuthMethods, "client_secret_post")
-	if post && !basic || post == basic && i.triesPost.Load() {
+	if post == basic { // discovery lists both or neither
+		post = i.triesPost.Load()
+	}
+	if post {
 		return oauth2.AuthStyleInParams
 	}
 	return oauth2.AuthStyleInHeader

@@ -44,10 +44,11 @@ func (i *issuer) checkWorkloadToken(s signedToken) error {
 	const next = "send the access token of a workload"
 	kind := s.kind()
 	hashed := s.content["at_hash"] != nil || s.content["c_hash"] != nil // some issuers also give these to workloads
+	likeIDToken := s.content["nonce"] != nil || i.sharesAudience && hashed
 	switch {
 	case kind != "" && kind != kindAccess:
 		return fmt.Errorf("the token's kind is %.64q: %s", kind, next)
-	case kind == "" && (s.content["nonce"] != nil || i.sharesAudience && hashed):
+	case kind == "" && likeIDToken:
 		return errors.New("the token has the claim nonce, at_hash or c_hash of a person's ID token: " + next)
 	case i.sharesAudience && s.content.text("azp") == i.Audience && s.content["client_id"] == nil:
 		return fmt.Errorf("the token was issued to the client %q, with which people log in: %s", i.Audience, next)
@@ -58,6 +59,7 @@ func (i *issuer) checkWorkloadToken(s signedToken) error {
 // checkIDToken has the checks of OpenID Connect Core 2 and 3.1.3.7 that the library leaves out.
 func (i *issuer) checkIDToken(s signedToken, nonce string) error {
 	kind, party := s.kind(), s.content.text("azp")
+	checksParty := party != "" || len(s.Audience) > 1 // azp is optional with a single audience
 	switch {
 	case kind != "" && kind != kindID:
 		return fmt.Errorf("the provider sent no ID token: its kind is %.64q", kind)
@@ -65,7 +67,7 @@ func (i *issuer) checkIDToken(s signedToken, nonce string) error {
 		return errors.New("the ID token has the nonce of another login")
 	case s.IssuedAt.IsZero():
 		return errors.New("the ID token has no claim iat")
-	case party != i.ClientID && (party != "" || len(s.Audience) > 1):
+	case checksParty && party != i.ClientID:
 		return fmt.Errorf("the ID token may be another client's: azp is %.100q, and must be %q", party, i.ClientID)
 	}
 	return nil

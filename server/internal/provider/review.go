@@ -143,7 +143,8 @@ func disabled(entry *ldap.Entry) bool {
 	value := entry.GetEqualFoldAttributeValue
 	flags, _ := strconv.Atoi(value("userAccountControl")) // 0 if there is none
 	expires := windowsTime(value("accountExpires"))
-	return flags&accountDisable != 0 || !expires.IsZero() && time.Now().After(expires) ||
+	expired := !expires.IsZero() && time.Now().After(expires)
+	return flags&accountDisable != 0 || expired ||
 		value("pwdAccountLockedTime") == lockedByAdministrator || strings.EqualFold(value("nsAccountLock"), "true")
 }
 
