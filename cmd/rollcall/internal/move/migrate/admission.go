@@ -13,8 +13,8 @@ import (
 // linkFactor is how often Rollcall counts an instance during a move: its registration, and the copies of two links.
 const linkFactor = 3
 
-// admits reports whether the target accepts the values of an instance. If not, it records the obstacle.
-func (r *run) admits(s Subject, i naming.Instance) bool {
+// checkInstance reports whether the target accepts the values of an instance. If not, it records the obstacle.
+func (r *run) checkInstance(s Subject, i naming.Instance) bool {
 	i.ID = "" // the source may have made it
 	if err := naming.CheckInstance(&i, math.MaxInt); err != nil {
 		r.find(s, ResultDifferent, err.Error(), "no setting admits it: register it with valid values at the source")
@@ -50,7 +50,8 @@ func (r *run) checkAdmission(want, have service) {
 		if _, moved := have.instances[k]; !moved && !have.copies[k] {
 			more = more.Plus(consistency.Usage{Instances: 1, Bytes: consistency.MetadataBytes(&i)})
 		}
-		if want.ephemeral && r.admits(instanceSubject(kindRunning, want.key, k), i) {
+		admitted := want.ephemeral && r.checkInstance(instanceSubject(kindRunning, want.key, k), i)
+		if admitted {
 			r.count(kindRunning, func(c *Count) { c.Equal++ })
 		}
 	}

@@ -15,6 +15,10 @@ import (
 )
 
 // baseline has the items of a namespace, or the accounts, that were equal at both sides in a previous run.
+// It tells an item that is new at one side from one that was removed at the other.
+//
+// Entries are collected by mark and sweep: each lookup marks its entry as used, and [run.saveBaselines] drops the
+// rest after a complete run. So skipping a lookup makes the next run forget that the item was synced.
 type baseline struct {
 	stored map[string]string
 
@@ -28,7 +32,7 @@ func digest(values ...any) string {
 	return base64.RawURLEncoding.EncodeToString(sum[:8])
 }
 
-// get returns the entry of an item, or "".
+// get returns the entry of an item, or "". It marks the entry as used.
 func (b *baseline) get(item ...any) string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -45,13 +49,14 @@ func (b *baseline) set(entry string, item ...any) {
 	b.used[digest(item...)] = entry
 }
 
-// shared reports whether both sides have an item now, or had it in a previous run.
-func (b *baseline) shared(now bool, item ...any) bool {
-	if now {
-		b.set("1", item...)
-	}
-	return b.get(item...) != ""
-}
+// retain keeps the entry of an item for the next run, if there is one.
+func (b *baseline) retain(item ...any) { b.get(item...) }
+
+// markSynced records that both sides have an item.
+func (b *baseline) markSynced(item ...any) { b.set("1", item...) }
+
+// wasSynced reports whether both sides have had an item, in this run or a previous one.
+func (b *baseline) wasSynced(item ...any) bool { return b.get(item...) != "" }
 
 // loadBaseline reads the baseline of a namespace once; "" stands for the accounts. A failure ends the run.
 func (r *run) loadBaseline(ctx context.Context, namespace string) *baseline {
@@ -83,9 +88,10 @@ func (r *run) saveBaselines(ctx context.Context) {
 	}
 }
 
-// changedHere reports whether an operator has changed an item in Rollcall since it was last equal at both sides.
-// state has its present values in Rollcall. For an item that has never been equal, the result is custom.
-func (r *run) changedHere(b *baseline, s Subject, difference string, custom bool, state ...any) bool {
+// trackLocalChange records the state of an item that is equal at both sides, or that this run has written. It reports
+// whether an operator has changed the item in Rollcall since the last such record. state has its present values in
+// Rollcall. For an item without a record, the result is custom.
+func (r *run) trackLocalChange(b *baseline, s Subject, difference string, custom bool, state ...any) bool {
 	if r.Back {
 		return false
 	}
@@ -98,12 +104,13 @@ func (r *run) changedHere(b *baseline, s Subject, difference string, custom bool
 	return custom
 }
 
-// keeps is [run.changedHere] for a part of a service that the user has not asked to replace. It reports the obstacle.
-func (r *run) keeps(svc naming.ServiceKey, s Subject, difference string, custom bool, state ...any) bool {
+// protectLocalChange is [run.trackLocalChange] for a part of a service. If the part was changed in Rollcall and the
+// user has not asked to replace it, it reports the obstacle and returns true: the caller must not overwrite the part.
+func (r *run) protectLocalChange(svc naming.ServiceKey, s Subject, difference string, custom bool, state ...any) bool {
 	matches := func(pattern string) bool {
 		return naming.Matches(pattern, svc.Name) || naming.Matches(pattern, svc.Grouped())
 	}
-	changed := r.changedHere(r.baselines[svc.Namespace], s, difference, custom, state...)
+	changed := r.trackLocalChange(r.baselines[svc.Namespace], s, difference, custom, state...)
 	if !changed || slices.ContainsFunc(r.ReplaceServices, matches) {
 		return false
 	}

@@ -14,7 +14,11 @@ import (
 )
 
 func (c cluster) configured() bool {
-	return c.Checker != nil && (len(c.Checker) > 1 || c.Checker["type"] != naming.CheckTCP || len(c.Metadata) > 0 || !c.UseInstancePort)
+	if c.Checker == nil {
+		return false
+	}
+	defaultCheck := len(c.Checker) == 1 && c.Checker["type"] == naming.CheckTCP && c.UseInstancePort
+	return !defaultCheck || len(c.Metadata) > 0
 }
 
 // syncCluster reconciles the health check and the metadata of a cluster.
@@ -27,8 +31,10 @@ func (r *run) syncCluster(ctx context.Context, svc, target service, name string)
 	}
 	difference := cmp.Or(missing(shown), want.difference(have))
 	state := []any{have.Checker, have.Metadata, have.CheckPort, have.UseInstancePort}
+	mayBeEdited := have.configured() || shown && target.isDurable()
+	protected := mayBeEdited && r.protectLocalChange(svc.key, s, difference, have.configured(), state...)
 	switch {
-	case (have.configured() || shown && target.lasts()) && r.keeps(svc.key, s, difference, have.configured(), state...):
+	case protected:
 		return
 	case want.hasMask() && difference == "":
 		r.find(s, ResultNotice, "Rollcall does not give out the secrets of the check", "check them at "+r.target.address)

@@ -63,7 +63,9 @@ func (r *run) syncNamespaces(ctx context.Context) []string {
 		if n, created := want[id]; created {
 			old, exists := have[id]
 			difference := cmp.Or(missing(exists), differs("name", n.Name, old.Name), differs("description", n.Description, old.Description))
-			if exists && r.changedHere(r.loadBaseline(ctx, id), s, difference, false, old.Name, old.Description) {
+			changedHere := exists &&
+				r.trackLocalChange(r.loadBaseline(ctx, id), s, difference, false, old.Name, old.Description)
+			if changedHere {
 				r.find(s, ResultDifferent, "it was changed in Rollcall, and stays: "+difference, "make it equal at either server")
 				continue
 			}
@@ -90,7 +92,7 @@ func (r *run) vanishedNamespaces(ctx context.Context, listed []string) (ids []st
 	for _, id := range all {
 		switch {
 		case slices.Contains(listed, id):
-		case r.loadBaseline(ctx, id).shared(false, itemNamespace):
+		case r.loadBaseline(ctx, id).wasSynced(itemNamespace):
 			ids = append(ids, id)
 		default:
 			delete(r.baselines, id) // saving it would drop its entries as unused

@@ -97,9 +97,10 @@ func (r *run) importOverride(ctx context.Context, svc naming.ServiceKey, have se
 	if !moved {
 		now = *applied(stored, &plain)
 	}
+	unknownHere := !moved && !hasValues(stored)
 	switch lacking, hidden := valuesDifference(*applied(next, &now), now), valuesDifference(i, *applied(stored, &i)); {
 	case !hasValues(next) && !hasValues(stored):
-	case imported || !moved && !hasValues(stored):
+	case imported || unknownHere:
 		r.reconcile(s, valuesDifference(*applied(next, &plain), *applied(stored, &plain)), func() error {
 			o := api.AddressOverride{Address: address, Cluster: i.Cluster, Override: next}
 			return r.Rollcall.ReplaceOverride(ctx, api.ServiceNameOf(svc), o)

@@ -95,7 +95,9 @@ func (r *run) syncService(ctx context.Context, k naming.ServiceKey, listed bool)
 	case want.configured() || have.configured():
 		difference, custom := want.settingsDifference(have), have.hasSettings()
 		state := []any{have.settings.ProtectThreshold, have.settings.Metadata, have.settings.Selector.Expression}
-		if (custom || have.lasts()) && r.keeps(k, s, difference, custom, state...) {
+		mayBeEdited := custom || have.isDurable()
+		protected := mayBeEdited && r.protectLocalChange(k, s, difference, custom, state...)
+		if protected {
 			break
 		}
 		r.reconcile(s, difference, func() error { return r.target.writeSettings(ctx, want, have.exists) })
@@ -126,8 +128,8 @@ func (s service) hasSettings() bool {
 	return set.ProtectThreshold != 0 || len(set.Metadata) > 0 || cmp.Or(set.Selector.Type, "none") != "none"
 }
 
-// lasts reports whether the settings of a service cannot have expired, so that only an operator can have reset them.
-func (s service) lasts() bool { return !s.ephemeral && len(s.instances) > 0 }
+// isDurable reports whether the settings of a service cannot have expired, so that only an operator can have reset them.
+func (s service) isDurable() bool { return !s.ephemeral && len(s.instances) > 0 }
 
 func (s service) hasKind() bool { return len(s.instances) > 0 || len(s.copies) > 0 || s.configured() }
 
@@ -148,7 +150,8 @@ func instanceSubject(kind string, svc naming.ServiceKey, k naming.InstanceKey) S
 func (r *run) syncInstances(ctx context.Context, want, have service) {
 	for k, i := range want.instances {
 		s := instanceSubject(kindInstances, want.key, k)
-		if !r.admits(s, i) {
+		admitted := r.checkInstance(s, i)
+		if !admitted {
 			continue
 		}
 		old, exists := have.instances[k]
@@ -158,7 +161,9 @@ func (r *run) syncInstances(ctx context.Context, want, have service) {
 			health = differs("healthy", i.Healthy, old.Healthy)
 		}
 		setHealthy := old.Healthy && have.clusters[k.Cluster].Checker["type"] == naming.CheckNone
-		if r.keeps(want.key, s, cmp.Or(difference, health), exists, old.Weight, old.Enabled, old.Metadata, setHealthy) {
+		state := []any{old.Weight, old.Enabled, old.Metadata, setHealthy}
+		protected := r.protectLocalChange(want.key, s, cmp.Or(difference, health), exists, state...)
+		if protected {
 			continue
 		}
 		r.reconcile(s, cmp.Or(difference, health), func() error {
@@ -188,11 +193,14 @@ func (r *run) findRemoved(want, have service) {
 		}
 		s := instanceSubject(kindInstances, svc, k)
 		_, atSource := want.instances[k]
-		base.shared(atSource && r.Namespace == "", itemNamespace)
-		switch known := base.get(s) != ""; {
+		base.retain(itemNamespace)
+		if atSource && r.Namespace == "" {
+			base.markSynced(itemNamespace)
+		}
+		switch known := base.wasSynced(s); {
 		case atSource:
-			if r.Back && !known { // in the other direction, keeps records it with its values
-				base.shared(true, s)
+			if r.Back && !known { // in the other direction, protectLocalChange records it with its values
+				base.markSynced(s)
 			}
 		case !known, r.DryRun && addresses[k.Address()]: // a registration in another cluster replaces it
 			r.find(s, ResultNotice, "it is only at the target", "deregister it there if it is obsolete")

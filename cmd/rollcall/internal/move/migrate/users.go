@@ -105,7 +105,8 @@ func (a *accountSync) dropApplications(ctx context.Context) error {
 	}
 	tokens, err := a.Rollcall.Secrets(ctx)
 	for _, t := range tokens {
-		if !a.users[t.User].Password && !a.base.shared(false, itemUser, t.User) && !slices.Contains(a.ReplaceUsers, t.User) {
+		ownApplication := !a.users[t.User].Password && !a.base.wasSynced(itemUser, t.User)
+		if ownApplication && !slices.Contains(a.ReplaceUsers, t.User) {
 			drop(t.User, "it is left out, because Rollcall has its own application with this name; "+
 				"if a client logs in with it, run "+a.replaceUser(t.User))
 		}
@@ -127,7 +128,8 @@ func (a *accountSync) dropApplications(ctx context.Context) error {
 // removedHere reports whether a user of the source was removed at Rollcall, and is to stay so.
 func (a *accountSync) removedHere(name string) bool {
 	_, here := a.users[name]
-	return !here && a.base.shared(false, itemUser, name) && !slices.Contains(a.ReplaceUsers, name)
+	deletedSinceSync := !here && a.base.wasSynced(itemUser, name)
+	return deletedSinceSync && !slices.Contains(a.ReplaceUsers, name)
 }
 
 // knownRoles returns the names here of the roles that need no import, by their names at the source.

@@ -44,7 +44,10 @@ func (a *accountSync) compareUsers(roles map[string]importedRole) {
 	for _, u := range a.users {
 		_, there := a.hashes[u.Name]
 		s, remove := userSubject(u.Name), a.command("user remove", u.Name, "--yes")
-		switch shared := a.base.shared(there, itemUser, u.Name); {
+		if there {
+			a.base.markSynced(itemUser, u.Name)
+		}
+		switch synced := a.base.wasSynced(itemUser, u.Name); {
 		case there:
 			grants, password := a.compareGrants(u, roles), a.comparePassword(u.Name)
 			if u.Disabled {
@@ -53,7 +56,7 @@ func (a *accountSync) compareUsers(roles map[string]importedRole) {
 				a.count(kindUsers, func(c *Count) { c.Equal++ })
 			}
 		case u.Disabled:
-		case shared:
+		case synced:
 			a.find(s, ResultDifferent, "it "+removedAtSource+", and can still log in to Rollcall", remove)
 		case u.Password:
 			a.find(s, ResultNotice, "it is only in Rollcall", "")
@@ -68,10 +71,14 @@ func (a *accountSync) compareGrants(u api.User, roles map[string]importedRole) b
 		role := roles[name]
 		want[role.name] = true
 		has, fix := slices.Contains(u.Roles, role.name), a.command("user grant", u.Name, role.name)
-		if a.base.shared(has, itemGrant, u.Name, role.name) {
+		if has {
+			a.base.markSynced(itemGrant, u.Name, role.name)
+			continue
+		}
+		if a.base.wasSynced(itemGrant, u.Name, role.name) {
 			fix = alignOr(fix)
 		}
-		if !has && !role.empty {
+		if !role.empty {
 			a.find(s, ResultDifferent, "it has the role "+role.name+" only at the source", fix)
 			equal = false
 		}
@@ -79,7 +86,7 @@ func (a *accountSync) compareGrants(u api.User, roles map[string]importedRole) b
 	for _, role := range u.Roles {
 		switch {
 		case want[role]:
-		case a.base.shared(false, itemGrant, u.Name, role):
+		case a.base.wasSynced(itemGrant, u.Name, role):
 			a.find(s, ResultDifferent, "its role "+role+" "+removedAtSource, a.command("user revoke", u.Name, role))
 			equal = false
 		default:
@@ -119,7 +126,9 @@ func (a *accountSync) compareRules(role importedRole, have []api.Rule) {
 	}
 	for _, rule := range have {
 		wanted := hasRules(role.rules, []api.Rule{rule})
-		if a.sharedRule(wanted, role.name, rule) && !wanted {
+		if wanted {
+			a.base.markSynced(ruleItem(role.name, rule)...)
+		} else if a.base.wasSynced(ruleItem(role.name, rule)...) {
 			differs(rule, removedAtSource, "role revoke")
 			continue
 		}
@@ -130,8 +139,11 @@ func (a *accountSync) compareRules(role importedRole, have []api.Rule) {
 	}
 	for _, rule := range role.rules {
 		has := hasRules(kept, []api.Rule{rule})
-		switch shared := a.sharedRule(has, role.name, rule); {
-		case !shared:
+		if has {
+			a.base.markSynced(ruleItem(role.name, rule)...)
+		}
+		switch {
+		case !a.base.wasSynced(ruleItem(role.name, rule)...):
 			differs(rule, "is only at the source", "role allow")
 		case !has:
 			differs(rule, "was removed in Rollcall", "role allow")
@@ -144,19 +156,23 @@ func (a *accountSync) compareRules(role importedRole, have []api.Rule) {
 	}
 }
 
-func (a *accountSync) sharedRule(now bool, role string, r api.Rule) bool {
-	return a.base.shared(now, itemRule, role, r.Action, spelled(r))
-}
+// ruleItem identifies a rule of a role in the baseline.
+func ruleItem(role string, r api.Rule) []any { return []any{itemRule, role, r.Action, spelled(r)} }
 
 // compareBindings reports the bindings that have replaced a role which a user of LDAP no longer has at the source.
 func (a *accountSync) compareBindings(role api.Role, roles map[string]importedRole) {
+	isThisRole := func(name string) bool { return roles[name].name == role.Name }
 	for _, b := range role.Bindings {
 		wanted := false
 		for user, names := range a.grants {
-			wanted = wanted || strings.EqualFold(user, ldapPrefix+b.Subject) &&
-				slices.ContainsFunc(names, func(name string) bool { return roles[name].name == role.Name })
+			if strings.EqualFold(user, ldapPrefix+b.Subject) && slices.ContainsFunc(names, isThisRole) {
+				wanted = true
+				break
+			}
 		}
-		if a.base.shared(wanted, itemBinding, role.Name, b.Provider, b.Subject) && !wanted {
+		if wanted {
+			a.base.markSynced(itemBinding, role.Name, b.Provider, b.Subject)
+		} else if a.base.wasSynced(itemBinding, role.Name, b.Provider, b.Subject) {
 			a.find(userSubject(ldapPrefix+b.Subject), ResultDifferent, "its role "+role.Name+" "+removedAtSource,
 				a.command("role unbind", role.Name, "--provider", b.Provider, "--subject", b.Subject))
 		}

@@ -38,7 +38,10 @@ func (a *accountSync) returnUsers(ctx context.Context) {
 			continue
 		}
 		_, exists := a.hashes[u.Name]
-		switch s, shared := userSubject(u.Name), a.base.shared(exists, itemUser, u.Name); {
+		if exists {
+			a.base.markSynced(itemUser, u.Name)
+		}
+		switch s, synced := userSubject(u.Name), a.base.wasSynced(itemUser, u.Name); {
 		case u.Disabled && exists:
 			a.find(s, ResultDifferent, "it is disabled here, and Nacos cannot disable a user", removeAtNacos)
 		case u.Disabled:
@@ -50,7 +53,7 @@ func (a *accountSync) returnUsers(ctx context.Context) {
 			}
 		case len(a.hashes) == 0:
 			a.find(s, ResultNotice, "it is left out, because the Nacos server has no users", "")
-		case shared:
+		case synced:
 			a.find(s, ResultNotice, notRestored, "")
 		case slices.ContainsFunc(u.Roles, runsRollcall):
 			a.find(s, ResultNotice, "it is left out, because it serves the operation of Rollcall", "")
@@ -76,7 +79,7 @@ func ruleSubject(role string, r api.Rule) Subject {
 func (a *accountSync) reportRevoked(u api.User) {
 	for _, name := range a.grants[u.Name] {
 		role := cmp.Or(a.base.get(itemRole, name), name)
-		if !slices.Contains(u.Roles, role) && a.base.shared(false, itemGrant, u.Name, role) {
+		if !slices.Contains(u.Roles, role) && a.base.wasSynced(itemGrant, u.Name, role) {
 			a.find(grantSubject(u.Name, name), ResultDifferent, "it was removed in Rollcall", removeAtNacos)
 		}
 	}
@@ -86,10 +89,12 @@ func (a *accountSync) reportRevoked(u api.User) {
 func (a *accountSync) returnGrant(ctx context.Context, user, role, name string) bool {
 	s, granted := grantSubject(user, name), slices.Contains(a.grants[user], name)
 	switch {
-	case a.base.shared(granted, itemGrant, user, role) && !granted:
+	case granted:
+		a.base.markSynced(itemGrant, user, role)
+	case a.base.wasSynced(itemGrant, user, role):
 		a.find(s, ResultNotice, notRestored, "")
 		return false
-	case !granted && runsRollcall(role):
+	case runsRollcall(role):
 		a.find(s, ResultNotice, "Nacos cannot grant this role", "use the administrator of the Nacos server instead")
 		return false
 	}
@@ -110,7 +115,7 @@ func (a *accountSync) returnRules(ctx context.Context, role api.Role, name strin
 	for _, p := range a.there.Permissions {
 		switch {
 		case p.Role != name || unusableRule(p.Rule, a.there.V3) != "":
-		case !hasRules(role.Rules, []api.Rule{p.Rule}) && a.sharedRule(false, role.Name, p.Rule):
+		case !hasRules(role.Rules, []api.Rule{p.Rule}) && a.base.wasSynced(ruleItem(role.Name, p.Rule)...):
 			a.find(ruleSubject(name, p.Rule), ResultDifferent, "it was removed in Rollcall", removeAtNacos)
 		default:
 			have = append(have, p.Rule)
@@ -125,10 +130,13 @@ func (a *accountSync) returnRules(ctx context.Context, role api.Role, name strin
 		switch {
 		case unusableRule(rule, a.there.V3) != "":
 			a.find(s, ResultDifferent, "it would have another meaning at Nacos", "write a rule for it at the Nacos server")
-		case a.sharedRule(exists, role.Name, rule) && !exists:
+			continue
+		case exists:
+			a.base.markSynced(ruleItem(role.Name, rule)...)
+		case a.base.wasSynced(ruleItem(role.Name, rule)...):
 			a.find(s, ResultNotice, notRestored, "")
-		default:
-			a.reconcile(s, missing(exists), func() error { return a.nacos.api.Allow(ctx, name, rule) })
+			continue
 		}
+		a.reconcile(s, missing(exists), func() error { return a.nacos.api.Allow(ctx, name, rule) })
 	}
 }
