@@ -13,6 +13,9 @@ import (
 )
 
 // cover exchanges the coverage of a shard with the other links at a Rollcall side, until ctx ends.
+//
+// A link that cannot reach the origin keeps its copies for Config.Keep, although their instances may be gone. If
+// another link from the same origin has current copies of a service, this one withdraws its own without that wait.
 func (n *namespace) cover(ctx context.Context, sh *shard, to Side) {
 	cfg, origin := n.link.cfg, to.Other()
 	from := hash(cfg.Sides[origin].subject())

@@ -66,7 +66,10 @@ func (s *service) expireLocked(side Side) {
 func (d *serviceSide) trackWithdrawal() {
 	obsolete := func(i *naming.Instance) bool {
 		wanted := d.wanted.find(i.Key())
-		return wanted == nil || traffic.Receives(i) && !traffic.Receives(wanted)
+		if wanted == nil {
+			return true
+		}
+		return traffic.Receives(i) && !traffic.Receives(wanted)
 	}
 	switch {
 	case !slices.ContainsFunc(d.sent, obsolete) && !slices.ContainsFunc(d.unanswered, obsolete):

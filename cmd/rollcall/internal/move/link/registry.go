@@ -116,7 +116,8 @@ func (n *namespace) newShard(ctx context.Context) (_ *shard, err error) {
 	for _, side := range sides() {
 		s.readers[side], err = l.connect(ctx, side, n.id)
 		s.writers[side] = s.readers[side]
-		if err == nil && !l.readOnly && (side == Here || !l.cfg.OneWay) {
+		getsCopies := side == Here || !l.cfg.OneWay
+		if err == nil && !l.readOnly && getsCopies {
 			s.writers[side], err = l.connect(ctx, side, n.id)
 		}
 		if err != nil {

@@ -22,7 +22,7 @@ type reporter struct {
 	cfg Config
 
 	linked     bool   // the first pass is complete
-	troubled   bool   // the link was failing, and has not printed its recovery
+	wasFailing bool   // the link was failing, and has not printed its recovery
 	unnamed    int    // omissions beyond maxLeftOut in the last survey
 	registered [2]int // as printed last
 	countedAt  time.Time
@@ -38,7 +38,7 @@ func (r *reporter) report(v *survey, now time.Time) {
 	r.update(problem.LinkCopyMasked, v.masked, r.cfg.say)
 	r.cfg.Problems.Refresh()
 	list := problemapi.Conditions(r.cfg.Problems.List())
-	r.troubled = r.troubled || slices.ContainsFunc(list, failing)
+	r.wasFailing = r.wasFailing || slices.ContainsFunc(list, failing)
 	v.NotReady = r.obstacle(list, func(c problemapi.Condition) bool { return c.Severity != api.SeverityNotice })
 	v.NotConnected = r.obstacle(list, func(c problemapi.Condition) bool { return c.Kind == problem.LinkSideDown.Name })
 	if r.cfg.Observe != nil {
@@ -132,15 +132,15 @@ func (r *reporter) reportProgress(v *survey, now time.Time) {
 			r.cfg.Print(fmt.Sprintf("holding %s: move the clients now. Until you stop this, a stopped instance stays listed for %v: do not deploy",
 				counted(v.Copies[Here], "instance"), r.cfg.Hold))
 		}
-	case r.troubled:
+	case r.wasFailing:
 		r.cfg.say("linked again")
-		r.troubled, r.countedAt = false, now // a restarted server has no instances at first
+		r.wasFailing, r.countedAt = false, now // a restarted server has no instances at first
 		return
 	case v.Registered == r.registered, now.Sub(r.countedAt) < 5*r.cfg.Interval:
 		return
 	}
 	r.cfg.say(counts)
-	r.linked, r.troubled, r.registered, r.countedAt = true, false, v.Registered, now
+	r.linked, r.wasFailing, r.registered, r.countedAt = true, false, v.Registered, now
 }
 
 // Number formats a count with separators, as in 8,200.

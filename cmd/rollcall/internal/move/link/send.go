@@ -91,7 +91,8 @@ func fit(list []problemapi.Condition, namespace string) []problemapi.Condition {
 	for _, severity := range []api.Severity{api.SeverityWarning, api.SeverityNotice} {
 		for _, c := range list {
 			in := c.Subject.Key.Namespace
-			if c.Severity != severity || in != "" && in != namespace {
+			ofOtherNamespace := in != "" && in != namespace
+			if c.Severity != severity || ofOtherNamespace {
 				continue
 			}
 			encoded, _ := json.Marshal(c) // it has only texts, numbers and a recent time

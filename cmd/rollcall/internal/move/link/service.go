@@ -148,7 +148,9 @@ func (s *service) retry(now time.Time, repair bool) {
 			d.batch = batchInDoubt
 		}
 		d.abandoned = abandoned
-		if d.withdrawing() || (repair || d.calls == callsFailed || d.batch == batchInDoubt) && !now.Before(d.retryAt) {
+		needsRetry := repair || d.calls == callsFailed || d.batch == batchInDoubt
+		retryDue := needsRetry && !now.Before(d.retryAt)
+		if d.withdrawing() || retryDue {
 			s.startLocked(side)
 		}
 	}

@@ -149,7 +149,8 @@ func (s *service) survey(v *survey) {
 	}
 	for _, side := range sides() {
 		d := &s.sides[side]
-		v.pending = v.pending || d.calls == callsRunning || d.calls == callsIdle && d.listing == listAwaited
+		awaitsFirstList := d.calls == callsIdle && d.listing == listAwaited
+		v.pending = v.pending || d.calls == callsRunning || awaitsFirstList
 		v.Copies[side] += len(d.sent)
 		v.Registered[side] += d.registered
 		if d.calls.failing() {

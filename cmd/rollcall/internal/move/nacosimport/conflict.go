@@ -47,7 +47,8 @@ func (i *Importer) history(ctx context.Context, k naming.ServiceKey) (h history,
 	}
 	all, err := i.to.ConfigHistory(ctx, k)
 	e, ok := errors.AsType[*api.Error](err)
-	if client.LacksRoute(err) || ok && e.Code != api.CodeUnavailable && e.Code != api.CodeInternal {
+	refused := ok && e.Code != api.CodeUnavailable && e.Code != api.CodeInternal
+	if client.LacksRoute(err) || refused {
 		return h, nil // it is new, or the copy reports the refusal
 	}
 	for _, s := range all {
@@ -76,16 +77,19 @@ func (i *Importer) replaceable(
 	isOlder := func(sum string) bool {
 		return slices.ContainsFunc(older, func(s api.ConfigState) bool { return s.MD5 == sum })
 	}
+	foreignCopy := Imported(here) && !i.wrote(here) && here.MD5 != was.base
+	nothingNewAtSource := source == "" || source == was.base
 	switch {
 	case source == "" && len(h.releases) > 0: // they were started here, and would be removed too
 		return false, nil
-	case Imported(here) && !i.wrote(here) && here.MD5 != was.base && (source == "" || source == was.base):
+	case foreignCopy && nothingNewAtSource:
 		// It may be the copy of another source. Two imports would then undo each other forever.
 	case here.MD5 == common, was.conflict && here.MD5 == was.sum:
 		return true, nil
 	case isOlder(source):
 		return false, nil
 	}
+	// The history of the source decides: it must have had the content here more recently than an older one.
 	decides := func(sum string) bool { return sum == here.MD5 || isOlder(sum) }
 	sum, found, err := nacos.FindPrevious(ctx, i.from, k, decides)
 	return found && sum == here.MD5, err

@@ -136,7 +136,8 @@ func (f *Follower) poll(ctx context.Context) []naming.ServiceKey {
 	sums := make(map[naming.ServiceKey]string, len(f.known))
 	for k, c := range f.known {
 		// One name that Nacos refuses would fail the whole poll.
-		if (c.fault == "" || c.conflict) && c.rereads < maxRereads {
+		refused := c.fault != "" && !c.conflict
+		if !refused && c.rereads < maxRereads {
 			sums[k] = c.sum
 		}
 	}

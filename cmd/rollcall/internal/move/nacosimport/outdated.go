@@ -39,7 +39,8 @@ func (i *Importer) Outdated(ctx context.Context) ([]naming.ServiceKey, error) {
 		case c.conflict:
 			return stamp == c.stamp
 		case c.fault != "":
-			return time.Now().Before(c.retryAt) && (c.stamp == "" || stamp == c.stamp)
+			changedAtSource := c.stamp != "" && stamp != c.stamp
+			return time.Now().Before(c.retryAt) && !changedAtSource
 		default:
 			return stamp != "" && stamp == c.stamp
 		}
@@ -115,7 +116,9 @@ func (i *Importer) addGone(listed map[naming.ServiceKey]string) {
 		_, found := listed[k]
 		return found
 	})
-	if 2*len(gone) > len(i.known) && (len(gone) > 1 || i.known[gone[0]].adopted) {
+	mostAreGone := 2*len(gone) > len(i.known)
+	singleRemoval := len(gone) == 1 && !i.known[gone[0]].adopted
+	if mostAreGone && !singleRemoval {
 		line := fmt.Errorf("the source lacks %d of %d imported configurations, and may have lost its data: "+
 			"the copies stay during this run. Restore the source, or remove them here with rollcall appconfig remove",
 			len(gone), len(i.known))
