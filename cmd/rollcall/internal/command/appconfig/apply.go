@@ -197,7 +197,9 @@ func (a *applyCommand) planAndApply() error {
 // plan makes a dry run, with diffs if it is going to be shown.
 func (a *applyCommand) plan() (api.Imported, error) {
 	q := a.query
-	q.DryRun, q.Diff = true, q.DryRun || q.Prune && !a.Yes && !q.Propose
+	needsConfirmation := q.Prune && !a.Yes && !q.Propose
+	q.Diff = q.DryRun || needsConfirmation
+	q.DryRun = true
 	plan, err := a.send(q)
 	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeInvalid && q.Diff && len(plan.Items) == 0 {
 		q.Diff = false // a legacy node refuses the parameter

@@ -64,9 +64,7 @@ func (e *editCommand) run(c *cobra.Command, cl *client.Admin, args []string) err
 	failure := runEditor(c.Context(), t.Env, path)
 	raw, err := os.ReadFile(path)
 	saved := string(raw)
-	// Many editors end the last line whenever they save.
-	unchanged := saved == config.Content || !strings.HasSuffix(config.Content, "\n") &&
-		(saved == config.Content+"\n" || saved == config.Content+"\r\n")
+	unchanged := isUnedited(config.Content, saved)
 	worthless := errors.Is(err, fs.ErrNotExist) || err == nil && (unchanged || isBlank(saved))
 	if files, _ := os.ReadDir(filepath.Dir(path)); worthless && failure != nil && len(files) > 1 { // such as the swap file of vim
 		return fmt.Errorf("nothing was published, because %w\nThe files of the editor are kept in %s", failure, filepath.Dir(path))
@@ -173,4 +171,13 @@ func removeDraft(c *cobra.Command, path string) {
 	if err := os.RemoveAll(filepath.Dir(path)); err != nil {
 		cli.Printf(c.ErrOrStderr(), "warning: a copy of the configuration is left: %v\n", err)
 	}
+}
+
+// isUnedited reports whether a saved draft has the original content. It ignores an added final line break, because
+// many editors end the last line whenever they save.
+func isUnedited(original, saved string) bool {
+	if strings.HasSuffix(original, "\n") {
+		return saved == original
+	}
+	return saved == original || saved == original+"\n" || saved == original+"\r\n"
 }

@@ -36,10 +36,14 @@ another user's release, confirm its version with --if-number.`,
   rollcall appconfig gray set shop.yaml ./shop.yaml --address 10.0.0.7,10.0.1.0/24
   rollcall appconfig gray set shop.yaml --label zone=a --wait < shop.yaml`,
 		Check: func(c *cobra.Command, args []string) (err error) {
-			switch all, share := slices.Concat(addresses, tags, labels), c.Flags().Changed("percent"); {
+			all, share := slices.Concat(addresses, tags, labels), c.Flags().Changed("percent")
+			onlyShare, onlyRule := share && len(all) == 0, !share && len(all) > 0
+			// All values must come from one flag, and --tag may give only one.
+			mixedRule := len(all) != max(len(addresses), len(labels), min(len(tags), 1))
+			switch {
 			case share && (percent < 1 || percent > 100):
 				return cli.Usagef("--percent is %d: it must be a whole number from 1 to 100", percent)
-			case share == (len(all) > 0) || len(all) != max(len(addresses), len(labels), min(len(tags), 1)):
+			case !onlyShare && !onlyRule, mixedRule:
 				return cli.Usagef("select the clients by exactly one of --percent, --address, --tag and --label; a release has one tag")
 			case slices.Contains(all, ""):
 				return cli.Usagef("the value of --address, --tag or --label is empty")

@@ -45,7 +45,8 @@ JSON and YAML have the five newest previous versions with their contents; with -
 				return err
 			}
 			rows := slices.DeleteFunc(slices.Clone(versions), func(s api.ConfigState) bool {
-				return !all && s.Position == 0 && (!table || s.Release != "")
+				isPrevious, isMainInTable := s.Position != 0, table && s.Release == ""
+				return !all && !isPrevious && !isMainInTable
 			})
 			return t.Print(c.OutOrStdout(), versions, func(w io.Writer) { historyTable(all, rows).Write(w, t.Wide(), rows) })
 		},

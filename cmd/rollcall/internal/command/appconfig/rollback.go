@@ -84,7 +84,9 @@ func (r *rollbackCommand) run(c *cobra.Command, cl *client.Admin, args []string)
 		return err
 	}
 	result, err := cl.RestoreConfigVersion(c.Context(), k, request)
-	if e, refused := errors.AsType[*api.Error](err); err != nil && (!refused || e.Code == api.CodeUnavailable) { // it may be stored
+	e, refused := errors.AsType[*api.Error](err)
+	mayBeStored := !refused || e.Code == api.CodeUnavailable
+	if err != nil && mayBeStored {
 		return fmt.Errorf("%w\nTo repeat the rollback without going a further step back, add --to %d", err, r.to)
 	}
 	if err != nil {
@@ -112,7 +114,8 @@ func stepBack(k naming.ServiceKey, history []api.ConfigState, live api.ConfigSta
 	newest, all := api.ConfigState{}, hint.Config("history --all", k)
 	for _, s := range history {
 		// Neither a stop nor an ended release with the main content has given clients anything else.
-		if s.Release == "" || s.Live || s.Bytes > 0 && s.MD5 != live.MD5 {
+		hasOtherContent := s.Bytes > 0 && s.MD5 != live.MD5
+		if s.Release == "" || s.Live || hasOtherContent {
 			newest = s
 			break
 		}

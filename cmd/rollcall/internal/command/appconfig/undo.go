@@ -75,7 +75,9 @@ func (u *undoCommand) run(c *cobra.Command, cl *client.Admin, args []string) err
 		return u.list(c, cl)
 	}
 	q := u.query
-	q.Batch, q.DryRun, q.Diff = args[0], true, q.DryRun || !u.Yes && !q.Propose
+	needsConfirmation := !u.Yes && !q.Propose
+	q.Diff = q.DryRun || needsConfirmation
+	q.Batch, q.DryRun = args[0], true
 	plan, err := cl.UndoBatch(c.Context(), q)
 	switch {
 	case plan.Namespace == api.AllNamespaces && c.Flags().Changed("namespace"):

@@ -213,7 +213,8 @@ func auditTarget(t *cli.Tool, l *api.AuditLine) string {
 	if l.Group != "" && l.Group != naming.DefaultGroup {
 		name = l.Group + "@@" + name
 	}
-	if (l.Group != "" || l.Kind == api.AuditProposal) && l.Namespace != naming.DefaultNamespace && !t.AllNamespaces {
+	namespaced := l.Group != "" || l.Kind == api.AuditProposal
+	if namespaced && l.Namespace != naming.DefaultNamespace && !t.AllNamespaces {
 		name += " in " + l.Namespace
 	}
 	return cmp.Or(name, "-")

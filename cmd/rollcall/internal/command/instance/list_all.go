@@ -31,7 +31,8 @@ func listAllNamespaces(t *cli.Tool, c *cobra.Command, cl *client.Admin, s select
 	calls, ctx := errgroup.WithContext(c.Context())
 	calls.SetLimit(parallelServices)
 	for n, row := range services.Items {
-		if row.Instances == 0 || s.Service.Name != "" && row.Service != s.Service.Name {
+		otherService := s.Service.Name != "" && row.Service != s.Service.Name
+		if row.Instances == 0 || otherService {
 			continue
 		}
 		one := s
