@@ -196,7 +196,8 @@ func (c *Admin) ConsoleLink(ctx context.Context) (string, error) {
 	console.Path = c.at.Root() + "/console/"
 	if host, port, err := net.SplitHostPort(link.Address); err == nil {
 		addresses, _ := net.DefaultResolver.LookupHost(ctx, c.at.Host) // a certificate may be valid only for the name
-		if net.ParseIP(host).IsUnspecified() || c.at.Scheme == "https" && slices.Contains(addresses, host) {
+		sameHostOverTLS := c.at.Scheme == "https" && slices.Contains(addresses, host)
+		if net.ParseIP(host).IsUnspecified() || sameHostOverTLS {
 			host = c.at.Host
 		}
 		console.Host, console.Path = net.JoinHostPort(host, port), "/console/"

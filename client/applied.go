@@ -71,7 +71,8 @@ func (r *redoService) sendReport(e *entry) {
 	last, now := e.reported, e.usageLocked()
 	e.mu.Unlock()
 	sameKept := slices.Equal(last.kept, now.kept)
-	if sameKept && last.listed == now.listed || r.cache.find(e.key) != e {
+	unchanged := sameKept && last.listed == now.listed
+	if unchanged || r.cache.find(e.key) != e {
 		return
 	}
 	switch s := conn.(type) {
@@ -81,9 +82,10 @@ func (r *redoService) sendReport(e *entry) {
 		}
 	case *httpSession: // a report needs a poll, so it waits for the next one unless a drain may depend on it
 		shrunk := last.listed != nil && len(missingIn(now.listed.Instances, last.listed.Instances)) > 0
-		if s.client.udp != nil && (shrunk || !sameKept) {
+		drainMayWait := shrunk || !sameKept
+		if s.client.udp != nil && drainMayWait {
 			r.event(kindSubscription, e.key, func(x *redoItem) step {
-				x.noticed = x.call != 0
+				x.noticed = x.call != 0 // a poll in progress may carry the previous report
 				return x.resync()
 			})
 		}

@@ -66,7 +66,8 @@ func (a *auth) renewed(ctx context.Context, s server, used string, err error) bo
 	if a.file != nil {
 		return hasCode(err, codeForbidden) && a.file.token(0) != used
 	}
-	if !hasCode(err, codeForbidden) || a.client.cfg.Username == "" && a.client.hooks.NewToken == nil {
+	canLogIn := a.client.cfg.Username != "" || a.client.hooks.NewToken != nil
+	if !hasCode(err, codeForbidden) || !canLogIn {
 		return false
 	}
 	a.mu.Lock()
