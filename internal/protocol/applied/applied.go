@@ -31,7 +31,8 @@ type Report struct {
 // Encode returns the report as JSON. With too many kept instances, it says that the application may get any.
 func (r Report) Encode(maxBytes int) []byte {
 	b, _ := json.Marshal(r) // strings and integers have no error
-	if len(r.Kept) > maxKept || len(b) > maxBytes && len(r.Kept) > 0 {
+	tooLarge := len(r.Kept) > maxKept || len(b) > maxBytes
+	if tooLarge && len(r.Kept) > 0 {
 		return Report{Service: r.Service}.Encode(maxBytes)
 	}
 	return b

@@ -32,6 +32,13 @@ const (
 	v3 dialect = 3
 )
 
+func (d dialect) other() dialect {
+	if d == v1 {
+		return v3
+	}
+	return v1
+}
+
 // pick returns the path or the parameter that a dialect has.
 func (d dialect) pick(inV1, inV3 string) string {
 	if d == v1 {
@@ -50,11 +57,15 @@ func (c *Client) pick(inV1, inV3 string) string { return c.dialect().pick(inV1, 
 func (c *Client) either(read func(dialect) error) error {
 	known, d := c.api.Load() != 0, c.dialect()
 	err := read(d)
-	if unsupported(err) || err != nil && !known && !errors.Is(err, context.DeadlineExceeded) {
-		d = v1 + v3 - d
+	mayBeWrongGuess := err != nil && !known && !errors.Is(err, context.DeadlineExceeded)
+	if unsupported(err) || mayBeWrongGuess {
+		d = d.other()
 		status, _ := refusal(err)
-		if other := read(d); other == nil || unsupported(err) || status == 0 && !unsupported(other) {
-			err = other
+		otherErr := read(d)
+		// An error without an HTTP status does not show that the server has the first endpoint.
+		otherSaysMore := status == 0 && !unsupported(otherErr)
+		if otherErr == nil || unsupported(err) || otherSaysMore {
+			err = otherErr
 		}
 	}
 	if err == nil {

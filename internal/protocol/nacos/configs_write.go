@@ -29,7 +29,10 @@ func (r *Reader) CompareAndSet(ctx context.Context, k naming.ServiceKey, c Confi
 		}
 		// With its embedded database, Nacos 2.2 reports success for a write that it has skipped.
 		now, _, err := r.find(ctx, k)
-		if !errors.Is(err, errTwoContents) && (err != nil || now.Content == c.Content) {
+		if errors.Is(err, errTwoContents) {
+			continue
+		}
+		if err != nil || now.Content == c.Content {
 			return err
 		}
 	}
@@ -47,7 +50,9 @@ func (r *Reader) publish(ctx context.Context, tenant string, k naming.ServiceKey
 		attributes[d.pick("config_tags", "configTags")] = c.Tags
 	}
 	// Over HTTP, Nacos 2.2 ignores casMd5. 2.5.1 is the oldest version that is known to check it there.
-	if err != nil || state.Before(2, 5, 1) && !state.Before(2) {
+	versionUnknown := err != nil
+	mayIgnoreCAS := !state.Before(2) && state.Before(2, 5, 1)
+	if versionUnknown || mayIgnoreCAS {
 		_, err := r.transport.RPC(ctx, "ConfigPublishRequest", map[string]any{
 			"tenant": tenant, "group": k.Group, "dataId": k.Name,
 			"content": c.Content, "casMd5": casMD5, "additionMap": attributes,

@@ -74,14 +74,17 @@ func (l list[T]) all(ctx context.Context, key func(T) any) (all []T, err error) 
 				seen[k], all = true, append(all, item)
 			}
 		}
-		onePage := len(items) == total && total <= l.size
-		if onePage && steady || n > 1 && len(all) >= total && (steady || len(all) == before) {
+		// A single page is consistent. Several need a further pass, in which the total is steady or no item is new.
+		onePage := steady && len(items) == total && total <= l.size
+		converged := steady || len(all) == before
+		confirmed := n > 1 && len(all) >= total && converged
+		if onePage || confirmed {
 			return all, nil
 		}
 		if n == maxPasses {
 			return nil, fmt.Errorf("%s has listed only %d of %d items: try again later", l.path, len(all), total)
 		}
-		l.size -= 7 // other borders between the pages
+		l.size -= 7 // moves the page boundaries, where items get skipped
 	}
 }
 

@@ -29,10 +29,11 @@ func Check(json []byte) error { return CheckUnpacked(json, len(json)) }
 // CheckUnpacked is [Check] for JSON that took sentBytes in the request.
 func CheckUnpacked(json []byte, sentBytes int) error {
 	limit := Limit(sentBytes)
+	// Each counted entry has a comma, so two cheap upper bounds spare most requests the scan.
 	if len(json) <= limit || bytes.Count(json, []byte{','}) <= limit {
 		return nil
 	}
-	if n := count(json); n > limit {
+	if n := countEntries(json); n > limit {
 		return &Error{n, limit}
 	}
 	return nil
@@ -42,10 +43,11 @@ func CheckUnpacked(json []byte, sentBytes int) error {
 func Limit(sentBytes int) int { return min(Free+sentBytes/entryBytes, maxEntries) }
 
 // MinBytes returns the size that a request needs for the entries of this JSON.
-func MinBytes(json []byte) int { return max(count(json)-Free, 0) * entryBytes }
+func MinBytes(json []byte) int { return max(countEntries(json)-Free, 0) * entryBytes }
 
-// count returns the number of commas between entries.
-func count(json []byte) (n int) {
+// countEntries estimates how many list elements and map entries decoding would allocate, by the commas between them.
+// The first [maxFields] commas of an object are taken to separate struct fields, and are not counted.
+func countEntries(json []byte) (n int) {
 	fields := make([]uint8, 1, 32) // for each open list or object, how many more commas are between fields
 	inString := false
 	for at := 0; at < len(json) && len(fields) <= maxDepth+1; at++ {

@@ -38,7 +38,7 @@ func FuzzCount(f *testing.F) {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		if n := count(text); json.Valid(text) {
+		if n := countEntries(text); json.Valid(text) {
 			require.Equal(t, parsedCount(gjson.ParseBytes(text)), n)
 		}
 	})

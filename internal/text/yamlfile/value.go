@@ -59,14 +59,23 @@ func (v Value) Members() ([]Value, error) {
 	}
 	slices.SortFunc(members, func(a, b Value) int { return cmp.Or(a.Line-b.Line, strings.Compare(a.Key, b.Key)) })
 	for _, m := range members {
-		switch n := m.node; {
+		switch {
 		case strings.HasPrefix(m.Key, "\u00a0"):
 			return nil, m.Errorf(noBreakAdvice)
-		case n.Kind == yaml.ScalarNode && n.Value == "" && (n.Style == yaml.TaggedStyle || n.Style == 0 && n.Anchor != ""):
+		case isBareTagOrAnchor(m.node):
 			return nil, m.Errorf("%s begins with ! or &, so YAML reads it as empty: put the value in quotes", m.Path)
 		}
 	}
 	return members, nil
+}
+
+// isBareTagOrAnchor reports whether YAML has read a whole value as a tag or an anchor, as with !secret or &secret.
+func isBareTagOrAnchor(n *yaml.Node) bool {
+	if n.Kind != yaml.ScalarNode || n.Value != "" {
+		return false
+	}
+	anchored := n.Style == 0 && n.Anchor != ""
+	return n.Style == yaml.TaggedStyle || anchored
 }
 
 // Text returns a single value as it is written; empty for null.
