@@ -110,8 +110,11 @@ func (s *Schedule) Run(ctx context.Context) {
 
 func (s *Schedule) repeat(ctx context.Context) {
 	about := problem.Named(s.dir)
-	for overdue := error(nil); ; {
-		if overdue == nil { // a round that never returns must be reported too
+	var overdue error
+	for {
+		// A round that hangs cannot report itself, so the condition is set in advance. It has a delay, and a round
+		// that succeeds in time clears it before it shows.
+		if overdue == nil {
 			problem.BackupOverdue.Set(s.log, about, errRunning)
 		}
 		began := time.Now()
@@ -120,7 +123,8 @@ func (s *Schedule) repeat(ctx context.Context) {
 			return
 		}
 		var failed error
-		if overdue = err; isOfDirectory(err) {
+		overdue = err
+		if isFileError(err) {
 			failed, overdue = err, nil
 		}
 		problem.BackupFailed.Set(s.log, problem.Subject{Name: s.dir, Node: s.node}, failed) // nodes differ in their causes
@@ -133,8 +137,8 @@ func (s *Schedule) repeat(ctx context.Context) {
 	}
 }
 
-// isOfDirectory reports whether an error comes from a file, and not from the cluster.
-func isOfDirectory(err error) bool {
+// isFileError reports whether an error comes from a file, and not from the cluster.
+func isFileError(err error) bool {
 	_, ofPath := errors.AsType[*fs.PathError](err)
 	_, ofRename := errors.AsType[*os.LinkError](err)
 	return ofPath || ofRename
@@ -144,7 +148,7 @@ func isOfDirectory(err error) bool {
 func (s *Schedule) round(ctx context.Context, now time.Time) error {
 	cluster, node := s.source.IDs()
 	d := directory{s.dir, cluster}
-	files, err := s.list(d, now)
+	files, err := s.scan(d, now)
 	switch {
 	case err != nil:
 		return err
@@ -153,7 +157,7 @@ func (s *Schedule) round(ctx context.Context, now time.Time) error {
 	case s.source.DataLost():
 		return errDataLost
 	}
-	saved, exists, err := s.today(d, files, now)
+	saved, exists, err := s.inspectToday(d, files, now)
 	if err != nil {
 		return err
 	}
@@ -162,20 +166,29 @@ func (s *Schedule) round(ctx context.Context, now time.Time) error {
 		return nil
 	}
 	outdated := saved != current && now.Sub(s.savedAt) >= renewal
-	if exists && !outdated && saved.keptIn(current) == daily {
+	urgent := saved.keptIn(current) != daily // after a restore or a change of keys
+	if exists && !outdated && !urgent {
 		return d.prune(now)
 	}
 	name := d.name(now, daily, 0)
-	err = d.write(name, node, func(w io.Writer) error { return s.save(ctx, w) }, func(r io.Reader) error {
+	// This runs just before the new file replaces that of the day. It decides by the state that was written, because
+	// a restore or a change of keys may have happened since current was read.
+	verifyAndKeepPrevious := func(r io.Reader) error {
 		written, err := s.source.Verify(r)
-		if of := saved.keptIn(written); err == nil && exists && of != daily {
-			if written.Index < saved.Index {
-				problem.Passing(s.log, "the data is older than its backup, which is kept", "file", d.name(now, of, saved.Index))
-			}
-			return d.keep(name, d.name(now, of, saved.Index))
+		if err != nil {
+			return err
 		}
-		return err
-	})
+		of := saved.keptIn(written)
+		if !exists || of == daily {
+			return nil
+		}
+		keptAs := d.name(now, of, saved.Index)
+		if written.Index < saved.Index {
+			problem.Passing(s.log, "the data is older than its backup, which is kept", "file", keptAs)
+		}
+		return d.keep(name, keptAs)
+	}
+	err = d.write(name, node, func(w io.Writer) error { return s.save(ctx, w) }, verifyAndKeepPrevious)
 	if errors.Is(err, ErrEmpty) {
 		s.empty = &current
 		return nil
@@ -185,14 +198,14 @@ func (s *Schedule) round(ctx context.Context, now time.Time) error {
 	}
 	s.savedAt, s.intact = now, nil
 	s.log.Info("backup saved", "file", filepath.Join(s.dir, name))
-	if _, err = s.list(d, now); err != nil {
+	if _, err = s.scan(d, now); err != nil {
 		return err
 	}
 	return d.prune(now)
 }
 
-// list returns the daily files, and updates the metric.
-func (s *Schedule) list(d directory, now time.Time) ([]entry, error) {
+// scan returns the daily files, and updates the metric.
+func (s *Schedule) scan(d directory, now time.Time) ([]entry, error) {
 	files, err := d.list(now, daily)
 	if len(files) > 0 {
 		s.last.Store(files[0].ModTime().Unix())
@@ -202,8 +215,9 @@ func (s *Schedule) list(d directory, now time.Time) ([]entry, error) {
 	return files, err
 }
 
-// today returns the state in the first of some files, if it is that of the day and intact. It reads a file once.
-func (s *Schedule) today(d directory, files []entry, now time.Time) (saved State, exists bool, err error) {
+// inspectToday returns the state in the first of some files, if it is that of the day and intact.
+// It caches the state until the size or the time of the file changes.
+func (s *Schedule) inspectToday(d directory, files []entry, now time.Time) (saved State, exists bool, err error) {
 	if len(files) == 0 || files[0].Name() != d.name(now, daily, 0) {
 		return saved, false, nil
 	}
@@ -226,7 +240,7 @@ func (s *Schedule) today(d directory, files []entry, now time.Time) (saved State
 	return saved, true, nil
 }
 
-// save checks for lost data again after the snapshot, because a node may learn of the loss only from the leader's
+// save checks for data loss again after the snapshot, because a node may learn of it only from the leader's
 // newest entries.
 func (s *Schedule) save(ctx context.Context, w io.Writer) error {
 	if err := s.source.Save(ctx, w); err != nil {
