@@ -32,7 +32,7 @@ type bookmark struct {
 	Restores []string  `json:"restores,omitempty"` // the entries of the restores that it has dealt with
 
 	Gap      *notice              `json:"gap,omitempty"`
-	Outbox   []notice             `json:"outbox,omitempty"` // starts and ends of problems, the oldest first
+	Outbox   []notice             `json:"outbox,omitempty"` // notices of problems, the oldest first
 	Problems map[string]announced `json:"problems,omitempty"`
 
 	LastSuccess  time.Time `json:"lastSuccess,omitzero"`
@@ -50,17 +50,17 @@ func (b *bookmark) catchUp(c *Config, entries audit.View, now time.Time) {
 	case b.After == "":
 		b.start(audit.IDAt(now), now, entries, now)
 	case restored:
-		b.lose(gapRestore, earlier(b.Time, restore.Time), restore.Time)
+		b.addGap(gapRestore, earlier(b.Time, restore.Time), restore.Time)
 		b.Gap.Data.Actor = restore.Actor
 		b.Gap.Data.Text += " by " + actorText(&restore)
 		b.start(restore.ID, restore.Time, entries, now)
 	}
 	if oldest, dropped := entries.Horizon(); dropped && oldest.ID > b.After {
-		b.lose(gapOverflow, b.Time, oldest.Time)
+		b.addGap(gapOverflow, b.Time, oldest.Time)
 		b.pass(oldest.ID, oldest.Time)
 	}
-	for len(b.Outbox) > maxOutbox || len(b.Outbox) > 0 && now.Sub(b.Outbox[0].Time) > maxAge {
-		b.lose(gapAge, b.Outbox[0].Time, b.Outbox[0].Time)
+	for b.mustDropOldest(now) {
+		b.addGap(gapAge, b.Outbox[0].Time, b.Outbox[0].Time)
 		b.Outbox = b.Outbox[1:]
 	}
 	for l := range entries.After(b.After) {
@@ -69,12 +69,20 @@ func (b *bookmark) catchUp(c *Config, entries audit.View, now time.Time) {
 			continue
 		case b.skips(l.ID) || !c.selectsEntry(&l):
 		case now.Sub(l.Time) > maxAge:
-			b.lose(gapAge, l.Time, l.Time)
+			b.addGap(gapAge, l.Time, l.Time)
 		default:
 			return
 		}
 		b.pass(l.ID, l.Time)
 	}
+}
+
+// mustDropOldest reports whether the outbox is over its limit, or its first notice has expired.
+func (b *bookmark) mustDropOldest(now time.Time) bool {
+	if len(b.Outbox) == 0 {
+		return false
+	}
+	return len(b.Outbox) > maxOutbox || now.Sub(b.Outbox[0].Time) > maxAge
 }
 
 func earlier(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }
@@ -83,7 +91,10 @@ func earlier(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}
 // restores, so an entry with a future date is chosen only if no other precedes it.
 func (b *bookmark) newRestore(entries audit.View, now time.Time) (restore api.AuditLine, found bool) {
 	for _, l := range entries.Restores() {
-		if !slices.Contains(b.Restores, l.ID) && (!found || !l.Time.After(now)) {
+		if slices.Contains(b.Restores, l.ID) {
+			continue
+		}
+		if !found || !l.Time.After(now) {
 			restore, found = l, true
 		}
 	}
@@ -117,8 +128,8 @@ func (b *bookmark) pass(id string, at time.Time) {
 	b.changed = b.changed || b.unstored >= maxUnstored
 }
 
-// lose adds a period to the gap that waits for its delivery.
-func (b *bookmark) lose(reason string, from, to time.Time) {
+// addGap adds a period to the gap that waits for its delivery.
+func (b *bookmark) addGap(reason string, from, to time.Time) {
 	if g := b.Gap; g != nil {
 		from, to = earlier(from, g.Data.Since), slices.MaxFunc([]time.Time{to, g.Time}, time.Time.Compare)
 	}

@@ -80,6 +80,8 @@ func compose(c *Config, cluster string, notices iter.Seq[notice], texts detail, 
 			ofProblems = append(ofProblems, n)
 		}
 	}
+	// Each selection was filled as if it had the whole message. The problems make space for the lines that name what
+	// is left out. The proposals then give up all bytes that are taken so far, and the changes do the same.
 	if len(summaries) > 0 {
 		problems.shrink(countsBytes/2 + len(strings.Join(summaries, ", ")))
 	}
@@ -116,7 +118,8 @@ func linksOf(consoleURL string, shown []rendered) (links []link) {
 			links = append(links, r.review)
 		}
 	}
-	switch pages = slices.Compact(pages); {
+	pages = slices.Compact(pages)
+	switch {
 	case len(pages) == 0 && len(links) > 0:
 		return links
 	case len(pages) == 1 && len(consoleURL+pages[0]) < maxLinkBytes:
@@ -163,7 +166,7 @@ func (s *selection) add(n notice, now time.Time) {
 	s.counted++
 }
 
-// shrink gives up some bytes.
+// shrink reduces the space by some bytes. The last notices that no longer fit are only counted.
 func (s *selection) shrink(bytes int) {
 	for s.space -= bytes; s.space < 0 && len(s.shown) > 0; s.counted++ {
 		last := len(s.shown) - 1

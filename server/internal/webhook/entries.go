@@ -137,7 +137,8 @@ func fieldsText(l *api.AuditLine) string {
 			}
 		}
 	}
-	if slices.Sort(fields); len(fields) == 0 || l.Action == "deleted" {
+	slices.Sort(fields)
+	if len(fields) == 0 || l.Action == "deleted" {
 		return ""
 	}
 	return " (" + strings.Join(slices.Compact(fields), ", ") + ")"

@@ -150,7 +150,8 @@ func (c *Config) readURL(path string) error {
 	if err != nil {
 		return err
 	}
-	if c.url = parseURL(words[0]); c.url == nil || len(words) > 1 {
+	c.url = parseURL(words[0])
+	if c.url == nil || len(words) > 1 {
 		return errors.New("must have nothing but one URL that begins with https:// or http://")
 	}
 	return nil
@@ -159,7 +160,10 @@ func (c *Config) readURL(path string) error {
 // parseURL returns nil unless a text is an HTTP URL.
 func parseURL(text string) *url.URL {
 	u, err := url.Parse(text)
-	if err != nil || u.Hostname() == "" || u.Scheme != "https" && u.Scheme != "http" {
+	if err != nil || u.Hostname() == "" {
+		return nil
+	}
+	if u.Scheme != "https" && u.Scheme != "http" {
 		return nil
 	}
 	return u
@@ -182,7 +186,8 @@ func (c *Config) readSecrets(path string, given bool) (err error) {
 	for _, secret := range c.secrets {
 		encoded, prefixed := strings.CutPrefix(secret, "whsec_")
 		key, err := base64.StdEncoding.DecodeString(encoded)
-		if c.kind == standard && (!prefixed || err != nil || len(key) < 24 || len(key) > 64) {
+		wellFormed := prefixed && err == nil && len(key) >= 24 && len(key) <= 64
+		if c.kind == standard && !wellFormed {
 			return errors.New("must have whsec_ and 24 to 64 bytes in Base64; " +
 				"`echo whsec_$(openssl rand -base64 32)` prints such a secret")
 		}
@@ -191,7 +196,8 @@ func (c *Config) readSecrets(path string, given bool) (err error) {
 }
 
 func (c *Config) checkNamespaces(given bool) error {
-	if given && (len(c.namespaces) == 0 || slices.Contains(c.namespaces, "") || slices.Contains(c.namespaces, "*")) {
+	lacksIDs := len(c.namespaces) == 0 || slices.Contains(c.namespaces, "") || slices.Contains(c.namespaces, "*")
+	if given && lacksIDs {
 		return errors.New("must list the IDs of namespaces, such as [prod]; remove the key to select all")
 	}
 	slices.Sort(c.namespaces)
@@ -211,7 +217,8 @@ func (c *Config) checkNamespaceIDs(bool) error {
 func (c *Config) checkEvents(bool) error {
 	known := []string{eventConfig, eventProposal, eventProblem, eventOperator}
 	for n, event := range c.events {
-		if c.events[n] = strings.ToLower(event); !slices.Contains(known, c.events[n]) {
+		c.events[n] = strings.ToLower(event)
+		if !slices.Contains(known, c.events[n]) {
 			return fmt.Errorf("has %.20q: the events are %s", event, strings.Join(known, ", "))
 		}
 	}

@@ -25,10 +25,11 @@ type refusal struct {
 }
 
 func (r *refusal) Error() string {
+	statusSaysAll := r.status/100 != 2 && errors.Is(r.cause, errUnconfirmed)
 	switch text := fmt.Sprint("status ", r.status); {
 	case r.status/100 == 3:
 		return text + "; redirects are not followed, so use the final URL"
-	case r.cause == nil || r.status/100 != 2 && errors.Is(r.cause, errUnconfirmed):
+	case r.cause == nil || statusSaysAll:
 		return text
 	default:
 		return text + ", " + r.cause.Error()

@@ -42,6 +42,9 @@ type announced struct {
 	Evidence overview.Evidence `json:"evidence"`
 }
 
+// isAboutInstances reports whether the problem is that a service lacks instances.
+func (a *announced) isAboutInstances() bool { return a.Evidence.Size != 0 }
+
 // watcher compares lists of problems with the announced ones. It has the memory of one term of the leader.
 type watcher struct {
 	previous time.Time            // of the last list
@@ -51,24 +54,27 @@ type watcher struct {
 
 // presence says how long a problem has been listed.
 type presence struct {
-	total  time.Duration
-	last   time.Time
-	addsUp bool // across interruptions, like the outages of a service that keeps restarting
+	total      time.Duration
+	last       time.Time
+	cumulative bool // across interruptions, like the outages of a service that keeps restarting
 }
 
 // note adds a list to the presence of a problem, and reports whether that has lasted long enough.
-func (w *watcher) note(key string, addsUp bool, now time.Time) (lasting bool) {
+func (w *watcher) note(key string, cumulative bool, now time.Time) (lasting bool) {
 	p, found := w.present[key]
 	if found {
 		p.total += now.Sub(w.previous)
 	}
-	w.present[key] = presence{p.total, now, addsUp}
+	w.present[key] = presence{p.total, now, cumulative}
 	return p.total >= announceDelay
 }
 
-// observe adds the starts and ends of problems to the outbox of a bookmark.
+// observe adds a notice to the outbox of a bookmark for each problem that has started, changed its code or ended.
+//
+// A new problem or code must be listed for announceDelay first. The exceptions are an announced problem that gets
+// worse, and a new one whose rule has a delay of its own.
 func (w *watcher) observe(c *Config, b *bookmark, list overview.Listing, entries audit.View) {
-	b.joinIncidents()
+	b.convertLegacyIncidents()
 	listed := slices.DeleteFunc(slices.Clone(list.Problems), func(p overview.Listed) bool { return !c.selects(eventProblem, p.Namespace) })
 	if w.present == nil {
 		w.present = make(map[string]presence)
@@ -76,21 +82,25 @@ func (w *watcher) observe(c *Config, b *bookmark, list overview.Listing, entries
 	var due []overview.Listed
 	for _, p := range listed {
 		a, known := b.Problems[p.Key]
-		if !p.Alarming || known && a.Data.Code == p.Code {
+		unchanged := known && a.Data.Code == p.Code
+		if !p.Alarming || unchanged {
 			continue
 		}
 		lasting := w.note(p.Key, !known && problemapi.IsIncident(p.Code), list.Time)
+		worsened := known && problemapi.Rank(p.Code) < problemapi.Rank(a.Data.Code)
 		switch {
-		case known && (lasting || problemapi.Rank(p.Code) < problemapi.Rank(a.Data.Code)): // bad news does not wait
+		case worsened, known && lasting:
 			b.announce(p, describe(c, p, list.Time), list.Time)
 			delete(w.present, p.Key)
-		case !known && (lasting || hasWaited(p.Code)):
+		case !known && (lasting || hasOwnDelay(p.Code)):
 			due = append(due, p)
 		}
 	}
 	w.previous = list.Time
 	maps.DeleteFunc(w.present, func(_ string, p presence) bool {
-		return p.last.Before(list.Time) && (!p.addsUp || list.Time.Sub(p.last) >= history.Steady)
+		unlisted := p.last.Before(list.Time)
+		mayRecur := p.cumulative && list.Time.Sub(p.last) < history.Steady
+		return unlisted && !mayRecur
 	})
 	maps.DeleteFunc(b.Problems, func(key string, a announced) bool { // after a change of the file; they have not ended
 		return key != furtherProblems && !c.selects(eventProblem, a.Data.Namespace)
@@ -99,7 +109,7 @@ func (w *watcher) observe(c *Config, b *bookmark, list overview.Listing, entries
 		further := overview.Listed{Key: furtherProblems}
 		due, listed = append(due[:space], further), append(listed, further)
 	}
-	w.end(b, listed, list, entries)
+	w.finishResolved(b, listed, list, entries)
 	for _, p := range due {
 		if _, known := b.Problems[p.Key]; !known {
 			b.announce(p, describe(c, p, list.Time), list.Time)
@@ -108,8 +118,8 @@ func (w *watcher) observe(c *Config, b *bookmark, list overview.Listing, entries
 	}
 }
 
-// hasWaited reports whether the rule of a code has a delay of its own.
-func hasWaited(code api.ProblemCode) bool {
+// hasOwnDelay reports whether the rule of a code has a delay of its own.
+func hasOwnDelay(code api.ProblemCode) bool {
 	return code == api.ProblemInstancesLost || code == api.ProblemInstancesRestarting
 }
 
@@ -117,8 +127,8 @@ func (d *data) service() naming.ServiceKey {
 	return naming.ServiceKey{Namespace: d.Namespace, Group: d.Group, Name: d.Service}
 }
 
-// joinIncidents converts the incidents that release 0.5.0 has announced. It had a key for each code.
-func (b *bookmark) joinIncidents() {
+// convertLegacyIncidents converts the incidents that release 0.5.0 has announced. It had a key for each code.
+func (b *bookmark) convertLegacyIncidents() {
 	for key, a := range b.Problems {
 		if problemapi.IsIncident(a.Data.Code) && a.Evidence.Size == 0 {
 			a.Evidence.Size = 1
@@ -135,8 +145,10 @@ func sinceOf(times map[string]time.Time, key string, otherwise time.Time) time.T
 	return otherwise
 }
 
-// end ends the announced problems that are muted, or that the nodes which reported them no longer report.
-func (w *watcher) end(b *bookmark, listed []overview.Listed, list overview.Listing, entries audit.View) {
+// finishResolved ends the announced problems that are muted, or that their nodes no longer report.
+// A lack of instances that is no longer alarming counts as absent. While a node that reported a problem does not
+// answer, the absence proves nothing, and its timer restarts.
+func (w *watcher) finishResolved(b *bookmark, listed []overview.Listed, list overview.Listing, entries audit.View) {
 	byKey, absent := make(map[string]overview.Listed), make(map[string]time.Time)
 	for _, p := range listed {
 		byKey[p.Key] = p
@@ -146,7 +158,7 @@ func (w *watcher) end(b *bookmark, listed []overview.Listed, list overview.Listi
 		switch p, found := byKey[key]; {
 		case found && p.Muted:
 			b.finish(key, endMuted, "", list.Time)
-		case found && (p.Alarming || a.Evidence.Size == 0):
+		case found && (p.Alarming || !a.isAboutInstances()):
 			p.Evidence.Size = max(p.Evidence.Size, a.Evidence.Size)
 			a.Evidence = p.Evidence
 			b.Problems[key] = a
@@ -166,7 +178,7 @@ func (a *announced) outcome(absent time.Duration, list overview.Listing, entries
 	switch {
 	case absent <= a.Evidence.Delay:
 		return "", ""
-	case a.Evidence.Size == 0:
+	case !a.isAboutInstances():
 		return endOver, ""
 	case wasDismissed(&a.Data, entries):
 		return endDismissed, ""
@@ -219,7 +231,7 @@ func (b *bookmark) announce(listed overview.Listed, d data, now time.Time) {
 		d.PreviousCode, d.Since = before.Data.Code, before.Data.Since
 		listed.Evidence.Size = max(listed.Evidence.Size, before.Evidence.Size)
 	}
-	b.post(typeStarted, listed.Key, d, now)
+	b.enqueue(typeStarted, listed.Key, d, now)
 	if b.Problems == nil {
 		b.Problems = make(map[string]announced)
 	}
@@ -236,11 +248,11 @@ func (b *bookmark) finish(key, reason, state string, now time.Time) {
 	d.Reason = reason
 	d.Text = fmt.Sprintf("a problem %s %s after %s%s. It was: %s", verb, outcomeOf(reason), now.Sub(d.Since).Round(time.Second), state, d.Text)
 	delete(b.Problems, key)
-	b.post(typeEnded, key, d, now)
+	b.enqueue(typeEnded, key, d, now)
 }
 
-// post adds a notice to the outbox. Its time is part of its ID, because a problem can return with the same start.
-func (b *bookmark) post(kind, key string, d data, now time.Time) {
+// enqueue adds a notice to the outbox. Its time is part of its ID, because a problem can return with the same start.
+func (b *bookmark) enqueue(kind, key string, d data, now time.Time) {
 	now = now.UTC()
 	b.Outbox, b.changed = append(b.Outbox, notice{ID: idOf(kind, key, now), Type: kind, Time: now, Data: d}), true
 }
@@ -253,7 +265,8 @@ func withoutDetails(encoded api.EncodedMessage, now time.Time) string {
 	}
 	removeDetails(m)
 	text := strings.NewReplacer(" ()", "", ": ;", ";").Replace(message.TextAt(m, now))
-	if text = strings.TrimRight(text, ": "); text == "" {
+	text = strings.TrimRight(text, ": ")
+	if text == "" {
 		return "see `rollcall status`"
 	}
 	return text

@@ -31,7 +31,8 @@ func describeProposal(n *notice, l *api.AuditLine) {
 	}
 	subject = "(" + subject + placeText(d.Namespace, "") + ")"
 	var text string
-	switch n.Type = typeDecided; {
+	n.Type = typeDecided
+	switch {
 	case d.Action == "proposed":
 		n.Type, text = typeProposed, fmt.Sprintf("proposed %s %s for approval by %s", d.Proposal, subject, d.Approvers)
 	case d.Action == "withdrawn":

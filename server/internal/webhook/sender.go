@@ -56,8 +56,11 @@ func (s *sender) run(ctx context.Context) {
 }
 
 func (s *sender) step(ctx context.Context) {
+	// A follower reloads the bookmark in every step, so that it can report a failing webhook too. A leader loads it
+	// once in a term, because its own copy is then ahead of the stored one.
 	if term := s.from.Leads(); term == 0 || term != s.term {
-		s.term, s.mark, s.watcher, s.notBefore, s.backoff, s.lastErr = term, s.load(s.name), watcher{}, time.Time{}, 0, nil
+		s.term, s.mark, s.watcher = term, s.load(s.name), watcher{}
+		s.notBefore, s.backoff, s.lastErr = time.Time{}, 0, nil
 		s.tested = time.Now()
 		if s.kind != standard { // the last leader may just have sent a message
 			s.notBefore = time.Now().Add(chatPause)
@@ -66,13 +69,15 @@ func (s *sender) step(ctx context.Context) {
 	if s.term == 0 {
 		return
 	}
-	s.noticeTest()
+	s.resumeAfterTest()
 	entries := s.from.Audit()
 	s.mark.catchUp(&s.Config, entries, time.Now())
 	s.watcher.observe(&s.Config, &s.mark, s.from.Problems(), entries)
-	if !s.store(ctx) || time.Now().Before(s.notBefore) {
+	stored := s.store(ctx) // before the delivery, so that a new leader repeats the same notices
+	if !stored || time.Now().Before(s.notBefore) {
 		return
 	}
+	// 410 Gone stops the deliveries until a confirmed test, a new term or a change of the webhook.
 	if r, ok := errors.AsType[*refusal](s.lastErr); ok && r.status == http.StatusGone {
 		return
 	}
@@ -83,8 +88,8 @@ func (s *sender) step(ctx context.Context) {
 	s.store(ctx)
 }
 
-// noticeTest resumes the deliveries after a confirmed test, which counts as a message for the pause of a chat.
-func (s *sender) noticeTest() {
+// resumeAfterTest resumes the deliveries after a confirmed test, which counts as a message for the pause of a chat.
+func (s *sender) resumeAfterTest() {
 	if t := s.lastTest(s.name); t.confirmed && t.at.After(s.tested) {
 		s.tested, s.notBefore, s.backoff, s.lastErr = t.at, t.at.Add(chatPause), 0, nil
 	}
@@ -96,7 +101,8 @@ func (s *sender) deliver(ctx context.Context, entries audit.View) (attempted boo
 	pending, count := before.pending(&s.Config, entries), 0
 	if s.kind == standard {
 		for n := range pending {
-			if count++; count > maxPerAttempt || s.from.Leads() != s.term {
+			count++
+			if count > maxPerAttempt || s.from.Leads() != s.term {
 				break
 			}
 			attempted = true
