@@ -68,8 +68,12 @@ func matches(q api.AuditQuery, l *api.AuditLine) bool {
 	}
 	provider, _, _ := strings.Cut(l.Actor, "/")
 	byID := l.ActorID != "" && q.Actor == provider+"/"+l.ActorID
-	return !l.Time.Before(q.Since) && (q.Until.IsZero() || l.Time.Before(q.Until)) &&
-		(is(q.Actor, l.Actor) || byID || q.Actor == l.From || q.Actor == l.Actor+"@"+l.From) && is(q.Kind, l.Kind) &&
+	inPeriod := !l.Time.Before(q.Since) && (q.Until.IsZero() || l.Time.Before(q.Until))
+	if !inPeriod {
+		return false
+	}
+	byActor := is(q.Actor, l.Actor) || byID || q.Actor == l.From || q.Actor == l.Actor+"@"+l.From
+	return byActor && is(q.Kind, l.Kind) &&
 		is(q.Namespace, l.Namespace) && is(q.Group, l.Group) && is(q.Service, l.Service) && (q.Routine == nil || *q.Routine == l.Routine) &&
 		(q.DataID == "" || l.Kind == api.AuditConfiguration && l.Name == q.DataID)
 }

@@ -54,7 +54,8 @@ func (v View) Horizon() (oldest api.AuditLine, dropped bool) {
 		if s.GetRoutine() {
 			count = &routine
 		}
-		if *count++; *count == raftstore.AuditLines {
+		*count++
+		if *count == raftstore.AuditLines {
 			return lineOf(s), true
 		}
 	}

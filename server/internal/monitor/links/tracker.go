@@ -76,15 +76,18 @@ func New(router *consistency.Router, sessions iter.Seq[callers.Session], called 
 	return t
 }
 
-// Step asks for the origins of new connections, and examines the losses.
+// Step asks for the origins of new connections, and examines the copies that were lost with a link.
 func (t *Tracker) Step(ctx context.Context) {
 	if t.router.Ready() != nil {
 		return
 	}
-	t.adopted = t.adopted || t.adoptLosses(ctx)
-	lost := len(t.review()) > 0
-	if t.hasUnasked() || lost && time.Since(t.searched) >= searchInterval {
-		t.search(ctx, lost)
+	if !t.adopted {
+		t.adopted = t.adoptLosses(ctx)
+	}
+	linkGone := len(t.review()) > 0
+	searchDue := linkGone && time.Since(t.searched) >= searchInterval
+	if t.hasUnasked() || searchDue {
+		t.search(ctx, linkGone)
 		t.searched = time.Now()
 	}
 }

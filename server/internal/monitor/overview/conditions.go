@@ -24,7 +24,13 @@ func (r Reader) sees(about problem.Subject) bool {
 		visible = r.Configs
 	}
 	k.Group, k.Name = cmp.Or(k.Group, "*"), cmp.Or(k.Name, "*")
-	return visible == nil || k.Namespace == "" || visible(k) && (about.Other.Name == "" || visible(about.Other))
+	if visible == nil || k.Namespace == "" {
+		return true
+	}
+	if !visible(k) {
+		return false
+	}
+	return about.Other.Name == "" || visible(about.Other)
 }
 
 // legacyProblems returns the conditions that can be sent to a node of release 0.4.0. Such a node shows all that it gets

@@ -31,6 +31,7 @@ func incidentProblems(shares []fanout.Answer[share], visible func(naming.Service
 		code    api.ProblemCode
 		service naming.ServiceKey
 	}
+	// Several nodes can report the same incident. The sort has put the most certain and largest report first.
 	listed := make(map[key]bool)
 	for _, t := range all {
 		if listed[key{t.Code, t.Service}] || visible != nil && !visible(t.Service) {

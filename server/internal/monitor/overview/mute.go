@@ -27,10 +27,10 @@ var (
 
 // mute lists the subjects whose warnings a user has accepted.
 type mute struct {
-	Until    time.Time `json:"until"`            // the last end
+	Until    time.Time `json:"until"`            // the latest expiry
 	Subjects []string  `json:"subjects"`         // sorted; see finding.subjects
 	Unnamed  int       `json:"unnamed,omitzero"` // further ones
-	// Ends has the end for each subject. Release 0.5.0 neither writes nor reads it.
+	// Ends has the expiry for each subject. Release 0.5.0 neither writes nor reads it.
 	Ends map[string]time.Time `json:"ends,omitempty"`
 }
 
@@ -68,15 +68,15 @@ func (m *mute) accept(all []finding, until time.Time) {
 	m.Until = slices.MaxFunc(slices.AppendSeq([]time.Time{{}}, maps.Values(m.Ends)), time.Time.Compare)
 }
 
-// endFor returns when the mute of a finding ends, which may be in the past.
-func (m *mute) endFor(f finding) time.Time {
-	var ends []time.Time
+// expiryOf returns when the mute of a finding ends, which may be in the past.
+func (m *mute) expiryOf(f finding) time.Time {
+	var expiries []time.Time
 	for _, subject := range f.subjects() {
-		ends = append(ends, m.Ends[subject])
+		expiries = append(expiries, m.Ends[subject])
 	}
-	end := slices.MinFunc(ends, time.Time.Compare)
+	end := slices.MinFunc(expiries, time.Time.Compare)
 	if f.kind != "" && f.about.Key.Name != "" && !time.Now().Before(end) { // the mute of a service covers all kinds
-		return m.endFor(ofService(f.code, f.about.Key, nil))
+		return m.expiryOf(ofService(f.code, f.about.Key, nil))
 	}
 	return end
 }
@@ -88,7 +88,7 @@ func (m *mute) apply(all []finding, code api.ProblemCode) {
 		if f.group != (group{code, api.SeverityWarning}) || f.unnamed > unnamed {
 			continue
 		}
-		if end := m.endFor(f); time.Now().Before(end) {
+		if end := m.expiryOf(f); time.Now().Before(end) {
 			unnamed -= f.unnamed
 			all[n].severity, all[n].mutedUntil = api.SeverityNotice, end
 		}
@@ -131,7 +131,10 @@ func (r *Reporter) Mute(
 	named := subject.Name != ""
 	chosen := slices.DeleteFunc(slices.Clone(r.gather(ctx, reader, gatherInterval).findings), func(f finding) bool {
 		isWarning := f.severity == api.SeverityWarning || !f.mutedUntil.IsZero()
-		return f.code != code || !isWarning || named && !f.isAbout(subject)
+		if f.code != code || !isWarning {
+			return true
+		}
+		return named && !f.isAbout(subject)
 	})
 	if lasts > 0 {
 		result.Until = time.Now().Add(lasts).UTC().Round(time.Second)
@@ -144,7 +147,10 @@ func (r *Reporter) Mute(
 			result.Count += max(f.unnamed, 1)
 		}
 	}
-	if named && reader.sees(problem.Service(subject)) && (lasts == 0 || r.from.History.Knows(subject)) {
+	// A placeholder finding stands for the whole service, so that the mute also covers its future warnings.
+	// Unmuting must work for a service that is no longer known.
+	namesVisibleService := named && reader.sees(problem.Service(subject))
+	if namesVisibleService && (lasts == 0 || r.from.History.Knows(subject)) {
 		chosen = append(chosen, ofService(code, subject, nil))
 	}
 	if lasts > 0 && len(chosen) == 0 {
@@ -160,7 +166,7 @@ func (r *Reporter) storeMute(ctx context.Context, change api.Mute, chosen []find
 	u := consistency.Update{RecordKey: key, IfVersion: &record.Version, Note: &consistency.Note{Key: key}}
 	before := m.Until
 	if change.Subject != "" && len(chosen) > 0 {
-		before = m.endFor(chosen[0])
+		before = m.expiryOf(chosen[0])
 	}
 	if time.Now().Before(before) {
 		u.Note.Before = api.Mute{Code: change.Code, Subject: change.Subject, Until: before}
@@ -173,7 +179,8 @@ func (r *Reporter) storeMute(ctx context.Context, change api.Mute, chosen []find
 		clear(m.Ends)
 	}
 	m.accept(chosen, change.Until)
-	if u.Delete = len(m.Ends) == 0; !u.Delete {
+	u.Delete = len(m.Ends) == 0
+	if !u.Delete {
 		u.Value, _ = json.Marshal(m) // plain values have no error
 	}
 	return r.from.Records.Update(ctx, u)

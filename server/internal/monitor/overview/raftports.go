@@ -182,6 +182,7 @@ func lostTolerance(gaps []gap) int {
 	if k < 0 {
 		return 0
 	}
+	// This is a minimum vertex cover: one of the two nodes of each gap must be left out, so try both.
 	without := func(name string) int { return lostTolerance(withoutNodes(gaps, name)) }
 	return 1 + min(without(gaps[k].from.Name), without(gaps[k].to.Name))
 }

@@ -48,7 +48,10 @@ func (g group) compare(o group) int {
 func oneIncidentEach(all []finding) []finding {
 	worst := make(map[naming.ServiceKey]group)
 	for _, f := range all {
-		if g, found := worst[f.about.Key]; problemapi.IsIncident(f.code) && (!found || f.compare(g) < 0) {
+		if !problemapi.IsIncident(f.code) {
+			continue
+		}
+		if g, found := worst[f.about.Key]; !found || f.compare(g) < 0 {
 			worst[f.about.Key] = f.group
 		}
 	}

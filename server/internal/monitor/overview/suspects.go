@@ -67,12 +67,15 @@ func (r *Reporter) judgeChanges(changes []api.PrecedingChange, severity api.Seve
 			continue
 		}
 		competes := func(o api.PrecedingChange) bool {
-			return o.ConfigName != c.ConfigName && o.Suspect && (o.Version > 1 || o.Time.After(c.Time))
+			isInitialContent := o.Version <= 1 && !o.Time.After(c.Time)
+			return o.ConfigName != c.ConfigName && o.Suspect && !isInitialContent
 		}
 		versions, _ := r.from.Configs.History(c.ConfigKey()) // the problem undecryptable reports an error
 		setState(&c, versions)
-		isLikeliest := c.Suspect && !slices.ContainsFunc(changes, competes) &&
-			(c.Promoted != nil || !slices.ContainsFunc(changes, succeeds)) && len(likeliest) == 0
+		// The history marks candidates as Suspect. At most one keeps the mark: none if two configurations compete.
+		unrivaled := c.Suspect && !slices.ContainsFunc(changes, competes)
+		superseded := unrivaled && c.Promoted == nil && slices.ContainsFunc(changes, succeeds)
+		isLikeliest := unrivaled && !superseded && len(likeliest) == 0
 		c.Suspect = isLikeliest && severity != api.SeverityNotice && undoCommand(&c) != "" && !r.isRepair(&c, versions)
 		switch {
 		case isLikeliest:
@@ -89,8 +92,11 @@ func (r *Reporter) judgeChanges(changes []api.PrecedingChange, severity api.Seve
 // isRepair reports whether a change is a rollback, or has replaced a version with which an instance had crashed.
 func (r *Reporter) isRepair(c *api.PrecedingChange, versions []*appconfig.Version) bool {
 	isRollback := func(v *appconfig.Version) bool { return v.Number == c.Version && v.Action == appconfig.Restored }
+	if slices.ContainsFunc(versions, isRollback) {
+		return true
+	}
 	replaced := history.Version{Config: c.ConfigKey(), Number: c.Replaces}
-	return slices.ContainsFunc(versions, isRollback) || c.Replaces > 1 && r.from.History.CrashedWith(replaced, c.Time)
+	return c.Replaces > 1 && r.from.History.CrashedWith(replaced, c.Time)
 }
 
 // setState sets what the history of a configuration says about a change now. The newest version is first.
@@ -99,7 +105,8 @@ func setState(c *api.PrecedingChange, versions []*appconfig.Version) {
 	if n < 0 {
 		return
 	}
-	c.Live = versions[n].Live || versions[n].Action == appconfig.Removed && n == 0
+	stillRemoved := versions[n].Action == appconfig.Removed && n == 0
+	c.Live = versions[n].Live || stillRemoved
 	if versions[n].Batch.Size > 1 {
 		c.Batch = versions[n].Batch
 	}
@@ -115,7 +122,9 @@ func setState(c *api.PrecedingChange, versions []*appconfig.Version) {
 func replacedContent(versions []*appconfig.Version, n int) int64 {
 	newGray := versions[n].Rule != appconfig.Rule{} && versions[n].Replaces == 0 // its clients had the main content
 	for _, v := range versions[n+1:] {
-		if v.HasContent() && (v.Number == versions[n].Replaces || newGray && v.Rule == appconfig.Rule{}) {
+		isMain := v.Rule == appconfig.Rule{}
+		isPredecessor := v.Number == versions[n].Replaces || newGray && isMain
+		if v.HasContent() && isPredecessor {
 			return v.Number
 		}
 	}
