@@ -137,6 +137,12 @@ func WithHandler(handle func(Message)) GRPCOption {
 // IsTimeout reports whether a call has got no answer in time.
 func IsTimeout(err error) bool { return status.Code(err) == codes.DeadlineExceeded }
 
+// WithSource connects from one of the addresses of this machine.
+func WithSource(ip string) GRPCOption {
+	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(ip)}}
+	return func(c *Conn) { c.dial = dialer.DialContext }
+}
+
 // WithLogin sends a token with each call.
 func WithLogin(token string) GRPCOption {
 	return func(c *Conn) { c.headers = map[string]string{"accessToken": token} }

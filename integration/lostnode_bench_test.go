@@ -5,7 +5,6 @@ package integration
 import (
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"net/http"
 	"sync"
 	"testing"
@@ -35,8 +34,7 @@ type listeningClient struct {
 
 func (a listeningClient) registerAt(b *testing.B, n *Node) {
 	b.Helper()
-	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(a.ip)}}
-	conn, err := TryConnect(n.GRPCAddr(), func(c *Conn) { c.dial = dialer.DialContext })
+	conn, err := TryConnect(n.GRPCAddr(), WithSource(a.ip))
 	if err == nil {
 		b.Cleanup(conn.Close)
 		_, err = conn.TryRegister(Service{Name: a.ip}, Instance(a.ip, a.number))

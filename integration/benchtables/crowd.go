@@ -48,6 +48,7 @@ type crowd struct {
 	nodes    []*node
 	services []string
 	delay    time.Duration // between a reconnection and the registration; 0: that of the Java SDK
+	probed   bool          // each application connects from the address of its instance, so that the nodes probe it
 	running  sync.WaitGroup
 
 	settled    atomic.Int64 // applications that are registered and subscribed on their present connection
@@ -93,10 +94,15 @@ type heldList struct {
 }
 
 func (a *application) run(ctx context.Context) {
+	options := []integration.GRPCOption{
+		integration.WithCallTime(javaTimeout), integration.WithHandler(func(m integration.Message) { a.receive(m.Body) }),
+	}
+	if a.probed {
+		options = append(options, integration.WithSource(memberIP(a.number/serviceSize, a.number%serviceSize)))
+	}
 	var redo time.Duration
 	for turn, failures := a.number, 0; ctx.Err() == nil; turn++ {
-		conn, err := integration.TryConnect(a.nodes[turn%len(a.nodes)].grpcAddr(), integration.WithCallTime(javaTimeout),
-			integration.WithHandler(func(m integration.Message) { a.receive(m.Body) }))
+		conn, err := integration.TryConnect(a.nodes[turn%len(a.nodes)].grpcAddr(), options...)
 		if err != nil {
 			if integration.IsTimeout(err) {
 				a.failedConnections.Add(1)

@@ -51,7 +51,7 @@ func measure(ctx context.Context, o options, progress io.Writer) (_ *results, er
 	}
 	ofClusters := clusterPlan()
 	if o.overload {
-		ofClusters = overloadPlan()
+		ofClusters = t.scenes()
 		err = reserveCPU(ctx, all)
 	} else { // single nodes come first, because they show within a minute that a server cannot start
 		err = t.ofNodes(ctx, all)
@@ -80,6 +80,14 @@ func (t turns) say(format string, args ...any) {
 	_, _ = fmt.Fprintf(t.progress, "%6s  %s\n", time.Since(t.began).Round(time.Second), fmt.Sprintf(format, args...))
 }
 
+// scenes returns the overload scenes, with those of [probePlan] if -only asks for them by name.
+func (t turns) scenes() []measurement {
+	if t.only != nil && strings.Contains(t.only.String(), "probed") {
+		return slices.Concat(overloadPlan(), probePlan())
+	}
+	return overloadPlan()
+}
+
 // includes reports whether a server takes part in a measurement of so many nodes.
 func (t turns) includes(m measurement, s *server, nodes int) bool {
 	return slices.Contains(m.servers, s.name) && (s.program != "" || m.remote && len(s.addrs) == nodes) &&
@@ -91,7 +99,7 @@ func (t turns) check(ctx context.Context, all []*server) error {
 	var names []string
 	matches, measurements := t.only == nil, plan()
 	if t.overload {
-		measurements = overloadPlan()
+		measurements = t.scenes()
 	}
 	for _, s := range all {
 		for _, addr := range s.addrs {

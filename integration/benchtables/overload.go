@@ -20,8 +20,10 @@ const (
 type scene struct {
 	size    int
 	starved bool
+	probed  bool                                  // see crowd.probed
 	delay   time.Duration                         // see crowd.delay
 	failure func(context.Context, *cluster) error // nil: the crowd starts
+	verify  func(context.Context) error           // runs after the measurement, while the crowd still does; may be nil
 }
 
 // sceneFigures returns the figures of each scene, in the order of its values.
@@ -39,16 +41,19 @@ func sceneFigures() []figure {
 	}
 }
 
+func overloadServers() []string { return []string{rollcall, previous, rnacos, nacos} }
+
+func (s scene) measurement(name string) measurement {
+	m := measurement{table: "overload", name: name, servers: overloadServers(), run: s.run, breaks: true}
+	for _, f := range sceneFigures() {
+		m.figures = append(m.figures, figure{name + ": " + f.label, f.unit})
+	}
+	return m
+}
+
 // overloadPlan returns the measurements in which three nodes share one CPU.
 func overloadPlan() []measurement {
-	servers := []string{rollcall, previous, rnacos, nacos}
-	of := func(name string, s scene) measurement {
-		m := measurement{table: "overload", name: name, servers: servers, run: s.run, breaks: true}
-		for _, f := range sceneFigures() {
-			m.figures = append(m.figures, figure{name + ": " + f.label, f.unit})
-		}
-		return m
-	}
+	of := func(name string, s scene) measurement { return s.measurement(name) }
 	return []measurement{
 		of("start of 1,500", scene{size: 1500}),
 		of("start of 3,000", scene{size: 3000}),
@@ -59,7 +64,7 @@ func overloadPlan() []measurement {
 		of("blackout with 3,000", scene{size: 3000, failure: blackout}),
 		of("blackout with 1,500, starved", scene{size: 1500, starved: true, failure: blackout}),
 		of("blackout with 1,500, slow clients", scene{size: 1500, delay: 40 * time.Second, failure: blackout}),
-		{table: "flood", name: "flood", servers: servers, run: flood, breaks: true, figures: []figure{
+		{table: "flood", name: "flood", servers: overloadServers(), run: flood, breaks: true, figures: []figure{
 			{"flood: push of another service, p50", "ms"},
 		}},
 	}
@@ -67,7 +72,7 @@ func overloadPlan() []measurement {
 
 func (s scene) run(ctx context.Context, c *cluster) ([]float64, error) {
 	apps := newCrowd(c.nodes, s.size)
-	apps.delay = s.delay
+	apps.delay, apps.probed = s.delay, s.probed
 	defer apps.running.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -95,6 +100,9 @@ func (s scene) run(ctx context.Context, c *cluster) ([]float64, error) {
 	}
 	if after.revived > before.revived {
 		return nil, errors.New("an instance is listed again that had deregistered")
+	}
+	if s.verify != nil && unfinished == nil {
+		unfinished = s.verify(ctx)
 	}
 	return []float64{
 		took, float64(after.shortLists - before.shortLists), float64(after.failedRequests - before.failedRequests),

@@ -27,6 +27,8 @@ func pages() []page {
 		{"docs/reference/benchmarks.md", overloadFile, map[string]func(*results) string{"overload": overloadTables}},
 		{"README.md", resultsFile, map[string]func(*results) string{"headlines": func(r *results) string { return headlines(r, english) }}},
 		{"README.zh.md", resultsFile, map[string]func(*results) string{"headlines": func(r *results) string { return headlines(r, chinese) }}},
+		{"README.md", overloadFile, map[string]func(*results) string{"overload": func(r *results) string { return mainRows(r, english) }}},
+		{"README.zh.md", overloadFile, map[string]func(*results) string{"overload": func(r *results) string { return mainRows(r, chinese) }}},
 	}
 }
 
@@ -120,7 +122,7 @@ type row struct {
 }
 
 func rows(include func(measurement, figure) bool) (all []row) {
-	for _, m := range slices.Concat(plan(), overloadPlan()) {
+	for _, m := range slices.Concat(plan(), overloadPlan(), probePlan()) {
 		for _, f := range m.figures {
 			if include(m, f) {
 				all = append(all, row{f, m})
@@ -145,6 +147,13 @@ func chinese(s string) string {
 		"leader killed: until the next write":           "Leader 被强制终止：恢复写入的耗时",
 		"node paused: living instances lost":            "节点暂停：被误摘除的存活实例数",
 		"node paused: until no dead instance is listed": "节点暂停：已终止实例全部摘除的耗时",
+		previous: "Rollcall（上一版本）",
+		"start of 3,000: until all lists are right":      "3,000 个应用同时启动：所有列表正确的耗时",
+		"start of 3,000: failed requests":                "3,000 个应用同时启动：失败的请求数",
+		"blackout with 3,000: until all lists are right": "所有节点宕机后重启，3,000 个应用：所有列表正确的耗时",
+		"blackout with 3,000: short lists":               "所有节点宕机后重启，3,000 个应用：缺少存活实例的列表数",
+		"blackout with 3,000: failed requests":           "所有节点宕机后重启，3,000 个应用：失败的请求数",
+
 		method:     "各服务端三节点集群的测量结果；节点与压测工具共用 CPU（%s）。CPU 时间和内存为三个节点之和。“–”表示未测量。",
 		failedRuns: "（%d/%d 次失败）",
 	}[s]
@@ -156,10 +165,14 @@ const (
 		"CPU time and memory are sums of the nodes. A dash means not measured."
 )
 
-// headlines returns the table of the README, which has the figures with a translation.
+// headlines returns the first table of the README, with its method.
 func headlines(r *results, in language) string {
-	translated := rows(func(_ measurement, f figure) bool { return chinese(f.label) != "" })
-	return grid(r, translated, in) + "\n" + fmt.Sprintf(in(method), r.Machine) + "\n"
+	return mainRows(r, in) + "\n" + fmt.Sprintf(in(method), r.Machine) + "\n"
+}
+
+// mainRows returns the figures for the README, which are those with a translation.
+func mainRows(r *results, in language) string {
+	return grid(r, rows(func(_ measurement, f figure) bool { return chinese(f.label) != "" && r.Values[f.label] != nil }), in)
 }
 
 // grid returns the rows with a column for Rollcall, and for each other server that has one of their figures.
