@@ -16,6 +16,10 @@ type NodeQuery struct {
 }
 
 // NodeState is the state of one node, as the node that answers knows it.
+//
+// A field that a peer reports also needs one in its StateReply (server/peers/internal/peerpb), and both conversions in
+// server/peers/nodes.go. The console's stream and --watch send an update whenever a state differs, so a value that
+// changes constantly belongs in a metric.
 type NodeState struct {
 	Name         string `json:"name"`
 	Address      string `json:"address"` // of HTTP
@@ -73,8 +77,8 @@ type NodeState struct {
 	Differs  int       `json:"differs"`
 	Replicas []Replica `json:"holds,omitempty"` // by node and start, sorted
 
-	// Behind are the nodes whose ephemeral instances reach this node late or not at all. Only the
-	// overview has it.
+	// Behind are the nodes whose ephemeral instances reach this node late or not at all. It is set
+	// when the nodes have compared their replicas, as they do for the overview.
 	Behind []string `json:"behind,omitempty"`
 	// FormerVoters are the voters of this node's Raft configuration that have no entry of their own: the
 	// names of replaced nodes, or ids where the name is unknown. Only the node that answers has it.
@@ -84,7 +88,7 @@ type NodeState struct {
 	RaftAddress string  `json:"raftAddress,omitempty"` // empty: unknown
 	Leader      string  `json:"leader,omitempty"`      // name of the leader, as this node knows it
 	Load        float64 `json:"load"`                  // load average of one minute
-	CPU         float64 `json:"cpu"`                   // used share of all processors
+	CPU         float64 `json:"cpu"`                   // Load divided by the number of CPUs, at most 1
 }
 
 // Answers reports whether the node responds, so that the other fields describe its present state.

@@ -39,7 +39,8 @@
 //
 // Apart from that, a subscription keeps evidence (evidence.go): the newest list that its client has confirmed, and
 // every later one that it was sent. [Engine.Progress] and [Engine.Await] search those and the present list. A refusal
-// or timeout proves nothing, and the answer to a client's own request is no acknowledgement.
+// or timeout proves nothing, and the answer to a client's own request is no acknowledgement. The client's next request
+// confirms that answer, and so does a second's wait for a UDP client that pushes do not reach (answers.go).
 // Clients without a subscription are remembered by [Engine.Polled].
 //
 // The Go SDK also reports which list it has applied, and which other instances it keeps ([Subscriber.Report]).

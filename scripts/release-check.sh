@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs all checks of a release on a clone of the last commit, and writes a table of their results to
-# bin/release/COMMIT/results.md. A later run on the same commit continues with the checks that have no result, and tries
+# Runs all checks of a release on a clone of the last commit, and writes a table of their results below
+# bin/release. A later run on the same commit continues with the checks that have no result, and tries
 # the skipped ones again. A failed check stays failed.
 #
 # Usage: release-check.sh [REGEXP]; it selects the checks to run now. The exit code is 1 if any has failed or has not run.

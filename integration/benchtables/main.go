@@ -104,7 +104,11 @@ func writePages(o options, progress io.Writer) error {
 	if err := writePicture(filepath.Join(o.root, pictureFile), r); err != nil {
 		return err
 	}
-	for _, p := range pages() {
+	overload, err := load(filepath.Join(o.root, overloadFile))
+	if err != nil {
+		return err
+	}
+	for _, p := range pages(overload) {
 		path := filepath.Join(o.root, p.path)
 		text, err := os.ReadFile(path)
 		if err != nil {

@@ -14,7 +14,9 @@ import (
 const root = "../.."
 
 func TestPages_HaveTheSavedResults(t *testing.T) {
-	for _, p := range pages() {
+	overload, err := load(filepath.Join(root, overloadFile))
+	require.NoError(t, err)
+	for _, p := range pages(overload) {
 		r, err := load(filepath.Join(root, p.results))
 		require.NoError(t, err)
 		text, err := os.ReadFile(filepath.Join(root, p.path))

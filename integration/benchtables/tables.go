@@ -17,7 +17,8 @@ type page struct {
 	parts   map[string]func(*results) string
 }
 
-func pages() []page {
+// pages returns the generated pages. The READMEs add some rows of overload to their results.
+func pages(overload *results) []page {
 	parts := map[string]func(*results) string{"build": build, "picture": picture}
 	for _, m := range plan() {
 		parts[m.table] = func(r *results) string { return table(r, m.table) }
@@ -25,10 +26,8 @@ func pages() []page {
 	return []page{
 		{"docs/reference/benchmarks.md", resultsFile, parts},
 		{"docs/reference/benchmarks.md", overloadFile, map[string]func(*results) string{"overload": overloadTables}},
-		{"README.md", resultsFile, map[string]func(*results) string{"headlines": func(r *results) string { return headlines(r, english) }}},
-		{"README.zh.md", resultsFile, map[string]func(*results) string{"headlines": func(r *results) string { return headlines(r, chinese) }}},
-		{"README.md", overloadFile, map[string]func(*results) string{"overload": func(r *results) string { return mainRows(r, english) }}},
-		{"README.zh.md", overloadFile, map[string]func(*results) string{"overload": func(r *results) string { return mainRows(r, chinese) }}},
+		{"README.md", resultsFile, map[string]func(*results) string{"headlines": func(r *results) string { return headlines(r, overload, english) }}},
+		{"README.zh.md", resultsFile, map[string]func(*results) string{"headlines": func(r *results) string { return headlines(r, overload, chinese) }}},
 	}
 }
 
@@ -140,19 +139,16 @@ func english(s string) string { return s }
 func chinese(s string) string {
 	return map[string]string{
 		rollcall: rollcall, rnacos: rnacos, nacos: nacos, nacosTuned: "Nacos（调优后）",
-		"memory with 20,000 instances":                  "内存，20,000 个实例",
-		"push to another node: p50":                     "变更推送到另一节点的订阅者，p50",
-		"push in a rolling deployment: p50":             "滚动发布中的推送，p50",
-		"registration, gRPC: CPU time":                  "一次注册的 CPU 时间，gRPC",
-		"leader killed: until the next write":           "Leader 被强制终止：恢复写入的耗时",
-		"node paused: living instances lost":            "节点暂停：被误摘除的存活实例数",
-		"node paused: until no dead instance is listed": "节点暂停：已终止实例全部摘除的耗时",
-		previous: "Rollcall（上一版本）",
-		"start of 3,000: until all lists are right":      "3,000 个应用同时启动：所有列表正确的耗时",
-		"start of 3,000: failed requests":                "3,000 个应用同时启动：失败的请求数",
+		"memory with 20,000 instances":                   "内存，20,000 个实例",
+		"push to another node: p50":                      "变更推送到另一节点的订阅者，p50",
+		"push in a rolling deployment: p50":              "滚动发布中的推送，p50",
+		"registration, gRPC: CPU time":                   "一次注册的 CPU 时间，gRPC",
+		"leader killed: until the next write":            "Leader 被强制终止：恢复写入的耗时",
+		"node paused: living instances lost":             "节点暂停：被误摘除的存活实例数",
+		"node paused: until no dead instance is listed":  "节点暂停：已终止实例全部摘除的耗时",
+		"start of 3,000: until all lists are right":      "同时启动 3,000 个应用：所有列表正确的耗时",
 		"blackout with 3,000: until all lists are right": "所有节点宕机后重启，3,000 个应用：所有列表正确的耗时",
 		"blackout with 3,000: short lists":               "所有节点宕机后重启，3,000 个应用：缺少存活实例的列表数",
-		"blackout with 3,000: failed requests":           "所有节点宕机后重启，3,000 个应用：失败的请求数",
 
 		method:     "各服务端三节点集群的测量结果；节点与压测工具共用 CPU（%s）。CPU 时间和内存为三个节点之和。“–”表示未测量。",
 		failedRuns: "（%d/%d 次失败）",
@@ -165,27 +161,37 @@ const (
 		"CPU time and memory are sums of the nodes. A dash means not measured."
 )
 
-// headlines returns the first table of the README, with its method.
-func headlines(r *results, in language) string {
-	return mainRows(r, in) + "\n" + fmt.Sprintf(in(method), r.Machine) + "\n"
+// headlines returns the table of the README, which has the figures with a translation.
+func headlines(r, overload *results, in language) string {
+	translatedIn := func(r *results) []row {
+		return rows(func(_ measurement, f figure) bool { return chinese(f.label) != "" && r.Values[f.label] != nil })
+	}
+	first := translatedIn(r)
+	text := grid(r, first, in) + gridRows(overload, translatedIn(overload), serversOf(r, first), in)
+	return text + "\n" + fmt.Sprintf(in(method), r.Machine) + "\n"
 }
 
-// mainRows returns the figures for the README, which are those with a translation.
-func mainRows(r *results, in language) string {
-	return grid(r, rows(func(_ measurement, f figure) bool { return chinese(f.label) != "" && r.Values[f.label] != nil }), in)
-}
-
-// grid returns the rows with a column for Rollcall, and for each other server that has one of their figures.
-func grid(r *results, rows []row, in language) string {
-	servers := slices.DeleteFunc([]string{rollcall, previous, unchecked, rnacos, nacos, nacosTuned}, func(s string) bool {
+// serversOf returns Rollcall, and each other server that has one of the figures.
+func serversOf(r *results, rows []row) []string {
+	return slices.DeleteFunc([]string{rollcall, previous, unchecked, rnacos, nacos, nacosTuned}, func(s string) bool {
 		return s != rollcall && !slices.ContainsFunc(rows, func(f row) bool { return r.Values[f.label][s] != nil })
 	})
+}
+
+// grid returns the rows with a column for each of their servers.
+func grid(r *results, rows []row, in language) string {
+	servers := serversOf(r, rows)
 	var b strings.Builder
 	b.WriteString("| |")
 	for _, s := range servers {
 		fmt.Fprintf(&b, " %s |", in(s))
 	}
 	b.WriteString("\n|---|" + strings.Repeat("--:|", len(servers)) + "\n")
+	return b.String() + gridRows(r, rows, servers, in)
+}
+
+func gridRows(r *results, rows []row, servers []string, in language) string {
+	var b strings.Builder
 	for _, f := range rows {
 		fmt.Fprintf(&b, "| %s |", in(f.label))
 		for _, s := range servers {

@@ -259,7 +259,8 @@ func fileWrite(k Kind) *Kind {
 	return define(k)
 }
 
-// recordWrite defines a failed write through Raft. Its delay outlasts elections and a backlog.
+// recordWrite defines a failed write through Raft, with the code write-failed. Its delay outlasts elections and a
+// backlog. It is hidden while the cluster accepts no writes at all.
 func recordWrite(k Kind) *Kind {
 	k.Code, k.Delay = "write-failed", 5*time.Minute
 	k.Unless = append([]string{"undecryptable", "node-stalled"}, withoutWrites...)

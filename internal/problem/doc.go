@@ -8,6 +8,7 @@
 //
 // The log lines, the rows of `rollcall status`, the gauge, the alerts and the table in the manual follow from the
 // catalog. It has a [Code] for each problem that users see, and a [Kind] for each fault that a part reports.
+// The codes are in catalog_codes.go. The other catalog files have the kinds, by the parts that report them.
 // Conditions are kept in memory, so they need no disk or quorum. Parts find them again after a restart.
 //
 // Problems that only a view of the whole cluster shows, such as a lost quorum, have a code but no kind. Packages verdict
@@ -15,8 +16,9 @@
 //
 // # Decisions
 //
-//   - Every call takes a [Reporter], so a part that has only a logger does not compile. A released constructor New cannot
-//     gain an argument: it gives its part a private table, and a node calls NewWithReporter instead.
+//   - Every call takes a [Reporter], so a part that has only a logger does not compile. Internal constructors take it
+//     as an argument. In a package that other modules can import, New must keep its signature: it gives its part a
+//     private table, and a node calls NewWithReporter instead.
 //   - A kind keeps 10,000 entries, and lists 100 subjects. It keeps the others, and does not only count them,
 //     so that they are listed once the first hundred are repaired.
 //   - A condition that a worse problem explains is left out of `status`, but still logged: a node cannot see the

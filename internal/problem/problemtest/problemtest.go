@@ -28,7 +28,8 @@ func Part() (*problem.Reporter, Status) {
 	return log, StatusOf(log)
 }
 
-// StatusOf returns the status of a node n1 that has only the conditions of a reporter.
+// StatusOf returns the status of a node n1 that has only the conditions of a reporter. Unlike a real node,
+// it ignores [problem.Kind.Unless].
 func StatusOf(log *problem.Reporter) Status {
 	return func() api.Overview {
 		log.Table.Refresh()

@@ -2225,7 +2225,7 @@ const file_server_peers_internal_peerpb_peer_proto_rawDesc = "" +
 	"last_index\x18\x02 \x01(\x04R\tlastIndex\x12\x1d\n" +
 	"\n" +
 	"contact_ms\x18\x03 \x01(\x12R\tcontactMs\"\x0e\n" +
-	"\fStateRequest\"\x98\x06\n" +
+	"\fStateRequest\"\xa4\x06\n" +
 	"\n" +
 	"StateReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x17\n" +
@@ -2257,7 +2257,7 @@ const file_server_peers_internal_peerpb_peer_proto_rawDesc = "" +
 	"\asecrets\x18\x1b \x03(\tR\asecrets\x12\x1b\n" +
 	"\tdata_lost\x18\x1c \x01(\bR\bdataLost\x12\x1c\n" +
 	"\tproviders\x18\x1d \x03(\tR\tproviders\x12)\n" +
-	"\x10certificate_name\x18\x1e \x01(\tR\x0fcertificateName\"*\n" +
+	"\x10certificate_name\x18\x1e \x01(\tR\x0fcertificateNameJ\x04\b\x03\x10\x04J\x04\b\x16\x10\x17\"*\n" +
 	"\x10RebalanceRequest\x12\x16\n" +
 	"\x06factor\x18\x01 \x01(\x01R\x06factor\"\x10\n" +
 	"\x0eRebalanceReply\"\x85\x01\n" +
