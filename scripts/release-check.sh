@@ -3,7 +3,8 @@
 # bin/release. A later run on the same commit continues with the checks that have no result, and tries
 # the skipped ones again. A failed check stays failed.
 #
-# Usage: release-check.sh [REGEXP]; it selects the checks to run now. The exit code is 1 if any has failed or has not run.
+# Usage: release-check.sh [REGEXP]; it selects the checks to run now.
+# The exit code is 1 if a check has failed or has not run, and otherwise 2 if one was skipped in whole or in part.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 exec </dev/null
@@ -15,7 +16,10 @@ checkout=$results/checkout
 
 # The variables of the caller must not shorten a check. Only the tests against Nacos get its address.
 nacos=${ROLLCALL_TEST_NACOS:-}
-unset MAKEFLAGS MFLAGS MAKELEVEL GOFLAGS GOTESTFLAGS RUN SDKS SEED SEEDS FIRST WEEKS VERSION PLATFORMS ROLLCALL_BINARY ROLLCALL_TEST_NACOS
+unset MAKEFLAGS MFLAGS MAKELEVEL GOFLAGS GOTESTFLAGS RUN SDKS SEED SEEDS FIRST WEEKS VERSION PLATFORMS
+for name in "${!ROLLCALL_@}"; do
+  [[ $name =~ ^ROLLCALL_TEST_(NACOS_.*|SLAPD|KEYCLOAK)$ ]] || unset "$name"
+done
 
 # Calls a function with the name and the command of each check.
 each_check() {
@@ -31,19 +35,26 @@ each_check() {
   "$1" nacos-differential make test-differential "ROLLCALL_TEST_NACOS=$nacos" # last, because it changes the settings of Nacos
 }
 
+# Prints why a check has skipped tests, except those that another check runs.
+skips() { # NAME
+  grep -sv -e '--- SKIP' "$results/$1.log" | grep -o 'SKIP: .*' | grep -vE 'make [a-z-]+ (runs|starts|plays)|ROLLCALL_(TEST_NACOS|LONG)' |
+    sort -u || true
+}
+
 run() { # NAME COMMAND...
-  local record=$results/$1.result log=$results/$1.log began=$SECONDS result=passed skips
-  if [[ ! $1 =~ $selected ]] || grep -qsE '^(passed|failed)' "$record"; then
+  local record=$results/$1.result log=$results/$1.log began=$SECONDS result=passed
+  if [[ ! $1 =~ $selected ]] || grep -qsE '^(passed|partly|failed)' "$record"; then
     return
   fi
   echo "== $1, with its output in $log"
   git -C "$checkout" reset -q --hard "$commit"
   git -C "$checkout" clean -qfd
-  (cd "$checkout" && "${@:2}") >"$log" 2>&1 || result=failed
-  skips=$(grep -cE '^ *--- SKIP' "$log" || true)
-  if [[ $result == passed ]] && ((skips > 0)); then
-    result="passed; skipped tests: $skips"
-    [[ $1 != nacos-* ]] || ! grep -q '^--- SKIP' "$log" || result=skipped
+  if ! (cd "$checkout" && "${@:2}") >"$log" 2>&1; then
+    result=failed
+  elif [[ $1 == nacos-* ]] && grep -qE '^--- SKIP|no tests to run' "$log"; then
+    result=skipped
+  elif [[ -n $(skips "$1") ]]; then
+    result='partly skipped'
   fi
   printf '%s | %d:%02d\n' "$result" $(((SECONDS - began) / 60)) $(((SECONDS - began) % 60)) >"$record"
 }
@@ -52,10 +63,16 @@ row() { # NAME
   echo "| $1 | $(cat "$results/$1.result" 2>/dev/null || echo 'not run |') |"
 }
 
+remarks() { # NAME
+  { skips "$1" && grep -s '^FLAKY' "$results/$1.log" || true; } | sed "s/^/- $1: /"
+}
+
 write_table() {
   {
     printf 'Commit %s\n\n| check | result | minutes |\n|---|---|--:|\n' "$commit"
     each_check row
+    echo
+    each_check remarks
   } | tee "$results/results.md"
 }
 
@@ -67,4 +84,5 @@ mkdir -p "$results"
 trap 'write_table; exit 130' INT TERM HUP
 each_check run
 write_table
-! grep -qE '\| (failed|not run)' "$results/results.md"
+! grep -qE '\| (failed|not run)' "$results/results.md" || exit 1
+! grep -qF 'skipped |' "$results/results.md" || exit 2

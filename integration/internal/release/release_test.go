@@ -18,7 +18,10 @@ const makefile = `.DEFAULT:
 	@echo $@ >>"$$TRACE"
 	@[ $@ != "$$FAILING" ]
 	@[ $@ != "$$INTERRUPTED" ] || kill -TERM 0
-	@[ $@ = test-nacos -a -n "$$ROLLCALL_TEST_NACOS" ] || echo '--- SKIP: TestOther'
+	@[ -z "$$ROLLCALL_TEST_CHAOS" ]
+	@[ $@ != "$$LACKING" ] || echo 'SKIP: rpm is missing'
+	@echo 'SKIP: make soak runs this test'
+	@[ -n "$$ROLLCALL_TEST_NACOS" ] || echo '--- SKIP: TestOther'
 `
 
 type repository string
@@ -69,15 +72,16 @@ func (r repository) check(t *testing.T, env ...string) (out string, ran []string
 func TestReleaseCheck_ContinuesAfterAnInterruption_AndShowsSkippedChecks(t *testing.T) {
 	r := newRepository(t)
 	r.write(t, ".ci/run", "#!/bin/sh\nexit 1\n") // not committed
-	out, ran, code := r.check(t, "INTERRUPTED=test-deploy")
+	out, ran, code := r.check(t, "INTERRUPTED=test-deploy", "LACKING=test-dist", "ROLLCALL_TEST_CHAOS=1s")
 	require.Equal(t, 130, code, out)
 	require.Equal(t, []string{"ci", "test-dist", "test-deploy"}, ran)
 	require.Contains(t, out, "| ci | passed |")
-	require.Contains(t, out, "| test-dist | passed; skipped tests: 1 |")
+	require.Contains(t, out, "| test-dist | partly skipped |")
+	require.Contains(t, out, "- test-dist: SKIP: rpm is missing")
 	require.Contains(t, out, "| test-deploy | not run |")
 
 	out, ran, code = r.check(t)
-	require.Zero(t, code, out)
+	require.Equal(t, 2, code, out)
 	require.Equal(t, "test-deploy", ran[0])
 	require.Contains(t, out, "| nacos-link | skipped |")
 
@@ -96,7 +100,7 @@ func TestReleaseCheck_RepeatsAFailedCheckOnlyOnAnotherCommit(t *testing.T) {
 	require.Contains(t, out, "| fuzz | failed |")
 
 	r.git(t, "commit", "--allow-empty", "-m", "second")
-	out, ran, code = r.check(t)
+	out, ran, code = r.check(t, "ROLLCALL_TEST_NACOS=127.0.0.1:1")
 	require.Zero(t, code, out)
 	require.Equal(t, all, ran)
 }
