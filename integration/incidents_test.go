@@ -208,11 +208,22 @@ func (s *incidentStory) play(t *testing.T) {
 		s.due.Store(new(time.Now().Add(lossDelay)))
 		s.crash(t, len(s.running)-1)
 	}
-	for round := 1; s.fault == api.ProblemInstancesRestarting && round <= 3; round++ {
+	if s.fault == api.ProblemInstancesRestarting {
+		s.crashLoop(t, !s.heartbeats && time.Since(began) < time.Minute)
+	}
+}
+
+// crashLoop lets one process crash and return three times. Just after a publication that it has read, two crashes suffice.
+func (s *incidentStory) crashLoop(t *testing.T, afterPublication bool) {
+	t.Helper()
+	for round := 1; round <= 3; round++ {
+		if round == 2 && afterPublication {
+			s.due.Store(new(time.Now()))
+		}
 		ip := s.crash(t, 1)[0]
 		pause(t, secs(1+4*s.random.Float64()))
 		if round == 3 {
-			s.due.Store(new(time.Now()))
+			s.due.CompareAndSwap(nil, new(time.Now()))
 		}
 		s.start(t, ip)
 		last := len(s.running) - 1
