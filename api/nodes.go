@@ -17,9 +17,9 @@ type NodeQuery struct {
 
 // NodeState is the state of one node, as the node that answers knows it.
 //
-// A field that a peer reports also needs one in its StateReply (server/peers/internal/peerpb), and both conversions in
-// server/peers/nodes.go. The console's stream and --watch send an update whenever a state differs, so a value that
-// changes constantly belongs in a metric.
+// A field that a peer reports also needs one in its StateReply (server/peers/internal/peerpb), which Operator.State fills
+// and nodeState reads. The console's stream and --watch send an update whenever a state differs, so prefer a metric for
+// a value that changes constantly.
 type NodeState struct {
 	Name         string `json:"name"`
 	Address      string `json:"address"` // of HTTP

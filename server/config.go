@@ -162,7 +162,7 @@ const maxMetadataLimit = 256 << 10
 // nodes begins with.
 const maxClusterName = 64
 
-// defaultGrace is the time in which the slowest SDK of package agent registers again after its connection has closed.
+// defaultGrace is the time in which the slowest known SDK registers again after its connection has closed.
 const defaultGrace = 45 * time.Second
 
 // DefaultConfig returns the configuration of a standalone node with the ports of Nacos.

@@ -32,7 +32,7 @@ func (n *Node) run(name string, work func(context.Context)) {
 	})
 }
 
-// add adds a part that owns a port or a file, or whose Start and Close are released. start may be nil.
+// add adds a part that owns a port or a file, or whose Start and Close are public API. start may be nil.
 func (n *Node) add(name string, start, stop func() error) {
 	n.parts = append(n.parts, part{name, start, stop})
 }

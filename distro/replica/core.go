@@ -28,6 +28,7 @@ type Config struct {
 	// restarted, or is proven dead: 3 s until that is known, 14 s until an SDK notices a
 	// frozen server, 3 s until it registers again, and a reserve. It is also the longest
 	// wait for a sync round. A node that only does not answer has silentGraces of it.
+	// A node sets StoppedGrace too, so there Grace is only the unit of the other times.
 	Grace time.Duration
 	// SilentGrace, unless it is 0, is the grace period of a node that only does not answer.
 	SilentGrace time.Duration

@@ -96,7 +96,7 @@
 //     So a minority keeps the majority's instances. It shows those of connections that it lost as
 //     unhealthy.
 //
-// The replica of a dead origin is dropped as a whole after its grace period (30 s; 3 min if the
+// The replica of a dead origin is dropped as a whole after its grace period (45 s on a default node; 3 min if the
 // node only does not answer), unless a peer reports that it runs. Each node does this by itself,
 // and then ignores the replicas that others still have. It tells them that it did, which counts
 // for those that have never seen the origin run. A tombstone that still hides an orphan moves into

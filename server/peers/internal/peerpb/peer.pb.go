@@ -454,7 +454,7 @@ type StateReply struct {
 	NotReady        string                 `protobuf:"bytes,18,opt,name=not_ready,json=notReady,proto3" json:"not_ready,omitempty"`                      // why clients should not use the node; empty if they may
 	Connections     int32                  `protobuf:"varint,19,opt,name=connections,proto3" json:"connections,omitempty"`                               // gRPC clients that were not asked to move
 	Load            float64                `protobuf:"fixed64,20,opt,name=load,proto3" json:"load,omitempty"`                                            // load average of one minute
-	Cpu             float64                `protobuf:"fixed64,21,opt,name=cpu,proto3" json:"cpu,omitempty"`                                              // used share of all processors
+	Cpu             float64                `protobuf:"fixed64,21,opt,name=cpu,proto3" json:"cpu,omitempty"`                                              // load divided by the number of CPUs, at most 1
 	Format          uint32                 `protobuf:"varint,23,opt,name=format,proto3" json:"format,omitempty"`                                         // newest format of Raft operations that the node reads
 	NoLeader        string                 `protobuf:"bytes,24,opt,name=no_leader,json=noLeader,proto3" json:"no_leader,omitempty"`                      // why the node has no leader; empty if it has one
 	Undecryptable   string                 `protobuf:"bytes,25,opt,name=undecryptable,proto3" json:"undecryptable,omitempty"`                            // which stored data the node cannot decrypt; empty if it can read all

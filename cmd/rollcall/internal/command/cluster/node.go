@@ -129,7 +129,7 @@ func nodeTable(wide bool) cli.Table[api.NodeState] {
 		{Header: "INDEX", Wide: true, Cell: func(n api.NodeState) any { return known(n, n.LastIndex) }},
 		{Header: "LAG", Wide: true, Cell: func(n api.NodeState) any { return known(n, n.Lag) }},
 		{Header: "PERSISTENT", Wide: true, Cell: func(n api.NodeState) any { return persistence(n) }},
-		// In the wide table these counts are numbers even for a node that does not answer. Use known for a new column.
+		// In the wide table these counts are numbers even for a node that does not answer. Use known for a new number.
 		{Header: "INSTANCES", Omit: wide, Cell: func(n api.NodeState) any { return known(n, n.Instances) }},
 		{Header: "INSTANCES", Wide: true, Cell: func(n api.NodeState) any { return n.Instances }},
 		{Header: "DIFFERS", Wide: true, Cell: func(n api.NodeState) any { return n.Differs }},
