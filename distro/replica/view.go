@@ -32,7 +32,7 @@ func visible(all []*entry) []*entry {
 		switch {
 		case !e.state.showable() || ended(e, all):
 		case !e.attached():
-			if orphan == nil || e.replacesOrphan(orphan) {
+			if orphan == nil || replacesOrphan(e, orphan) {
 				orphan = e
 			}
 		// Of an HTTP client that several nodes have, only the newest entry counts.
@@ -48,7 +48,7 @@ func visible(all []*entry) []*entry {
 
 // replacesOrphan reports whether e is shown instead of an orphan that precedes it in the order of the table. That
 // order goes by clocks, which [entry.newer] overrules for the runs of one node. A copy never replaces a registration.
-func (e *entry) replacesOrphan(o *entry) bool {
+func replacesOrphan(e, o *entry) bool {
 	return e.instance.IsCopy() == o.instance.IsCopy() && e.newer(o)
 }
 

@@ -35,7 +35,7 @@ func (s scene) runProbed(ctx context.Context, c *cluster) ([]float64, error) {
 	if err := errors.Join(err, own.Close()); err != nil {
 		return nil, err
 	}
-	defer port.Close()
+	defer func() { _ = port.Close() }()
 	var probes atomic.Int64
 	go func() {
 		for conn, err := port.Accept(); err == nil; conn, err = port.Accept() {

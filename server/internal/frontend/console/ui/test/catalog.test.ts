@@ -121,7 +121,9 @@ test('each fix can do without its reference', () => {
 })
 
 test('each warning of an import, and each reason for leaving out a file, is translated', () => {
-  const source = joinLiterals([...goFiles('internal/config/bundle'), ...goFiles('server/internal/config/transfer')].map(read).join('\n'))
+  const source = joinLiterals(
+    [...goFiles('internal/config/bundle'), ...goFiles('server/internal/config/transfer')].map(read).join('\n'),
+  )
   const texts = all(source, /(?:(?:Warnings|Guesses), fmt\.Sprintf\(|Guesses, |\.unfit = |return key\{\}, )"([^"]+)"/g)
   assert.ok(texts.length > 10)
   for (const text of texts) assert.ok(!phrase(text.replace(/%[dqs]/g, '1')).includes(quoteMark), text)
