@@ -98,7 +98,7 @@ func (a *application) run(ctx context.Context) {
 		integration.WithCallTime(javaTimeout), integration.WithHandler(func(m integration.Message) { a.receive(m.Body) }),
 	}
 	if a.probed {
-		options = append(options, integration.WithSource(memberIP(a.number/serviceSize, a.number%serviceSize)))
+		options = append(options, integration.WithSource(a.ip()))
 	}
 	var redo time.Duration
 	for turn, failures := a.number, 0; ctx.Err() == nil; turn++ {
@@ -119,13 +119,21 @@ func (a *application) run(ctx context.Context) {
 	}
 }
 
+func (a *application) ip() string {
+	service, member := a.number/serviceSize, a.number%serviceSize
+	if a.probed {
+		return probedIP(service, member)
+	}
+	return memberIP(service, member)
+}
+
 // use registers and subscribes after a delay, and returns when the connection has failed.
 func (a *application) use(c client, delay time.Duration) {
 	if !survives(c, delay) {
 		return
 	}
 	own := a.number / serviceSize
-	if !a.insist(c, func() error { return c.register(a.services[own], memberIP(own, a.number%serviceSize)) }) {
+	if !a.insist(c, func() error { return c.register(a.services[own], a.ip()) }) {
 		return
 	}
 	for k := range subscriptions {

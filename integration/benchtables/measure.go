@@ -187,6 +187,9 @@ func (t turns) ofCluster(ctx context.Context, s *server, run int, measurements .
 		if !t.includes(m, s, clusterSize) || run > t.results.runs(m, s.name) {
 			continue
 		}
+		if m.probed {
+			s = s.probing()
+		}
 		if c == nil {
 			var err error
 			if c, err = t.start(ctx, s, clusterSize); err != nil { // a wrong file or a taken port is no result of the server

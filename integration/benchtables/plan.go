@@ -10,6 +10,8 @@ import (
 
 // measurement is a scenario, and the figures that it gives.
 type measurement struct {
+	probed bool // it needs the settings of [server.probing]
+
 	table, name string
 	servers     []string // that take part
 	figures     []figure

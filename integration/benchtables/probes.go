@@ -7,15 +7,16 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"sync/atomic"
 )
 
 // probePlan returns overload scenes with instances that the nodes probe. They run only if -only selects them, because
-// they need a network namespace in which the addresses of [memberIP] are local.
+// they need a network namespace in which the addresses of [probedIP] are local.
 func probePlan() []measurement {
 	of := func(name string, s scene) measurement {
 		m := s.measurement(name)
-		m.servers, m.run = []string{rollcall}, s.runProbed
+		m.servers, m.run, m.probed = []string{rollcall}, s.runProbed, true
 		m.figures = append(m.figures, figure{name + ": probes until the end of the scene", count})
 		return m
 	}
@@ -25,11 +26,25 @@ func probePlan() []measurement {
 	}
 }
 
+// probedIP replaces [memberIP], whose range is never probed.
+func probedIP(service, member int) string { return fmt.Sprintf("10.18.%d.%d", service, member) }
+
+// probing returns a Rollcall that serves and probes the addresses of [probedIP]. A node on loopback does neither.
+func (s *server) probing() *server {
+	changed := *s
+	changed.settings = func(ports []int, k int) (args, env []string) {
+		args, env = s.settings(ports, k)
+		args[slices.Index(args, "--bind")+1] = "0.0.0.0"
+		return append(args, "--advertise", "127.0.0.1", "--anonymous", "write", "--anonymous-from", "127.0.0.0/8,10.18.0.0/16"), env
+	}
+	return &changed
+}
+
 // runProbed runs the scene while the port of the instances is open. It fails unless the nodes probe them all eventually.
 func (s scene) runProbed(ctx context.Context, c *cluster) ([]float64, error) {
-	own, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(memberIP(0, 1), "0"))
+	own, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(probedIP(0, 1), "0"))
 	if err != nil {
-		return nil, fmt.Errorf("%w; in a network namespace, run ip route add local 198.18.0.0/15 dev lo", err)
+		return nil, fmt.Errorf("%w; in a network namespace, run ip route add local 10.18.0.0/16 dev lo", err)
 	}
 	port, err := new(net.ListenConfig).Listen(ctx, "tcp", ":8080")
 	if err := errors.Join(err, own.Close()); err != nil {
