@@ -44,7 +44,7 @@ type disk interface {
 	logBytes() (taken, reusable uint64)
 	// shrink returns the reusable space to the file system. Everything else waits meanwhile.
 	shrink() error
-	// checkFile returns an error if the log was found damaged, or is no longer in the folder. All
+	// checkFile returns an error if the log was found damaged, or is no longer in the directory. All
 	// other methods fail with the same error from then on.
 	checkFile() error
 }
