@@ -159,20 +159,23 @@ tools: $(GOLANGCI) ## install the pinned linter into bin/
 .PHONY: test-tools
 test-tools: $(GOTESTSUM) ## install the pinned test runner into bin/
 
+# $(call install-tool,package@version) tries again, because a download can time out on a busy machine.
+install-tool = for _ in 1 2 3 4; do GOBIN=$(CURDIR)/bin $(GO) install -ldflags '-s -w' $(1) && exit; sleep 10; done; exit 1
+
 $(GOLANGCI):
-	GOBIN=$(CURDIR)/bin $(GO) install -ldflags '-s -w' github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(GOLANGCI_VERSION)
+	$(call install-tool,github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(GOLANGCI_VERSION))
 	mv bin/golangci-lint $@
 
 $(GOTESTSUM):
-	GOBIN=$(CURDIR)/bin $(GO) install -ldflags '-s -w' gotest.tools/gotestsum@$(GOTESTSUM_VERSION)
+	$(call install-tool,gotest.tools/gotestsum@$(GOTESTSUM_VERSION))
 	mv bin/gotestsum $@
 
 $(BENCHSTAT):
-	GOBIN=$(CURDIR)/bin $(GO) install golang.org/x/perf/cmd/benchstat@$(BENCHSTAT_VERSION)
+	$(call install-tool,golang.org/x/perf/cmd/benchstat@$(BENCHSTAT_VERSION))
 	mv bin/benchstat $@
 
 $(NFPM):
-	GOBIN=$(CURDIR)/bin $(GO) install github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM_VERSION)
+	$(call install-tool,github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM_VERSION))
 	mv bin/nfpm $@
 
 ## Checks

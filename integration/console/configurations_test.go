@@ -4,8 +4,10 @@ import (
 	"archive/zip"
 	"bytes"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,10 +42,10 @@ func (b *tab) chooseZip(files map[string]string) {
 	b.t.Helper()
 	var packed bytes.Buffer
 	w := zip.NewWriter(&packed)
-	for name, content := range files {
+	for _, name := range slices.Sorted(maps.Keys(files)) { // the preview keeps the order of the zip
 		file, err := w.Create(name)
 		require.NoError(b.t, err)
-		_, err = file.Write([]byte(content))
+		_, err = file.Write([]byte(files[name]))
 		require.NoError(b.t, err)
 	}
 	require.NoError(b.t, w.Close())
