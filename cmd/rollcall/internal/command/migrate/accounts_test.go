@@ -99,6 +99,23 @@ func TestMigrate_ChangedAccounts_AreObstaclesWithCommands(t *testing.T) {
 	to.Expect("migrate --replace-user nobody --from "+from.url, 1, "the source has no such user")
 }
 
+func TestMigrate_AUserWhoReturnsToTheSource_KeepsNoOldRoleOrPassword(t *testing.T) {
+	t.Parallel()
+	from, to := startNacos(t), startSide(t)
+	old := hashOf(t, "old")
+	from.accounts("users", "app "+old, "ben "+old)
+	from.accounts("roles", "app pay", "ben pay")
+	from.accounts("permissions", "pay rw pay:*:*")
+	to.migrate(0, "--from", from.url)
+
+	from.accounts("users", "app "+old)
+	from.accounts("roles", "app pay")
+	to.migrate(1, "--from", from.url)
+
+	from.accounts("users", "app "+old, "ben "+hashOf(t, "new"))
+	to.align(from.url, "ben: its role pay was removed", "ben: its password was changed at the source")
+}
+
 func TestMigrate_AccountsOfAnotherSite(t *testing.T) {
 	t.Parallel()
 	from, to := startObserving(t, "observe"), startSide(t)

@@ -47,6 +47,11 @@ func (a *accountSync) compareUsers(roles map[string]importedRole) {
 		if there {
 			a.base.markSynced(itemUser, u.Name)
 		}
+		// A user who is missing at the source may return there with fewer roles or another password.
+		a.base.retain(itemPassword, u.Name)
+		for _, role := range u.Roles {
+			a.base.retain(itemGrant, u.Name, role)
+		}
 		switch synced := a.base.wasSynced(itemUser, u.Name); {
 		case there:
 			grants, password := a.compareGrants(u, roles), a.comparePassword(u.Name)
