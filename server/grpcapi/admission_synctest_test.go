@@ -76,3 +76,17 @@ func TestAdmission_DropsARegistrationThatHasTimedOut(t *testing.T) {
 		require.Empty(t, c.n.hosts(service("a")))
 	})
 }
+
+func TestAdmission_AClientThatHadToWait_IsNotBlamedForItsMissingSetup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := admission.NewPaced(func() { time.Sleep(4 * time.Second) })
+		n := start(t, func(cfg *Config) { cfg.Admission = q })
+		q.Pushes() // spends the round
+		n.dial(t).Connect()
+		time.Sleep(setupTimeout + time.Second)
+		require.Empty(t, n.status().Notices)
+		n.dial(t).Connect()
+		time.Sleep(setupTimeout + time.Second)
+		require.NotEmpty(t, n.status().Notices)
+	})
+}

@@ -85,7 +85,9 @@ func (c *conn) checkSilence() {
 		return
 	}
 	if !c.registered {
-		c.server.refusals.Add("no setup", c.from)
+		if !c.server.cfg.Admission.OverloadedSince(c.opened) { // otherwise the delay may be this node's
+			c.server.refusals.Add("no setup", c.from)
+		}
 		_ = c.raw.Close()
 		return
 	}

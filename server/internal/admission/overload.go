@@ -42,10 +42,16 @@ func (o *overload) count(now time.Time, from string) {
 }
 
 // Overloaded reports whether clients have just had to wait so long that some may have timed out.
-func (q *Queue) Overloaded() bool {
+func (q *Queue) Overloaded() bool { return q.OverloadedSince(time.Now()) }
+
+// OverloadedSince reports whether the node has been overloaded at any moment since t.
+func (q *Queue) OverloadedSince(t time.Time) bool {
+	if q == nil {
+		return false
+	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return time.Now().Before(q.overload.until)
+	return t.Before(q.overload.until)
 }
 
 // MainSource returns the IP address that has sent more than half of the work of the last overload, or "".
