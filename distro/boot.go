@@ -27,11 +27,11 @@ func NextBoot(file string) (uint64, error) {
 	if boot <= last {
 		boot = last + 2*bootInterval.Milliseconds()
 	}
-	return uint64(boot), writeBoot(file, boot, boot-now) //nolint:gosec // not negative
+	return uint64(boot), writeBoot(durable.WriteLine, file, boot, boot-now) //nolint:gosec // not negative
 }
 
-func writeBoot(file string, ms, ahead int64) error {
-	if err := durable.WriteUnsynced(file, fmt.Appendln(nil, ms, ahead)); err != nil {
+func writeBoot(write func(string, []byte) error, file string, ms, ahead int64) error {
+	if err := write(file, fmt.Appendln(nil, ms, ahead)); err != nil {
 		return fmt.Errorf("store the time for the next start: %w", err)
 	}
 	return nil
@@ -49,5 +49,5 @@ func (s *Store) saveTime() error {
 	if s.cfg.BootFile == "" {
 		return nil
 	}
-	return writeBoot(s.cfg.BootFile, s.TimeMs(), time.Duration(s.ahead.Load()).Milliseconds())
+	return writeBoot(durable.WriteUnsynced, s.cfg.BootFile, s.TimeMs(), time.Duration(s.ahead.Load()).Milliseconds())
 }

@@ -258,6 +258,12 @@ func TestPersistent_FullDisk(t *testing.T) {
 		require.Len(t, list(t, n, consistent(s.Params())).Hosts, 1)
 		out := n.RequireTool(t, "snapshot", "save", filepath.Join(t.TempDir(), "saved"))
 		require.Contains(t, out, "1 instances")
+		n.Kill(t)
+		fill(t, disk) // the node has removed files that it could not write
+		require.NoError(t, n.Start())
+		register(t, n, ephemeral.at("10.0.0.3", 80))
+		requireHosts(t, n, ephemeral, "10.0.0.3:80")
+		requireHosts(t, n, s, "10.0.0.1:80")
 		require.NoError(t, os.Remove(filler))
 		readOnly(t, n, false)
 		problemtest.AwaitEnd(t, n.status(t), api.ProblemNodeReadOnly)
@@ -288,6 +294,8 @@ func TestPersistent_FullDisk(t *testing.T) {
 				})
 			}
 			require.NotEqual(t, full, c.await(t), "another one leads")
+			full.Kill(t)
+			require.NoError(t, full.Start())
 			require.NoError(t, os.Remove(filler))
 			readOnly(t, full, false)
 			c.settle(t)

@@ -23,10 +23,10 @@ const (
 // newOperatorToken writes a new token with all permissions and the address of the node, for the command line on the same machine.
 func newOperatorToken(dataDir, address string) (string, error) {
 	token := operatorTokenStart(address) + api.ProvenToken + rand.Text() + rand.Text()
-	if err := durable.WriteFile(filepath.Join(dataDir, operatorTokenFile), []byte(token)); err != nil {
+	if err := durable.WriteLine(filepath.Join(dataDir, operatorTokenFile), []byte(token)); err != nil {
 		return "", fmt.Errorf("data-dir: %w", err)
 	}
-	if err := durable.WriteFile(filepath.Join(dataDir, operatorAddressFile), []byte(address)); err != nil {
+	if err := durable.WriteLine(filepath.Join(dataDir, operatorAddressFile), []byte(address)); err != nil {
 		return "", fmt.Errorf("data-dir: %w", err)
 	}
 	return token, nil

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 )
 
 // Replace fills a temporary file with write, closes it, and renames it to path. After any error it removes the file,
@@ -53,4 +54,24 @@ func WriteUnsynced(path string, content []byte) error {
 		_, err := file.Write(content)
 		return err
 	})
+}
+
+// WriteLine is [WriteFile] for a file of one short line that every start must write. On a full disk it overwrites
+// the existing file in place, which needs no space unless the file system copies on write.
+func WriteLine(path string, content []byte) error {
+	replaceErr := WriteFile(path, content)
+	if !errors.Is(replaceErr, syscall.ENOSPC) && !errors.Is(replaceErr, syscall.EDQUOT) {
+		return replaceErr
+	}
+	file, err := os.OpenFile(path, os.O_WRONLY, 0)
+	if err != nil {
+		return replaceErr
+	}
+	if err = file.Chmod(0o600); err == nil {
+		_, err = file.Write(content)
+	}
+	if err == nil {
+		err = file.Truncate(int64(len(content)))
+	}
+	return errors.Join(err, file.Close())
 }
