@@ -375,7 +375,7 @@ simulate: ## simulate the replication of ephemeral data and pushes with SEEDS (1
 
 .PHONY: fuzz
 fuzz: ## each fuzz target for FUZZTIME (1m)
-	@mapfile -t targets < <(grep -rHoE --include='*_test.go' --exclude-dir=integration '^func Fuzz[A-Za-z0-9_]+' . | sort); \
+	@mapfile -t targets < <(grep -rHoE --include='*_test.go' --exclude-dir={bin,integration} '^func Fuzz[A-Za-z0-9_]+' . | sort); \
 	  [ $${#targets[@]} -gt 0 ] || { echo 'no fuzz targets'; exit 0; }; \
 	  for t in "$${targets[@]}"; do \
 	    dir=$$(dirname "$${t%%:*}"); name=$${t##*func }; echo "== $$name in $$dir"; \
