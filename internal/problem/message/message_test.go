@@ -57,7 +57,7 @@ func inspectModule(t *testing.T, visit func(at string, n ast.Node)) {
 		switch {
 		case err != nil:
 			return err
-		case entry.Name() == "node_modules", entry.Name() == ".git" && entry.IsDir():
+		case entry.Name() == "bin", entry.Name() == "node_modules", entry.Name() == ".git" && entry.IsDir():
 			return fs.SkipDir
 		case !strings.HasSuffix(path, ".go"), strings.HasSuffix(path, "_test.go"):
 			return nil
