@@ -201,7 +201,8 @@ func (o *command) compare(c *cobra.Command, configs linkconfig.Config, there *cl
 	case err != nil:
 		return err
 	case missing && r.CopiesHere+r.CopiesThere == 0:
-		return errors.New("neither side has a copy, so no link seems to run: start one with this command, without --check")
+		return errors.New("neither side has a copy, so no link seems to run: start one with this command, without --check; " +
+			"if one runs, rollcall status shows what hides its copies")
 	case len(r.Differences)+len(r.LeftOut) > 0:
 		return errors.New("the two sides differ")
 	case len(r.Configs) > 0:
