@@ -77,7 +77,7 @@ func lostClient(t *testing.T, n *Node, mode client.Mode, user string) *client.Cl
 func TestLostData_ServesOnlyWhatIsKnown(t *testing.T) {
 	t.Parallel()
 	cfg := lostConfig(t, access.AnonymousWrite)
-	cfg.AwaitRestore = true
+	cfg.AwaitRestore, cfg.Grace = true, 2*time.Second
 	n := runNode(t, cfg)
 	wait(t, func() bool { return n.registry.ListsReady() == nil })
 	requireStatuses(t, n, 200, "GET /readyz", lostRegister,

@@ -95,12 +95,22 @@ func (s *Server) subscribeService(ctx context.Context, c *call, body []byte) *wi
 	if err != nil {
 		// The subscription stays, and its first push has the complete list: some SDKs subscribe
 		// only once after a reconnect. They ignore a list without a time.
-		return wire.Starting(wire.TypeSubscribeAnswer, wire.WithServiceInfo(&naming.ServiceInfo{Key: svc, Clusters: filter.Clusters}))
+		unknown := wire.WithServiceInfo(&naming.ServiceInfo{Key: svc, Clusters: filter.Clusters})
+		return c.keepCachedList(wire.Starting(wire.TypeSubscribeAnswer, unknown))
 	}
 	if first == agent.NamelessResponse {
 		return wire.NamelessSubscribeAnswer(list)
 	}
 	return wire.SubscribeAnswer(list)
+}
+
+// keepCachedList answers a subscription whose list is not known yet. That is the given refusal, unless the SDK would
+// then fail every lookup. Such an SDK gets a success that it does not store, so that only this lookup finds no instance.
+func (c *conn) keepCachedList(refusal *wire.Payload) *wire.Payload {
+	if c.firstList() == agent.NamelessResponse && agent.Of(c.agent()).NeedsSubscription {
+		return wire.NamelessSubscribeAnswer(new(naming.ServiceInfo))
+	}
+	return refusal
 }
 
 // firstList returns how the client gets the first list of a subscription. Without pushes it needs the response.

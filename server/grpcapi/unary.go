@@ -236,10 +236,14 @@ func (c *call) denied(err error) *wire.Payload {
 	if why, _ := access.Refused(err); why == nil || why.Reason != access.ReasonLost {
 		return wire.Denied(c.answer, nacos.Text(err))
 	}
-	if c.permission == access.Publish || c.payload.Type == wire.TypeSubscribeService {
+	refusal, subscribes := wire.Starting(wire.TypeError, nil), c.payload.Type == wire.TypeSubscribeService
+	if c.permission == access.Publish || subscribes {
 		c.restoreReset.Do(c.resetAfterRestore)
 	}
-	return wire.Starting(wire.TypeError, nil)
+	if subscribes {
+		return c.keepCachedList(refusal)
+	}
+	return refusal
 }
 
 // attempt describes a refused push.

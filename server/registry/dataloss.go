@@ -25,8 +25,8 @@ func (r *Registry) awaitsRestore() bool {
 	return r.router.Record(consistency.AwaitRestoreRecord()).Version != 0
 }
 
-// dataLossChanged withholds empty lists from a data loss until two heartbeat intervals after the restore. Clients
-// that were refused need one interval to log in, and one to register.
+// dataLossChanged withholds empty lists from a data loss until the grace period after the restore has ended. HTTP
+// clients that were refused need one heartbeat interval to log in, and one to register.
 func (r *Registry) dataLossChanged() {
 	switch {
 	case r.awaitsRestore():
@@ -34,6 +34,6 @@ func (r *Registry) dataLossChanged() {
 	case r.router.Store(false).Ready() != nil: // the log replays an old restore
 		r.withholdFor.Store(0)
 	default:
-		r.withholdFor.CompareAndSwap(math.MaxInt64, int64(time.Since(r.started)+2*r.beatInterval()))
+		r.withholdFor.CompareAndSwap(math.MaxInt64, int64(time.Since(r.started)+max(r.cfg.Grace, 2*r.beatInterval())))
 	}
 }

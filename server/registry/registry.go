@@ -26,6 +26,7 @@ type Config struct {
 	CacheTime          time.Duration // how long clients may keep a list
 	EmptyServiceExpiry time.Duration // how long a service without instances is kept
 	OverrideExpiry     time.Duration // how long an override outlives its instance
+	Grace              time.Duration // how long gRPC clients may take to register again after a restore
 	KeepOverrides      bool          // after an explicit deregistration too, until they expire
 	MetadataLimit      int           // characters of an instance's metadata
 	Limits             Limits

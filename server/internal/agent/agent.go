@@ -12,6 +12,8 @@ type SDK struct {
 	NamesAsList     bool // it reads the names of all services as one list, and not by namespace
 	MaxMessageBytes int  // the largest gRPC message that it accepts by default
 	FirstList       FirstList
+	// NeedsSubscription is set if every lookup fails while its subscription is refused, although it has a cached list.
+	NeedsSubscription bool
 	// ReportsChecksum is set if it answers the notice of a changed configuration with the checksum of its content.
 	ReportsChecksum bool
 	// KeepsNotices is set if it is known to act on every notice that it has acknowledged.
@@ -80,6 +82,7 @@ func Of(agent string) SDK {
 		// These values rely on details of the SDK, so they end with the newest tested minor versions.
 		if v.in(version{2, 0, 4}, version{2, 6}) || v.in(version{3}, version{3, 3}) {
 			sdk.FirstList, sdk.Move, sdk.Rebalanced = NamelessResponse, ByTargetedRequest, true
+			sdk.NeedsSubscription = v.before(version{2, 5})
 		}
 		return sdk
 	case "Nacos-Go-Client": // also our SDK over HTTP

@@ -1,0 +1,49 @@
+package integration
+
+import (
+	"net/http"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// restorePresentState ends the wait for a restore.
+func restorePresentState(t *testing.T, n *Node) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "present")
+	n.RequireTool(t, "snapshot", "save", file)
+	n.RequireTool(t, "snapshot", "restore", file, "--yes")
+}
+
+// Java before 2.5 uses its cached list only while it counts as subscribed. Later versions need the refusal to use it.
+func TestLostData_OldJavaIsSubscribedWithoutAList(t *testing.T) {
+	Simulate(t, func(t *testing.T) {
+		for anonymous, afterRestore := range map[string]string{"auto": "ConnectResetRequest", "write": "NotifySubscriberRequest"} {
+			n, s := StartNode(t, WithArgs("--await-restore", "--anonymous", anonymous)), newService(t)
+			java := func(version string) *Conn {
+				return Connect(t, n.GRPCAddr(), WithSetup(Fields{"clientVersion": "Nacos-Java-Client:" + version}))
+			}
+			java("v2.5.0").Call(t, "SubscribeServiceRequest", s.fields().With(Fields{"subscribe": true})).Refused(t, 300)
+			old := java("v2.4.3")
+			require.Empty(t, old.Subscribe(t, s, "").Name, "the SDK would store the list")
+			old.Quiet(t, 3*time.Second)
+
+			restorePresentState(t, n)
+			register(t, n, s.at("127.0.0.1", 80))
+			require.Equal(t, afterRestore, old.Next(t, 3*time.Second).Type)
+		}
+	})
+}
+
+func TestLostData_NoEmptyListBeforeTheSlowestSDKHasRegistered(t *testing.T) {
+	Simulate(t, func(t *testing.T) {
+		n, s := StartNode(t, WithArgs("--await-restore")), newService(t)
+		restorePresentState(t, n)
+		<-time.After(40 * time.Second)
+		require.Equal(t, http.StatusServiceUnavailable, n.Do(t, http.MethodGet, v1Instance+"/list", s.Params()).Status)
+		<-time.After(6 * time.Second)
+		requireHosts(t, n, s)
+	})
+}
