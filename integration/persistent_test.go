@@ -303,3 +303,40 @@ func TestPersistent_FullDisk(t *testing.T) {
 		})
 	}
 }
+
+// A node that cannot store a revocation, or the removal of an instance, must not serve the state before it.
+func TestPersistent_FullDisk_AnOutdatedNodeStopsServing(t *testing.T) {
+	t.Parallel()
+	c := StartCluster(t, 3, func(n *Node) { n.dataDir = filepath.Join(smallDisk(t, 128), "data") })
+	leader, full, other := c.await(t), c.followers(t)[0], c.followers(t)[1]
+	s, client := newService(t), Connect(t, full.GRPCAddr())
+	filler := fill(t, filepath.Dir(full.DataDir()))
+	awaitStatus := func(want int, step func()) {
+		eventually(t, secs(30), func() error {
+			step()
+			if r := full.Do(t, http.MethodGet, v1Instance+"/list", s.Params()); r.Status != want {
+				return fmt.Errorf("%d %s", r.Status, r.Body)
+			}
+			return nil
+		})
+	}
+	writes := 0
+	awaitStatus(http.StatusServiceUnavailable, func() { // the log's file has some room of its own
+		writes++
+		form := Params{"dataId": "large", "group": "g", "content": strings.Repeat("x", 80<<10) + fmt.Sprint(writes)}
+		_, _ = leader.TryRaw(http.MethodPost, "/nacos/v1/cs/configs", "", form.encode()) // the status shows the effect
+	})
+	require.False(t, full.Ready())
+	client.AwaitEnd(t, secs(30))
+	for range 10 { // the full node owns some of these
+		register(t, other, newService(t).at("127.0.0.1", 80))
+	}
+
+	leader.Kill(t)
+	other.Kill(t)
+	awaitStatus(http.StatusOK, func() {}) // no node has newer data
+	require.NoError(t, errors.Join(leader.Launch(), other.Launch(), os.Remove(filler)))
+	c.await(t)
+	c.settle(t)
+	awaitStatus(http.StatusOK, func() {})
+}

@@ -2,6 +2,7 @@ package raftstore
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"time"
 
@@ -31,11 +32,27 @@ func (s *Store) watchDisk() {
 				s.log.Debug("the disk accepts no writes and leadership was not transferred", "err", err)
 			}
 		}
+		s.checkOutdated()
 		select {
 		case <-ticker.C:
 		case <-s.stopCh:
 			return
 		}
+	}
+}
+
+// checkOutdated makes the store unready while the cluster has committed writes that its disk does not take. Such a
+// write may have revoked an access. Without a leader the store serves what it has, as it does after a start.
+func (s *Store) checkOutdated() {
+	if s.logs.writeError() == nil && !s.outdated.Load() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(s.ctx, slowWork)
+	defer cancel()
+	if l, _ := s.currentLeader(); l.self || s.leaderlessFor() >= s.cfg.staleAfter() {
+		s.outdated.Store(false)
+	} else if index, err := s.leaderIndex(ctx); err == nil {
+		s.outdated.Store(s.WaitApplied(ctx, index) != nil)
 	}
 }
 

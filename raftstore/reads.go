@@ -211,10 +211,13 @@ func (s *Store) leaderlessFor() time.Duration {
 func (s *Store) Stale() bool { return s.ready.Load() == readyStale }
 
 // Ready returns nil if reads are complete: the node has applied everything that was
-// committed before its start. It also returns nil if the store is [Store.Stale].
+// committed before its start, and its disk lets it follow the leader. It also returns nil if the store is [Store.Stale].
 func (s *Store) Ready() error {
 	if err := s.fsm.failure(); err != nil {
 		return fmt.Errorf("raft: %w: %w", consistency.ErrNotReady, err)
+	}
+	if s.outdated.Load() {
+		return fmt.Errorf("raft: %w: this node's disk has not taken the latest writes", consistency.ErrNotReady)
 	}
 	if s.ready.Load() != readyNot {
 		return nil

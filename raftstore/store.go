@@ -70,6 +70,7 @@ type Store struct {
 	health      atomic.Pointer[autopilot.State] // nil unless this node leads
 	established atomic.Uint64                   // last term of this node's leadership in which it has applied all earlier entries
 	ready       atomic.Int32
+	outdated    atomic.Bool // see checkOutdated
 
 	closeOnce sync.Once
 	closeErr  error

@@ -21,6 +21,9 @@ type Balancer struct {
 	state   *presence.DrainState
 	rate    int // clients moved in a second; 0: only those of a drained node
 
+	// Ready returns an error while the node cannot serve; its clients are then moved as in a drain. Set it before Start.
+	Ready func() error
+
 	stopCh chan struct{}
 	once   sync.Once
 	wg     sync.WaitGroup
@@ -123,7 +126,7 @@ func (b *Balancer) run() {
 			return
 		case <-timer.C:
 		}
-		if b.state.Draining() {
+		if unready := b.Ready != nil && b.Ready() != nil; unready || b.state.Draining() {
 			b.drain(drain, max(b.rate, minDrainRate)/int(time.Second/drainInterval))
 			timer.Reset(drainInterval)
 			continue

@@ -128,8 +128,11 @@ func notReady(n api.NodeState, t tally) []api.Problem {
 			message.New("fix.undrain-node", "node", n.Name, "address", n.Address))
 	}
 	reason := t.reason(n, api.ProblemNodeNotReady, n.NotReady)
-	return when(n.Answers() && !n.Ready, api.ProblemNodeNotReady,
-		message.New("node.not-ready", "node", n.Name, "reason", reason), awaitLeader(t, message.New("fix.await-start")))
+	fix := awaitLeader(t, message.New("fix.await-start"))
+	if n.ReadOnly != "" {
+		fix = message.New("fix.free-disk", "node", n.Name)
+	}
+	return when(n.Answers() && !n.Ready, api.ProblemNodeNotReady, message.New("node.not-ready", "node", n.Name, "reason", reason), fix)
 }
 
 func voteless(n api.NodeState, t tally) []api.Problem {
