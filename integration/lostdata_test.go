@@ -47,3 +47,20 @@ func TestLostData_NoEmptyListBeforeTheSlowestSDKHasRegistered(t *testing.T) {
 		requireHosts(t, n, s)
 	})
 }
+
+func TestLostData_ADrainAwaitsTheSubscribersThatWereRefused(t *testing.T) {
+	Simulate(t, func(t *testing.T) {
+		n, s := StartNode(t, WithArgs("--await-restore", "--anonymous", "auto")), newService(t)
+		python := Connect(t, n.GRPCAddr(), WithSetup(Fields{"clientVersion": "Nacos-Python-Client:v3.2.0"}))
+		python.Call(t, "SubscribeServiceRequest", s.fields().With(Fields{"subscribe": true})).Refused(t, 300)
+		<-time.After(time.Minute)
+		restorePresentState(t, n)
+		Connect(t, n.GRPCAddr()).Batch(t, s, Instance("127.0.0.1", 80), Instance("127.0.0.2", 80)).OK(t)
+
+		out, _, code := n.Tool(t, "instance", "drain", "127.0.0.1", "--wait", "30s")
+		require.Equal(t, 1, code, out)
+		require.Contains(t, out, "Python")
+		python.Subscribe(t, s, "")
+		n.RequireTool(t, "instance", "drain", "127.0.0.1", "--wait", "5s")
+	})
+}

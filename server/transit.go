@@ -4,6 +4,7 @@ import (
 	"iter"
 	"time"
 
+	"rollcall/consistency"
 	"rollcall/distro"
 	"rollcall/server/grpcapi"
 	"rollcall/server/internal/agent"
@@ -22,6 +23,11 @@ func (n *Node) newTransit(s *stores, clients *grpcapi.Server, wheel *timers.Whee
 			_, by := clients.Reconnecting()
 			return by
 		},
+	})
+	s.persistent.Listen(func(c consistency.ServiceChanged) {
+		if c.Collection == consistency.AwaitRestoreRecord().Collection && s.persistent.Ready() == nil { // not in a replay of the log
+			transit.DataRestored()
+		}
 	})
 	if s.members != nil {
 		s.members.Listen(func(e distro.Event) {

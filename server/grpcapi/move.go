@@ -98,9 +98,6 @@ func (c *conn) noteRequest(typ string) {
 	if subscribes || typ == wire.TypeFuzzyWatch || changesInstances(typ) {
 		c.changed.Store(c.active.Load())
 	}
-	if typ == wire.TypeSubscribeService {
-		c.noteRestored()
-	}
 }
 
 // resetAfterRestore asks the client to reconnect once the node has its data again. Some SDKs repeat a refused

@@ -156,6 +156,9 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 		return nil, ctx.Err()
 	}
 	c.noteRequest(p.Type)
+	if p.Type == wire.TypeSubscribeService && !refusedForLoss(q.failure) {
+		c.noteRestored()
+	}
 	affectsRefusals := !q.accepted || c.hadRefusal.Load() // a success may end an earlier refusal
 	if changesInstances(p.Type) && affectsRefusals {
 		q.reportRegistration(answer)
@@ -233,7 +236,7 @@ func (c *call) deny(svc naming.ServiceKey) *wire.Payload {
 // denied returns the answer to a caller without permission. After a data loss its account may only be missing until
 // the restore, so it is told that the node is starting. A publisher or subscriber is asked to reconnect afterwards.
 func (c *call) denied(err error) *wire.Payload {
-	if why, _ := access.Refused(err); why == nil || why.Reason != access.ReasonLost {
+	if !refusedForLoss(err) {
 		return wire.Denied(c.answer, nacos.Text(err))
 	}
 	refusal, subscribes := wire.Starting(wire.TypeError, nil), c.payload.Type == wire.TypeSubscribeService
@@ -244,6 +247,11 @@ func (c *call) denied(err error) *wire.Payload {
 		return c.keepCachedList(refusal)
 	}
 	return refusal
+}
+
+func refusedForLoss(err error) bool {
+	why, _ := access.Refused(err)
+	return why != nil && why.Reason == access.ReasonLost
 }
 
 // attempt describes a refused push.

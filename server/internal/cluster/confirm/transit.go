@@ -57,6 +57,27 @@ func (t *Transit) Restarted(node string, abrupt bool) {
 // Stopped records that another node has shut down or stopped answering.
 func (t *Transit) Stopped(node string, abrupt bool) { t.record(disconnect{node, "stopped", abrupt}) }
 
+// DataRestored records that this node serves again after a loss of data. It has refused its clients until now, so each
+// connection counts as a new one.
+func (t *Transit) DataRestored() { t.record(t.restore()) }
+
+func (t *Transit) restore() disconnect { return disconnect{t.node.Name, "restored its data", true} }
+
+// connections yields those of the node, none of which is older than [Transit.DataRestored].
+func (t *Transit) connections(yield func(Connection) bool) {
+	t.mu.Lock()
+	servesSince := t.disconnects[t.restore()]
+	t.mu.Unlock()
+	for c := range t.node.Connections {
+		if c.Since.Before(servesSince) {
+			c.Since = servesSince
+		}
+		if !yield(c) {
+			return
+		}
+	}
+}
+
 func (t *Transit) record(d disconnect) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -87,7 +108,7 @@ type Reconnecting struct {
 // Status returns the status of this node for a wait. Call it before reading the subscribers or listeners.
 // keys are the configurations of a wait for listeners.
 func (t *Transit) Status(of Audience, keys ...naming.ServiceKey) Status {
-	s, self := Status{Run: t.run, Newcomers: newcomers(t.node.Connections, of, keys...)}, t.node.Name
+	s, self := Status{Run: t.run, Newcomers: newcomers(t.connections, of, keys...)}, t.node.Name
 	// An event is reported for as long as one of its clients can be a newcomer.
 	expired := func(by time.Time) bool { return time.Since(by) > lateness+agent.FullSyncInterval }
 	report := func(r Reconnecting, by time.Time) {
