@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -309,7 +310,8 @@ func TestPersistent_FullDisk_AnOutdatedNodeStopsServing(t *testing.T) {
 	t.Parallel()
 	c := StartCluster(t, 3, func(n *Node) { n.dataDir = filepath.Join(smallDisk(t, 128), "data") })
 	leader, full, other := c.await(t), c.followers(t)[0], c.followers(t)[1]
-	s, client := newService(t), Connect(t, full.GRPCAddr())
+	// A drain would leave this client its 45 s to register again.
+	s, client := newService(t), Connect(t, full.GRPCAddr(), WithSetup(Fields{"clientVersion": "Nacos-Python-Client:v3.2.0"}))
 	filler := fill(t, filepath.Dir(full.DataDir()))
 	awaitStatus := func(want int, step func()) {
 		eventually(t, secs(30), func() error {
@@ -327,14 +329,16 @@ func TestPersistent_FullDisk_AnOutdatedNodeStopsServing(t *testing.T) {
 		_, _ = leader.TryRaw(http.MethodPost, "/nacos/v1/cs/configs", "", form.encode()) // the status shows the effect
 	})
 	require.False(t, full.Ready())
-	client.AwaitEnd(t, secs(30))
+	client.AwaitEnd(t, secs(10))
 	for range 10 { // the full node owns some of these
 		register(t, other, newService(t).at("127.0.0.1", 80))
 	}
 
 	leader.Kill(t)
 	other.Kill(t)
-	awaitStatus(http.StatusOK, func() {}) // no node has newer data
+	problemtest.Await(t, full.status(t), api.ProblemNoQuorum)
+	require.Never(t, full.Ready, 7*time.Second, time.Second/4, "the lists of its clients would go back in time")
+	full.RequireTool(t, "snapshot", "save", filepath.Join(t.TempDir(), "survivor"), "--stale")
 	require.NoError(t, errors.Join(leader.Launch(), other.Launch(), os.Remove(filler)))
 	c.await(t)
 	c.settle(t)

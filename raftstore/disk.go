@@ -42,14 +42,14 @@ func (s *Store) watchDisk() {
 }
 
 // checkOutdated makes the store unready while the cluster has committed writes that its disk does not take. Such a
-// write may have revoked an access. Without a leader the store serves what it has, as it does after a start.
+// write may have revoked an access. The store stays unready without a leader, because clients have cached newer data.
 func (s *Store) checkOutdated() {
 	if s.logs.writeError() == nil && !s.outdated.Load() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, slowWork)
 	defer cancel()
-	if l, _ := s.currentLeader(); l.self || s.leaderlessFor() >= s.cfg.staleAfter() {
+	if l, _ := s.currentLeader(); l.self {
 		s.outdated.Store(false)
 	} else if index, err := s.leaderIndex(ctx); err == nil {
 		s.outdated.Store(s.WaitApplied(ctx, index) != nil)

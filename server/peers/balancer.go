@@ -21,7 +21,7 @@ type Balancer struct {
 	state   *presence.DrainState
 	rate    int // clients moved in a second; 0: only those of a drained node
 
-	// Ready returns an error while the node cannot serve; its clients are then moved as in a drain. Set it before Start.
+	// Ready returns an error while the node cannot serve; its clients are then moved at once. Set it before Start.
 	Ready func() error
 
 	stopCh chan struct{}
@@ -126,8 +126,12 @@ func (b *Balancer) run() {
 			return
 		case <-timer.C:
 		}
-		if unready := b.Ready != nil && b.Ready() != nil; unready || b.state.Draining() {
-			b.drain(drain, max(b.rate, minDrainRate)/int(time.Second/drainInterval))
+		move, draining := drain, b.state.Draining()
+		if b.Ready != nil && b.Ready() != nil { // no client can recover here
+			move, draining = b.clients.Move, true
+		}
+		if draining {
+			b.drain(move, max(b.rate, minDrainRate)/int(time.Second/drainInterval))
 			timer.Reset(drainInterval)
 			continue
 		}
