@@ -28,6 +28,14 @@ func (c *Core) restartGrace(l *log) {
 	}
 }
 
+// noteGrowth keeps the log of a silent origin for at least one more grace period. The origin has written since this
+// node lost it, so it may have failed only now, and its clients may still be moving.
+func (c *Core) noteGrowth(l *log) {
+	if l.why == Silent {
+		l.deadline = later(l.deadline, c.now.Add(cmp.Or(c.cfg.StoppedGrace, c.cfg.Grace)))
+	}
+}
+
 // postpone limits the time until which a lost client is awaited.
 func postpone(lost, until time.Time) time.Time {
 	if latest := lost.Add(longestPostponement); until.After(latest) {

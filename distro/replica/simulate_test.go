@@ -225,6 +225,7 @@ func failed() []uint64 {
 		244,  // a log that its origin did not deliver was not fetched elsewhere
 		1299, // a node that this one had given up was reported as alive
 		5006, // the same
+		5295, // a silent node had returned and failed again while this one was paused
 	}
 }
 

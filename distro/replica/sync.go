@@ -323,6 +323,7 @@ func (c *Core) apply(l *log, p *part) *log {
 		}
 	}
 	l.length, l.goal, l.behindAt = p.to, p.length, time.Time{}
+	c.noteGrowth(l)
 	l.reviewing = l.reviewing || !l.alive // its HTTP clients may be this node's now
 	return l
 }
