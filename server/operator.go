@@ -48,7 +48,7 @@ func (n *Node) newOperator(u *useCases, clients *grpcapi.Server, levels *logLeve
 	var forPeers peers.Handlers
 	if u.service != nil {
 		balancer := peers.NewBalancer(clients, u.cluster, &n.drain, n.cfg.MoveRate)
-		balancer.Ready = n.persistent.Ready
+		balancer.Store = n.persistent
 		nodes.Balancer = balancer
 		forPeers = peers.Handlers{
 			Persistent: n.persistent, Registry: n.registry, Presence: n.presence, Ephemeral: u.ephemeral, Nodes: nodes,

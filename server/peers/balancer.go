@@ -21,8 +21,8 @@ type Balancer struct {
 	state   *presence.DrainState
 	rate    int // clients moved in a second; 0: only those of a drained node
 
-	// Ready returns an error while the node cannot serve; its clients are then moved at once. Set it before Start.
-	Ready func() error
+	// Store is the node's data; optional. While it is not ready, all clients are moved at once. Set it before Start.
+	Store interface{ Ready() error }
 
 	stopCh chan struct{}
 	once   sync.Once
@@ -127,7 +127,7 @@ func (b *Balancer) run() {
 		case <-timer.C:
 		}
 		move, draining := drain, b.state.Draining()
-		if b.Ready != nil && b.Ready() != nil { // no client can recover here
+		if b.Store != nil && b.Store.Ready() != nil { // no client can recover here
 			move, draining = b.clients.Move, true
 		}
 		if draining {
