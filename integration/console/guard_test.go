@@ -103,7 +103,7 @@ func TestGuard_SeveralInstancesInProductionNeedItsName(t *testing.T) {
 	b.sees("2 of 3 in traffic")
 	require.True(t, eval[bool](b, "!!document.activeElement.closest('tr')"))
 
-	b.sees("Safe to stop") // this result moves the table down
+	b.sees("Safe to stop")
 	b.click("Select all rows")
 	b.click("css=.selection [data-writes]")
 	guarded("Drain anyway")

@@ -209,9 +209,14 @@ func (b *tab) click(name string) {
 	b.until("the page offers "+name, func() bool { // at a place that is steady
 		before := at
 		at = eval[[]float64](b, "probe.point(%s)", name)
-		return len(at) > 0 && slices.Equal(at, before)
+		if len(at) == 0 || !slices.Equal(at, before) {
+			return false
+		}
+		eval[bool](b, "probe.aim(%s)", name)
+		b.do(chromedp.MouseClickXY(at[0], at[1]), chromedp.MouseEvent(input.DispatchMouseEventTypeMouseMoved, 0, 0))
+		missed, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool]("probe.missed()"))
+		return err != nil || !missed // the evaluation fails if the click has loaded another page
 	})
-	b.do(chromedp.MouseClickXY(at[0], at[1]), chromedp.MouseEvent(input.DispatchMouseEventTypeMouseMoved, 0, 0))
 }
 
 // fill replaces the text of a field.

@@ -23,6 +23,23 @@ window.probe = {
     return at && e.contains(document.elementFromPoint(...at)) ? at : []
   },
 
+  // aim cancels the next click unless it hits a control, which live data can move at any time. missed ends that.
+  aim(name) {
+    let missed = false
+    const guard = (event) => {
+      missed = !this.find(name)?.contains(event.target)
+      if (!missed) return
+      event.preventDefault()
+      event.stopImmediatePropagation()
+    }
+    addEventListener('click', guard, { capture: true, once: true })
+    this.missed = () => {
+      removeEventListener('click', guard, { capture: true })
+      return missed
+    }
+    return true
+  },
+
   choose(name, text) {
     const select = this.find(name)
     const option = [...(select?.options ?? [])].find((o) => o.text === text)
