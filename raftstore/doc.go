@@ -195,6 +195,7 @@
 //
 //   - During a stall the leader sends no messages. The library's heartbeats run in their own
 //     goroutines, so otherwise the node would keep leadership and accept nothing.
+//   - A follower whose disk has not taken committed writes is unready until it has them, or restarts.
 //   - A leader with a full disk transfers leadership to a voter with free space.
 //   - The only voter starts with the timeouts of a follower and gets shorter ones at once.
 //     When a timeout becomes shorter, the library checks whether there is a leader. So a

@@ -101,6 +101,7 @@
 // and then ignores the replicas that others still have. It tells them that it did, which counts
 // for those that have never seen the origin run. A tombstone that still hides an orphan moves into
 // the node's own log.
+// New entries of a silent origin, relayed by a peer, keep its replica for at least one more short grace period.
 //
 // Until then, probes can mark an instance as unhealthy: only one for which nobody vouches, and only at a node that has
 // reached it before and is in contact with a leader. See reach.go.
