@@ -133,12 +133,13 @@ func (s *service) mayBeFailing() bool {
 type Recipients map[naming.ServiceKey]map[naming.InstanceKey]Evidence
 
 // Received records the recipients of a recent version, and the number of its readers. It keeps the better evidence.
-func (t *Tracker) Received(v Version, readers int, recipients Recipients) {
+// While the tracker is full, it records nothing.
+func (t *Tracker) Received(v Version, readers int, recipients Recipients) (full bool) {
 	t.lockCurrent()
 	defer t.mu.Unlock()
 	p := t.publications[v]
-	if p == nil || t.recipients >= maxRecipients {
-		return
+	if full = t.recipients >= maxRecipients; p == nil || full {
+		return full
 	}
 	p.Readers = max(p.Readers, readers)
 	if p.Sent == nil {
@@ -164,6 +165,7 @@ func (t *Tracker) Received(v Version, readers int, recipients Recipients) {
 			t.touchLocked(k).setReceived(p, certain)
 		}
 	}
+	return false
 }
 
 func (s *service) setReceived(p *publication, received bool) {

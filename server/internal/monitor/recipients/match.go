@@ -2,6 +2,7 @@ package recipients
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -36,6 +37,7 @@ func hostsOf(clients []*client) map[string]*host {
 		}
 		h := hosts[c.Address]
 		if len(c.Instances) > 0 {
+			c.index()
 			h.publishers = append(h.publishers, c)
 		}
 		for _, v := range c.Got {
@@ -43,6 +45,15 @@ func hostsOf(clients []*client) map[string]*host {
 		}
 	}
 	return hosts
+}
+
+// index sorts the instances of a publisher by their keys, drops repetitions, and collects their services.
+func (c *client) index() {
+	slices.SortFunc(c.Instances, func(a, b instance) int { return cmp.Or(a.Key.Compare(b.Key), a.Service.Compare(b.Service)) })
+	c.Instances, c.services = slices.Compact(c.Instances), make(map[naming.ServiceKey]bool)
+	for _, i := range c.Instances {
+		c.services[i.Service] = true
+	}
 }
 
 // countReaders returns the number of clients that have read a version, and have not ended. Each attempt of an
@@ -143,7 +154,7 @@ func matchEnd(r *client, candidates []*client, taken map[*client]bool, got map[*
 func outnumber(readers []*client, r *client, publishers []*client) bool {
 	needed := make(map[naming.InstanceKey]bool)
 	for _, p := range publishers {
-		needed[slices.MinFunc(p.Instances, func(a, b instance) int { return a.Key.Compare(b.Key) }).Key] = true
+		needed[p.Instances[0].Key] = true
 	}
 	count := 0
 	for _, o := range readers {
@@ -164,15 +175,8 @@ func namesDiffer(a, b *client) bool {
 }
 
 func sameServices(publishers []*client) bool {
-	services := func(c *client) (keys []naming.ServiceKey) {
-		for _, i := range c.Instances {
-			keys = append(keys, i.Service)
-		}
-		slices.SortFunc(keys, naming.ServiceKey.Compare)
-		return slices.Compact(keys)
-	}
 	for n := 1; n < len(publishers); n++ {
-		if !slices.Equal(services(publishers[n-1]), services(publishers[n])) {
+		if !maps.Equal(publishers[n-1].services, publishers[n].services) {
 			return false
 		}
 	}

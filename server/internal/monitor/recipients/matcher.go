@@ -163,7 +163,7 @@ func (m *Matcher) presentAddresses(ctx context.Context, limit int, services ...n
 // reach has the clients that were sent a version.
 type reach struct {
 	readers    int
-	recipients history.Recipients
+	publishers map[*client]history.Evidence
 }
 
 // match returns the recent versions that were read at some addresses.
@@ -176,8 +176,9 @@ func (m *Matcher) match(ctx context.Context, addresses []string) map[history.Ver
 		for _, h := range hosts {
 			for v := range h.readers {
 				if published, ok := recent[v]; ok {
-					found[v] = cmp.Or(found[v], &reach{recipients: history.Recipients{}})
-					found[v].add(h.countReaders(v), h.match(v, asked.Sub(published), complete))
+					found[v] = cmp.Or(found[v], &reach{publishers: make(map[*client]history.Evidence)})
+					found[v].readers += h.countReaders(v)
+					maps.Copy(found[v].publishers, h.match(v, asked.Sub(published), complete))
 				}
 			}
 		}
@@ -185,21 +186,26 @@ func (m *Matcher) match(ctx context.Context, addresses []string) map[history.Ver
 	return found
 }
 
-func (r *reach) add(readers int, got map[*client]history.Evidence) {
-	r.readers += readers
-	for p, how := range got {
+func (r *reach) instances() history.Recipients {
+	all := history.Recipients{}
+	for p, how := range r.publishers {
 		for _, i := range p.Instances {
-			if r.recipients[i.Service] == nil {
-				r.recipients[i.Service] = make(map[naming.InstanceKey]history.Evidence)
+			if all[i.Service] == nil {
+				all[i.Service] = make(map[naming.InstanceKey]history.Evidence)
 			}
-			r.recipients[i.Service][i.Key] = max(r.recipients[i.Service][i.Key], how)
+			all[i.Service][i.Key] = max(all[i.Service][i.Key], how)
 		}
 	}
+	return all
 }
 
+// record lists the instances of one version at a time, while the history has room for them. One connection with
+// thousands of instances can have read thousands of versions.
 func (m *Matcher) record(found map[history.Version]*reach) {
 	for v, r := range found {
-		m.history.Received(v, r.readers, r.recipients)
+		if full := m.history.Received(v, r.readers, r.instances()); full {
+			return
+		}
 	}
 }
 
@@ -238,7 +244,7 @@ func (m *Matcher) Listened(ctx context.Context, svc naming.ServiceKey) (out []ap
 	for _, h := range hosts {
 		for v := range h.readers {
 			for p, how := range h.match(v, 0, complete) {
-				if how > history.Unsure && slices.ContainsFunc(p.Instances, func(i instance) bool { return i.Service == svc }) {
+				if how > history.Unsure && p.services[svc] {
 					found[v.Config] = max(found[v.Config], how)
 				}
 			}

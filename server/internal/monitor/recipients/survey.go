@@ -51,6 +51,8 @@ type client struct {
 	Opened, Closed time.Duration     `json:",omitempty"` // how long ago; 0: unknown, or it is open
 	Got            []history.Version `json:",omitempty"`
 	Instances      []instance        `json:",omitempty"`
+
+	services map[naming.ServiceKey]bool // see index
 }
 
 type instance struct {
