@@ -80,6 +80,7 @@ type conn struct {
 	dismissal  *dismissal                   // the latest one; nil: none
 	early      *earlyReads                  // nil: none
 	evicted    bool                         // the server closes the connection of a client that is probably alive
+	unservedAt time.Time                    // when a request was last refused because the node was not ready
 	closed     bool
 	reason     string // why the server closes the connection; empty: it does not
 	silence    *time.Timer

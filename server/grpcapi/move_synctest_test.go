@@ -1,6 +1,7 @@
 package grpcapi
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -86,6 +87,30 @@ func TestMove_CloseLongAfterTheRequestIsNoMove(t *testing.T) {
 		pass(time.Second)
 		require.Empty(t, n.hosts(service("a")))
 	}, moveTime)
+}
+
+func TestMove_ClientThatLeavesAnUnreadyNodeKeepsItsInstances(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		leaving, staying := n.joinWith(t, javaSDK, "naming"), n.joinWith(t, javaSDK, "naming")
+		leaving.call(t, "InstanceRequest", named("a")+registerA)
+		staying.call(t, "InstanceRequest", named("b")+registerA)
+		n.persistent.Fail(errors.New("behind"))
+		for _, c := range []*client{leaving, staying} {
+			require.NotEqual(t, healthy, c.call(t, "HealthCheckRequest", "{}"))
+		}
+		n.persistent.Fail(nil)
+		require.NoError(t, leaving.Close())
+		pass(0)
+		pass(moveGrace - ms)
+		require.NotEmpty(t, n.hosts(service("a")))
+
+		pass(10 * time.Second)
+		require.Empty(t, n.hosts(service("a")))
+		require.NoError(t, staying.Close())
+		pass(0)
+		pass(time.Second)
+		require.Empty(t, n.hosts(service("b")), "a later close is no move")
+	}, moveTime, neverIdle)
 }
 
 func TestMove_SomeOfMany(t *testing.T) {

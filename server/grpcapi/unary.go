@@ -131,6 +131,7 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 		c.called.Store(true)
 	}
 	if s.gate.Ready() != nil { // also for requests that do not get as far as the gate
+		c.noteUnserved()
 		return wire.Starting(wire.TypeError, nil), nil // the answer reports it
 	}
 	typ, ok := s.requests[p.Type]
