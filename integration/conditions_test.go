@@ -66,7 +66,9 @@ func (s *faultSite) faults(t *testing.T, random *rand.Rand) [][]plantedFault {
 	}
 	refuse := func() func() {
 		conn, svc := Connect(t, s.Nodes[random.IntN(3)].GRPCAddr()), Service{Name: "orders"}
-		require.False(t, conn.Register(t, svc, Instance("127.0.0.1", 80, Fields{"clusterName": "a b"})).Success)
+		for range 3 { // fewer attempts are only a notice
+			require.False(t, conn.Register(t, svc, Instance("127.0.0.1", 80, Fields{"clusterName": "a b"})).Success)
+		}
 		return func() { conn.Close() }
 	}
 	change := func() func() {

@@ -150,8 +150,8 @@ func TestRuntimes_Incident(t *testing.T) {
 	orders[3].notified(t, "good")
 
 	publish("billing.yaml", "bad", "gray", "set", "--address", "127.0.0.21,127.0.0.22")
-	// No process of billing has ever deregistered, so its loss is a notice.
-	changes, undo = awaitSuggestion(t, n, `notice +instances-lost .*billing`, time.Now().Add(90*time.Second))
+	// No process of billing has ever deregistered, so only the publication makes its loss a warning.
+	changes, undo = awaitSuggestion(t, n, `warning +instances-lost .*billing`, time.Now().Add(90*time.Second))
 	ties.changed(t, n, "billing", 3, 2, 0)
 	ties.listened(t, n, "billing")
 	t.Logf("ties: %d wrong, %d found, %d missing", ties.wrong, ties.found, ties.missing)
