@@ -101,6 +101,7 @@ func (d *drift) run(t *testing.T) {
 	for _, n := range d.random.Perm(len(faults)) {
 		step := faults[n] + " " + sides[n%2].name
 		link := links[d.random.IntN(2)]
+		d.differences(t) // notes that the instances were still listed after the last wait
 		repair := link.harm(t, faults[n], n%2)
 		for _, s := range sides {
 			s.replace(t, 0)

@@ -95,7 +95,8 @@ func sdkLife(t *testing.T, make sdkMaker) {
 	metadata := map[string]string{"plus": "1+,2", "list": "a,b", "amp": "x&y=z", "text": "é 日本"}
 	first := sdkInstance{service: s.Name, ip: "10.0.0.1", port: 8080, weight: 3, metadata: metadata}
 	require.NoError(t, provider.register(first))
-	require.NoError(t, other.register(sdkInstance{service: s.Name, ip: "10.0.0.2", port: 8080, weight: 1}))
+	second := sdkInstance{service: s.Name, ip: "10.0.0.2", port: 8080, weight: 1}
+	require.NoError(t, other.register(second))
 
 	hosts, err := consumer.all(s.Name, "")
 	require.NoError(t, err)
@@ -131,10 +132,11 @@ func sdkLife(t *testing.T, make sdkMaker) {
 		return ok && h.Weight == 0.5 && h.Metadata["v"] == "2" && len(h.Metadata) == 1
 	})
 
-	require.NoError(t, provider.deregister(first))
-	requireHosts(t, n, s, "10.0.0.2:8080")
-	sees(t, consumer, s, has("10.0.0.2:8080"))
-	require.NoError(t, provider.deregister(first), "twice is no error")
+	// The SDK 1.x never stops the heartbeats of an instance that has registered twice, and they would bring it back.
+	require.NoError(t, other.deregister(second))
+	requireHosts(t, n, s, "10.0.0.1:8080")
+	sees(t, consumer, s, has("10.0.0.1:8080"))
+	require.NoError(t, other.deregister(second), "twice is no error")
 }
 
 // sees waits until the SDK's own list satisfies the condition.
