@@ -252,13 +252,20 @@ release-check: ## all checks of a release on a clone of the last commit; it cont
 	@scripts/release-check.sh '$(value ONLY)'
 
 # scripts/release-check.sh runs these parts one by one.
-LONG_PARTS := test-long-cluster test-long-console test-long-manual test-long-race test-long-alarms
+LONG_PARTS := test-long-cluster test-long-checks test-long-console test-long-manual test-long-race test-long-alarms
 
 .PHONY: test-long $(LONG_PARTS)
-test-long: simulate test-deploy $(LONG_PARTS) ## before a release: all of integration at full size, clients and chaos included, and simulations
+test-long: simulate test-deploy test-clients test-chaos $(LONG_PARTS) ## before a release: all of integration at full size, clients and chaos included, and simulations
 
+FULL_SIZE = cd integration && ROLLCALL_LONG=1 ROLLCALL_TEST_PROCESSES=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall \
+  $(GO) test -count=1 -timeout 0 $(GOTESTFLAGS)
+
+# It leaves out the tests of the other parts.
 test-long-cluster: build
-	cd integration && ROLLCALL_LONG=1 ROLLCALL_TEST_PROCESSES=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -timeout 0 -run . $(GOTESTFLAGS) ./...
+	$(FULL_SIZE) -run . -skip '^Test(Checks_|Runtimes|Chaos$$|Helm_|Kubernetes_)' ./...
+
+test-long-checks: build
+	$(FULL_SIZE) -run '^TestChecks_' .
 
 test-long-console:
 	ROLLCALL_LONG=1 $(MAKE) console-check test-console

@@ -208,9 +208,9 @@ func mustBecome(t *testing.T, promise string, wrong func() string) {
 // TestChaos makes faults for ROLLCALL_TEST_CHAOS. ROLLCALL_TEST_SEED repeats the choices
 // of a run, but not their exact timing.
 func TestChaos(t *testing.T) {
+	aloneAtFullSize(t)
 	length, n, afterwards := "10m", fleetSize(), 40*time.Second // longer than the grace period
 	if !fullSize() {
-		t.Parallel()
 		length, n, afterwards = "20s", 30, 3*time.Second
 	}
 	d, err := time.ParseDuration(cmp.Or(os.Getenv("ROLLCALL_TEST_CHAOS"), length))

@@ -24,6 +24,14 @@ func long(t *testing.T) {
 	}
 }
 
+// aloneAtFullSize makes a test parallel, except at full size, where its load or its bounds need the whole machine.
+func aloneAtFullSize(t *testing.T) {
+	t.Helper()
+	if !fullSize() {
+		t.Parallel()
+	}
+}
+
 // Check requires that all running nodes agree: they list the same instances for every
 // service and hold the same ephemeral data. They and the fleet's subscribers list exactly the
 // fleet's instances, and the nodes the acknowledged writes. The fleet may be nil.

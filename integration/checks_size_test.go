@@ -115,7 +115,7 @@ func unhealthyLines(nodes ...*Node) int {
 
 // Instances that need nearly a second for an answer are healthy.
 func TestChecks_SlowAnswers(t *testing.T) {
-	t.Parallel()
+	aloneAtFullSize(t)
 	n, s, count, during := StartNode(t, WithArgs("--bind", "127.0.0.1")), newService(t), 60, secs(10)
 	if fullSize() {
 		count, during = 5000, 10*time.Minute
@@ -281,7 +281,7 @@ func TestChecks_FlappingKeepsRegistrations(t *testing.T) {
 // A registration must not make the node scan the ports of a host, and a start must not open connections
 // to all known targets at once.
 func TestChecks_Connections(t *testing.T) {
-	t.Parallel()
+	aloneAtFullSize(t)
 	n, closed, open := StartNode(t, WithArgs("--bind", "127.0.0.1")), newService(t), newService(t)
 	for port := range 200 {
 		register(t, n, persistent(closed.at("127.0.0.1", 1+port)))

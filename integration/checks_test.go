@@ -127,7 +127,7 @@ func TestChecks_Database(t *testing.T) {
 // Nodes die, stand still and start again. No client sees a change of health, but for an instance that
 // dies together with the node that checks it.
 func TestChecks_NodesFail(t *testing.T) {
-	t.Parallel()
+	aloneAtFullSize(t)
 	c, s := StartCluster(t, 3), newService(t)
 	hosts, during := 60, secs(8)
 	if fullSize() {

@@ -107,7 +107,7 @@ type claimFault struct {
 }
 
 func TestClaims(t *testing.T) {
-	t.Parallel()
+	aloneAtFullSize(t)
 	seed := testSeed(t)
 	faults := []claimFault{
 		{"partition", (*claimChecker).partition, 0},

@@ -12,8 +12,7 @@ import (
 
 // The first recipe of docs/use/go-sdk.md pins a commit of a Git repository. Git reads this checkout in its place.
 func TestClientModule_PinnedByTheLinesOfTheManual(t *testing.T) {
-	long(t)
-	t.Parallel()
+	long(t) // not parallel: the compiler would starve the nodes of other tests
 	root, err := moduleDir()
 	require.NoError(t, err)
 	lines := regexp.MustCompile("(?s)```sh\n(export GOPRIVATE.*?)```").FindStringSubmatch(repositoryFile(t, "docs/use/go-sdk.md"))

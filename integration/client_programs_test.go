@@ -44,8 +44,7 @@ func runUntilListed(t *testing.T, n *Node, program string) {
 
 // The lines of docs/use/go-sdk.md give the SDK to a module outside the checkout. They clone the last commit.
 func TestClientModule_FromTheLinesOfTheManual(t *testing.T) {
-	long(t)
-	t.Parallel()
+	long(t) // not parallel: the compiler would starve the nodes of other tests
 	root, err := moduleDir()
 	require.NoError(t, err)
 	page, err := os.ReadFile(filepath.Join(root, "docs", "use", "go-sdk.md"))
@@ -71,8 +70,7 @@ func TestNode(t *testing.T) { clienttest.Start(t) }`
 
 // The programs of the folder minimal work. The test logs their sizes.
 func TestClientComparison_Programs(t *testing.T) {
-	long(t)
-	t.Parallel()
+	long(t) // not parallel: the compiler would starve the nodes of other tests
 	for _, sdk := range []string{"rollcall", "nacos"} {
 		t.Run(sdk, func(t *testing.T) {
 			n := StartNode(t)

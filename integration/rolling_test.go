@@ -26,7 +26,7 @@ func fleetSize() int {
 // All nodes are restarted one after the other, as asked, under many clients. Nobody sees
 // an instance go, and no call fails at every node.
 func TestRolling_Restart(t *testing.T) {
-	t.Parallel()
+	aloneAtFullSize(t)
 	n := fleetSize()
 	c := StartCluster(t, 3, WithArgs("--shutdown-timeout", "25s"))
 	w := c.startWriters(t)

@@ -27,7 +27,7 @@ func newSecret(t *testing.T) string {
 
 // A cluster gets its first secret and then another one, without an interruption for anybody.
 func TestSecret_IsReplacedUnderLoad(t *testing.T) {
-	t.Parallel()
+	aloneAtFullSize(t)
 	n := 60
 	if fullSize() {
 		n = fleetSize()

@@ -16,7 +16,7 @@ checkout=$results/checkout
 
 # The variables of the caller must not shorten a check. Only the tests against Nacos get its address.
 nacos=${ROLLCALL_TEST_NACOS:-}
-unset MAKEFLAGS MFLAGS MAKELEVEL GOFLAGS GOTESTFLAGS RUN SDKS SEED SEEDS FIRST WEEKS VERSION PLATFORMS
+unset MAKEFLAGS MFLAGS MAKELEVEL GOFLAGS GOTESTFLAGS RUN SDKS SEED SEEDS FIRST WEEKS CHAOS VERSION PLATFORMS
 for name in "${!ROLLCALL_@}"; do
   [[ $name =~ ^ROLLCALL_TEST_(NACOS_.*|SLAPD|KEYCLOAK)$ ]] || unset "$name"
 done
@@ -24,7 +24,7 @@ done
 # Calls a function with the name and the command of each check.
 each_check() {
   "$1" ci .ci/run
-  for target in test-dist test-deploy test-fleet test-long-{cluster,console,manual,race,alarms} simulate; do
+  for target in test-dist test-deploy test-fleet test-clients test-chaos test-long-{cluster,checks,console,manual,race,alarms} simulate; do
     "$1" "$target" make "$target" GOTESTFLAGS=-v
   done
   "$1" fuzz make fuzz FUZZTIME=30s
