@@ -300,7 +300,7 @@ func (c *Core) died(o Origin, why Death) {
 		l.deadline = c.now.Add(cmp.Or(c.cfg.SilentGrace, silentGraces*c.cfg.Grace))
 	}
 	if why > max(l.why, Silent) {
-		l.why = why
+		l.why, l.provenAt = why, c.now
 		if end := c.now.Add(cmp.Or(c.cfg.StoppedGrace, c.cfg.Grace)); end.Before(l.deadline) {
 			l.deadline = end
 		}

@@ -184,6 +184,23 @@ func TestHTTP_SilenceIsNotBelievedWhileANodeIsMissing(t *testing.T) {
 	g.equal()
 }
 
+func TestHTTP_AStoppedNodeDelaysExpiryByOneGraceFromTheProof(t *testing.T) {
+	for _, silence := range []time.Duration{0, time.Minute} {
+		g := groupOf(t, func(c *Config) { c.StoppedGrace = 45 * time.Second }, "n1", "n2", "n3")
+		i := host(1)
+		g.http("n1", i)
+		g.pass(time.Second)
+		g.die("n3", Silent)
+		g.expire("n1", i)
+		g.pass(silence)
+		g.observe("n1", "n3", false, Refused)
+		g.observe("n2", "n3", false, Refused)
+		g.always(29*time.Second, 1, "n1", "n2")
+		g.pass(3 * time.Second)
+		require.Zero(t, g.shows("n1")+g.shows("n2"))
+	}
+}
+
 // The client sends its heartbeats to a node that was dropped and has come back. Not all nodes
 // know that yet.
 func TestHTTP_ANodeThatComesBackMayHaveTheClient(t *testing.T) {

@@ -41,6 +41,7 @@ type log struct {
 	lostAt   time.Time
 	deadline time.Time // end of the grace period
 	why      Death
+	provenAt time.Time // when why last rose above Silent
 	dropping bool
 	restored bool // it comes from the journal of an earlier run, and its origin has not been heard since
 	outdated bool // a new replica is transferred from the start

@@ -146,8 +146,16 @@ func (c *Core) requestSync(since, lost time.Time, http bool) bool {
 			done = false
 		}
 	}
-	// An HTTP client may send its heartbeats to a partitioned node.
-	return done && !(http && slices.ContainsFunc(c.ordered, func(l *log) bool { return !l.alive && l.Node != c.own.Node }))
+	return done && !(http && slices.ContainsFunc(c.ordered, c.mayHideHeartbeats))
+}
+
+// mayHideHeartbeats reports whether HTTP clients may have sent their recent heartbeats to a lost origin, because it is
+// partitioned or has only just stopped. They do not need StoppedGrace, which suits the slowest gRPC client.
+func (c *Core) mayHideHeartbeats(l *log) bool {
+	if l.alive || l.Node == c.own.Node {
+		return false
+	}
+	return l.why <= Silent || l.restored || c.now.Sub(l.provenAt) < c.cfg.Grace
 }
 
 // cancelHTTPWaits cancels the pending expiry of this node's HTTP clients, because their heartbeats
