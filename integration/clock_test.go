@@ -39,7 +39,7 @@ func clockAhead(t *testing.T, by time.Duration) Option {
 // A node dies, and a provider moves to another address. The clock of the node, or those of the
 // others, is ahead. Clients of the official SDKs drop a list that is not newer than theirs.
 func TestFault_ClientsFollowWhileClocksDiffer(t *testing.T) {
-	t.Parallel()
+	aloneAtFullSize(t)
 	ahead := clockAhead(t, 10*time.Minute)
 	for name, wrong := range map[string][]int{"dead node ahead": {0}, "other nodes ahead": {1, 2}} {
 		t.Run(name, func(t *testing.T) {

@@ -16,57 +16,50 @@ import (
 // portsOf returns all ports of the node with this main port.
 func portsOf(main int) []int { return []int{main, main + 1000, main + 1001, main - 1000, main - 1001} }
 
-// given are the ports that freePort has given away. They may still be free, as the
+// The main ports lie in bands, which leave room for the derived ports between them. So two nodes with different main
+// ports share no port. All are below the range that Linux uses for outgoing connections.
+const (
+	firstPort    = 12000
+	bands        = 7
+	bandDistance = 3000
+	nodesPerBand = 499 // each has an even port, and the next one as its lock
+)
+
+// given has the main ports that freePort has given away. They may still be free, as the
 // nodes that they are for may not run yet.
 type given struct {
-	mu    sync.Mutex
-	ports map[int]bool
-	locks []net.PacketConn // see reserveLocked
-}
-
-// reserveLocked keeps other test processes from choosing the ports of a node while that node is stopped.
-// It occupies an unused port beside each of the node's three groups of ports, until this process ends.
-func (g *given) reserveLocked(main int) bool {
-	for _, port := range []int{main + 2, main + 1002, main - 998} {
-		lock, err := new(net.ListenConfig).ListenPacket(context.Background(), "udp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
-		if err != nil {
-			return false
-		}
-		g.locks = append(g.locks, lock)
-	}
-	return true
+	mu        sync.Mutex
+	locks     []net.PacketConn // keep all test processes from choosing these ports again, until this one ends
+	simulated int
 }
 
 //nolint:gochecknoglobals // the ports of a machine are one
-var givenPorts = given{ports: make(map[int]bool)}
+var givenPorts given
 
-// freePort returns a main port whose derived ports are also free, and each port only once.
-// All are below the range that Linux uses for outgoing connections.
+// freePort returns a main port whose derived ports are also free. It returns each port only once, because the
+// clients of a test can outlive it.
 func freePort() (int, error) {
 	givenPorts.mu.Lock()
 	defer givenPorts.mu.Unlock()
 	if simulation.Active() { // all its ports are free
-		main := 12000 + 5*len(givenPorts.ports)
-		givenPorts.ports[main] = true
-		return main, nil
+		givenPorts.simulated++
+		return mainPort(givenPorts.simulated), nil
 	}
-	for range 200 {
-		main := 12000 + 5*rand.IntN(3500)
-		all := portsOf(main)
-		if slices.ContainsFunc(all, func(p int) bool { return givenPorts.ports[p] || !portFree(p) }) {
+	for _, n := range rand.Perm(bands * nodesPerBand) {
+		main := mainPort(n)
+		lock, err := new(net.ListenConfig).ListenPacket(context.Background(), "udp", net.JoinHostPort("127.0.0.1", strconv.Itoa(main+1)))
+		if err != nil {
 			continue
 		}
-		reserved := givenPorts.reserveLocked(main)
-		if !reserved {
-			continue
+		givenPorts.locks = append(givenPorts.locks, lock)
+		if !slices.ContainsFunc(portsOf(main), func(p int) bool { return !portFree(p) }) {
+			return main, nil
 		}
-		for _, p := range all {
-			givenPorts.ports[p] = true
-		}
-		return main, nil
 	}
 	return 0, errors.New("no free port found")
 }
+
+func mainPort(n int) int { return firstPort + n/nodesPerBand*bandDistance + n%nodesPerBand*2 }
 
 // portFree binds a port for a moment. No process may start meanwhile, because it would hold a copy of the socket until
 // its exec, and the caller could not bind the port.

@@ -28,3 +28,15 @@ func TestPortFree_LeavesThePortFreeWhileProcessesStart(t *testing.T) {
 		require.True(t, portFree(port))
 	}
 }
+
+func TestMainPort_NodesShareNoPort(t *testing.T) {
+	t.Parallel()
+	used := make(map[int]bool)
+	for n := range bands * nodesPerBand {
+		for _, port := range append(portsOf(mainPort(n)), mainPort(n)+1) {
+			require.False(t, used[port], port)
+			require.Less(t, port, 32768)
+			used[port] = true
+		}
+	}
+}

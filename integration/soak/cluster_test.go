@@ -52,9 +52,9 @@ type cluster struct {
 	decided   seen[string] // the last decision that the webhook has got
 }
 
-// The harness gives out only ports that end in 0, 1, 4, 5, 6 or 9.
-func profileAddr(n *integration.Node) string { return "127.0.0.1:" + strconv.Itoa(n.HTTPPort()+2) }
-func dnsAddr(n *integration.Node) string     { return "127.0.0.1:" + strconv.Itoa(n.HTTPPort()+3) }
+// The harness reserves the port after the main port, and uses it only for UDP at 127.0.0.1.
+func profileAddr(n *integration.Node) string { return "127.0.0.1:" + strconv.Itoa(n.HTTPPort()+1) }
+func dnsAddr(n *integration.Node) string     { return "127.0.0.2:" + strconv.Itoa(n.HTTPPort()+1) }
 
 // startCluster starts three nodes that require logins.
 func startCluster(t *testing.T) *cluster {
