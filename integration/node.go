@@ -212,8 +212,10 @@ func NodeAt(host string, port int) *Node {
 	return &Node{host: host, port: port, http: newHTTPClient()}
 }
 
+// newHTTPClient drops idle connections before a node does, which is after 10 s for one that was never used. A POST that
+// crosses the node's close is not repeated.
 func newHTTPClient() *http.Client {
-	return &http.Client{Transport: &http.Transport{DialContext: socket.Dial, MaxIdleConnsPerHost: 64}}
+	return &http.Client{Transport: &http.Transport{DialContext: socket.Dial, MaxIdleConnsPerHost: 64, IdleConnTimeout: 5 * time.Second}}
 }
 
 // Ready reports whether /readyz answers 200. After a crash lists are shown some seconds later.
