@@ -719,6 +719,17 @@ func TestServer_NotReady(t *testing.T) {
 	})
 }
 
+// The Go and Python SDKs take "starting" for a passed health check, and would stay without a stream.
+func TestServer_NotReady_FailsTheHealthCheckOfARedialedTransport(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		n.persistent.Fail(errors.New("behind"))
+		c := n.dial(t)
+		c.call(t, "HealthCheckRequest", "{}")
+		pass(streamWait + ms)
+		require.Equal(t, abandoned, c.call(t, "HealthCheckRequest", "{}"))
+	})
+}
+
 // What a connection can send is limited until one of its requests was allowed.
 func TestServer_StrangersCostLittle(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {

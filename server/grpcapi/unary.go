@@ -130,7 +130,8 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 	if p.Type != wire.TypeServerCheck && !c.called.Load() && c.streaming.Load() {
 		c.called.Store(true)
 	}
-	if s.gate.Ready() != nil { // also for requests that do not get as far as the gate
+	mustReconnect := p.Type == wire.TypeHealthCheck && c.abandoned() // Go and Python take "starting" for healthy
+	if !mustReconnect && s.gate.Ready() != nil {                     // also for requests that do not get as far as the gate
 		c.noteUnserved()
 		return wire.Starting(wire.TypeError, nil), nil // the answer reports it
 	}
