@@ -146,7 +146,10 @@ func (c *Core) requestSync(since, lost time.Time, http bool) bool {
 			done = false
 		}
 	}
-	return done && !(http && slices.ContainsFunc(c.ordered, c.mayHideHeartbeats))
+	if done && http {
+		return !slices.ContainsFunc(c.ordered, c.mayHideHeartbeats)
+	}
+	return done
 }
 
 // mayHideHeartbeats reports whether HTTP clients may have sent their recent heartbeats to a lost origin, because it is
