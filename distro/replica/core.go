@@ -181,6 +181,7 @@ func (c *Core) Tick(now time.Time) (more bool) {
 	}
 	c.want = time.Time{}
 	c.load()
+	c.noteVacated()
 	c.remove()
 	c.examine()
 	c.dropReplicas()
@@ -312,7 +313,7 @@ func (c *Core) returned(o Origin) {
 	delete(c.dropped, o)
 	c.cancelHTTPWaits()
 	if l := c.log(o); l != nil && !l.alive {
-		l.alive, l.why, l.deadline = true, Alive, time.Time{}
+		l.alive, l.why, l.deadline, l.vacated = true, Alive, time.Time{}, false
 		l.reviewing, l.reviewed = true, 0
 		if l.dropping { // a part of it is missing
 			c.renew(l)

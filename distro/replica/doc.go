@@ -120,7 +120,7 @@
 //     "unhealthy", and the copy that the next owner makes of a dead origin's entry. With a new
 //     time, instances that were deregistered on the other side of a partition would come back.
 //   - An expired heartbeat does not end other nodes' copies: one of them may have the client. An
-//     earlier run of the same node has none.
+//     earlier run of the same node has none, and neither has a node that stopped [Config.Grace] ago.
 //
 // # Decisions
 //

@@ -201,6 +201,46 @@ func TestHTTP_AStoppedNodeDelaysExpiryByOneGraceFromTheProof(t *testing.T) {
 	}
 }
 
+// The next owner's copy has the time of the orphan, and the names of the nodes must not decide between them.
+func TestHTTP_AnExpiredClientDoesNotReturnAsTheOrphanOfAStoppedNode(t *testing.T) {
+	for _, stopped := range []string{"n1", "n3"} {
+		g := groupOf(t, adoptAtN2, "n1", "n2", "n3")
+		i := host(1)
+		g.http(stopped, i)
+		g.pass(time.Second)
+		g.die(stopped, Refused)
+		g.always(29*time.Second, 1, g.names...)
+		g.expire("n2", i)
+		g.pass(3 * time.Second)
+		g.always(grace, 0, g.names...)
+		g.equal()
+	}
+}
+
+// Heartbeats do not change the time of an entry, so the tombstone from the partition is as new as the living client.
+func TestHTTP_AnExpiryBehindAPartitionDoesNotEndALaterOrphan(t *testing.T) {
+	g := groupOf(t, adoptAtN2, "n1", "n2")
+	i := host(1)
+	g.http("n1", i)
+	g.pass(time.Second)
+	g.drop = isolate("n1")
+	g.observe("n2", "n1", false, Silent)
+	g.pass(grace)
+	g.expire("n2", i)
+	g.pass(7 * grace)
+	require.Zero(t, g.shows("n2"))
+	g.drop = nil
+	g.join(g.names...)
+	g.pass(5 * time.Second)
+	g.die("n1", Refused)
+	g.always(2*grace, 1, "n2")
+}
+
+func adoptAtN2(c *Config) {
+	node := c.Node
+	c.StoppedGrace, c.Owns = 45*time.Second, func(string) bool { return node == "n2" }
+}
+
 // The client sends its heartbeats to a node that was dropped and has come back. Not all nodes
 // know that yet.
 func TestHTTP_ANodeThatComesBackMayHaveTheClient(t *testing.T) {

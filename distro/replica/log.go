@@ -42,6 +42,7 @@ type log struct {
 	deadline time.Time // end of the grace period
 	why      Death
 	provenAt time.Time // when why last rose above Silent
+	vacated  bool      // its HTTP clients have had one grace period since then to reach another node
 	dropping bool
 	restored bool // it comes from the journal of an earlier run, and its origin has not been heard since
 	outdated bool // a new replica is transferred from the start

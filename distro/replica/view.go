@@ -56,7 +56,11 @@ func replacesOrphan(e, o *entry) bool {
 func ended(e *entry, all []*entry) bool {
 	return slices.ContainsFunc(all, func(o *entry) bool {
 		switch {
-		case o == e || o.state != removed || !o.follows(e):
+		case o == e || o.state != removed:
+			return false
+		case e.log.vacated && o.expires(e):
+			return true
+		case !o.follows(e):
 			return false
 		case e.http:
 			// An expired heartbeat is no statement of the client: another node may have the
@@ -76,6 +80,11 @@ func (o *entry) follows(e *entry) bool {
 		return o.http && o.publisher == e.publisher && o.newer(e)
 	}
 	return o.claims != nil && slices.Contains(*o.claims, hashText(0, e.publisher))
+}
+
+// expires reports whether o is the expired heartbeat of the client of e. An adopted entry has the time of its original.
+func (o *entry) expires(e *entry) bool {
+	return o.cause == consistency.CauseHeartbeatExpired && o.publisher == e.publisher && o.time >= e.time
 }
 
 // deregisters reports whether o is the request of the client of e to remove it.
