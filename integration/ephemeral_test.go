@@ -173,6 +173,36 @@ func TestEphemeral_WhatDiesWithItsNodeGoes(t *testing.T) {
 	})
 }
 
+// The grace period of 45 s is for gRPC clients. HTTP clients that died with a node must not get it.
+func TestEphemeral_DeadHTTPClientsOfAStoppedNodeExpire(t *testing.T) {
+	for name, fault := range map[string]func(*testing.T, *Cluster) []*Node{
+		"killed":    func(t *testing.T, c *Cluster) []*Node { t.Helper(); c.Nodes[0].Kill(t); return c.Nodes[1:] },
+		"restarted": func(t *testing.T, c *Cluster) []*Node { t.Helper(); c.Nodes[0].Restart(t); return c.Nodes },
+	} {
+		t.Run(name, func(t *testing.T) {
+			Simulate(t, func(t *testing.T) {
+				const count = 30
+				c, s := StartCluster(t, 3), newService(t)
+				await := func(want int, nodes []*Node) {
+					eventually(t, 40*time.Second, func() error {
+						for _, n := range nodes {
+							if found := len(list(t, n, s.Params()).Hosts); found != want {
+								return fmt.Errorf("%s lists %d instances, want %d", n.Addr(), found, want)
+							}
+						}
+						return nil
+					})
+				}
+				for port := range count {
+					register(t, c.Nodes[port%3], s.at("127.0.0.1", 1+port))
+				}
+				await(count, c.Nodes)
+				await(0, fault(t, c))
+			})
+		})
+	}
+}
+
 func TestEphemeral_RestartOfASingleNodeIsNotSeen(t *testing.T) {
 	Simulate(t, func(t *testing.T) {
 		n := StartNode(t)

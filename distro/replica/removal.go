@@ -155,17 +155,17 @@ func (c *Core) requestSync(since, lost time.Time, http bool) bool {
 // mayHideHeartbeats reports whether HTTP clients may have sent their recent heartbeats to a lost origin, because it is
 // partitioned or has only just stopped.
 func (c *Core) mayHideHeartbeats(l *log) bool {
-	return !l.alive && !l.vacated && l.Node != c.own.Node
+	if l.alive || l.Node == c.own.Node {
+		return false
+	}
+	return l.restored || !l.vacated
 }
 
 // noteVacated marks the stopped origins that all living HTTP clients have left. These clients do not need StoppedGrace,
 // which suits the slowest gRPC client.
 func (c *Core) noteVacated() {
 	for _, l := range c.ordered {
-		if l.vacated || l.restored || l.why <= Silent {
-			continue
-		}
-		if c.now.Sub(l.provenAt) >= c.cfg.Grace {
+		if !l.vacated && l.why > Silent && c.now.Sub(l.provenAt) >= c.cfg.Grace {
 			l.vacated, l.reviewing, l.reviewed = true, true, 0
 		}
 	}

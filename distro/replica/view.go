@@ -82,9 +82,11 @@ func (o *entry) follows(e *entry) bool {
 	return o.claims != nil && slices.Contains(*o.claims, hashText(0, e.publisher))
 }
 
-// expires reports whether o is the expired heartbeat of the client of e. An adopted entry has the time of its original.
+// expires reports whether o is the expired heartbeat of the client of e. An adopted entry has the time of its original,
+// and ends with CauseNodeLost if it has never had a heartbeat.
 func (o *entry) expires(e *entry) bool {
-	return o.cause == consistency.CauseHeartbeatExpired && o.publisher == e.publisher && o.time >= e.time
+	timedOut := o.cause == consistency.CauseHeartbeatExpired || o.cause == consistency.CauseNodeLost
+	return timedOut && e.http && o.publisher == e.publisher && o.time >= e.time
 }
 
 // deregisters reports whether o is the request of the client of e to remove it.
