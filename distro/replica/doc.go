@@ -51,7 +51,8 @@
 //
 //   - While a log is transferred in several parts, the replica is not a state of it: a key that
 //     changes meanwhile moves to the end. The replica is complete when it reaches the length
-//     that came with the newest part. Only complete replicas are passed on.
+//     that came with the newest part. Only complete replicas are passed on, so if an origin fails
+//     during a transfer, no other node learns of the parts that have arrived.
 //   - An origin forgets its oldest tombstones: it keeps 1,000 and an eighth of its entries, and
 //     more while a peer has not received them, a client is waited for, or one still hides an
 //     orphan. All replicas forget the same ones, because the floor travels with each message. A
