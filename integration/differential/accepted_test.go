@@ -37,10 +37,7 @@ func accepted() []kind {
 
 		// Configurations.
 		{"publication with empty tags", []string{` (config_tags|configTags) empty: config.configTags$`}},
-		{"parameter `betaIps`, or `casMd5` in v2", []string{
-			`^POST v./cs/config.* betaIps (added|name-case): (\+beta|-config|config\.\w+)$`,
-			`^POST v2/cs/config \[exists\] casMd5 value-case` + onlyNacos,
-		}},
+		{"parameter `betaIps`, or `casMd5` in v2", []string{`^POST v./cs/config.* betaIps (added|name-case): (\+beta|-config|config\.\w+)$`}},
 		{"`encryptedDataKey` of a gray release", []string{`: beta.encryptedDataKey$`, ` tag added: shape.body.encryptedDataKey$`}},
 		{"gRPC query with a tag that has no gray release", []string{` tag (repeated|value-case): shape.body.tag$`}},
 		{"listener of a configuration that was never stored", []string{
