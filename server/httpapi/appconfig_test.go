@@ -96,6 +96,10 @@ func TestConfigs_CasMD5AsAParameter(t *testing.T) {
 		require.Equal(t, http.StatusConflict, n.do(t, publish+"&casMd5=0", nil, nil).status)
 		require.Equal(t, http.StatusConflict, n.do(t, publish, nil, url.Values{"casMd5": {"0"}}).status)
 		require.Equal(t, http.StatusOK, n.do(t, publish+"&casMd5=c4ca4238a0b923820dcc509a6f75849b", nil, nil).status)
+
+		again := strings.Replace(publish, "content=2", "content=3", 1)
+		require.Equal(t, http.StatusConflict, n.do(t, again+"&casMd5=C4CA4238A0B923820DCC509A6F75849B", nil, nil).status)
+		require.Equal(t, http.StatusOK, n.do(t, again+"&casMd5=C81E728D9D4C2F636F067F89CC14862C", nil, nil).status)
 	}
 }
 

@@ -37,7 +37,8 @@ func (s *Server) publishConfig(q *request) (any, error) {
 		return nil, web.NewError(http.StatusRequestEntityTooLarge, err.Error())
 	}
 	if w.IfMD5 = q.Header.Get("casMd5"); q.version != 1 { // v1 of Nacos is known to ignore the parameter
-		w.IfMD5 = cmp.Or(w.IfMD5, q.Word("casMd5"))
+		// So does v2, where a caller with a correct checksum in upper case therefore succeeds.
+		w.IfMD5 = cmp.Or(w.IfMD5, strings.ToLower(q.Word("casMd5")))
 	}
 	_, hasApp := q.params["appName"]
 	w.KeepApp = !hasApp
