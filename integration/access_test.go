@@ -45,7 +45,7 @@ func TestAccess_Newcomer(t *testing.T) {
 	require.NoError(t, err)
 	there := func(input string, command ...string) string { // on the machine of the node
 		cmd := exec.CommandContext(t.Context(), "ip", append([]string{"netns", "exec", n.netns}, command...)...)
-		cmd.Stdin = strings.NewReader(input)
+		cmd.Stdin, cmd.Env = strings.NewReader(input), cleanEnv()
 		out, err := cmd.CombinedOutput()
 		require.NoError(t, err, "%s", out)
 		return strings.TrimSpace(string(out))

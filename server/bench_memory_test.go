@@ -232,6 +232,7 @@ func BenchmarkStart(b *testing.B) {
 	for b.Loop() {
 		begin := time.Now()
 		cmd := exec.CommandContext(b.Context(), binary, "server", "--bind", "127.0.0.1", "--port", "0", "--data-dir", b.TempDir(), "--log-format", "json")
+		cmd.Env = []string{} // a node refuses unknown ROLLCALL_ variables
 		stderr, err := cmd.StderrPipe()
 		require.NoError(b, err)
 		require.NoError(b, cmd.Start())
