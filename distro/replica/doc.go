@@ -84,9 +84,9 @@
 // needed if the client is seen elsewhere.
 //
 //   - A round waits for peers that are alive, that another peer reports as alive, or that died
-//     after the client was lost. The origin of an HTTP client also waits until no replica of
-//     another dead node is left, since the client may send its heartbeats to a partitioned
-//     one. If that node is proven to have stopped, the wait ends [Config.Grace] after the proof.
+//     after the client was lost. For dead peers, the origin of an HTTP client instead waits until
+//     none of their replicas is left, since the client may send its heartbeats to a partitioned
+//     node. If that node is proven to have stopped, the wait ends [Config.Grace] after the proof.
 //   - A round takes the grace period at most, six of them at the origin of an HTTP client.
 //   - When a node joins, and after a pause, all HTTP clients get a full heartbeat period: their
 //     heartbeats may have gone elsewhere.

@@ -201,6 +201,23 @@ func TestHTTP_AStoppedNodeDelaysExpiryByOneGraceFromTheProof(t *testing.T) {
 	}
 }
 
+// The membership list needs some seconds to notice a crash. A client that expires meanwhile is first in the queue.
+func TestHTTP_AnExpiryBeforeACrashIsNoticedWaitsForOneGrace(t *testing.T) {
+	g := groupOf(t, asIs, "n1", "n2", "n3")
+	first, next := host(1), host(2)
+	g.http("n1", first)
+	g.http("n1", next)
+	g.pass(time.Second)
+	g.drop = isolate("n3")
+	g.expire("n1", first)
+	g.pass(3 * time.Second)
+	g.die("n3", Refused)
+	g.expire("n1", next)
+	g.always(29*time.Second, 2, "n1", "n2")
+	g.pass(3 * time.Second)
+	require.Zero(t, g.shows("n1")+g.shows("n2"))
+}
+
 // The next owner's copy has the time of the orphan, and the names of the nodes must not decide between them.
 func TestHTTP_AnExpiredClientDoesNotReturnAsTheOrphanOfAStoppedNode(t *testing.T) {
 	for _, stopped := range []string{"n1", "n3"} {

@@ -142,7 +142,7 @@ func (c *Core) requestSync(since, lost time.Time, http bool) bool {
 				c.want = later(c.want, since)
 				done = false
 			}
-		case p.lostAt.After(lost): // the client may have been there, and is on its way again
+		case !http && p.lostAt.After(lost): // the client may have been there, and is on its way again
 			done = false
 		}
 	}
