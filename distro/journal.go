@@ -58,6 +58,9 @@ func (s *Store) keepJournal() {
 		if err != nil {
 			pause = journalRetry
 		}
+		if pause <= 0 { // an expired timer can crash the race detector in synctest (golang/go#78156)
+			continue
+		}
 		select {
 		case <-s.ctx.Done():
 		case <-time.After(pause):
