@@ -122,7 +122,6 @@ func (n *Node) newWebServers(tls *access.TLS, nacosAPI web.FrontEnd, backend *ad
 	}
 	mainPort = web.New(cfg, n.http, backend.Log, frontEnds...)
 	if n.cfg.consoleOnOwnPort() {
-		cfg.ShutdownTimeout /= 4 // the main port needs its half of the time afterwards
 		cfg.ContextPath = ""
 		consolePort = web.New(cfg, n.console, backend.Log, console.Alone(ownAPI)...)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"rollcall/server/internal/frontend/dnsapi"
 	"rollcall/server/peers"
@@ -65,10 +66,10 @@ func (n *Node) Start() error {
 func (n *Node) Close() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.closed {
+	if !n.closedAt.IsZero() {
 		return nil
 	}
-	n.closed = true
+	n.closedAt = time.Now()
 	n.drain.Stop()
 	if n.lifecycle != nil && n.cfg.LeaveOnStop {
 		n.lifecycle.LeaveOnClose()

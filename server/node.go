@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"sync"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -53,8 +54,8 @@ type Node struct {
 	dns         *dnsapi.Server   // nil: DNS is off
 	lifecycle   *peers.Lifecycle // nil on a standalone node
 
-	mu     sync.Mutex
-	closed bool
+	mu       sync.Mutex
+	closedAt time.Time // when Close began
 }
 
 // New opens every listener and the data directory of a node. Nothing runs yet; Close must be
@@ -201,9 +202,9 @@ func (n *Node) addFrontEnds(u *useCases, f *nacosFrontEnds, d *diagnosis) error 
 	n.run("webhooks", webhooks.Run)
 
 	mainPort, consolePort := n.newWebServers(u.tls, f.http.FrontEnd(), backend)
-	n.add("http", mainPort.Start, mainPort.Close)
+	n.add("http", mainPort.Start, func() error { return mainPort.CloseSince(n.closedAt) })
 	if consolePort != nil {
-		n.add("console", consolePort.Start, consolePort.Close)
+		n.add("console", consolePort.Start, func() error { return consolePort.CloseSince(n.closedAt) })
 	}
 	if n.cfg.DNS != "" {
 		n.dns, err = n.newDNS()

@@ -119,10 +119,14 @@ const abortTime = time.Second
 
 // Close waits for running requests until the shutdown timeout. Then it ends their contexts, for
 // example while they wait for another node, and closes their connections.
-func (s *Server) Close() error {
+func (s *Server) Close() error { return s.CloseSince(time.Now()) }
+
+// CloseSince is [Server.Close] with a timeout that counts from an earlier time. The newest requests
+// still get a fifth of it.
+func (s *Server) CloseSince(began time.Time) error {
 	s.once.Do(func() {
 		close(s.closingCh)
-		err := s.shutdown(s.cfg.ShutdownTimeout)
+		err := s.shutdown(max(s.cfg.ShutdownTimeout-time.Since(began), s.cfg.ShutdownTimeout/5))
 		s.abort()
 		if err != nil {
 			err = s.shutdown(abortTime)
