@@ -48,7 +48,9 @@ func (c *conn) expectedBackLocked() bool {
 func (c *conn) noteUnserved() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.unservedAt = time.Now()
+	if len(c.services) > 0 { // a client that registers afterwards has stayed
+		c.unservedAt = time.Now()
+	}
 }
 
 // expectBack counts a client as reconnecting for some time.

@@ -113,6 +113,22 @@ func TestMove_ClientThatLeavesAnUnreadyNodeKeepsItsInstances(t *testing.T) {
 	}, moveTime, neverIdle)
 }
 
+func TestMove_RefusalBeforeTheRegistrationIsNoMove(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		c := n.joinWith(t, javaSDK, "naming")
+		n.persistent.Fail(errors.New("starting"))
+		require.NotEqual(t, healthy, c.call(t, "HealthCheckRequest", "{}"))
+		n.persistent.Fail(nil)
+		c.call(t, "InstanceRequest", named("a")+registerA)
+		require.NotEmpty(t, n.hosts(service("a")))
+
+		require.NoError(t, c.Close())
+		pass(0)
+		pass(time.Second)
+		require.Empty(t, n.hosts(service("a")))
+	}, moveTime, neverIdle)
+}
+
 func TestMove_SomeOfMany(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
 		for range 5 {
