@@ -37,7 +37,7 @@ each_check() {
 
 # Prints why a check has skipped tests, except those that another check runs.
 skips() { # NAME
-  grep -sv -e '--- SKIP' "$results/$1.log" | grep -o 'SKIP: .*' | grep -vE 'make [a-z-]+ (runs|starts|plays)|ROLLCALL_(TEST_NACOS|LONG)' |
+  grep -sv -e '--- SKIP' -e '=== SKIP' "$results/$1.log" | grep -o 'SKIP: .*' | grep -vE 'make [a-z-]+ (runs|starts|plays)|ROLLCALL_(TEST_NACOS|LONG)' |
     sort -u || true
 }
 

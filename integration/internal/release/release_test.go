@@ -20,6 +20,7 @@ const makefile = `.DEFAULT:
 	@[ $@ != "$$INTERRUPTED" ] || kill -TERM 0
 	@[ -z "$$ROLLCALL_TEST_CHAOS" ]
 	@[ $@ != "$$LACKING" ] || echo 'SKIP: rpm is missing'
+	@echo '=== SKIP: soak TestSoak (0.00s)'
 	@echo 'SKIP: make soak runs this test'
 	@[ -n "$$ROLLCALL_TEST_NACOS" ] || echo '--- SKIP: TestOther'
 `
