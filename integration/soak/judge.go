@@ -19,12 +19,6 @@ type period struct{ from, to time.Duration }
 // judged returns the period after the warm-up of a run.
 func judged(length time.Duration) period { return period{min(10*time.Minute, length/6), length} }
 
-// notBefore returns a period of the same length that begins at a time, unless p begins later.
-func (p period) notBefore(at time.Duration) period {
-	delay := max(0, at-p.from)
-	return period{p.from + delay, p.to + delay}
-}
-
 // part returns the k-th of n equal parts, from 1.
 func (p period) part(k, n time.Duration) period {
 	length := p.to - p.from

@@ -76,8 +76,6 @@ func TestJudge_Series(t *testing.T) {
 func TestJudge_WarmUp(t *testing.T) {
 	for length, want := range map[time.Duration]time.Duration{30 * time.Minute: 5 * time.Minute, time.Hour: 10 * time.Minute, 24 * time.Hour: 10 * time.Minute} {
 		require.Equal(t, period{want, length}, judged(length))
-		require.Equal(t, judged(length), judged(length).notBefore(time.Second))
-		require.Equal(t, period{want + time.Minute, length + time.Minute}, judged(length).notBefore(want+time.Minute))
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/signal"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -29,14 +28,14 @@ func TestSoak(t *testing.T) {
 	interrupted, release := signal.NotifyContext(t.Context(), os.Interrupt, syscall.SIGTERM)
 	defer release()
 
-	r := &run{t: t, planned: judged(length), judged: judged(length)}
+	r := &run{t: t, judged: judged(length)}
 	t.Cleanup(r.judge) // after that of the cluster, which would bury the result under the logs of the nodes
 	r.cluster = startCluster(t)
 	require.NoError(t, round(r.cluster.publishBallast).once(interrupted))
 	require.NoError(t, round(r.cluster.removeFirst).once(interrupted))
 	require.ErrorContains(t, historyFull(interrupted, r.cluster.nodes[0]), "99", "the check must see the mark")
 	r.parts, r.recorder, r.start = r.cluster.mix(), newRecorder(dir, r.cluster.nodes), time.Now()
-	ctx, stop := context.WithCancel(interrupted)
+	ctx, stop := context.WithTimeout(interrupted, length)
 	defer stop()
 	var load sync.WaitGroup
 	for _, p := range r.parts {
@@ -51,8 +50,7 @@ func TestSoak(t *testing.T) {
 		})
 	}
 	r.observe(ctx)
-	r.complete = ctx.Err() == nil
-	stop()
+	r.complete = errors.Is(ctx.Err(), context.DeadlineExceeded)
 	release() // a second Ctrl-C ends the process
 	load.Wait()
 	for _, n := range r.cluster.nodes {
@@ -67,9 +65,7 @@ type run struct {
 	cluster  *cluster
 	parts    []*part
 	recorder *recorder
-	planned  period
-	judged   period // as long as planned, but later if the stores take longer to fill
-	filled   atomic.Bool
+	judged   period
 	start    time.Time
 	complete bool // it has lasted its whole time
 }
@@ -84,9 +80,9 @@ func (r *run) report(err error) {
 	}
 }
 
-// fill fills the bounded stores.
+// fill fills the bounded stores within the warm-up.
 func (r *run) fill(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, shortest)
+	ctx, cancel := context.WithTimeout(ctx, r.judged.from)
 	defer cancel()
 	for _, group := range r.cluster.stores() {
 		var filling sync.WaitGroup
@@ -100,17 +96,16 @@ func (r *run) fill(ctx context.Context) error {
 		}
 		filling.Wait()
 		if err := errors.Join(errs...); err != nil {
-			return fmt.Errorf("a store is not full after %v, and would look like a leak: %w", shortest, err)
+			return fmt.Errorf("a store is not full after the warm-up, and would look like a leak; choose a longer SOAK: %w", err)
 		}
 	}
-	r.filled.Store(true)
 	return nil
 }
 
-// restart restarts the last node twice in the planned time of the warm-up.
+// restart restarts the last node twice in the time of a warm-up.
 func (r *run) restart(ctx context.Context) error {
 	n := r.cluster.nodes[2]
-	for kill := false; pause(ctx, r.planned.from/2); kill = !kill {
+	for kill := false; pause(ctx, r.judged.from/2); kill = !kill {
 		if err := n.restart(kill); err != nil {
 			return fmt.Errorf("restart %s: %w", n.name, err)
 		}
@@ -119,14 +114,11 @@ func (r *run) restart(ctx context.Context) error {
 	return nil
 }
 
-// observe takes samples and profiles until the judged period or the context ends. It saves the samples each minute.
+// observe takes samples and profiles until the context ends. It saves the samples each minute.
 func (r *run) observe(ctx context.Context) {
 	warm, nextReport := false, time.Minute
-	for r.elapsed() < r.judged.to && pause(ctx, sampleInterval) {
+	for pause(ctx, sampleInterval) {
 		at := r.elapsed()
-		if !r.filled.Load() {
-			r.judged = r.planned.notBefore(at + time.Minute) // the nodes need a moment to return their memory
-		}
 		r.recorder.sample(at)
 		if !warm && at >= r.judged.from {
 			warm = true
