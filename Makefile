@@ -252,13 +252,17 @@ release-check: ## all checks of a release on a clone of the last commit; it cont
 	@scripts/release-check.sh '$(value ONLY)'
 
 # scripts/release-check.sh runs these parts one by one.
-LONG_PARTS := test-long-cluster test-long-checks test-long-console test-long-manual test-long-race test-long-alarms
+LONG_PARTS := test-long-unit test-long-cluster test-long-checks test-long-console test-long-manual test-long-race test-long-alarms
 
 .PHONY: test-long $(LONG_PARTS)
 test-long: simulate test-deploy test-clients test-chaos $(LONG_PARTS) ## before a release: all of integration at full size, clients and chaos included, and simulations
 
 FULL_SIZE = cd integration && ROLLCALL_LONG=1 ROLLCALL_TEST_PROCESSES=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall \
   $(GO) test -count=1 -timeout 0 $(GOTESTFLAGS)
+
+# The packages of the root module that have long tests, except those of test-deploy and test-long-alarms.
+test-long-unit:
+	ROLLCALL_LONG=1 $(GO) test -count=1 -timeout 30m $(GOTESTFLAGS) ./client ./cmd/rollcall/internal/command/appconfig ./distro/replica
 
 # It leaves out the tests of the other parts.
 test-long-cluster: build
@@ -286,6 +290,10 @@ test-long-alarms:
 test-nacos: RUN = _RealNacos
 test-nacos: build ## imports, links and moves against the Nacos at ROLLCALL_TEST_NACOS (RUN=regexp)
 	cd integration && ROLLCALL_LONG=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -v -timeout 1h -run '$(RUN)' .
+
+.PHONY: test-nacos-client
+test-nacos-client: ## the Go SDK against the Nacos at ROLLCALL_TEST_NACOS
+	$(GO) test -count=1 -v -timeout 30m -run '_Nacos$$' ./client
 
 .PHONY: test-differential
 test-differential: build ## compare the answers of a node with those of the Nacos 2.5.1 at ROLLCALL_TEST_NACOS

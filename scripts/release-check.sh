@@ -24,7 +24,7 @@ done
 # Calls a function with the name and the command of each check.
 each_check() {
   "$1" ci .ci/run
-  for target in test-dist test-deploy test-fleet test-clients test-chaos test-long-{cluster,checks,console,manual,race,alarms} simulate; do
+  for target in test-{dist,deploy,fleet,clients,chaos} test-long-{unit,cluster,checks,console,manual,race,alarms} simulate; do
     "$1" "$target" make "$target" GOTESTFLAGS=-v
   done
   "$1" fuzz make fuzz FUZZTIME=30s
@@ -32,6 +32,7 @@ each_check() {
   for test in Zip Link Move Drift; do
     "$1" "nacos-${test,,}" make test-nacos "ROLLCALL_TEST_NACOS=$nacos" "RUN=Test${test}_RealNacos"
   done
+  "$1" nacos-client make test-nacos-client "ROLLCALL_TEST_NACOS=$nacos"
   "$1" nacos-differential make test-differential "ROLLCALL_TEST_NACOS=$nacos" # last, because it changes the settings of Nacos
 }
 
