@@ -153,6 +153,11 @@ func WithClientIP(ip string) GRPCOption {
 	return func(c *Conn) { c.clientIP = ip }
 }
 
+// WithLibrary sets the user agent of the client's gRPC library.
+func WithLibrary(name string) GRPCOption {
+	return func(c *Conn) { c.library = name }
+}
+
 // Conn is one connection of a client, that is: one TCP connection. It never
 // dials a second time.
 type Conn struct {
@@ -162,6 +167,7 @@ type Conn struct {
 
 	addr     string
 	clientIP string
+	library  string
 	setup    Fields
 	answer   Fields // to pushes and the like; nil: none
 	alive    Fields // to ClientDetectionRequest; nil: none
@@ -217,6 +223,7 @@ func TryDial(addr string, options ...GRPCOption) (*Conn, error) {
 		grpc.WithTransportCredentials(cmp.Or(c.transport, insecure.NewCredentials())),
 		grpc.WithDefaultCallOptions(grpc.ForceCodec(wire.Codec{}), grpc.MaxCallRecvMsgSize(64<<20)),
 		grpc.WithContextDialer(c.dialOnce),
+		grpc.WithUserAgent(c.library),
 		grpc.WithIdleTimeout(0))
 	if err != nil {
 		return nil, err

@@ -1,7 +1,12 @@
 package integration
 
 import (
+	"fmt"
 	"io"
+	"net"
+	"slices"
+	"strconv"
+	"syscall"
 	"testing"
 	"time"
 
@@ -10,21 +15,72 @@ import (
 	"rollcall/internal/system/socket"
 )
 
+// awaitTargets waits until the node knows that its two peers can take clients.
+func (n *Node) awaitTargets(t *testing.T) {
+	t.Helper()
+	eventually(t, time.Minute, func() error {
+		states, err := n.States()
+		if ready := slices.DeleteFunc(states, func(s NodeState) bool { return !s.Ready }); err == nil && len(ready) != 3 {
+			err = fmt.Errorf("%d nodes are ready", len(ready))
+		}
+		return err
+	})
+}
+
 // Each of these clients uses up the time of one step of the shutdown.
 func TestShutdown_SlowClientsLeaveTimeForTheLaterSteps(t *testing.T) {
 	Simulate(t, func(t *testing.T) {
 		n, s := StartCluster(t, 3).Nodes[0], newService(t)
+		consolePort, err := freePort()
+		require.NoError(t, err)
+		console := net.JoinHostPort(n.host, strconv.Itoa(consolePort))
+		n.args = append(n.args, "--console", console)
+		n.Restart(t)
+		n.awaitTargets(t)
 		for port := range 100 {
 			Connect(t, n.GRPCAddr(), Silent()).Register(t, s, Instance("127.0.0.1", 1+port)).OK(t)
 		}
-		upload, err := socket.Dial(t.Context(), "tcp", n.Addr())
+		for _, address := range []string{n.Addr(), console} {
+			upload, err := socket.Dial(t.Context(), "tcp", address)
+			require.NoError(t, err)
+			t.Cleanup(func() { _ = upload.Close() })
+			_, err = io.WriteString(upload, "POST /nacos/v1/cs/configs HTTP/1.1\r\nHost: "+address+
+				"\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: 100\r\n\r\ndataId=")
+			require.NoError(t, err)
+		}
+		silent, err := socket.Dial(t.Context(), "tcp", n.GRPCAddr())
 		require.NoError(t, err)
-		defer func() { _ = upload.Close() }()
-		_, err = io.WriteString(upload, "POST /nacos/v1/cs/configs HTTP/1.1\r\nHost: "+n.Addr()+
-			"\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: 100\r\n\r\ndataId=")
-		require.NoError(t, err)
+		defer func() { _ = silent.Close() }()
+		Connect(t, n.GRPCAddr()) // by now, the node has accepted the silent one
 
 		require.Less(t, n.Stop(t), 9*time.Second)
 		require.Contains(t, n.Logs(), "connections with running requests were closed")
+	})
+}
+
+// Otherwise the SDK connects twice after the restart, and loses what it has registered on the first connection.
+func TestShutdown_JavaClientWithoutAnotherServerCompletesItsMove(t *testing.T) {
+	Simulate(t, func(t *testing.T) {
+		n, java := StartCluster(t, 3).Nodes[0], WithLibrary("grpc-java-netty/1.64.2")
+		n.awaitTargets(t)
+		old := Connect(t, n.GRPCAddr(), java)
+		n.signal(t, syscall.SIGTERM)
+		require.Equal(t, "ConnectResetRequest", old.Next(t, time.Minute).Type)
+		_, err := TryConnect(n.GRPCAddr(), java)
+		require.Error(t, err, "it must try the other servers first")
+
+		var next *Conn
+		eventually(t, 10*time.Second, func() error {
+			next, err = TryConnect(n.GRPCAddr(), java)
+			return err
+		})
+		defer next.Close()
+		_, err = TryConnect(n.GRPCAddr(), WithLibrary("grpc-python-asyncio/1.66.1"))
+		require.Error(t, err)
+		old.Call(t, "HealthCheckRequest", Fields{}).OK(t)
+		old.Close()
+
+		next.AwaitEnd(t, time.Minute)
+		require.Empty(t, next.messages, "it is not asked to move again")
 	})
 }

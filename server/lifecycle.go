@@ -8,7 +8,11 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
+	"rollcall/server/grpcapi"
 	"rollcall/server/internal/frontend/dnsapi"
+	"rollcall/server/internal/frontend/web"
 	"rollcall/server/peers"
 )
 
@@ -83,10 +87,25 @@ func (n *Node) Close() error {
 	return errors.Join(errs...)
 }
 
-// handOver moves the clients of a node that shuts down. It accepts no new ones: a client that came back, for example
-// through a load balancer, would have to move again before it has recovered.
-func (n *Node) handOver() error {
-	return errors.Join(ignoreClosed(n.grpc.Close()), n.lifecycle.HandOver())
+// handOver moves the clients of a node that shuts down.
+func (n *Node) handOver(clients *grpcapi.Server) error {
+	return errors.Join(ignoreClosed(clients.ClosePort()), n.lifecycle.HandOver())
+}
+
+// addWebServers adds one part for both HTTP ports, so that they wait for running requests at the same time.
+// consolePort may be nil.
+func (n *Node) addWebServers(mainPort, consolePort *web.Server) {
+	all := func(do func(*web.Server) error) error {
+		var group errgroup.Group
+		for _, s := range []*web.Server{mainPort, consolePort} {
+			if s != nil {
+				group.Go(func() error { return do(s) })
+			}
+		}
+		return group.Wait()
+	}
+	stop := func(s *web.Server) error { return s.CloseSince(n.closedAt) }
+	n.add("http", func() error { return all((*web.Server).Start) }, func() error { return all(stop) })
 }
 
 // LeaveTimeout is how much longer than the shutdown timeout the node may take to close after

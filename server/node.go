@@ -201,11 +201,7 @@ func (n *Node) addFrontEnds(u *useCases, f *nacosFrontEnds, d *diagnosis) error 
 	n.run("problems", d.overview.Latest.Run)
 	n.run("webhooks", webhooks.Run)
 
-	mainPort, consolePort := n.newWebServers(u.tls, f.http.FrontEnd(), backend)
-	n.add("http", mainPort.Start, func() error { return mainPort.CloseSince(n.closedAt) })
-	if consolePort != nil {
-		n.add("console", consolePort.Start, func() error { return consolePort.CloseSince(n.closedAt) })
-	}
+	n.addWebServers(n.newWebServers(u.tls, f.http.FrontEnd(), backend))
 	if n.cfg.DNS != "" {
 		n.dns, err = n.newDNS()
 		if err != nil {
@@ -215,7 +211,7 @@ func (n *Node) addFrontEnds(u *useCases, f *nacosFrontEnds, d *diagnosis) error 
 		n.add("dns", n.dns.Start, n.dns.Close)
 	}
 	if n.cfg.clustered() {
-		n.add("lifecycle", n.lifecycle.Start, n.handOver)
+		n.add("lifecycle", n.lifecycle.Start, func() error { return n.handOver(f.grpc) })
 	}
 	return nil
 }

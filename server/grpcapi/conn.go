@@ -57,6 +57,8 @@ type conn struct {
 	inspect    sync.Once // sets showsProxy; see [conn.proxied]
 	showsProxy bool
 
+	readmitted bool // it was accepted during a shutdown, and counts as asked to move
+
 	encrypted        bool
 	certificateCheck access.CertificateCheck // nil: clients need no certificate
 	uncertified      atomic.Bool             // it has refused a call
@@ -508,7 +510,9 @@ func (c *conn) handleSetup(p *wire.Payload) {
 type transport struct{ server *Server }
 
 func (t transport) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	stop := context.AfterFunc(t.server.ctx, func() { _ = raw.Close() }) // Close does not know the connection yet
 	from, via, rest, err := t.server.clientOf(raw)
+	stop()
 	if err != nil {
 		return nil, nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -685,7 +686,8 @@ func TestServer_Close(t *testing.T) {
 		require.Error(t, c.ended())
 		require.Zero(t, n.Connections())
 		require.Zero(t, n.engine.Subscriptions())
-		_, _, err := transport{n.Server}.ServerHandshake(addressed{remote: n.listener.Addr()})
+		late, _ := net.Pipe()
+		_, _, err := transport{n.Server}.ServerHandshake(addressed{late, n.listener.Addr()})
 		require.Error(t, err)
 	})
 }

@@ -17,7 +17,7 @@
 // A client moves to another node in the way that package agent gives for its SDK. Some get a ConnectResetRequest:
 // they connect elsewhere, close this connection, and register again. For the others the server closes the connection
 // (close.go). It also closes one whose stream has ended. Unless a client may be dead, its instances then get the long
-// grace period of a move.
+// grace period of a move. During a shutdown, Java clients can return if one finds no other server (stranded.go).
 //
 // If there are too many connections, the server closes the transport of a new one, and the
 // client tries the next server.

@@ -132,6 +132,7 @@ type Server struct {
 	closed   closedApplications
 	returns  []time.Time // by which evicted clients have a new connection, sorted
 	closing  atomic.Bool
+	reopened atomic.Bool // see ClosePort
 }
 
 // New returns a server that owns the listener and is not started. The registerer gets its
@@ -198,13 +199,15 @@ func unknownMethod(_ any, ss grpc.ServerStream) error {
 // Start starts serving.
 func (s *Server) Start() error {
 	s.wg.Go(s.reviewAccess)
-	s.wg.Go(func() {
-		err := s.grpc.Serve(s.listener)
-		if err != nil && !errors.Is(err, grpc.ErrServerStopped) && !errors.Is(err, net.ErrClosed) {
-			problem.GRPCEnded.Set(s.log, problem.Self(), err)
-		}
-	})
+	s.wg.Go(func() { s.serve(s.listener) })
 	return nil
+}
+
+func (s *Server) serve(l net.Listener) {
+	err := s.grpc.Serve(l)
+	if err != nil && !errors.Is(err, grpc.ErrServerStopped) && !errors.Is(err, net.ErrClosed) {
+		problem.GRPCEnded.Set(s.log, problem.Self(), err)
+	}
 }
 
 // Close closes all connections and waits for their goroutines.
@@ -215,6 +218,11 @@ func (s *Server) Close() error {
 		s.mu.Unlock()
 		s.dismissListeners()
 		s.cancel()
+		for _, c := range s.all() {
+			if !c.streaming.Load() {
+				_ = c.raw.Close() // Stop would wait for an unfinished handshake
+			}
+		}
 		s.grpc.Stop()
 		_ = s.listener.Close()
 	})
@@ -242,6 +250,9 @@ func (s *Server) accept(raw net.Conn, from string, via access.Via) (*conn, error
 		server: s, raw: raw, from: from, via: via, opened: time.Now(), ready: make(chan struct{}),
 		id:     fmt.Sprintf("%d_%s_%s", s.nextID(), ip, port),
 		wakeCh: make(chan struct{}, 1), line: admission.NewLine(),
+	}
+	if s.reopened.Load() {
+		c.readmitted, c.resetAt = true, c.opened
 	}
 	c.stall.stalled = c.closeStalled
 	c.touch()

@@ -126,6 +126,10 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 	if err != nil {
 		return nil, err
 	}
+	if c.unwanted(ctx) {
+		_ = c.raw.Close() // as if the port were closed
+		return nil, errGone
+	}
 	c.touch()
 	if p.Type != wire.TypeServerCheck && !c.called.Load() && c.streaming.Load() {
 		c.called.Store(true)

@@ -122,3 +122,8 @@ func Of(agent string) SDK {
 // The Python SDK then loses listeners, or its whole listening task. Such a request comes without a setup, so the
 // client is known only by the user agent of its gRPC library.
 func SwitchesTwice(library string) bool { return strings.Contains(library, "grpc-python") }
+
+// MustCompleteMove reports whether a client that was asked to move must find a server before its old connection
+// closes. Otherwise the Java SDK queues a second switch, and abandons its next connection with what it has registered
+// there. library is as for [SwitchesTwice].
+func MustCompleteMove(library string) bool { return strings.Contains(library, "grpc-java") }
