@@ -54,6 +54,9 @@ func admit(tb testing.TB, nodes int) {
 	require.NotNil(tb, leaveQueue, "lock a file in %s", dir)
 	defer leaveQueue()
 
+	if raceDetector() {
+		nodes *= 3 // such a node needs several times the CPU
+	}
 	slots := nodesPerCPU * runtime.NumCPU()
 	for missing := min(nodes, slots); ; <-time.After(100 * time.Millisecond) {
 		for slot := 0; slot < slots && missing > 0; slot++ {
