@@ -7,6 +7,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/problem"
 	"rollcall/internal/system/socket"
+	"rollcall/server/grpcapi"
 )
 
 // portsInterval is the time between two tests of the gRPC ports of the peers.
@@ -40,3 +41,9 @@ func accepts(ctx context.Context, address string) bool {
 	conn, err := socket.DialTCP(ctx, address)
 	return err == nil && conn.Close() == nil
 }
+
+// grpcClients is the gRPC server as the registry counts it: without the connections that no client has set up, such as
+// those with which peers and load balancers test the port.
+type grpcClients struct{ *grpcapi.Server }
+
+func (c grpcClients) Connections() int { return c.Present() }

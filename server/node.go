@@ -163,7 +163,7 @@ func (n *Node) addUseCases(u *useCases, f *nacosFrontEnds) {
 	}
 	n.add("push", func() error { return u.push.Start(n.registry) }, u.push.Close)
 	n.run("timers", u.timers.Run)
-	n.add("registry", func() error { return n.registry.Start(f.grpc) }, n.registry.Close)
+	n.add("registry", func() error { return n.registry.Start(grpcClients{f.grpc}) }, n.registry.Close)
 	n.add("checks", u.checker.Start, u.checker.Close)
 	if n.cfg.clustered() && n.cfg.CheckEphemeral { // a standalone node has no peer to lose
 		n.run("ephemeral probes", func(ctx context.Context) { n.probeEphemeral(ctx, u.stores) })
