@@ -71,6 +71,8 @@ func TestTimeline_HasThePublicationsOfAHealthyService(t *testing.T) {
 		cfg := nodeConfig(t)
 		cfg.Idle = time.Hour
 		n := runNode(t, cfg)
+		// The instance and the first publication arrive just before a step of the timeline ends.
+		<-time.After(time.Until(time.Now().Truncate(time.Minute).Add(2*time.Minute - time.Second/2)))
 		process := connectAndCall(t, n, wire.TypeInstance, registration("orders", 1))
 		process.mustCall(t, n, wire.TypeConfigListen, `{"configListenContexts":[`+readOrdersYAML+`]}`)
 		for _, pause := range []time.Duration{16 * time.Minute, time.Second} {

@@ -91,9 +91,10 @@ func runBubble(t *testing.T, test func(*testing.T)) {
 			panic(p)
 		}
 	}()
-	now := time.Now()
+	// Timelines and rates count by the minute, so a test must not depend on the second at which it is started.
+	start := time.Now().Truncate(time.Minute).Add(time.Minute)
 	synctest.Test(t, func(t *testing.T) {
-		<-time.After(time.Until(now))                   // a bubble begins in the year 2000
+		<-time.After(time.Until(start))                 // a bubble begins in the year 2000
 		t.Cleanup(func() { <-time.After(time.Second) }) // clients see their connections end
 		test(t)
 	})

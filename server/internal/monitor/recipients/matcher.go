@@ -116,6 +116,9 @@ func (m *Matcher) Timeline(ctx context.Context, k naming.ServiceKey, period stri
 
 // markOlder marks the versions of a main content that are no longer recent, if the service had instances at their time.
 func (m *Matcher) markOlder(line *api.Timeline, name api.ConfigName) {
+	hadInstances := func(at time.Time) bool {
+		return line.Buckets[int(at.Sub(line.Start).Seconds())/line.StepSeconds].High > 0
+	}
 	versions, _ := m.from.Versions(name.ConfigKey()) // the problem undecryptable reports an error
 	for _, v := range versions {
 		at := time.UnixMilli(v.ModifiedMs).UTC()
@@ -125,7 +128,8 @@ func (m *Matcher) markOlder(line *api.Timeline, name api.ConfigName) {
 		marked := slices.ContainsFunc(line.Marks, func(o api.TimelineMark) bool {
 			return o.Config != nil && *o.Config == name && o.Version == v.Number
 		})
-		if !marked && line.Buckets[int(at.Sub(line.Start).Seconds())/line.StepSeconds].High > 0 {
+		// The history counts instances once a second, so those that had just registered can be in the next step.
+		if !marked && (hadInstances(at) || hadInstances(at.Add(time.Second))) {
 			line.Marks = append(line.Marks, api.TimelineMark{Kind: api.MarkPublication, Time: at, Count: 1, Config: &name, Version: v.Number})
 		}
 	}
