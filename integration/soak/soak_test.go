@@ -96,7 +96,7 @@ func (r *run) fill(ctx context.Context) error {
 		}
 		filling.Wait()
 		if err := errors.Join(errs...); err != nil {
-			return fmt.Errorf("a store is not full after the warm-up, and would look like a leak; choose a longer SOAK: %w", err)
+			return fmt.Errorf("a store is not full after the warm-up, and would look like a leak; run for an hour on an idle machine: %w", err)
 		}
 	}
 	return nil

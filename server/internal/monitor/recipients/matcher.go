@@ -90,9 +90,12 @@ func (m *Matcher) versionsAt(ctx context.Context, addresses []string) (out []his
 	}
 	answers, failures := m.askVersions.Gather(ctx, fanout.Timeout, addresses)
 	unknown := len(m.running(failures)) > 0
+	read := make(map[history.Version]bool)
+	for _, a := range answers {
+		maps.Copy(read, setOf(a.Value))
+	}
 	for v := range m.history.Recent() {
-		hasRead := func(a fanout.Answer[[]history.Version]) bool { return slices.Contains(a.Value, v) }
-		if unknown || slices.ContainsFunc(answers, hasRead) {
+		if unknown || read[v] {
 			out = append(out, v)
 		}
 	}
