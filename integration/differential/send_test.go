@@ -68,7 +68,7 @@ func recaser(random *rand.Rand) func(string) string {
 	all := random.IntN(2) == 0
 	return func(s string) string {
 		end := min(1, len(s))
-		if all {
+		if all || strings.ContainsAny(s[:end], "0123456789") { // a checksum must change with every seed
 			end = strings.IndexByte(s+"{", '{') // placeholders stay
 		}
 		if upper := strings.ToUpper(s[:end]); upper != s[:end] {
