@@ -105,6 +105,48 @@ func TestCopy_ThatIsWithdrawnAfterAReconnectDoesNotReturn(t *testing.T) {
 	g.always(grace, 0, "n1", "n2")
 }
 
+// The link is back before its new node can know that the earlier connection has ended.
+func TestCopy_ThatIsWithdrawnAfterAQuickReconnectDoesNotReturn(t *testing.T) {
+	register := func(g *group) { g.publish("n1", "after", copyOf(host(1))) }
+	disconnect := func(g *group) { g.loseAfter("n3", "before", grace) }
+	for name, steps := range map[string][]func(*group){
+		"node lost":            {register, func(g *group) { g.die("n3", Left) }},
+		"moved":                {disconnect, register},
+		"moved before closing": {register, disconnect},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := groupOf(t, asIs, "n1", "n2", "n3")
+			g.publish("n3", "before", copyOf(host(1)))
+			g.pass(time.Second)
+			for _, step := range steps {
+				step(g)
+				g.always(time.Second, 1, g.names...)
+			}
+			g.publish("n1", "after")
+			g.pass(time.Second)
+			g.always(grace, 0, g.names...)
+		})
+	}
+}
+
+func TestCopy_OfTwoLinksKeepsAGracePeriod(t *testing.T) {
+	for name, end := range map[string]func(*group){
+		"the second is lost too":   func(g *group) { g.loseAfter("n2", "second", grace) },
+		"the second has withdrawn": func(g *group) { g.publish("n2", "second"); g.pass(time.Second) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := groupOf(t, asIs, "n1", "n2")
+			g.publish("n1", "first", copyOf(host(1)))
+			g.pass(time.Second)
+			g.publish("n2", "second", copyOf(host(1)))
+			g.pass(time.Second)
+			end(g)
+			g.loseAfter("n1", "first", grace)
+			g.always(grace-time.Second, 1, g.names...)
+		})
+	}
+}
+
 func TestCopy_OfASecondLinkHidesTheEndOfTheFirst(t *testing.T) {
 	for _, link := range []string{"n1", "n2"} {
 		for name, end := range map[string]func(*group){

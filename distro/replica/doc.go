@@ -26,8 +26,8 @@
 //   - An instance whose client did not deregister disappears from a node's view only if a newer
 //     entry of its address replaces it, or after a sync round of that node.
 //   - Every wait has an end.
-//   - Clocks decide only which of two attached entries of one address clients see, and which
-//     of two statements of an HTTP client counts.
+//   - Clocks decide only which of two attached entries of one address clients see, which of two
+//     copies stays, and which of two statements of an HTTP client counts.
 //
 // # Sync
 //
@@ -74,6 +74,8 @@
 //     does not name it: the orphan shows again if the copy ends within its grace period. Nor does a
 //     registration name a copy, because the link's connection may bring the address again later.
 //     A copy names only copies that are orphans: an attached one may be that of a second link.
+//     It names them again when it is withdrawn. Only its origin knows that a copy has lost its
+//     connection, so the origin removes it if a newer copy is attached.
 //
 // # Removal that no client requested
 //

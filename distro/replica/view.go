@@ -248,5 +248,11 @@ func (c *Core) yield(all []*entry) {
 
 // elsewhere reports whether the client of an entry has registered at a living node since.
 func elsewhere(e *entry, all []*entry) bool {
-	return slices.ContainsFunc(all, func(o *entry) bool { return o.attached() && o.follows(e) })
+	return slices.ContainsFunc(all, func(o *entry) bool { return o.attached() && (o.follows(e) || o.isNewerCopy(e)) })
+}
+
+// isNewerCopy reports whether both entries are copies, and o is the later one. Of two copies that are lost at different
+// nodes at once, only one may give way to the other.
+func (o *entry) isNewerCopy(e *entry) bool {
+	return o.instance.IsCopy() && e.instance.IsCopy() && !e.http && o.newer(e)
 }

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"time"
 
 	"rollcall/consistency"
@@ -129,10 +130,13 @@ func (c *Core) MarkUnhealthy(now time.Time, svc naming.ServiceKey, publisher str
 func (c *Core) write(e *entry, a address, i *naming.Instance, said uint64, to state, cause consistency.Cause) {
 	all := c.at(a)
 	before := seen(all)
-	if to == live {
+	switch {
+	case to == live:
 		e.claims = claim(e.publisher, i, all)
-	} else if e.state == removed && !e.http { // the client has not registered again since it lost its node
+	case e.state == removed && !e.http: // the client has not registered again since it lost its node
 		e.claims = claimOrphans(e, all)
+	case cause.Requested() && e.instance.IsCopy(): // the link may have returned before its former node counted as dead
+		e.claims = cmp.Or(claim(e.publisher, e.instance, all), e.claims)
 	}
 	c.own.length++
 	c.own.put(e, a, c.own.length, to)
