@@ -275,7 +275,11 @@ func (f *fake) serveStream(stream grpc.ServerStream) error {
 	end := make(chan struct{})
 	f.mu.Lock()
 	f.streams[conn] = fakeStream{stream, end}
+	err := stream.SendHeader(nil) // before a push can send it
 	f.mu.Unlock()
+	if err != nil {
+		return err
+	}
 	over := make(chan struct{})
 	f.workers.Go(func() {
 		defer close(over)
@@ -283,9 +287,6 @@ func (f *fake) serveStream(stream grpc.ServerStream) error {
 			continue
 		}
 	})
-	if err := stream.SendHeader(nil); err != nil {
-		return err
-	}
 	select {
 	case <-end:
 	case <-over:
