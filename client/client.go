@@ -32,6 +32,7 @@ type Client struct {
 	disk      *diskCache   // nil: no disk cache
 	failover  *failover    // nil with disk
 	copies    configCopies
+	copyConns copyConnections
 	pickers   sync.Map        // pickerKey to *Picker
 	wg        sync.WaitGroup  // of Close, which waits for a limited time
 	closing   context.Context // ends when Close begins

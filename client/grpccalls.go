@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 
+	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )
@@ -25,6 +26,9 @@ func serviceRequest(svc naming.ServiceKey, more request) request {
 // stops the replication of the whole connection for minutes (alibaba/nacos#11701), and no ability tells those
 // versions from later ones. Servers with fuzzy watches are known to be newer. Copies always go as a batch.
 func (s *grpcSession) register(ctx context.Context, svc naming.ServiceKey, list []naming.Instance) error {
+	if s.copiesForRollcall(list) {
+		return s.replaceCopies(ctx, svc, list)
+	}
 	list = s.withStart(list)
 	if len(list) != 1 || list[0].IsCopy() {
 		return s.batch(ctx, svc, list)
@@ -40,6 +44,9 @@ func (s *grpcSession) register(ctx context.Context, svc naming.ServiceKey, list 
 // deregister replaces a batch by an empty one first, because some servers remove only one
 // instance of a batch.
 func (s *grpcSession) deregister(ctx context.Context, svc naming.ServiceKey, list []naming.Instance) error {
+	if s.copiesForRollcall(list) { // deregistering an address would also end an own instance in its grace period
+		return s.replaceCopies(ctx, svc, nil)
+	}
 	var i naming.Instance
 	if len(list) > 0 {
 		i = list[0]
@@ -50,6 +57,17 @@ func (s *grpcSession) deregister(ctx context.Context, svc naming.ServiceKey, lis
 		}
 	}
 	return s.single(ctx, wire.TypeInstance, wire.DeregisterInstance, svc, i)
+}
+
+// copiesForRollcall reports whether the instances are the copies of a link, and the server is a Rollcall node.
+func (s *grpcSession) copiesForRollcall(list []naming.Instance) bool {
+	return s.abilities[copies.Ability] && len(list) > 0 && list[0].IsCopy()
+}
+
+// replaceCopies sends a batch that also replaces those of the link's earlier connections.
+func (s *grpcSession) replaceCopies(ctx context.Context, svc naming.ServiceKey, list []naming.Instance) error {
+	s.client.copyConns.add(s.id)
+	return s.batch(ctx, svc, s.withStart(list))
 }
 
 // single registers or deregisters one instance.

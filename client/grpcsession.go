@@ -22,6 +22,7 @@ import (
 
 	"rollcall/internal/protocol/applied"
 	"rollcall/internal/protocol/clienthook"
+	"rollcall/internal/protocol/copies"
 	"rollcall/internal/system/socket"
 	"rollcall/naming"
 	"rollcall/server/wire"
@@ -273,6 +274,11 @@ func (s *grpcSession) headers(typ string) []wire.Header {
 	h := []wire.Header{{Name: "app", Value: s.client.cfg.App}}
 	if token := s.client.auth.current(); token != "" {
 		h = append(h, wire.Header{Name: "accessToken", Value: token})
+	}
+	if typ == wire.TypeBatchInstance {
+		if earlier := s.client.copyConns.before(s.id); len(earlier) > 0 {
+			h = append(h, wire.Header{Name: copies.ReplacesHeader, Value: strings.Join(earlier, ",")})
+		}
 	}
 	return h
 }

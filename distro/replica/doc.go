@@ -74,8 +74,9 @@
 //     does not name it: the orphan shows again if the copy ends within its grace period. Nor does a
 //     registration name a copy, because the link's connection may bring the address again later.
 //     A copy names only copies that are orphans: an attached one may be that of a second link.
-//     It names them again when it is withdrawn. Only its origin knows that a copy has lost its
-//     connection, so the origin removes it if a newer copy is attached.
+//     It names them again when it is withdrawn. A link that has reconnected withdraws the copies of
+//     its earlier connections in their name, which ends them once they are orphans. Links of 0.5.0
+//     do not, so an origin also removes the copy of a lost connection if a newer one is attached.
 //
 // # Removal that no client requested
 //

@@ -115,15 +115,16 @@ func claim(publisher string, i *naming.Instance, all []*entry) *[]uint64 {
 	return new(out) // a copy, so that the common case allocates nothing
 }
 
-// claimOrphans returns the claims of a deregistration that finds no registration of its own: the earlier ones, and the
-// orphans of its address.
+// claimOrphans returns the claims of a deregistration that finds no registration of its own: the earlier ones, the
+// orphans of its address, and its publisher's entry at another node, which ends as soon as it is an orphan.
 func claimOrphans(tombstone *entry, all []*entry) *[]uint64 {
 	claims := tombstone.claims
 	for _, e := range all {
-		if !e.listed || e.attached() || e.http {
+		if !e.listed || e.http || tombstone.follows(e) {
 			continue
 		}
-		if !e.instance.IsCopy() || e.publisher == tombstone.publisher {
+		ownOrphan := !e.attached() && !e.instance.IsCopy()
+		if ownOrphan || e.publisher == tombstone.publisher {
 			claims = new(append(slices.Clone(*cmp.Or(claims, new([]uint64))), hashText(0, e.publisher)))
 		}
 	}

@@ -109,6 +109,9 @@ func (s *Server) batchInstance(ctx context.Context, c *call, body []byte) *wire.
 		instances = append(instances, reach.Verify(i.Naming(true), c.from, c.via))
 	}
 	err := c.change(svc, func() error { return c.registry.RegisterBatch(ctx, svc, c.id, instances) })
+	if err == nil {
+		err = s.withdrawReplaced(ctx, c, svc)
+	}
 	if err != nil {
 		return s.refuseOwn(c, wire.TypeBatchAnswer, err)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc"
@@ -90,6 +91,26 @@ func (s *Server) linkCoverage(ctx context.Context, c *call, body []byte) *wire.P
 	}
 	encoded, _ := json.Marshal(answer) // it has only texts and integers
 	return &wire.Payload{Type: c.answer, Body: [][]byte{encoded}}
+}
+
+// withdrawReplaced withdraws the copies that a link has left in a service on its earlier connections. They would
+// otherwise stay listed for the grace period, even those whose instances have stopped since.
+func (s *Server) withdrawReplaced(ctx context.Context, c *call, svc naming.ServiceKey) error {
+	header := c.payload.Header(copies.ReplacesHeader)
+	if header == "" || s.cfg.Published == nil {
+		return nil
+	}
+	isOwn := func(i *naming.Instance) bool { return !i.IsCopy() }
+	for _, id := range strings.SplitN(header, ",", copies.MaxReplaced) {
+		left := s.cfg.Published(svc, id)
+		if id == c.id || len(left) == 0 || slices.ContainsFunc(left, isOwn) {
+			continue
+		}
+		if err := c.registry.RegisterBatch(ctx, svc, id, nil); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // writeWithheld tells a link that its list of a service is outdated. It would otherwise go on copying that list.

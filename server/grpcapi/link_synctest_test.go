@@ -12,6 +12,7 @@ import (
 	"rollcall/consistency/peernet"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/internal/protocol/copies"
+	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/monitor/links"
@@ -83,6 +84,25 @@ func TestLinkReport_IsCheckedAndKeptWithItsConnection(t *testing.T) {
 		require.NoError(t, c.Close())
 		synctest.Wait()
 		require.Empty(t, links.Conditions(n.log, n.Sessions()))
+	})
+}
+
+func TestLinkBatch_ReplacesOnlyCopiesOfTheConnectionsThatItNames(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, svc := start(t), service("s")
+		n.cfg.Published = n.router.Store(true).Published
+		publish := func(connection, ip, idSuffix string) {
+			i := host(ip).With(func(i *naming.Instance) { i.ID = ip + idSuffix })
+			require.NoError(t, n.registry.RegisterBatch(t.Context(), svc, connection, []*naming.Instance{i}))
+		}
+		publish("earlier", "127.0.0.1", naming.CopySuffix)
+		publish("second-link", "127.0.0.2", naming.CopySuffix)
+		publish("application", "127.0.0.3", "")
+
+		header := map[string]string{copies.ReplacesHeader: "unknown,application,,earlier"}
+		code, _ := n.join(t).with(t, header, wire.TypeBatchInstance, named("s")+`,"type":"batchRegisterInstance","instances":[]}`)
+		require.Zero(t, code)
+		require.Equal(t, []string{"127.0.0.2", "127.0.0.3"}, n.hosts(svc))
 	})
 }
 

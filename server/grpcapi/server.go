@@ -77,7 +77,8 @@ type Config struct {
 	//
 	// Deprecated: It is not needed. An SDK that gets a target uses only the addresses of its own list.
 	NeedsName func(ip string, port int) bool
-	// Published returns the ephemeral instances of a connection; nil: those of revoked publishers are not reported.
+	// Published returns the ephemeral instances of a connection; nil: those of revoked publishers are not reported,
+	// and the copies of a link's earlier connections stay for their grace period.
 	Published func(svc naming.ServiceKey, connection string) []*naming.Instance
 	// Closed receives each connection that was set up, when it has ended. Optional.
 	Closed func(callers.Session)

@@ -9,4 +9,9 @@ const (
 	App = "rollcall-link"
 	// FromLabel is the label of a link's connection with the addresses of the registry that its copies come from.
 	FromLabel = "rollcall-link-from"
+	// ReplacesHeader is the header of a batch with the IDs of the link's earlier connections, separated by commas.
+	// The batch replaces their copies in its service.
+	ReplacesHeader = "rollcall-replaces"
+	// MaxReplaced is the number of IDs in that header, at most.
+	MaxReplaced = 8
 )

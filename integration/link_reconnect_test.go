@@ -1,0 +1,138 @@
+package integration
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/client"
+	"rollcall/internal/protocol/clienthook"
+	"rollcall/internal/protocol/copies"
+	"rollcall/naming"
+)
+
+// longGrace makes an instance that waits for its grace period outlast every deadline of a test.
+func longGrace() Option { return WithArgs("--grace", "1h", "--move-linger", "1h") }
+
+// copier writes the copies of one service as a link does.
+type copier struct {
+	*client.Client
+	service naming.ServiceKey
+}
+
+func newCopier(t *testing.T, service string, nodes ...*Node) copier {
+	t.Helper()
+	cfg := client.DefaultConfig()
+	cfg.App, cfg.Servers = copies.App, nil
+	for _, n := range nodes {
+		cfg.Servers = append(cfg.Servers, n.Addr())
+	}
+	hooks := &clienthook.Hooks{Abilities: map[string]bool{copies.Ability: true}}
+	c, err := client.New(clienthook.With(t.Context(), hooks), cfg)
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = c.Close() })
+	return copier{c, naming.ServiceKey{Name: service}}
+}
+
+// send replaces the copies by those with these ports.
+func (c copier) send(t *testing.T, ports ...int) {
+	t.Helper()
+	var batch []naming.Instance
+	for _, port := range ports {
+		i := naming.NewInstance("127.0.0.1", port)
+		i.ID = i.Key().Address() + naming.CopySuffix
+		batch = append(batch, i)
+	}
+	require.NoError(t, c.RegisterBatch(t.Context(), c.service, batch))
+}
+
+func (c copier) node(nodes []*Node) *Node {
+	return nodes[slices.IndexFunc(nodes, func(n *Node) bool { return n.Addr() == c.Server() })]
+}
+
+// listsPorts returns a check that all running nodes list exactly these ports.
+func listsPorts(c *Cluster, service string, ports ...int) func() error {
+	return func() error {
+		for _, n := range c.Running() {
+			r, err := n.TryRaw(http.MethodGet, v1List, url.Values{"serviceName": {service}}.Encode(), "")
+			if err != nil {
+				return err
+			}
+			var info ServiceInfo
+			if err := json.Unmarshal([]byte(r.Body), &info); err != nil {
+				return err
+			}
+			var listed []int
+			for _, h := range info.Hosts {
+				listed = append(listed, h.Port)
+			}
+			if slices.Sort(listed); !slices.Equal(listed, ports) {
+				return fmt.Errorf("%s lists the ports %v, not %v", c.Name(n), listed, ports)
+			}
+		}
+		return nil
+	}
+}
+
+// The link sends its batches before the other nodes know that its node has crashed.
+func TestLink_CopyThatIsWithdrawnDuringAFailoverEnds(t *testing.T) {
+	for name, batches := range map[string][][]int{
+		"one of two before the reconnect": {{1, 2}, {1}},
+		"one of two after the reconnect":  {{1, 2}, {1, 2}, {1}},
+		"both":                            {{1, 2}, {}},
+		"the only one":                    {{1}, {}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			Simulate(t, func(t *testing.T) {
+				c, service := StartCluster(t, 3, longGrace()), uniqueName(t)
+				link := newCopier(t, service, c.Nodes...)
+				link.send(t, batches[0]...)
+				eventually(t, time.Minute, listsPorts(c, service, batches[0]...))
+
+				link.node(c.Nodes).Kill(t)
+				for _, batch := range batches[1:] {
+					link.send(t, batch...)
+				}
+				remaining := listsPorts(c, service, batches[len(batches)-1]...)
+				eventually(t, time.Minute, remaining)
+				always(t, 5*time.Second, remaining)
+			})
+		})
+	}
+}
+
+func TestLink_CopyThatStaysIsListedThroughoutTwoFailovers(t *testing.T) {
+	Simulate(t, func(t *testing.T) {
+		c, service := StartCluster(t, 5, longGrace()), uniqueName(t)
+		link := newCopier(t, service, c.Nodes...)
+		link.send(t, 1)
+		eventually(t, time.Minute, listsPorts(c, service, 1))
+		for range 2 {
+			link.node(c.Nodes).Kill(t)
+			always(t, 10*time.Second, listsPorts(c, service, 1))
+			link.send(t, 1)
+		}
+	})
+}
+
+func TestLink_WithdrawalKeepsTheGracePeriodOfAnOwnInstance(t *testing.T) {
+	Simulate(t, func(t *testing.T) {
+		c, s := StartCluster(t, 3, longGrace()), newService(t)
+		Connect(t, c.Nodes[0].GRPCAddr()).Register(t, s, Instance("127.0.0.1", 1)).OK(t)
+		link := newCopier(t, s.Name, c.Nodes[1])
+		link.send(t, 1, 2)
+		eventually(t, time.Minute, listsPorts(c, s.Name, 1, 2))
+		c.Nodes[0].Kill(t)
+		always(t, 10*time.Second, listsPorts(c, s.Name, 1, 2))
+
+		link.send(t)
+		eventually(t, time.Minute, listsPorts(c, s.Name, 1))
+		always(t, 5*time.Second, listsPorts(c, s.Name, 1))
+	})
+}
