@@ -168,7 +168,7 @@ func (c Config) registry() registry.Config {
 	return registry.Config{
 		Address: c.address(), BeatInterval: c.BeatInterval, CacheTime: c.CacheTime, EmptyServiceExpiry: c.EmptyServiceExpiry,
 		OverrideExpiry: c.OverrideExpiry, KeepOverrides: c.KeepOverrides, MetadataLimit: c.MetadataLimit, Limits: registry.Limits(c.Limit),
-		Grace: c.Grace,
+		Node: c.Node, Grace: c.Grace,
 	}
 }
 

@@ -2,6 +2,7 @@ package registry
 
 import (
 	"context"
+	"strings"
 
 	"rollcall/consistency"
 	"rollcall/internal/problem"
@@ -119,7 +120,30 @@ func (r *Registry) deregisterOrphan(ctx context.Context, p consistency.Publicati
 		return nil
 	}
 	p.Gone = []*naming.Instance{i}
+	// Only the node of the former connection may know yet that it is lost. A removal in its name ends the instance
+	// as soon as this node learns that too.
+	for _, d := range r.router.AtAddress(p.Service, i.IP, i.Port) {
+		if d.Instance.Key() == i.Key() && r.mayPrecede(d, p.Publisher) {
+			p.Publisher = d.Publisher
+			break
+		}
+	}
 	return r.router.Publish(ctx, true, p)
+}
+
+// mayPrecede reports whether an instance may have been registered by the client of a connection, at another node.
+func (r *Registry) mayPrecede(d consistency.Datum, connection string) bool {
+	atOtherNode := r.cfg.Node != "" && d.Version.Node != r.cfg.Node
+	host := hostOf(connection)
+	return atOtherNode && !d.Instance.IsCopy() && host != "" && hostOf(d.Publisher) == host
+}
+
+// hostOf returns the client's address in the ID of a connection, which is TIME_IP_PORT; empty for another publisher.
+func hostOf(publisher string) string {
+	if parts := strings.Split(publisher, "_"); len(parts) == 3 {
+		return parts[1]
+	}
+	return ""
 }
 
 // dropOverrides removes the overrides of deregistered instances: a new process on the old

@@ -20,6 +20,7 @@ import (
 
 // Config of a Registry.
 type Config struct {
+	Node    string // name of this node; empty: it has no peers
 	Address string // of this node's HTTP port, as other machines reach it
 
 	BeatInterval       time.Duration // between two heartbeats, unless the instance has its own

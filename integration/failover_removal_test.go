@@ -136,3 +136,41 @@ func TestLink_WithdrawalKeepsTheGracePeriodOfAnOwnInstance(t *testing.T) {
 		always(t, 5*time.Second, listsPorts(c, s.Name, 1))
 	})
 }
+
+// An SDK registers again some seconds after it has reconnected, and its application can stop before that.
+func TestDeregistration_BeforeTheClientHasRegisteredAgain(t *testing.T) {
+	for name, leave := range map[string]func(*testing.T, *Node, *Conn){
+		"killed node": func(t *testing.T, n *Node, _ *Conn) { n.Kill(t) },
+		"drained node": func(t *testing.T, n *Node, old *Conn) {
+			n.awaitTargets(t)
+			n.Tool(t, "node", "drain", "--wait", "0")
+			require.Equal(t, "ConnectResetRequest", old.Next(t, time.Minute).Type)
+			old.Close()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			Simulate(t, func(t *testing.T) {
+				c, s := StartCluster(t, 3, longGrace()), newService(t)
+				old := Connect(t, c.Nodes[0].GRPCAddr())
+				old.Register(t, s, Instance("127.0.0.1", 1)).OK(t)
+				eventually(t, time.Minute, listsPorts(c, s.Name, 1))
+
+				leave(t, c.Nodes[0], old)
+				Connect(t, c.Nodes[1].GRPCAddr()).Deregister(t, s, Instance("127.0.0.1", 1)).OK(t)
+				eventually(t, time.Minute, listsPorts(c, s.Name))
+			})
+		})
+	}
+}
+
+func TestDeregistration_KeepsTheInstanceOfAnotherOpenConnection(t *testing.T) {
+	Simulate(t, func(t *testing.T) {
+		c, s := StartCluster(t, 3), newService(t)
+		Connect(t, c.Nodes[0].GRPCAddr()).Register(t, s, Instance("127.0.0.1", 1)).OK(t)
+		eventually(t, time.Minute, listsPorts(c, s.Name, 1))
+		for _, n := range c.Nodes {
+			Connect(t, n.GRPCAddr()).Deregister(t, s, Instance("127.0.0.1", 1)).OK(t)
+		}
+		always(t, 5*time.Second, listsPorts(c, s.Name, 1))
+	})
+}
