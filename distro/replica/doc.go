@@ -68,6 +68,8 @@
 //     orphans end too. Otherwise a deregistered instance would show again as the orphan of a
 //     dead node. Names, not times: with clocks an hour apart, "older than t" covers
 //     registrations that the writer never saw.
+//   - A node may write a deregistration in the name of a connection of another node, whose client
+//     has reconnected. It ends that entry as soon as it is an orphan.
 //   - The last run of a node is later than its earlier ones, whatever their clocks said.
 //   - A copy from another registry (naming.Instance.IsCopy) may repeat an outdated list. So clients
 //     see an attached own registration before it, whichever is newer. A copy hides an orphan, but
@@ -75,8 +77,8 @@
 //     registration name a copy, because the link's connection may bring the address again later.
 //     A copy names only copies that are orphans: an attached one may be that of a second link.
 //     It names them again when it is withdrawn. A link that has reconnected withdraws the copies of
-//     its earlier connections in their name, which ends them once they are orphans. Links of 0.5.0
-//     do not, so an origin also removes the copy of a lost connection if a newer one is attached.
+//     its earlier connections in their name. Links of 0.5.0 do not, so an origin also removes the
+//     copy of a lost connection if a newer one is attached.
 //
 // # Removal that no client requested
 //

@@ -116,19 +116,33 @@ func claim(publisher string, i *naming.Instance, all []*entry) *[]uint64 {
 }
 
 // claimOrphans returns the claims of a deregistration that finds no registration of its own: the earlier ones, the
-// orphans of its address, and its publisher's entry at another node, which ends as soon as it is an orphan.
+// orphans of its address, and its publisher's entry at another node, which ends as soon as it is an orphan. If that
+// entry is a copy, the orphans are the copies, including those that it hides.
 func claimOrphans(tombstone *entry, all []*entry) *[]uint64 {
+	samePublisher := func(e *entry) bool { return e.listed && e.publisher == tombstone.publisher }
+	ofCopy := slices.ContainsFunc(all, func(e *entry) bool { return samePublisher(e) && e.instance.IsCopy() })
 	claims := tombstone.claims
 	for _, e := range all {
-		if !e.listed || e.http || tombstone.follows(e) {
+		if !e.state.showable() || e.http || tombstone.follows(e) {
 			continue
 		}
-		ownOrphan := !e.attached() && !e.instance.IsCopy()
-		if ownOrphan || e.publisher == tombstone.publisher {
+		orphan := !e.attached() && e.instance.IsCopy() == ofCopy && (e.listed || ofCopy)
+		if orphan || samePublisher(e) {
 			claims = new(append(slices.Clone(*cmp.Or(claims, new([]uint64))), hashText(0, e.publisher)))
 		}
 	}
 	return claims
+}
+
+// earlierDeregistration returns the deregistration that another node has written in the name of e's connection; nil
+// if there is none.
+func earlierDeregistration(e *entry, all []*entry) *entry {
+	for _, o := range all {
+		if !e.http && o.publisher == e.publisher && o.deregisters(e) {
+			return o
+		}
+	}
+	return nil
 }
 
 // seen returns what clients see at an address.
@@ -164,7 +178,11 @@ func (c *Core) review(a address, before *naming.Instance, changed *entry) {
 	}
 	quiet := sameInstance(before, after)
 	change := func(e *entry, i *naming.Instance) {
-		w := c.describe(e, i, changed)
+		because := changed
+		if after == nil {
+			because = cmp.Or(earlierDeregistration(e, all), changed)
+		}
+		w := c.describe(e, i, because)
 		if i == nil && quiet && after != nil && after.IsCopy() { // another link has the same copy
 			w.Cause = consistency.CauseRegisteredElsewhere
 		}

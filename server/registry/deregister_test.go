@@ -30,3 +30,13 @@ func TestMayPrecede_OnlyAConnectionOfTheSameHostAtAnotherNode(t *testing.T) {
 		require.Equal(t, c.want, r.mayPrecede(d, "2_::1_4001"), name)
 	}
 }
+
+func TestRegisterBatch_EmptyOneIsADeregistration(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	require.NoError(t, f.RegisterBatch(t.Context(), service("a"), "conn", []*naming.Instance{host("127.0.0.1")}))
+	var causes []consistency.Cause
+	f.ephemeral.Watch(func(c consistency.Change) { causes = append(causes, c.Cause) })
+	require.NoError(t, f.RegisterBatch(t.Context(), service("a"), "conn", nil))
+	require.Equal(t, []consistency.Cause{consistency.CauseClient}, causes)
+}

@@ -16,7 +16,11 @@ func (r *Registry) Register(ctx context.Context, svc naming.ServiceKey, connecti
 
 // RegisterBatch is Register for any number of instances.
 func (r *Registry) RegisterBatch(ctx context.Context, svc naming.ServiceKey, connection string, instances []*naming.Instance) error {
-	return r.publish(ctx, consistency.Publication{Service: svc, Publisher: connection, Instances: instances}, true, true)
+	p := consistency.Publication{Service: svc, Publisher: connection, Instances: instances}
+	if len(instances) == 0 { // nothing replaces them
+		p.Cause = consistency.CauseClient
+	}
+	return r.publish(ctx, p, true, true)
 }
 
 // RegisterAddress registers an instance that belongs to no connection but to its ip:port. If it
