@@ -165,12 +165,14 @@ func TestDeregistration_BeforeTheClientHasRegisteredAgain(t *testing.T) {
 
 func TestDeregistration_KeepsTheInstanceOfAnotherOpenConnection(t *testing.T) {
 	Simulate(t, func(t *testing.T) {
-		c, s := StartCluster(t, 3), newService(t)
+		c, s := StartCluster(t, 3, longGrace()), newService(t)
 		Connect(t, c.Nodes[0].GRPCAddr()).Register(t, s, Instance("127.0.0.1", 1)).OK(t)
 		eventually(t, time.Minute, listsPorts(c, s.Name, 1))
 		for _, n := range c.Nodes {
 			Connect(t, n.GRPCAddr()).Deregister(t, s, Instance("127.0.0.1", 1)).OK(t)
 		}
 		always(t, 5*time.Second, listsPorts(c, s.Name, 1))
+		c.Nodes[0].Kill(t)
+		always(t, 10*time.Second, listsPorts(c, s.Name, 1))
 	})
 }

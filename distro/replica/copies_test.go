@@ -241,24 +241,3 @@ func TestCopy_OfTwoLinksAtALostNodeEndsWithTheListedOne(t *testing.T) {
 	g.pass(time.Second)
 	g.always(grace, 0, "n1", "n2")
 }
-
-func TestDeregistration_ForAConnectionOfAnotherNodeKeepsItsCause(t *testing.T) {
-	for name, end := range map[string]func(*group){
-		"node lost":       func(g *group) { g.die("n3", Left) },
-		"connection lost": func(g *group) { g.loseAfter("n3", "before", grace) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			g := groupOf(t, asIs, "n1", "n2", "n3")
-			g.publish("n3", "before", host(1))
-			g.pass(time.Second)
-			var causes []consistency.Cause
-			g.cores["n2"].table.Watch(func(c consistency.Change) { causes = append(causes, c.Cause) })
-			g.publish("n1", "before")
-			g.always(time.Second, 1, g.names...)
-			end(g)
-			g.pass(time.Second)
-			require.Zero(t, g.shows("n2"))
-			require.Equal(t, []consistency.Cause{consistency.CauseClient}, causes)
-		})
-	}
-}

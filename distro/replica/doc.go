@@ -69,7 +69,8 @@
 //     dead node. Names, not times: with clocks an hour apart, "older than t" covers
 //     registrations that the writer never saw.
 //   - A node may write a deregistration in the name of a connection of another node, whose client
-//     has reconnected. It ends that entry as soon as it is an orphan.
+//     has reconnected. It ends that entry as soon as it is an orphan. If the other node answers
+//     and keeps the entry, the connection is open, and the deregistration is retracted.
 //   - The last run of a node is later than its earlier ones, whatever their clocks said.
 //   - A copy from another registry (naming.Instance.IsCopy) may repeat an outdated list. So clients
 //     see an attached own registration before it, whichever is newer. A copy hides an orphan, but

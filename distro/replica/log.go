@@ -47,6 +47,8 @@ type log struct {
 	restored bool // it comes from the journal of an earlier run, and its origin has not been heard since
 	outdated bool // a new replica is transferred from the start
 
+	tentative []slot // tombstones of this node that await the answer of the origin, the oldest first
+
 	scanned uint64 // NewTargets has visited the entries up to here
 
 	reviewing bool   // views are not up to date with its death or return

@@ -219,6 +219,7 @@ func (c *Core) verify(p *peer, l *log, m *Message) {
 		return
 	}
 	l.floor = m.floor
+	c.resolveTentative(l, m)
 }
 
 // compare looks for logs of which a peer has more.

@@ -126,18 +126,28 @@ func (c *Core) MarkUnhealthy(now time.Time, svc naming.ServiceKey, publisher str
 	}
 }
 
-// write puts new content of an entry at the end of this node's log.
+// write is appendEntry for a change that also updates the claims of the entry.
 func (c *Core) write(e *entry, a address, i *naming.Instance, said uint64, to state, cause consistency.Cause) {
 	all := c.at(a)
-	before := seen(all)
+	// The client has not registered again since it lost its node.
+	unregistered := to != live && e.state == removed && !e.http
 	switch {
 	case to == live:
 		e.claims = claim(e.publisher, i, all)
-	case e.state == removed && !e.http: // the client has not registered again since it lost its node
+	case unregistered:
 		e.claims = claimOrphans(e, all)
 	case cause.Requested() && e.instance.IsCopy(): // the link may have returned before its former node counted as dead
 		e.claims = cmp.Or(claim(e.publisher, e.instance, all), e.claims)
 	}
+	c.appendEntry(e, a, i, said, to, cause)
+	if unregistered {
+		c.noteTentative(e, a)
+	}
+}
+
+// appendEntry puts new content of an entry at the end of this node's log.
+func (c *Core) appendEntry(e *entry, a address, i *naming.Instance, said uint64, to state, cause consistency.Cause) {
+	before := seen(c.at(a))
 	c.own.length++
 	c.own.put(e, a, c.own.length, to)
 	e.instance, e.time, e.cause = i, said, cause

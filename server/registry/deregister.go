@@ -120,8 +120,8 @@ func (r *Registry) deregisterOrphan(ctx context.Context, p consistency.Publicati
 		return nil
 	}
 	p.Gone = []*naming.Instance{i}
-	// Only the node of the former connection may know yet that it is lost. A removal in its name ends the instance
-	// as soon as this node learns that too.
+	// Only the node of the former connection may know yet that it is lost. A removal in its name has no effect
+	// if it is still open.
 	for _, d := range r.router.AtAddress(p.Service, i.IP, i.Port) {
 		if d.Instance.Key() == i.Key() && r.mayPrecede(d, p.Publisher) {
 			p.Publisher = d.Publisher
