@@ -28,7 +28,7 @@ type service struct {
 
 	received []*publication                   // that are known to have reached an instance
 	gone     bool                             // it has no instances
-	restarts int                              // since it was counted
+	restarts int32                            // since it was counted
 	written  time.Time                        // of its last change; zero: that is unknown
 	needed   time.Time                        // when its outage last had instances, or callers at this node
 	matchAt  time.Time                        // see [Tracker.Unmatched]
@@ -174,7 +174,7 @@ func (t *Tracker) wasServing(c *change) bool {
 func (t *Tracker) countLocked(k naming.ServiceKey, s *service) {
 	present, _ := t.router.Service(k)
 	now, count := time.Now(), len(inTraffic(&present))
-	s.Timeline.record(now, count, s.restarts)
+	s.Timeline.record(now, count, int(s.restarts))
 	s.markVersions(&present, now)
 	for n := len(s.Departures) - 1; n >= 0 && s.Departures[n].Remaining == uncounted; n-- {
 		s.Departures[n].Remaining = count

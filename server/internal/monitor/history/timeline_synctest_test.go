@@ -175,10 +175,11 @@ func TestTracker_ARegistrationAllocatesNothing(t *testing.T) {
 }
 
 func TestTimeline_OfTenThousandChangingServicesTakes30MB(t *testing.T) {
-	const services = 1000 // a tenth
+	const services = 10_000
 	heap := func() int {
 		var m runtime.MemStats
 		runtime.GC()
+		runtime.GC() // what earlier tests have left in a sync.Pool survives one collection
 		runtime.ReadMemStats(&m)
 		return int(m.HeapAlloc)
 	}
@@ -192,7 +193,7 @@ func TestTimeline_OfTenThousandChangingServicesTakes30MB(t *testing.T) {
 		}
 		all[named(fmt.Sprint(n))] = s
 	}
-	size := (heap() - before) * 10_000 / services
+	size := heap() - before
 	t.Logf("%.1f MB", float64(size)/(1<<20))
 	require.Less(t, size, 30<<20)
 	require.Len(t, all[named("0")].Timeline.Day, 96)
