@@ -51,6 +51,8 @@
 //
 // Changed services are counted once a second, so a timeline misses a shorter dip. A timeline has a bucket only for
 // each step with a change, and takes less than 3 KB. Only saving visits all services, hourly if nothing changes.
+// The search for incidents holds the lock, and visits each publication that a service has received. It therefore skips
+// the services without callers.
 //
 // # Goroutines
 //

@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"time"
 
@@ -30,12 +31,24 @@ type effect struct {
 	crashed  []*departure // without deregistering, and were well before
 }
 
-func (s *service) effectOf(p *publication, k naming.ServiceKey, now time.Time) (e effect) {
-	if !s.departedAfter(p) {
-		return e
+// effects returns the publications that a service has received before a departure, each with its effect.
+func (s *service) effects(k naming.ServiceKey, now time.Time) iter.Seq2[*publication, effect] {
+	return func(yield func(*publication, effect) bool) {
+		if len(s.received) == 0 {
+			return
+		}
+		departures := s.byInstance()
+		for _, p := range s.received {
+			if s.departedAfter(p) && !yield(p, s.effectOf(p, p.Sent[k], departures, now)) {
+				return
+			}
+		}
 	}
+}
+
+func (s *service) effectOf(p *publication, sent *audience, departures map[naming.InstanceKey][]*departure, now time.Time) (e effect) {
 	e.failed = make(map[naming.InstanceKey]*departure)
-	for instance, all := range s.byInstance() {
+	for instance, all := range departures {
 		last := all[len(all)-1]
 		emptied := last.Remaining == 0 && s.isDown()
 		unplanned := last.isCrash() || emptied
@@ -43,7 +56,7 @@ func (s *service) effectOf(p *publication, k naming.ServiceKey, now time.Time) (
 		failed := missing || last.isLooping(now)
 		n := slices.IndexFunc(all, func(d *departure) bool { return p.precedes(d.At) })
 		switch {
-		case n >= 0 && p.justPrecedes(all[n]) && p.Sent[k].of(instance) > Unsure:
+		case n >= 0 && p.justPrecedes(all[n]) && sent.of(instance) > Unsure:
 			e.add(p, all[:n], all[n:], failed, s.restartsAgain(all[n:], now))
 		case failed && n >= 0 && last.At.Sub(p.Time) <= justAfter+nodeGrace && last.Cause == consistency.CauseNodeLost:
 			e.failed[instance], e.left = last, append(e.left, last) // only its node knew whether it has received it
@@ -168,8 +181,7 @@ func (t *Tracker) ChangedBefore(k naming.ServiceKey, visible func(naming.Service
 		return nil
 	}
 	present, _ := t.router.Service(k)
-	for _, p := range s.received {
-		e := s.effectOf(p, k, time.Now())
+	for p, e := range s.effects(k, time.Now()) {
 		c := p.describe(p.Sent[k], e.failed, inTraffic(&present))
 		if c.Lost.Sent == 0 {
 			continue

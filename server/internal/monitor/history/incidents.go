@@ -37,8 +37,8 @@ func (t *Tracker) Incidents() (out []Incident) {
 	defer t.mu.Unlock()
 	harmless := make(map[*publication]bool)
 	for k, s := range t.departed {
-		if found := t.incidentsLocked(k, s, harmless); len(found) > 0 && t.Called(k) {
-			out = append(out, found...)
+		if t.Called(k) {
+			out = append(out, t.incidentsLocked(k, s, harmless)...)
 		}
 	}
 	return out
@@ -49,8 +49,7 @@ func (t *Tracker) Incidents() (out []Incident) {
 func (t *Tracker) incidentsLocked(k naming.ServiceKey, s *service, harmless map[*publication]bool) []Incident {
 	now := time.Now()
 	loss, loop := s.loss(now), s.crashLoop(now)
-	for _, p := range s.received {
-		e := s.effectOf(p, k, now)
+	for p, e := range s.effects(k, now) {
 		lost := summarize(e.left)
 		// A first version may be only what the instances were started with.
 		crashedAfterChange := len(e.crashed) > 0 && p.Version.Number > 1
