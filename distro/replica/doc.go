@@ -22,7 +22,8 @@
 //
 //   - A write is visible on the node that took it when the call returns. It waits for no other
 //     node.
-//   - A deregistration takes effect at once on every node that receives it.
+//   - A deregistration takes effect at once on every node that receives it. One in the name of
+//     another node's connection waits until the entry is an orphan.
 //   - An instance whose client did not deregister disappears from a node's view only if a newer
 //     entry of its address replaces it, or after a sync round of that node.
 //   - Every wait has an end.
