@@ -27,5 +27,7 @@
 //     service on one host would never get one.
 //   - A reader that has connected after the publication may be a process that has not registered yet. While it is
 //     connected, it matches only after 30 seconds, and no connection that is older than its own.
+//   - A survey returns all clients at an address, which are all clients of the cluster if a proxy hides them. The pause
+//     after it follows its size and not its duration, because a node that does not answer would delay the alarms.
 //   - Nodes exchange ages and not times, because their clocks may differ by more than two seconds.
 package recipients

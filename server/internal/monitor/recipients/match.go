@@ -27,6 +27,7 @@ const (
 type host struct {
 	publishers []*client
 	readers    map[history.Version][]*client
+	entries    int // the versions and instances of all clients
 }
 
 func hostsOf(clients []*client) map[string]*host {
@@ -36,6 +37,7 @@ func hostsOf(clients []*client) map[string]*host {
 			hosts[c.Address] = &host{readers: make(map[history.Version][]*client)}
 		}
 		h := hosts[c.Address]
+		h.entries += len(c.Got) + len(c.Instances)
 		if len(c.Instances) > 0 {
 			c.index()
 			h.publishers = append(h.publishers, c)

@@ -22,6 +22,10 @@ const (
 	maxReaders = 500  // of one version that a node reports
 	batchSize  = 2000 // addresses in one survey
 	maxSample  = 20   // instances of a service whose listeners are looked up
+
+	// pausePerEntry is the pause after a step for each version and instance that its surveys have returned. Transferring
+	// and matching one takes about a tenth of that.
+	pausePerEntry = 200 * time.Microsecond
 )
 
 // Listeners are the listeners of configurations at this node; see watch.Table.
@@ -48,7 +52,7 @@ type Matcher struct {
 	askVersions  fanout.Question[[]string, []history.Version]
 	askSurvey    fanout.Question[surveyQuestion, []*client]
 
-	expired time.Time // only Step uses it
+	expired, pausedUntil time.Time // only Step uses them
 }
 
 // NewMatcher returns a matcher that reports to a history. Call it before the node starts.
@@ -66,11 +70,15 @@ func NewMatcher(from Sources, past *history.Tracker, nodes *fanout.Nodes) *Match
 func (m *Matcher) Changed(c *consistency.Change, at time.Time) { m.from.Log.changed(c, at) }
 
 // Step matches the services that may be failing. To tell how far their publications have spread, it also matches
-// the other readers.
+// the other readers. After large surveys it pauses, and the services that fail meanwhile share the next ones.
 func (m *Matcher) Step(ctx context.Context) {
-	if now := time.Now(); now.Sub(m.expired) >= time.Minute {
+	now := time.Now()
+	if now.Sub(m.expired) >= time.Minute {
 		m.expired = now
 		m.from.Log.expire(now)
+	}
+	if now.Before(m.pausedUntil) {
+		return
 	}
 	services := m.history.Unmatched()
 	if len(services) == 0 {
@@ -79,7 +87,9 @@ func (m *Matcher) Step(ctx context.Context) {
 	addresses := m.addressesOf(ctx, services)
 	if versions := m.versionsAt(ctx, addresses); len(versions) > 0 {
 		readers := m.addresses(ctx, addressQuestion{Versions: versions, Within: history.Window})
-		m.record(m.match(ctx, append(addresses, readers...)))
+		found, entries := m.match(ctx, append(addresses, readers...))
+		m.record(found)
+		m.pausedUntil = now.Add(time.Duration(entries) * pausePerEntry)
 	}
 }
 
@@ -104,7 +114,8 @@ func (m *Matcher) versionsAt(ctx context.Context, addresses []string) (out []his
 
 // Timeline returns the past of a service for a valid period. It has the publications that readable accepts; nil: all.
 func (m *Matcher) Timeline(ctx context.Context, k naming.ServiceKey, period string, readable func(naming.ServiceKey) bool) api.Timeline {
-	m.record(m.match(ctx, m.addressesOf(ctx, []naming.ServiceKey{k})))
+	found, _ := m.match(ctx, m.addressesOf(ctx, []naming.ServiceKey{k}))
+	m.record(found)
 	line := m.history.Timeline(k, period, readable)
 	// Nobody remembers the readers of older versions. The present listeners stand for them.
 	listened, _ := m.Listened(ctx, k)
@@ -173,14 +184,15 @@ type reach struct {
 	publishers map[*client]history.Evidence
 }
 
-// match returns the recent versions that were read at some addresses.
-func (m *Matcher) match(ctx context.Context, addresses []string) map[history.Version]*reach {
+// match returns the recent versions that were read at some addresses, and the size of the surveys.
+func (m *Matcher) match(ctx context.Context, addresses []string) (found map[history.Version]*reach, entries int) {
 	recent, found := m.history.Recent(), make(map[history.Version]*reach)
 	for batch := range slices.Chunk(slices.Compact(slices.Sorted(slices.Values(addresses))), batchSize) {
 		asked := time.Now()
 		hosts, failures := m.survey(ctx, surveyQuestion{Addresses: batch})
 		complete := len(m.running(failures)) == 0
 		for _, h := range hosts {
+			entries += h.entries
 			for v := range h.readers {
 				if published, ok := recent[v]; ok {
 					found[v] = cmp.Or(found[v], &reach{publishers: make(map[*client]history.Evidence)})
@@ -190,7 +202,7 @@ func (m *Matcher) match(ctx context.Context, addresses []string) map[history.Ver
 			}
 		}
 	}
-	return found
+	return found, entries
 }
 
 func (r *reach) instances() history.Recipients {
