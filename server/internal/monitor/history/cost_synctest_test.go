@@ -1,6 +1,7 @@
 package history
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -46,4 +47,26 @@ func TestIncidents_PublicationsShareTheListsOfDepartures(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
 		require.Less(t, addedAllocations(f, 99), 20.0) // strconv allocates for larger ports
 	})
+}
+
+func TestReceived_TheLimitHoldsTheMemoryForServicesOfAnySize(t *testing.T) {
+	for _, instances := range []int{1, 10, 1000} {
+		run(t, func(t *testing.T, f *fixture) {
+			n1, recipients := f.start("n1"), Recipients{}
+			for n := range 1000 {
+				k := named(fmt.Sprint(n / instances))
+				if recipients[k] == nil {
+					recipients[k] = make(map[naming.InstanceKey]Evidence)
+				}
+				recipients[k][at(n).Key()] = ByConnection
+			}
+			before, publications := liveHeap(), int64(0)
+			for !n1.Received(send(n1, publications+1), 1, recipients) {
+				publications++
+			}
+			size := liveHeap() - before
+			t.Logf("%d publications take %.1f MB with %d instances in each service", publications, float64(size)/(1<<20), instances)
+			require.Less(t, size, 20<<20)
+		})
+	}
 }

@@ -16,7 +16,8 @@ const Window = 15 * time.Minute
 
 const (
 	maxPublications = 10_000
-	maxRecipients   = 200_000 // in all publications; about 5 MB
+	maxRecipients   = 400_000 // in all publications, by [audience.size]; about 12 MB
+	serviceSize     = 10      // an audience takes as much memory as this many recipients
 )
 
 // Version is one version of a configuration.
@@ -52,6 +53,8 @@ type audience struct {
 	Instances map[uint64]Evidence // by hashOf
 	Certain   bool                // one of them is better than Unsure
 }
+
+func (r *audience) size() int { return serviceSize + len(r.Instances) }
 
 func (r *audience) of(k naming.InstanceKey) Evidence { return r.Instances[hashOf(k)] }
 
@@ -148,6 +151,7 @@ func (t *Tracker) Received(v Version, readers int, recipients Recipients) (full 
 	for k, instances := range recipients {
 		if p.Sent[k] == nil {
 			p.Sent[k] = &audience{Instances: make(map[uint64]Evidence)}
+			t.recipients += serviceSize
 		}
 		r := p.Sent[k]
 		t.recipients -= len(r.Instances)
@@ -209,7 +213,7 @@ func (t *Tracker) expirePublicationsLocked(now time.Time) {
 func (t *Tracker) forgetLocked(v Version) {
 	if p := t.publications[v]; p != nil {
 		for k, r := range p.Sent {
-			t.recipients -= len(r.Instances)
+			t.recipients -= r.size()
 			if s := t.all[k]; s != nil {
 				s.forget(p)
 			}

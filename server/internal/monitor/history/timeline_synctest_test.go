@@ -174,16 +174,17 @@ func TestTracker_ARegistrationAllocatesNothing(t *testing.T) {
 	})
 }
 
+func liveHeap() int {
+	var m runtime.MemStats
+	runtime.GC()
+	runtime.GC() // what earlier tests have left in a sync.Pool survives one collection
+	runtime.ReadMemStats(&m)
+	return int(m.HeapAlloc)
+}
+
 func TestTimeline_OfTenThousandChangingServicesTakes30MB(t *testing.T) {
 	const services = 10_000
-	heap := func() int {
-		var m runtime.MemStats
-		runtime.GC()
-		runtime.GC() // what earlier tests have left in a sync.Pool survives one collection
-		runtime.ReadMemStats(&m)
-		return int(m.HeapAlloc)
-	}
-	before, all, began := heap(), make(map[naming.ServiceKey]*service), time.Now()
+	before, all, began := liveHeap(), make(map[naming.ServiceKey]*service), time.Now()
 	for n := range services {
 		s := &service{Versions: []uint32{1, 2}}
 		for step := range 100 + 60 { // a day, and then its last hour
@@ -193,7 +194,7 @@ func TestTimeline_OfTenThousandChangingServicesTakes30MB(t *testing.T) {
 		}
 		all[named(fmt.Sprint(n))] = s
 	}
-	size := heap() - before
+	size := liveHeap() - before
 	t.Logf("%.1f MB", float64(size)/(1<<20))
 	require.Less(t, size, 30<<20)
 	require.Len(t, all[named("0")].Timeline.Day, 96)

@@ -63,7 +63,7 @@ type Tracker struct {
 	departures   int                      // in all services
 	moved        map[consistency.Key]bool // the instances whose clients have just reconnected
 	publications map[Version]*publication
-	recipients   int                          // in all publications
+	recipients   int                          // the size of all audiences
 	records      map[naming.ServiceKey]record // nil: they must be read again
 	unsynced     bool                         // an outage has begun, changed or ended since the records were written
 	saveAfter    time.Duration                // the last save

@@ -217,7 +217,7 @@ func (t *Tracker) install(p *page, copied time.Time) {
 	for _, published := range p.Publications {
 		t.publications[published.Version] = published
 		for k, r := range published.Sent {
-			t.recipients += len(r.Instances)
+			t.recipients += r.size()
 			if s := t.all[k]; s != nil && r.Certain {
 				s.received = append(s.received, published)
 			}
