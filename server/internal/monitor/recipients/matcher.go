@@ -23,8 +23,7 @@ const (
 	batchSize  = 2000 // addresses in one survey
 	maxSample  = 20   // instances of a service whose listeners are looked up
 
-	// pausePerEntry is the pause after a step for each version and instance that its surveys have returned. Transferring
-	// and matching one takes about a tenth of that.
+	// pausePerEntry is the pause after a step for each version and instance that its surveys have returned.
 	pausePerEntry = 200 * time.Microsecond
 )
 
