@@ -151,6 +151,24 @@ func (l *Log) addresses(q addressQuestion, services map[naming.ServiceKey]bool) 
 	return out
 }
 
+// ended returns the closed connections and the removals, the oldest first. Outside some services, it has only the last
+// removals of each publisher, which tell its process from others at its address. An agent that registers for
+// a whole site has thousands of earlier ones.
+func (l *Log) ended(services map[naming.ServiceKey]bool) (closed []closedSession, removals []removal) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	last := make(map[string]time.Time)
+	for _, r := range l.removals {
+		last[r.Publisher] = r.at
+	}
+	for _, r := range l.removals {
+		if services[r.Service] || last[r.Publisher].Sub(r.at) <= startup {
+			removals = append(removals, r)
+		}
+	}
+	return slices.Clone(l.closed), removals
+}
+
 // versions returns those that were read at some addresses.
 func (l *Log) versions(at map[string]bool) []history.Version {
 	l.mu.Lock()

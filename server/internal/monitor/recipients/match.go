@@ -15,7 +15,7 @@ const (
 	// together is the longest time between the ends of two connections of one process.
 	together = 2 * time.Second
 	// startup is the time that a starting process usually needs at most between its first read and its registration. It
-	// is also long enough for all connections of a frozen process to time out.
+	// is also long enough for all connections of a frozen process to time out, and for a stopping one to deregister.
 	startup = 30 * time.Second
 	// refuted is the result for a publisher that a reader has outlived.
 	refuted history.Evidence = 0

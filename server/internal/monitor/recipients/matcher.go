@@ -86,7 +86,7 @@ func (m *Matcher) Step(ctx context.Context) {
 	addresses := m.addressesOf(ctx, services)
 	if versions := m.versionsAt(ctx, addresses); len(versions) > 0 {
 		readers := m.addresses(ctx, addressQuestion{Versions: versions, Within: history.Window})
-		found, entries := m.match(ctx, append(addresses, readers...))
+		found, entries := m.match(ctx, services, append(addresses, readers...))
 		m.record(found)
 		m.pausedUntil = now.Add(time.Duration(entries) * pausePerEntry)
 	}
@@ -113,7 +113,8 @@ func (m *Matcher) versionsAt(ctx context.Context, addresses []string) (out []his
 
 // Timeline returns the past of a service for a valid period. It has the publications that readable accepts; nil: all.
 func (m *Matcher) Timeline(ctx context.Context, k naming.ServiceKey, period string, readable func(naming.ServiceKey) bool) api.Timeline {
-	found, _ := m.match(ctx, m.addressesOf(ctx, []naming.ServiceKey{k}))
+	services := []naming.ServiceKey{k}
+	found, _ := m.match(ctx, services, m.addressesOf(ctx, services))
 	m.record(found)
 	line := m.history.Timeline(k, period, readable)
 	// Nobody remembers the readers of older versions. The present listeners stand for them.
@@ -183,12 +184,15 @@ type reach struct {
 	publishers map[*client]history.Evidence
 }
 
-// match returns the recent versions that were read at some addresses, and the size of the surveys.
-func (m *Matcher) match(ctx context.Context, addresses []string) (found map[history.Version]*reach, entries int) {
+// match returns the recent versions that were read at some addresses, and the size of the surveys. Only the given
+// services have all their removed instances among the recipients.
+func (m *Matcher) match(
+	ctx context.Context, services []naming.ServiceKey, addresses []string,
+) (found map[history.Version]*reach, entries int) {
 	recent, found := m.history.Recent(), make(map[history.Version]*reach)
 	for batch := range slices.Chunk(slices.Compact(slices.Sorted(slices.Values(addresses))), batchSize) {
 		asked := time.Now()
-		hosts, failures := m.survey(ctx, surveyQuestion{Addresses: batch})
+		hosts, failures := m.survey(ctx, surveyQuestion{Addresses: batch, Services: services})
 		complete := len(m.running(failures)) == 0
 		for _, h := range hosts {
 			entries += h.entries

@@ -37,7 +37,7 @@ func TestAllocations_MatchStopsAtTheLimitOfRecipients(t *testing.T) {
 
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	found, _ := m.match(t.Context(), []string{agent.Address})
+	found, _ := m.match(t.Context(), nil, []string{agent.Address})
 	m.record(found)
 	runtime.ReadMemStats(&after)
 	require.Len(t, found, len(agent.Got))

@@ -39,7 +39,8 @@ func setOf[T comparable](values []T) map[T]bool {
 // surveyQuestion asks a node for its readers and publishers at some addresses.
 type surveyQuestion struct {
 	Addresses []string
-	Listening bool // the present listeners take the place of the readers, and nothing has ended
+	Services  []naming.ServiceKey // whose removed instances are all wanted; see [Log.ended]
+	Listening bool                // the present listeners take the place of the readers, and nothing has ended
 }
 
 // client is a connection, or a process that uses HTTP.
@@ -90,7 +91,7 @@ func (m *Matcher) localSurvey(_ context.Context, q surveyQuestion) (out []*clien
 	if q.Listening {
 		s.addListeners(m.from.Listeners)
 	} else {
-		s.addLog(m.from.Log)
+		s.addLog(m.from.Log, setOf(q.Services))
 	}
 	for _, c := range s.clients {
 		if len(c.Got)+len(c.Instances) > 0 {
@@ -157,10 +158,8 @@ func (s *survey) addListeners(listeners Listeners) {
 	})
 }
 
-func (s *survey) addLog(l *Log) {
-	l.mu.Lock()
-	closed, removals := slices.Clone(l.closed), slices.Clone(l.removals)
-	l.mu.Unlock()
+func (s *survey) addLog(l *Log, services map[naming.ServiceKey]bool) {
+	closed, removals := l.ended(services)
 	for _, session := range closed {
 		s.addSession(session.Session, max(time.Since(session.closed), 1))
 	}
