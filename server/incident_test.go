@@ -241,6 +241,26 @@ func TestIncident_ProcessesThatCrashAtTheirStart_AreNoSurvivors(t *testing.T) {
 	})
 }
 
+func TestIncident_InstancesThatLeftBeforeAPublication_AreNoRecipients(t *testing.T) {
+	simulation.Run(t, func(t *testing.T) {
+		n := runNode(t, nodeConfig(t))
+		connectAndCall(t, n, wire.TypeSubscribeService, subscribeToOrders)
+		publishOrdersYAML(t, n, "pool: 5", appconfig.Rule{})
+		process := connectAndCall(t, n, wire.TypeInstance, registration("orders", 1))
+		for _, job := range []string{"import", "export"} {
+			process.mustCall(t, n, wire.TypeInstance, registration(job, 2))
+			process.mustCall(t, n, wire.TypeInstance, strings.Replace(registration(job, 2), "register", "deregister", 1))
+		}
+		<-time.After(5 * time.Second)
+		publishOrdersYAML(t, n, "pool: 0", appconfig.Rule{})
+		process.mustCall(t, n, wire.TypeConfigQuery, readOrdersYAML)
+		require.NoError(t, process.conn.Close())
+
+		require.Contains(t, awaitChange(t, n, api.ProblemNoInstances).Remedy, "rollback", "the jobs are no survivors")
+		require.Empty(t, askAboutCallers[api.Timeline](t, n, "service/timeline?service=import").Marks)
+	})
+}
+
 func TestIncident_NamesTheBatchOfAChange(t *testing.T) {
 	simulation.Run(t, func(t *testing.T) {
 		n := runNode(t, nodeConfig(t))

@@ -136,7 +136,8 @@ func (s *service) mayBeFailing() bool {
 type Recipients map[naming.ServiceKey]map[naming.InstanceKey]Evidence
 
 // Received records the recipients of a recent version, and the number of its readers. It keeps the better evidence.
-// While the tracker is full, it records nothing.
+// It deletes from recipients the instances that had left before the publication, because their process may have read
+// it for another service. While the tracker is full, it records nothing.
 func (t *Tracker) Received(v Version, readers int, recipients Recipients) (full bool) {
 	t.lockCurrent()
 	defer t.mu.Unlock()
@@ -149,6 +150,12 @@ func (t *Tracker) Received(v Version, readers int, recipients Recipients) (full 
 		p.Sent = make(map[naming.ServiceKey]*audience)
 	}
 	for k, instances := range recipients {
+		if s := t.departed[k]; s != nil {
+			s.dropDepartedBefore(p.Time, instances)
+		}
+		if len(instances) == 0 {
+			continue
+		}
 		if p.Sent[k] == nil {
 			p.Sent[k] = &audience{Instances: make(map[uint64]Evidence)}
 			t.recipients += serviceSize
@@ -170,6 +177,17 @@ func (t *Tracker) Received(v Version, readers int, recipients Recipients) (full 
 		}
 	}
 	return false
+}
+
+// dropDepartedBefore deletes the instances that have been gone since before a time.
+func (s *service) dropDepartedBefore(at time.Time, instances map[naming.InstanceKey]Evidence) {
+	gone := make(map[naming.InstanceKey]bool) // by the last departure of each
+	for _, d := range s.Departures {
+		if _, found := instances[d.Instance]; found {
+			gone[d.Instance] = d.At.Before(at) && d.Returned.IsZero()
+		}
+	}
+	maps.DeleteFunc(instances, func(k naming.InstanceKey, _ Evidence) bool { return gone[k] })
 }
 
 func (s *service) setReceived(p *publication, received bool) {
