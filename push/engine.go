@@ -50,6 +50,7 @@ type Engine struct {
 	started time.Time
 	seed    maphash.Seed
 	polls   [pollShards]pollShard
+	drops   dropLog
 
 	mu          sync.RWMutex // guards topics with their views and subscriptions, watches, and byTransport
 	topics      map[naming.ServiceKey]*topic

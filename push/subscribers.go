@@ -200,6 +200,7 @@ func (s *Subscriber) Close() {
 	}
 	s.mu.Unlock()
 	for _, x := range all {
+		s.engine.drops.add(x)
 		s.engine.remove(x)
 	}
 }

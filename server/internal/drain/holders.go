@@ -46,7 +46,8 @@ type holdersRequest struct {
 	Targets []Target
 	Index   uint64 // of the Raft log, which the node applies before it answers
 	Wait    time.Duration
-	Pending []confirm.Identity // the subscriptions that were pending in the previous round; see subscriptionID
+	Pending []confirm.Identity       // the subscriptions that were pending in the previous round; see subscriptionID
+	Absent  map[string]time.Duration // see Wait.Absent
 }
 
 // holdersAnswer has all pending subscribers of a node. The answer of release 8d5923b has only Holders.
@@ -58,6 +59,7 @@ type holdersAnswer struct {
 	Arriving  []api.Subscriber         // were not sent the instances, but have confirmed no list; empty in release 0.4.0
 	Linked    bool                     // a link subscribes that needs linkDelay
 	Recent    []recentCaller           // empty in release 0.4.0
+	Missed    missed                   `json:",omitzero"`
 }
 
 // subscriptionID identifies a subscription at a node.
@@ -83,6 +85,11 @@ func (wr *Waiter) localHolders(ctx context.Context, q holdersRequest) (holdersAn
 		progress[svc] = wr.engine.Follow(svc, ts.match)
 	}
 	a.Known = wr.known(services, q.Pending) // after Follow, which reports those that leave from now on
+	var err error
+	a.Missed, err = wr.localMissed(services, q.Absent)
+	if err != nil {
+		return a, err
+	}
 	waiting, cancel := context.WithTimeout(ctx, q.Wait)
 	defer cancel()
 	applying, cancel := context.WithTimeout(ctx, max(q.Wait, fanout.Timeout/2))

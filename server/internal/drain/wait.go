@@ -56,6 +56,8 @@ func NewWaiter(nodes *fanout.Nodes, engine *push.Engine, registry Lists, log Log
 type Wait struct {
 	Nodes       confirm.Nodes
 	Subscribers confirm.Roster[api.Subscriber]
+	// Absent has the nodes that have missed the last round, and since when they have not answered.
+	Absent map[string]time.Time `json:",omitempty"`
 	// Acknowledged is the time since which no subscriber has had the instances, if a link needs linkDelay.
 	Acknowledged time.Time `json:",omitzero"`
 	// Once is set for a single question, which no call continues. It does not wait for linkDelay.
@@ -82,10 +84,12 @@ func (wr *Waiter) Await(ctx context.Context, w *Wait, instances []Target, timeou
 		if first {
 			q.Wait, first = 0, false
 		}
-		q.Pending = w.pendingIDs()
+		q.Pending, q.Absent = w.pendingIDs(), w.absences()
+		began := time.Now()
 		answers, failures := wr.askHolders.Gather(ctx, q.Wait+fanout.Timeout, q)
 		if ctx.Err() == nil { // otherwise the failures are no fault of the nodes
 			h = w.observe(answers, failures)
+			w.noteAbsent(failures, began)
 			linked = slices.ContainsFunc(answers, func(a fanout.Answer[holdersAnswer]) bool { return a.Value.Linked })
 		}
 		return h.Complete
@@ -109,6 +113,11 @@ func (w *Wait) pendingIDs() (ids []confirm.Identity) {
 	return ids
 }
 
+func clientOf(node string, s api.Subscriber) confirm.Client[api.Subscriber] {
+	unique := s.Transport == api.TransportUDP // it subscribes at each node that it queries
+	return confirm.Client[api.Subscriber]{Node: node, Identity: clientIdentity(s), Row: s, Unique: unique}
+}
+
 // observe records a round, and returns its result.
 func (w *Wait) observe(answers []fanout.Answer[holdersAnswer], failures []fanout.Failure) api.Holders {
 	statuses, connected := make(map[string]confirm.Status), make(map[confirm.Identity]int)
@@ -116,6 +125,7 @@ func (w *Wait) observe(answers []fanout.Answer[holdersAnswer], failures []fanout
 	var known []confirm.Identity
 	disconnected := make(map[confirm.Identity]confirm.Client[api.Subscriber])
 	w.recent = nil
+	w.expectMissed(answers)
 	w.holdArriving(answers)
 	for _, a := range answers {
 		w.recent = append(w.recent, a.Value.Recent...)
@@ -124,8 +134,7 @@ func (w *Wait) observe(answers []fanout.Answer[holdersAnswer], failures []fanout
 			connected[identity] += n
 		}
 		for _, s := range a.Value.Pending {
-			c := confirm.Client[api.Subscriber]{Node: a.Node, Identity: clientIdentity(s), Row: s}
-			c.Unique = s.Transport == api.TransportUDP // it subscribes at each node that it queries
+			c := clientOf(a.Node, s)
 			if s.Disconnected {
 				disconnected[subscriptionID(s)] = c
 			} else {

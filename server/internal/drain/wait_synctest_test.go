@@ -134,6 +134,75 @@ func TestAwait_ASubscriberThatLeavesInTheFirstRoundIsPending(t *testing.T) {
 	})
 }
 
+// partition makes n2 miss the rounds of the wait before and after an event.
+func (d *duo) partition(event func()) {
+	d.t.Helper()
+	time.Sleep(time.Second)
+	d.n2.down.Store(true)
+	require.False(d.t, d.await(time.Second).Complete)
+	event()
+	require.False(d.t, d.await(time.Second).Complete)
+	d.n2.down.Store(false)
+}
+
+func TestAwait_ASubscriberThatLeavesAPartitionedNodeIsPending(t *testing.T) {
+	for name, leave := range map[string]func(*duo){
+		"before the first answer": func(d *duo) { d.partition(d.subscribe(d.n2).Close) },
+		"beside a twin": func(d *duo) {
+			d.confirm(d.subscribe(d.n1))
+			d.partition(d.subscribe(d.n2).Close)
+		},
+		"already pending": func(d *duo) {
+			s := d.subscribe(d.n2)
+			d.await(0)
+			d.partition(s.Close)
+		},
+		"arrived meanwhile": func(d *duo) {
+			d.await(0)
+			d.partition(func() { d.subscribe(d.n2).Close() })
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withDuo(t, func(t *testing.T, d *duo) {
+				leave(d)
+				h := d.await(time.Minute)
+				require.Equal(t, 1, h.Holding)
+				require.True(t, h.Pending[0].Disconnected)
+				d.confirm(d.subscribe(d.n1))
+				require.True(t, d.await(0).Complete)
+			})
+		})
+	}
+}
+
+func TestAwait_ASubscriberCanReturnDuringThePartition(t *testing.T) {
+	withDuo(t, func(t *testing.T, d *duo) {
+		d.subscribe(d.n2).Close() // it was offline before the wait
+		s := d.subscribe(d.n2)
+		d.partition(func() {
+			s.Close()
+			d.subscribe(d.n2).Close()
+			s = d.subscribe(d.n1)
+			d.answer(s)
+		})
+		require.Equal(t, 1, d.await(time.Second).Holding, "it may not have stored the answer")
+		d.confirm(s)
+		require.True(t, d.await(0).Complete)
+	})
+}
+
+func TestAwait_ANodeThatHasForgottenWhoLeftIsUnknown(t *testing.T) {
+	withDuo(t, func(t *testing.T, d *duo) {
+		d.partition(d.subscribe(d.n2).Close)
+		time.Sleep(time.Hour)
+		h := d.await(time.Second)
+		require.False(t, h.Complete)
+		require.Contains(t, h.UnknownNodes[0].Text, "start a new wait")
+		d.state = ""
+		require.True(t, d.await(0).Complete)
+	})
+}
+
 func TestAwait_AnArrivingSubscriberCountsOnlyIfItPrecedesTheWait(t *testing.T) {
 	withDuo(t, func(t *testing.T, d *duo) {
 		early := d.subscribe(d.n2)

@@ -35,10 +35,15 @@ type Roster[R any] struct {
 
 // Expect adds a client that has left before any round reported it as pending. twins are connected with its identity.
 func (r *Roster[R]) Expect(c Client[R], twins int) {
+	r.ExpectAmong(c, max(r.Most[c.Identity], twins)+1)
+}
+
+// ExpectAmong adds a client that has left, and may be back already. total clients have had its identity at once.
+func (r *Roster[R]) ExpectAmong(c Client[R], total int) {
 	if r.Most == nil {
 		r.Most = make(map[Identity]int)
 	}
-	r.Lost, r.Most[c.Identity] = append(r.Lost, c), max(r.Most[c.Identity], twins)+1
+	r.Lost, r.Most[c.Identity] = append(r.Lost, c), max(r.Most[c.Identity], total)
 }
 
 // Update records a round. pending are the clients that the nodes report as unconfirmed, and connected counts all
