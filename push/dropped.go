@@ -21,6 +21,7 @@ type drop struct {
 	service      naming.ServiceKey
 	transport    string
 	since, until time.Time
+	lastAck      time.Time
 }
 
 // dropLog has the recently dropped subscriptions.
@@ -30,13 +31,13 @@ type dropLog struct {
 	forgotten time.Time // the end of the newest one that has expired
 }
 
-func (l *dropLog) add(x *subscription) {
+func (l *dropLog) add(x *subscription, lastAck time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	s, v := x.subscriber, x.view
 	l.drops = append(l.drops, drop{
 		Subscription: Subscription{s.client, v.filter.Clusters}, service: v.topic.key, transport: s.policy.Transport,
-		since: s.created, until: time.Now(),
+		since: s.created, until: time.Now(), lastAck: lastAck,
 	})
 	l.expireLocked()
 }
@@ -51,15 +52,18 @@ func (l *dropLog) expireLocked() {
 	}
 }
 
-// Dropped returns the subscriptions whose subscribers were closed since a time, for the services that selects accepts.
-// Their lists are not known, so each counts as a holder. complete is false if the engine may have forgotten some.
-func (e *Engine) Dropped(since time.Time, selects func(naming.ServiceKey) bool) (out []Progress, complete bool) {
+// Dropped returns the subscriptions whose subscribers were closed since a time, if selects accepts their service
+// and their end. Their lists are not known, so each counts as a holder. complete is false if the engine may have
+// forgotten some.
+func (e *Engine) Dropped(
+	since time.Time, selects func(svc naming.ServiceKey, ended time.Time) bool,
+) (out []Progress, complete bool) {
 	drops, complete := e.drops.since(since)
 	for _, d := range drops {
-		if selects(d.service) {
+		if selects(d.service, d.until) {
 			out = append(out, Progress{
 				Subscription: d.Subscription, Service: d.service, Transport: d.transport, Since: d.since,
-				Holds: true, Dropped: true,
+				LastAck: d.lastAck, Holds: true, Dropped: true,
 			})
 		}
 	}

@@ -193,14 +193,14 @@ func (s *Subscriber) Unsubscribe(svc naming.ServiceKey, f naming.Filter) {
 func (s *Subscriber) Close() {
 	s.mu.Lock()
 	s.closed = true
-	all := s.subscriptions
+	all, lastAck := s.subscriptions, s.lastAck
 	s.subscriptions, s.queue = nil, nil
 	for _, x := range all {
 		s.endLocked(x, dropped)
 	}
 	s.mu.Unlock()
 	for _, x := range all {
-		s.engine.drops.add(x)
+		s.engine.drops.add(x, lastAck)
 		s.engine.remove(x)
 	}
 }

@@ -33,7 +33,9 @@ func (wr *Waiter) localMissed(services map[naming.ServiceKey]targets, absent map
 	}
 	var subscriptions []push.Progress
 	if own, found := absent[wr.node]; found {
-		selects := func(svc naming.ServiceKey) bool { return services[svc] != nil }
+		selects := func(svc naming.ServiceKey, ended time.Time) bool {
+			return services[svc] != nil && !wr.transit.AtResume(ended)
+		}
 		dropped, complete := wr.engine.Dropped(time.Now().Add(-own), selects)
 		if !complete {
 			return missed{}, errForgotten

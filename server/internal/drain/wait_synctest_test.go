@@ -191,6 +191,18 @@ func TestAwait_ASubscriberCanReturnDuringThePartition(t *testing.T) {
 	})
 }
 
+func TestAwait_ASubscriberThatLeftAPausedNodeBeforeTheWaitCountsOnce(t *testing.T) {
+	withDuo(t, func(t *testing.T, d *duo) {
+		old := d.subscribe(d.n2)
+		d.confirm(d.subscribe(d.n1))
+		d.partition(func() {
+			d.n2.resumedAt = time.Now()
+			old.Close()
+		})
+		require.True(t, d.await(time.Minute).Complete)
+	})
+}
+
 func TestAwait_ANodeThatHasForgottenWhoLeftIsUnknown(t *testing.T) {
 	withDuo(t, func(t *testing.T, d *duo) {
 		d.partition(d.subscribe(d.n2).Close)

@@ -131,6 +131,12 @@ func (t *Transit) Status(of Audience, keys ...naming.ServiceKey) Status {
 	return s
 }
 
+// AtResume reports whether a connection has ended just when this node continued after a pause. Its client may have
+// moved at any time during the pause, also before a wait began, so it gets only the time to reconnect.
+func (t *Transit) AtResume(ended time.Time) bool {
+	return ended.Sub(t.node.Resumed()).Abs() < reconnectTime
+}
+
 // Undisturbed returns a node that never loses clients by itself, for tests.
 func Undisturbed(name string) Node {
 	never := func() time.Time { return time.Time{} }
