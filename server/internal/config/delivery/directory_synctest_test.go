@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -25,10 +26,19 @@ import (
 // node has records of its own, so that a test decides when it applies a write.
 type node struct {
 	*Directory
-	nodes    *fanout.Nodes
-	peer     *node
-	noLeader error
+	nodes     *fanout.Nodes
+	peer      *node
+	noLeader  atomic.Bool
+	resumedAt time.Time
 }
+
+// replicated are records that depend on the leader of a node.
+type replicated struct {
+	*consistency.Router
+	node *node
+}
+
+func (r replicated) WaitConsistent(ctx context.Context) error { return r.node.WaitConsistent(ctx) }
 
 func (n *node) Names() []string { return []string{n.peer.nodes.Self()} }
 
@@ -36,19 +46,26 @@ func (n *node) Ask(ctx context.Context, _, name string, question []byte) ([]byte
 	return n.peer.nodes.Answer(ctx, name, question)
 }
 
-func (n *node) WaitConsistent(context.Context) error { return n.noLeader }
+func (n *node) WaitConsistent(context.Context) error {
+	if n.noLeader.Load() {
+		return consistency.ErrNoLeader
+	}
+	return nil
+}
 
 func startNode(t testing.TB, name string) *node {
 	t.Helper()
 	log, records := slog.New(slog.DiscardHandler), storetest.NewFake()
 	router := consistency.NewRouter(storetest.NewFake(), records)
 	guard := access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", log), log, nil)
-	store := appconfig.New(router, guard, appconfig.DefaultLimits(), log, nil)
+	n := new(node)
+	store := appconfig.New(replicated{router, n}, guard, appconfig.DefaultLimits(), log, nil)
 	records.Listen(store.Changed)
 	t.Cleanup(func() { require.NoError(t, store.Close()) })
-	n := new(node)
 	n.nodes = fanout.New(name, n)
-	n.Directory = New(n.nodes, store, n, confirm.NewTransit(confirm.Undisturbed(name)))
+	self := confirm.Undisturbed(name)
+	self.Resumed = func() time.Time { return n.resumedAt }
+	n.Directory = New(n.nodes, store, n, confirm.NewTransit(self))
 	return n
 }
 
@@ -112,7 +129,7 @@ func TestFind_NamesNodesThatCannotBeJudged(t *testing.T) {
 		publish(t, "two", a)
 		require.Equal(t, []string{"b"}, a.find(t, Selection{}).Uncertain, "its listener looks current with the old content")
 		publish(t, "two", b)
-		b.noLeader = consistency.ErrNoLeader
+		b.noLeader.Store(true)
 		require.Equal(t, []string{"b"}, a.find(t, Selection{}).Uncertain)
 		b.nodes = fanout.New("b", b) // an earlier release, which lacks the question
 		require.Equal(t, []string{"b"}, a.find(t, Selection{}).Missing)

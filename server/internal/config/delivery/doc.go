@@ -9,6 +9,7 @@
 //   - A wait counts the listeners that get its version apart from those of other gray releases.
 //   - A listener that leaves without confirming stays pending until a like one arrives, on any node. Each
 //     arrival stands for one departure, because several clients can share an address.
+//   - A node without a leader cannot tell whether a listener leaves with the newest content, and compares it later.
 //   - Nodes remember the listeners that have left. A wait ([Directory.Await]) remembers those of a node that restarts.
 //   - A node sends one page and its counts. Only the arrivals and departures of the last moments are sent whole.
 //

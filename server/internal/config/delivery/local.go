@@ -145,8 +145,12 @@ func (d *Directory) spanOf(k naming.ServiceKey, l *watch.Listener, absent, since
 		expected = l.Paused || !s.Current
 	case l.Paused:
 		expected = !s.Current
-	default:
-		expected = l.Told && absent < since+watch.Absence
+	case l.Told:
+		expected = absent < since+watch.Absence
+	case l.Unsure && absent < since:
+		expected = !s.Current && !d.transit.AtResume(time.Unix(0, l.Left))
+		// A partitioned node can notice late that a client has moved, so any arrival during the wait may be this client.
+		s.Left = max(l.Since, l.Left-int64(since-absent))
 	}
 	if expected {
 		s.Absent = new(d.rowOf(k, l))

@@ -43,6 +43,65 @@ func TestAwait_AListenerOfANodeThatRestartsStaysPendingUntilItIsBack(t *testing.
 	})
 }
 
+// partitioned is a listener at node b, which has no leader.
+type partitioned struct {
+	t          *testing.T
+	a, b       *node
+	client     appconfig.Client
+	old, moved *watch.Watcher
+	wait       Wait
+}
+
+func (p *partitioned) disconnect() { p.old.Close() }
+func (p *partitioned) endPoll()    { p.old.Pause() }
+func (p *partitioned) move()       { p.moved = p.a.listen(p.t, p.client) }
+func (p *partitioned) confirm()    { p.a.report(p.t, p.moved) }
+
+func (p *partitioned) resume() {
+	p.b.resumedAt = time.Now()
+	p.disconnect()
+}
+
+func (p *partitioned) publish() {
+	p.wait.Began = time.Now()
+	publish(p.t, "two", p.a)
+}
+
+func TestAwait_AListenerThatLeavesAPartitionedNodeIsPendingUntilItIsBack(t *testing.T) {
+	var p partitioned
+	for name, c := range map[string]struct {
+		steps   []func()
+		polls   bool
+		pending int
+	}{
+		"frozen":                        {steps: []func(){p.publish, p.disconnect}, pending: 1},
+		"frozen in a long poll":         {steps: []func(){p.publish, p.endPoll}, polls: true, pending: 1},
+		"frozen beside a twin":          {steps: []func(){p.move, p.publish, p.confirm, p.disconnect}, pending: 1},
+		"offline before the change":     {steps: []func(){p.disconnect, p.publish}},
+		"moved":                         {steps: []func(){p.publish, p.disconnect, p.move}},
+		"moved before its node noticed": {steps: []func(){p.publish, p.move, p.disconnect}},
+		"moved during a pause":          {steps: []func(){p.move, p.publish, p.confirm, p.resume}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			pair(t, func(t *testing.T, a, b *node) {
+				p = partitioned{t: t, a: a, b: b, client: appconfig.Client{Address: "127.0.0.2", Polls: c.polls}}
+				p.old = b.listen(t, p.client)
+				b.noLeader.Store(true)
+				for _, step := range c.steps {
+					step()
+					time.Sleep(10 * time.Second)
+				}
+				b.noLeader.Store(false)
+				publish(t, "two", b)
+				second := []Version{{Key: shop(), Number: 2}}
+				require.Equal(t, c.pending, a.Await(t.Context(), &p.wait, second, time.Minute).Items[0].Pending)
+				p.move()
+				require.True(t, a.Await(t.Context(), &p.wait, second, 0).Complete)
+			})
+		})
+	}
+}
+
 func TestAwait_EndsForAVersionThatCannotBeConfirmed(t *testing.T) {
 	pair(t, func(t *testing.T, a, b *node) {
 		publish(t, "two", a, b)

@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"time"
@@ -25,6 +26,7 @@ const (
 // departed are the closed watchers that still have watches in their entries, the oldest first.
 type departed struct {
 	fresh, kept []*Watcher // within [Absence], and after it
+	unchecked   []*Watcher // those of fresh that checkDeparted has not seen
 	weight      int        // of kept
 	forgotten   int64      // when the last one was closed that had to give way
 }
@@ -58,7 +60,28 @@ func (w *Watcher) close(paused bool) {
 	delete(t.watchers, w)
 	if len(w.kept) > 0 {
 		t.departed.fresh = append(t.departed.fresh, w)
+		t.departed.unchecked = append(t.departed.unchecked, w)
 		t.remindLater()
+	}
+}
+
+// checkDeparted marks the watchers that have just closed as unsure, unless the leader confirms that this node is up to
+// date. On a partitioned node, a client looks current with an outdated content.
+func (t *Table) checkDeparted() {
+	t.mu.Lock()
+	closed := t.departed.unchecked
+	t.departed.unchecked = nil
+	t.mu.Unlock()
+	if len(closed) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(t.ctx, tellInterval) // notices are not repeated meanwhile
+	defer cancel()
+	unsure := t.source.Certain(ctx) != nil
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, w := range closed {
+		w.unsure = unsure
 	}
 }
 
@@ -78,8 +101,9 @@ func (t *Table) sweep() bool {
 		w := d.fresh[0]
 		d.fresh[0], d.fresh = nil, d.fresh[1:]
 		w.kept = slices.Clone(slices.DeleteFunc(w.kept, func(x *watch) bool {
+			mayBeOutdated := x.reading || w.unsure
 			// The last poll of a client that has ended is the evidence that it came back after earlier ones.
-			if x.reading || w.paused && !x.current() || w.client.Polls && !w.paused {
+			if mayBeOutdated || w.paused && !x.current() || w.client.Polls && !w.paused {
 				return false
 			}
 			t.unlink(x)
@@ -102,6 +126,7 @@ type Listener struct {
 	Paused      bool   // see [Watcher.Pause]
 	Told        bool   // it was notified after its last report or read, or has left with an outdated content
 	Denied      bool   // its notice is withheld
+	Unsure      bool   // it has left while this node may have lacked a change
 
 	has    gray.Sum
 	wanted gray.Live
@@ -137,6 +162,7 @@ func (t *Table) Listeners(k naming.ServiceKey, live gray.Set, visit func(*Listen
 			if w := x.watcher; x.place >= 0 {
 				batch = append(batch, Listener{
 					Client: w.client, Serial: w.serial, Since: w.since, Left: w.left, Paused: w.paused, Told: !x.proven(), Denied: x.state == withheld, has: x.sum,
+					Unsure: w.unsure,
 				})
 			}
 		}

@@ -103,6 +103,7 @@ func (t *Table) remindLater() {
 // remind repeats notices, and compares the unverified watches again once there is a leader.
 func (t *Table) remind() {
 	t.release()
+	t.checkDeparted()
 	for t.sweep() {
 	}
 	t.mu.Lock()

@@ -27,6 +27,7 @@ type Watcher struct {
 	leaving       bool  // after Dismiss
 	closed        bool
 	paused        bool     // it was closed with the answer to a long poll
+	unsure        bool     // see [Listener.Unsure]
 	serial        uint64   // 0: it has not listened yet
 	since         int64    // of the first Listen, in Unix nanoseconds
 	left          int64    // of Close
