@@ -152,6 +152,9 @@ func (d *Directory) spanOf(k naming.ServiceKey, l *watch.Listener, absent, since
 		// A partitioned node can notice late that a client has moved, so any arrival during the wait may be this client.
 		s.Left = max(l.Since, l.Left-int64(since-absent))
 	}
+	if l.Unsure && l.Polls && !l.Told {
+		s.Left = l.Since // its client may have abandoned the poll at any time
+	}
 	if expected {
 		s.Absent = new(d.rowOf(k, l))
 	}

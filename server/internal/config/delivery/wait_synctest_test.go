@@ -57,6 +57,16 @@ func (p *partitioned) endPoll()    { p.old.Pause() }
 func (p *partitioned) move()       { p.moved = p.a.listen(p.t, p.client) }
 func (p *partitioned) confirm()    { p.a.report(p.t, p.moved) }
 
+// pollElsewhere abandons the open poll. The first one at node a returns the change at once.
+func (p *partitioned) pollElsewhere() {
+	w := p.a.store.Notices().Watch(func() {}, nil)
+	w.Identify(p.client)
+	require.NotEmpty(p.t, w.Listen(p.t.Context(), []watch.Known{{Key: shop(), MD5: *sumOf("one")}}))
+	w.Pause()
+	time.Sleep(time.Second)
+	p.move()
+}
+
 func (p *partitioned) resume() {
 	p.b.resumedAt = time.Now()
 	p.disconnect()
@@ -80,6 +90,7 @@ func TestAwait_AListenerThatLeavesAPartitionedNodeIsPendingUntilItIsBack(t *test
 		"offline before the change":     {steps: []func(){p.disconnect, p.publish}},
 		"moved":                         {steps: []func(){p.publish, p.disconnect, p.move}},
 		"moved before its node noticed": {steps: []func(){p.publish, p.move, p.disconnect}},
+		"moved during a long poll":      {steps: []func(){p.publish, p.pollElsewhere, p.endPoll}, polls: true},
 		"moved during a pause":          {steps: []func(){p.move, p.publish, p.confirm, p.resume}},
 	} {
 		t.Run(name, func(t *testing.T) {
