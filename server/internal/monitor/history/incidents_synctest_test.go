@@ -329,6 +329,13 @@ func TestTracker_WeighsAPublication(t *testing.T) {
 			f.crash(1)
 			f.end(consistency.CauseNodeLost, 2, 3)
 		}},
+		"one ends with its node after a deployment": {want: "[instances-lost 3 of 1, doubtful]", then: func(f *fixture, _ *Tracker) {
+			pass(time.Second)
+			f.register(5)
+			pass(justAfter)
+			f.end(consistency.CauseNodeLost, 5)
+			f.crash(1, 2, 3)
+		}},
 		"an autoscaler comes first": {want: "[instances-lost 4 of 1]", suspect: true, then: func(f *fixture, _ *Tracker) {
 			pass(time.Second)
 			f.register(5)
