@@ -142,7 +142,6 @@ func TestDeregistration_BeforeTheClientHasRegisteredAgain(t *testing.T) {
 	for name, leave := range map[string]func(*testing.T, *Node, *Conn){
 		"killed node": func(t *testing.T, n *Node, _ *Conn) { n.Kill(t) },
 		"drained node": func(t *testing.T, n *Node, old *Conn) {
-			n.awaitTargets(t)
 			n.Tool(t, "node", "drain", "--wait", "0")
 			require.Equal(t, "ConnectResetRequest", old.Next(t, time.Minute).Type)
 			old.Close()

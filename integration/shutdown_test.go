@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"fmt"
 	"io"
 	"net"
 	"slices"
@@ -15,15 +14,15 @@ import (
 	"rollcall/internal/system/socket"
 )
 
-// awaitTargets waits until the node knows that its two peers can take clients.
-func (n *Node) awaitTargets(t *testing.T) {
-	t.Helper()
-	eventually(t, time.Minute, func() error {
-		states, err := n.States()
-		if ready := slices.DeleteFunc(states, func(s NodeState) bool { return !s.Ready }); err == nil && len(ready) != 3 {
-			err = fmt.Errorf("%d nodes are ready", len(ready))
+// A rolling restart stops a node as soon as the previous one is ready.
+func TestShutdown_MovesClientsToAPeerThatHasJustBecomeReady(t *testing.T) {
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 2)
+		for _, n := range slices.Repeat(c.Nodes, 3) {
+			client := Connect(t, n.GRPCAddr())
+			n.Restart(t)
+			require.Equal(t, "ConnectResetRequest", client.Next(t, time.Minute).Type)
 		}
-		return err
 	})
 }
 
@@ -36,7 +35,6 @@ func TestShutdown_SlowClientsLeaveTimeForTheLaterSteps(t *testing.T) {
 		console := net.JoinHostPort(n.host, strconv.Itoa(consolePort))
 		n.args = append(n.args, "--console", console)
 		n.Restart(t)
-		n.awaitTargets(t)
 		for port := range 100 {
 			Connect(t, n.GRPCAddr(), Silent()).Register(t, s, Instance("127.0.0.1", 1+port)).OK(t)
 		}
@@ -62,7 +60,6 @@ func TestShutdown_SlowClientsLeaveTimeForTheLaterSteps(t *testing.T) {
 func TestShutdown_JavaClientWithoutAnotherServerCompletesItsMove(t *testing.T) {
 	Simulate(t, func(t *testing.T) {
 		n, java := StartCluster(t, 3).Nodes[0], WithLibrary("grpc-java-netty/1.64.2")
-		n.awaitTargets(t)
 		old := Connect(t, n.GRPCAddr(), java)
 		n.signal(t, syscall.SIGTERM)
 		require.Equal(t, "ConnectResetRequest", old.Next(t, time.Minute).Type)

@@ -128,6 +128,9 @@ func (l *Lifecycle) HandOver() error {
 	ctx, cancel := context.WithTimeout(context.Background(), within)
 	defer cancel()
 	before := l.balancer.clients.Present()
+	if before > 0 && len(l.cluster.Targets()) == 0 {
+		l.cluster.states.poll(ctx) // in a rolling restart, a peer may have become ready since its last answer
+	}
 	l.balancer.moveAll(ctx, within/2)
 	l.log.Info("clients were moved", "clients", before, "left", l.balancer.clients.Present(), "took", time.Since(began).Round(time.Millisecond))
 	if err := l.persistent.StepDown(); err != nil {

@@ -98,7 +98,7 @@ func (s *states) run() {
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
 	for {
-		s.poll()
+		s.poll(context.Background())
 		select {
 		case <-s.stopCh:
 			return
@@ -115,8 +115,8 @@ func (s *states) run() {
 }
 
 // poll asks every other live node and returns when all have answered or the time is over.
-func (s *states) poll() {
-	ctx, cancel := context.WithTimeout(context.Background(), pollInterval)
+func (s *states) poll(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, pollInterval)
 	defer cancel()
 	asked := time.Now()
 	var calls sync.WaitGroup
