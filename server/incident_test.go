@@ -256,7 +256,7 @@ func TestIncident_InstancesThatLeftBeforeAPublication_AreNoRecipients(t *testing
 		process.mustCall(t, n, wire.TypeConfigQuery, readOrdersYAML)
 		require.NoError(t, process.conn.Close())
 
-		require.Contains(t, awaitChange(t, n, api.ProblemNoInstances).Remedy, "rollback", "the jobs are no survivors")
+		require.Contains(t, awaitChange(t, n, api.ProblemNoInstances).Remedy, "rollback", "deregistered jobs must not count as healthy recipients")
 		require.Empty(t, askAboutCallers[api.Timeline](t, n, "service/timeline?service=import").Marks)
 	})
 }

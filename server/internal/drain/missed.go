@@ -26,7 +26,7 @@ type missed struct {
 	Earlier map[confirm.Identity]int
 }
 
-// localMissed gets the time for which each node has not answered.
+// localMissed returns what this node adds to its answer. absent says for how long each node has not answered.
 func (wr *Waiter) localMissed(services map[naming.ServiceKey]targets, absent map[string]time.Duration) (missed, error) {
 	if len(absent) == 0 {
 		return missed{}, nil
