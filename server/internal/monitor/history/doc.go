@@ -28,7 +28,7 @@
 //
 // Except in the first case, it does not count if most of its recipients are healthy, or if a deployment has added
 // instances in between. An instance that ends with its node is lost only just after a publication, when its grace
-// period is over.
+// period is over. New instances do not excuse it, because its replacement can arrive within that period.
 //
 // A publication is a suspect, whose undo is suggested, only if all of the following apply. Package overview checks
 // the last two.

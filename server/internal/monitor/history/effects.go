@@ -58,7 +58,7 @@ func (s *service) effectOf(p *publication, sent *audience, departures map[naming
 		switch {
 		case n >= 0 && p.justPrecedes(all[n]) && sent.of(instance) > Unsure:
 			e.add(p, all[:n], all[n:], failed, s.restartsAgain(all[n:], now))
-		case failed && n >= 0 && p.justPrecedesNodeLoss(last) && !p.deployedBefore(last):
+		case failed && n >= 0 && last.At.Sub(p.Time) <= justAfter+nodeGrace && last.Cause == consistency.CauseNodeLost:
 			e.failed[instance], e.left = last, append(e.left, last) // only its node knew whether it has received it
 		case failed && n >= 0:
 			e.failed[instance] = all[n]
@@ -72,13 +72,6 @@ func (s *service) effectOf(p *publication, sent *audience, departures map[naming
 func (p *publication) justPrecedes(d *departure) bool {
 	return p.precedes(d.At) && d.At.Sub(p.Time) <= justAfter
 }
-
-func (p *publication) justPrecedesNodeLoss(d *departure) bool {
-	return d.Cause == consistency.CauseNodeLost && d.At.Sub(p.Time) <= justAfter+nodeGrace
-}
-
-// deployedBefore reports whether new instances have arrived between the publication and a departure.
-func (p *publication) deployedBefore(d *departure) bool { return d.Arrived.After(p.Time) }
 
 // restartsAgain reports whether an instance has kept departing soon after its return. A restart to apply a further
 // publication does not count, nor does the end of a job, which is an outage.
@@ -100,7 +93,7 @@ func (s *service) restartsAgain(departures []*departure, now time.Time) bool {
 // add judges a recipient by its departures before and after the publication. failed is the result without it.
 func (e *effect) add(p *publication, before, after []*departure, failed, restarts bool) {
 	first := after[0]
-	deploying := p.deployedBefore(first)
+	deploying := first.Arrived.After(p.Time)
 	if first.Open && !deploying {
 		e.left, failed = append(e.left, first), true
 	}

@@ -329,13 +329,6 @@ func TestTracker_WeighsAPublication(t *testing.T) {
 			f.crash(1)
 			f.end(consistency.CauseNodeLost, 2, 3)
 		}},
-		"one ends with its node after a deployment": {want: "[instances-lost 3 of 1, doubtful]", then: func(f *fixture, _ *Tracker) {
-			pass(time.Second)
-			f.register(5)
-			pass(justAfter)
-			f.end(consistency.CauseNodeLost, 5)
-			f.crash(1, 2, 3)
-		}},
 		"an autoscaler comes first": {want: "[instances-lost 4 of 1]", suspect: true, then: func(f *fixture, _ *Tracker) {
 			pass(time.Second)
 			f.register(5)
@@ -363,6 +356,20 @@ func TestTracker_WeighsAPublication(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestTracker_AReplacementInTheGracePeriodHidesNoLoss(t *testing.T) {
+	run(t, func(t *testing.T, f *fixture) {
+		n1 := f.start("n1")
+		f.register(1, 2, 3, 4)
+		send(n1, 2, 1) // only the lost node knew the other recipients
+		pass(5 * time.Second)
+		f.register(5)
+		pass(40 * time.Second)
+		f.end(consistency.CauseNodeLost, 2, 3, 4)
+		pass(lossDelay)
+		require.Equal(t, []string{"instances-lost 3 of 2"}, incidents(n1))
+	})
 }
 
 // No registry can tell these scenes from others with the opposite meaning. The manual lists the results.
