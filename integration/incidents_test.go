@@ -154,6 +154,18 @@ func (s *incidentStory) end(t *testing.T, deregister bool) string {
 	return p.ip
 }
 
+// retire ends the oldest process in a deployment or scale-down. If the service will read its configuration, a process
+// is not killed while it changes nodes: so soon after the publication, that would count as a crash.
+func (s *incidentStory) retire(t *testing.T) {
+	t.Helper()
+	if s.fault != "" && !s.heartbeats && !s.deregisters {
+		s.stopping.RLock()
+		defer s.stopping.RUnlock()
+		s.running[0].call(t, "HealthCheckRequest", Fields{})
+	}
+	s.end(t, s.deregisters)
+}
+
 // crash ends the oldest processes, and waits until they are not listed. Over gRPC they read their configuration first.
 func (s *incidentStory) crash(t *testing.T, count int) (ips []string) {
 	t.Helper()
@@ -187,7 +199,7 @@ func (s *incidentStory) play(t *testing.T) {
 			if surge {
 				s.start(t, "")
 			}
-			s.end(t, s.deregisters)
+			s.retire(t)
 			pause(t, secs(0.5+2*s.random.Float64()))
 			if !surge {
 				s.start(t, "")
@@ -199,7 +211,7 @@ func (s *incidentStory) play(t *testing.T) {
 		least = 1
 	}
 	for keep := least + s.random.IntN(2); len(s.running) > keep; {
-		s.end(t, s.deregisters)
+		s.retire(t)
 	}
 	if s.want == api.SeverityNotice { // a crash within a minute of the publication would be a warning
 		pause(t, time.Until(began.Add(time.Minute)))
