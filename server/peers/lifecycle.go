@@ -129,7 +129,10 @@ func (l *Lifecycle) HandOver() error {
 	defer cancel()
 	before := l.balancer.clients.Present()
 	if before > 0 && len(l.cluster.Targets()) == 0 {
-		l.cluster.states.poll(ctx) // in a rolling restart, a peer may have become ready since its last answer
+		// In a rolling restart, a peer may have become ready since its last answer.
+		asking, stop := context.WithTimeout(ctx, within/4)
+		l.cluster.states.poll(asking)
+		stop()
 	}
 	l.balancer.moveAll(ctx, within/2)
 	l.log.Info("clients were moved", "clients", before, "left", l.balancer.clients.Present(), "took", time.Since(began).Round(time.Millisecond))
