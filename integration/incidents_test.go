@@ -389,18 +389,13 @@ func TestIncidents(t *testing.T) {
 	restart := func(down time.Duration) {
 		for _, n := range c.Nodes {
 			stopping.Lock()
-			pause(t, 2*down) // only this node knows what its crashed clients had read, until its peers have asked
 			code, err := n.Terminate()
 			stopping.Unlock()
 			require.NoError(t, err)
 			require.Zero(t, code)
 			pause(t, down)
-			stopping.Lock() // a node can miss a crash while it copies the history of a peer
-			err = n.Start()
-			pause(t, time.Second)
-			stopping.Unlock()
-			require.NoError(t, err)
-			pause(t, down)
+			require.NoError(t, n.Start())
+			pause(t, 2*down)
 		}
 	}
 	rebalance := func() {
