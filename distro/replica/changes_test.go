@@ -51,3 +51,73 @@ func TestChanges_AnHTTPClientAtSeveralNodes(t *testing.T) {
 	require.Equal(t, *at1, *at2)
 	require.Equal(t, *at1, *at3)
 }
+
+// requireRemoved fails unless the last change that each node emits during an action is a removal with a cause.
+func (g *group) requireRemoved(cause consistency.Cause, action func(), nodes ...string) {
+	g.t.Helper()
+	last := make(map[string]consistency.Change)
+	for _, node := range nodes {
+		g.cores[node].table.Watch(func(c consistency.Change) { last[node] = c })
+	}
+	action()
+	for _, node := range nodes {
+		require.Zero(g.t, g.shows(node), node)
+		require.Equal(g.t, cause.String(), last[node].Cause.String(), node)
+		require.Equal(g.t, last[nodes[0]].Version, last[node].Version, node)
+	}
+}
+
+func TestChanges_AnEarlierConnectionEndsWithTheCauseOfTheLastOne(t *testing.T) {
+	for cause, end := range map[consistency.Cause]func(*group){
+		consistency.CauseConnectionClosed: func(g *group) { g.lose("n2", "second") },
+		consistency.CauseClient:           func(g *group) { g.publish("n2", "second") },
+	} {
+		g := groupOf(t, asIs, "n1", "n2", "n3")
+		g.publish("n1", "first", host(1))
+		g.pass(time.Second)
+		g.stop("n1")
+		g.publish("n2", "second", host(1))
+		g.pass(time.Second)
+		g.requireRemoved(cause, func() {
+			end(g)
+			g.pass(2 * grace)
+			g.die("n1", Left)
+			g.pass(2 * grace)
+		}, "n2", "n3")
+	}
+}
+
+func TestChanges_AnAdoptedHTTPClientExpiresAtAllNodes(t *testing.T) {
+	g := groupOf(t, func(c *Config) {
+		c.StoppedGrace, c.Owns = 3*grace, func(string) bool { return c.Origin.Node == "n2" }
+	}, "n1", "n2", "n3", "n4")
+	g.http("n4", host(1))
+	g.pass(time.Second)
+	g.die("n4", Left)
+	g.pass(grace + time.Second)
+	g.requireRemoved(consistency.CauseNodeLost, func() {
+		g.cores["n2"].Lose(g.now, serviceKey("s"), host(1).Key().Address(), 0, consistency.CauseNodeLost)
+		g.pass(time.Second)
+	}, "n1", "n2", "n3")
+}
+
+func TestChanges_AStartingNodeListsNoOrphanThatHasEnded(t *testing.T) {
+	g := groupOf(t, asIs, "n1", "n2")
+	g.publish("n1", "first", host(1))
+	g.pass(time.Second)
+	g.die("n1", Left)
+	g.publish("n2", "second", host(1))
+	g.lose("n2", "second")
+	g.pass(10 * time.Second)
+	require.Zero(t, g.shows("n2"))
+
+	n3 := g.start("n3", 3, asIs)
+	g.join("n2", "n3")
+	n3.Tick(g.now)
+	g.send("n3", "n2") // its first round begins before the tombstone arrives
+
+	g.drop = func(_, _ string, m *Message) bool { return m.question }
+	g.pass(time.Second)
+	require.True(t, n3.Loaded())
+	require.Zero(t, g.shows("n3"))
+}

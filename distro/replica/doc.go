@@ -88,7 +88,7 @@
 // at another node and the news of that on its way. This holds for the origin of a lost client,
 // for each node that receives such a removal, for the replica of a dead origin, and before an
 // HTTP client is marked unhealthy. No round is
-// needed if the client is seen elsewhere.
+// needed if the client is seen elsewhere, or if a starting node receives only the tombstone.
 //
 //   - A round waits for peers that are alive, that another peer reports as alive, or that died
 //     after the client was lost. For dead peers, the origin of an HTTP client instead waits until

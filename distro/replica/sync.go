@@ -356,6 +356,8 @@ func (c *Core) merge(l *log, d *datum) {
 		to = removed
 	case e.state.showable():
 		to = pending
+	case !c.loaded: // clients would see the orphans that it has ended, perhaps long ago, until the next round
+		to = removed
 	default:
 		to = unseen
 	}

@@ -145,6 +145,19 @@ func earlierDeregistration(e *entry, all []*entry) *entry {
 	return nil
 }
 
+// lastRemoval returns the tombstone that says how the client of e has ended after a move; e if there is none.
+func lastRemoval(e *entry, all []*entry) *entry {
+	last := e
+	for _, o := range all {
+		final := o.state.tombstone() && o.cause != consistency.CauseRegisteredElsewhere
+		sameClient := o.follows(e) || o.expires(e)
+		if final && sameClient && (last == e || o.newer(last)) {
+			last = o
+		}
+	}
+	return last
+}
+
 // seen returns what clients see at an address.
 func seen(all []*entry) *naming.Instance {
 	var best *entry
@@ -183,6 +196,9 @@ func (c *Core) review(a address, before *naming.Instance, changed *entry) {
 			because = cmp.Or(earlierDeregistration(e, all), changed)
 		}
 		w := c.describe(e, i, because)
+		if after == nil && w.Cause == consistency.CauseRegisteredElsewhere && w.Source == consistency.SourceLive {
+			w = c.describe(lastRemoval(e, all), nil, nil) // the client is not elsewhere any more
+		}
 		if i == nil && quiet && after != nil && after.IsCopy() { // another link has the same copy
 			w.Cause = consistency.CauseRegisteredElsewhere
 		}

@@ -54,6 +54,12 @@ type departure struct {
 	Loop      time.Time // the first crash of its crash loop; zero: it is in none
 
 	replacement *consistency.Key // the registration that has closed it; see [service.reconnected]
+	version     uint64           // of the removal
+}
+
+// repeats reports whether d is the same removal as o, reported for an earlier connection of the client.
+func (d *departure) repeats(o *departure) bool {
+	return o.version == d.version && o.Instance == d.Instance && o.Returned.IsZero()
 }
 
 // isCrash reports whether the instance has ended without deregistering.

@@ -431,3 +431,30 @@ func TestChangedBefore_CountsOrderlyExits_ButSuspectsNothing(t *testing.T) {
 		require.False(t, n1.ChangedBefore(orders(), nil)[0].Suspect)
 	})
 }
+
+// The store keeps the entry of an earlier connection until it knows that this connection has ended too.
+func TestTracker_ACrashThatEndsTwoConnections_CountsOnce(t *testing.T) {
+	run(t, func(t *testing.T, f *fixture) {
+		n1 := f.start("n1")
+		f.register(1, 2)
+		remove := func(publisher string) {
+			n1.Watch(consistency.Change{
+				Key: consistency.Key{Service: orders(), Publisher: publisher, Instance: at(3).Key()}, Before: at(3),
+				Cause: consistency.CauseConnectionClosed, Version: consistency.ChangeVersion{Version: consistency.Version{Time: 100}},
+			})
+		}
+		remove("second")
+		f.register(4)
+		remove("first")
+		require.Zero(t, n1.State(orders()).Missing)
+	})
+}
+
+func TestUnmatched_HasTheFailingServicesOfACopiedHistory(t *testing.T) {
+	run(t, func(t *testing.T, f *fixture) {
+		f.start("n1")
+		f.register(1, 2, 3)
+		f.crash(1, 2)
+		require.Equal(t, []naming.ServiceKey{orders()}, f.start("n2").Unmatched())
+	})
+}

@@ -90,7 +90,7 @@ func (t *Tracker) rereadLocked(removal string) {
 		}
 		if len(s.Departures) > 0 {
 			now, _ := t.router.Service(k)
-			t.departed[k] = s
+			t.departed[k], t.unmatched[k] = s, s
 			for n, d := range s.Departures {
 				s.Departures[n].Open = d.Open && now.Find(d.Instance) == nil
 			}
@@ -143,8 +143,8 @@ func (t *Tracker) removedLocked(s *service, c *change, at time.Time) {
 	if c.Cause == consistency.CauseNone {
 		s.Removal = "snapshot restored"
 	}
-	d := departure{Instance: c.Instance, At: at, Cause: c.Cause}
-	if c.Source != consistency.SourceLive || !c.Before.Ephemeral || c.Before.IsCopy() {
+	d := departure{Instance: c.Instance, At: at, Cause: c.Cause, version: c.Version.Time}
+	if c.Source != consistency.SourceLive || !c.Before.Ephemeral || c.Before.IsCopy() || s.last(d.repeats) != nil {
 		return
 	}
 	limit := maxDepartures
