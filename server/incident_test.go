@@ -65,6 +65,31 @@ func awaitChange(t *testing.T, n *Node, code api.ProblemCode) (p api.Problem) {
 	return p
 }
 
+func TestIncident_KeepsTheReadersOfANodeThatStops(t *testing.T) {
+	simulation.Run(t, func(t *testing.T) {
+		nodes := startTrio(t, func(*Node) {})
+		connectAndCall(t, nodes[0], wire.TypeSubscribeService, subscribeToOrders)
+		app := connectAndCall(t, nodes[2], wire.TypeInstance, registration("orders", 1))
+		for _, n := range nodes {
+			wait(t, func() bool {
+				if len(n.router.Store(true).Services("")) == 0 {
+					return false
+				}
+				buckets := askAboutCallers[api.Timeline](t, n, "service/timeline?service=orders").Buckets
+				return buckets[len(buckets)-1].Last == 1 // it has loaded its history
+			})
+		}
+		publishOrdersYAML(t, nodes[2], "pool: 0", appconfig.Rule{})
+		app.mustCall(t, nodes[2], wire.TypeConfigQuery, readOrdersYAML)
+		require.NoError(t, app.conn.Close())
+		wait(t, func() bool { return len(nodes[2].router.Store(true).Services("")) == 0 })
+		require.NoError(t, nodes[2].Close())
+
+		p := awaitChange(t, nodes[0], api.ProblemNoInstances)
+		require.Contains(t, p.ChangedBefore.Items[0].Text, "sent to 1 of 1 lost")
+	})
+}
+
 func TestIncident_JoinsTheConnectionsOfAProcessAcrossNodes(t *testing.T) {
 	simulation.Run(t, func(t *testing.T) {
 		nodes := startTrio(t, func(*Node) {})

@@ -210,6 +210,7 @@ func (n *Node) addFrontEnds(u *useCases, f *nacosFrontEnds, d *diagnosis) error 
 		n.registry.Listen(n.dns.Changed)
 		n.add("dns", n.dns.Start, n.dns.Close)
 	}
+	n.add("recipients", nil, d.recipients.Close) // closes before HTTP, whose timeout includes the time until then
 	if n.cfg.clustered() {
 		n.add("lifecycle", n.lifecycle.Start, func() error { return n.handOver(f.grpc) })
 	}

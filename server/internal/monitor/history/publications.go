@@ -116,6 +116,13 @@ func (t *Tracker) Unmatched() (keys []naming.ServiceKey) {
 	return keys
 }
 
+// JustFailed returns the services that [Tracker.Unmatched] returns now or later. It does not change that schedule.
+func (t *Tracker) JustFailed() []naming.ServiceKey {
+	t.lockCurrent()
+	defer t.mu.Unlock()
+	return slices.DeleteFunc(slices.Collect(maps.Keys(t.unmatched)), func(k naming.ServiceKey) bool { return !t.unmatched[k].mayBeFailing() })
+}
+
 // mayBeFailing reports whether half of the instances are missing, or the last one to depart had just returned. Each
 // incident has one of these signs, and few deployments do.
 func (s *service) mayBeFailing() bool {

@@ -4,7 +4,8 @@
 // One process often has two connections, one for services and one for configurations, and they can end at different
 // nodes. So each node keeps a [Log] of its own clients, and a [Matcher] asks all nodes: first for the addresses of a
 // service, and then for all clients at these addresses. It tells package history the result. That happens only after a
-// recent publication, and only for a service that may be failing or whose timeline is opened.
+// recent publication, and only for a service that may be failing or whose timeline is opened. A node that
+// shuts down has its peers do so first, because the log is not saved.
 //
 // A client counts when it is sent the content. A confirmation would miss the processes that crash on it.
 //

@@ -50,6 +50,7 @@ type Matcher struct {
 	askAddresses fanout.Question[addressQuestion, []string]
 	askVersions  fanout.Question[[]string, []history.Version]
 	askSurvey    fanout.Question[surveyQuestion, []*client]
+	askMatch     fanout.Question[[]naming.ServiceKey, int]
 
 	expired, pausedUntil time.Time // only Step uses them
 }
@@ -62,14 +63,17 @@ func NewMatcher(from Sources, past *history.Tracker, nodes *fanout.Nodes) *Match
 		return from.Log.versions(setOf(at)), nil
 	})
 	m.askSurvey = fanout.Register(nodes, "recipients", m.localSurvey)
+	m.askMatch = fanout.Register(nodes, "recipients.match", func(ctx context.Context, services []naming.ServiceKey) (int, error) {
+		return m.matchFailing(ctx, services), nil
+	})
 	return m
 }
 
 // Changed implements [history.Follower].
 func (m *Matcher) Changed(c *consistency.Change, at time.Time) { m.from.Log.changed(c, at) }
 
-// Step matches the services that may be failing. To tell how far their publications have spread, it also matches
-// the other readers. After large surveys it pauses, and the services that fail meanwhile share the next ones.
+// Step matches the services that may be failing. After large surveys it pauses, and the services that fail meanwhile
+// share the next ones.
 func (m *Matcher) Step(ctx context.Context) {
 	now := time.Now()
 	if now.Sub(m.expired) >= time.Minute {
@@ -79,17 +83,32 @@ func (m *Matcher) Step(ctx context.Context) {
 	if now.Before(m.pausedUntil) {
 		return
 	}
-	services := m.history.Unmatched()
-	if len(services) == 0 {
-		return
+	if services := m.history.Unmatched(); len(services) > 0 {
+		m.pausedUntil = now.Add(time.Duration(m.matchFailing(ctx, services)) * pausePerEntry)
 	}
+}
+
+// Close makes all nodes match the services that have just failed, because the log of this node ends with it. Call it
+// while the node still answers its peers.
+func (m *Matcher) Close() error {
+	if services := m.history.JustFailed(); len(services) > 0 && len(m.history.Recent()) > 0 {
+		m.askMatch.AskExcept(context.Background(), fanout.Timeout, services, m.from.Down())
+	}
+	return nil
+}
+
+// matchFailing records the publications that some services were sent, and returns the size of its surveys. To tell how
+// far the publications have spread, it also matches their other readers.
+func (m *Matcher) matchFailing(ctx context.Context, services []naming.ServiceKey) int {
 	addresses := m.addressesOf(ctx, services)
-	if versions := m.versionsAt(ctx, addresses); len(versions) > 0 {
-		readers := m.addresses(ctx, addressQuestion{Versions: versions, Within: history.Window})
-		found, entries := m.match(ctx, services, append(addresses, readers...))
-		m.record(found)
-		m.pausedUntil = now.Add(time.Duration(entries) * pausePerEntry)
+	versions := m.versionsAt(ctx, addresses)
+	if len(versions) == 0 {
+		return 0
 	}
+	readers := m.addresses(ctx, addressQuestion{Versions: versions, Within: history.Window})
+	found, entries := m.match(ctx, services, append(addresses, readers...))
+	m.record(found)
+	return entries
 }
 
 // versionsAt returns the recent versions that may have been read at some addresses.
