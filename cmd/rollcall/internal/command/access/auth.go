@@ -90,6 +90,9 @@ func refusals(ctx context.Context, t *cli.Tool, cl *client.Admin) (all []api.Ref
 	all = append([]api.Refusal{}, list.Items...)
 	for _, name := range list.Missing {
 		found, err := refusedAt(ctx, t, cl, nodes, name)
+		if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeUnauthenticated {
+			err = errors.New("it has not answered its peers, and a direct call needs a user; repeat the command, or use `rollcall login USER`")
+		}
 		if err != nil {
 			missing = append(missing, fmt.Errorf("node %s is missing in the report: %w", name, err))
 		}

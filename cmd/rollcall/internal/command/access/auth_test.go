@@ -50,27 +50,47 @@ func TestAuthReport_OperatorOfOneNode_SeesAllNodes(t *testing.T) {
 	})
 }
 
+func TestDirectCall_ANodeThatRefusesTheToken_IsNamed(t *testing.T) {
+	t.Parallel()
+	slow := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusUnauthorized)
+		_ = json.NewEncoder(w).Encode(api.Error{Code: api.CodeUnauthenticated, Reason: api.ReasonTokenInvalid, Text: "no"})
+	}))
+	t.Cleanup(slow.Close)
+	sh, first := clitest.New(t), serveAnswers(t, map[string]any{
+		"nodes":    api.Nodes{Nodes: []api.NodeState{{Name: "n1", Self: true}, {Name: "n2", Alive: true, Address: slow.Listener.Addr().String()}}},
+		"refusals": json.RawMessage(`{"items":[],"missing":["n2"]}`),
+	})
+	require.ErrorContains(t, sh.Run("node", "drain", "n2", "--server", first).Err, "on the machine of n2")
+	s := sh.Run("auth", "report", "--server", first)
+	require.Equal(t, 1, s.Code)
+	require.Regexp(t, "node n2 is missing in the report: .* repeat the command", s.Err)
+}
+
+// serveAnswers starts a server with a fixed answer for each endpoint, and returns its address.
+func serveAnswers(t *testing.T, answers map[string]any) string {
+	t.Helper()
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if answer, ok := answers[strings.TrimPrefix(r.URL.Path, "/rollcall/v1/")]; ok {
+			_ = json.NewEncoder(w).Encode(answer)
+		} else {
+			http.NotFound(w, r)
+		}
+	}))
+	t.Cleanup(s.Close)
+	return s.Listener.Addr().String()
+}
+
 func TestAuthReport_LegacyNodes_AsksEachNode(t *testing.T) {
 	t.Parallel()
 	sh := clitest.New(t)
-	serve := func(answers map[string]any) string {
-		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if answer, ok := answers[strings.TrimPrefix(r.URL.Path, "/rollcall/v1/")]; ok {
-				_ = json.NewEncoder(w).Encode(answer)
-			} else {
-				http.NotFound(w, r)
-			}
-		}))
-		t.Cleanup(s.Close)
-		return s.Listener.Addr().String()
-	}
 	nodes := api.Nodes{Nodes: []api.NodeState{
-		{Name: "n1", Self: true}, {Name: "n2", Alive: true, Address: serve(map[string]any{"refused": []api.Refused{{Agent: "two"}}})},
+		{Name: "n1", Self: true}, {Name: "n2", Alive: true, Address: serveAnswers(t, map[string]any{"refused": []api.Refused{{Agent: "two"}}})},
 	}}
 	old := map[string]any{"nodes": nodes, "refused": []api.Refused{{Agent: "one"}}}
 	mixed := map[string]any{"nodes": nodes, "refusals": json.RawMessage(`{"items":[{"node":"n1","agent":"one"}],"missing":["n2"]}`)}
 	for _, answers := range []map[string]any{old, mixed} {
-		s := sh.Run("auth", "report", "--server", serve(answers), "--jq", ".[] | .node + .agent")
+		s := sh.Run("auth", "report", "--server", serveAnswers(t, answers), "--jq", ".[] | .node + .agent")
 		require.Equal(t, clitest.Result{Out: "n1one\nn2two\n"}, s)
 	}
 }

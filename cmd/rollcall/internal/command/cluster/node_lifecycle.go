@@ -190,11 +190,12 @@ func nodeClient(ctx context.Context, t *cli.Tool, cl *client.Admin, name string)
 	// A proxy or a mapped port can put another node behind the address.
 	nodes, err := cl.Nodes(ctx)
 	if err != nil {
+		err = fmt.Errorf("node %s: %w", target.Name, err)
 		if !target.Self && client.Lasting(err) {
-			err = fmt.Errorf("%w\nthis command calls that node itself: without credentials, run it on the machine of %s "+
-				"with that node's data directory", err, target.Name)
+			err = cli.WithNextStep(err, "this command calls that node itself: without credentials, run it on the machine of "+
+				target.Name+" with that node's data directory")
 		}
-		return nil, fmt.Errorf("node %s: %w", target.Name, err)
+		return nil, err
 	}
 	if found, _ := findNode(t, nodes, nil); found.Name != target.Name || found.Cluster != target.Cluster {
 		return nil, fmt.Errorf("another node than %s answers at %s: give --server the address of %[1]s", target.Name, t.Server)
