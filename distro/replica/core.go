@@ -82,13 +82,12 @@ type Core struct {
 	statusAt time.Time // a peer is to get a message even if nothing has changed
 	part     cachedPart
 
-	// Clients that wait for a sync round. A wait delays the later ones of its queue, so the long ones have their own:
-	// those of connections that are held up by a dead peer, and those of HTTP clients.
-	connWaits, heldWaits, httpWaits *btree.BTreeG[*wait]
-
-	left   int       // entries that this tick may still handle
-	waited uint64    // number of the last wait
-	want   time.Time // sync rounds must have begun at this time
+	// Clients that wait for a sync round. HTTP clients have longer waits, which others must
+	// not share.
+	connWaits, httpWaits *btree.BTreeG[*wait]
+	left                 int       // entries that this tick may still handle
+	waited               uint64    // number of the last wait
+	want                 time.Time // sync rounds must have begun at this time
 
 	begun   time.Time
 	loaded  bool   // this node has what its peers had when it started, or has waited long enough
@@ -128,7 +127,7 @@ func New(cfg Config, table *consistency.DataStore, now time.Time) *Core {
 	c := &Core{
 		cfg: cfg, table: table, now: now, begun: now, contactAt: now,
 		entries: make(map[uint64]*entry), services: make(map[naming.ServiceKey]*service),
-		connWaits: btree.NewG(32, (*wait).before), heldWaits: btree.NewG(32, (*wait).before), httpWaits: btree.NewG(32, (*wait).before),
+		connWaits: btree.NewG(32, (*wait).before), httpWaits: btree.NewG(32, (*wait).before),
 		logs: make(map[Origin]*log), dropped: make(map[Origin]bool), peers: make(map[string]*peer),
 	}
 	c.own = &log{Origin: cfg.Origin, alive: true}
@@ -284,7 +283,6 @@ func (c *Core) log(o Origin) *log {
 	case p == nil || !p.alive:
 		c.died(o, Unknown)
 	}
-	l.unmet = !l.alive
 	return l
 }
 
@@ -315,7 +313,7 @@ func (c *Core) returned(o Origin) {
 	delete(c.dropped, o)
 	c.cancelHTTPWaits()
 	if l := c.log(o); l != nil && !l.alive {
-		l.alive, l.why, l.deadline, l.vacated, l.unmet = true, Alive, time.Time{}, false, false
+		l.alive, l.why, l.deadline, l.vacated = true, Alive, time.Time{}, false
 		l.reviewing, l.reviewed = true, 0
 		if l.dropping { // a part of it is missing
 			c.renew(l)

@@ -129,7 +129,6 @@
 //     time, instances that were deregistered on the other side of a partition would come back.
 //   - An expired heartbeat does not end other nodes' copies: one of them may have the client. An
 //     earlier run of the same node has none, and neither has a node that stopped [Config.Grace] ago.
-//     A node that has started since cannot measure that time, and accepts the expiry.
 //
 // # Decisions
 //

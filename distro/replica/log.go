@@ -43,7 +43,6 @@ type log struct {
 	why      Death
 	provenAt time.Time // when why last rose above Silent
 	vacated  bool      // its HTTP clients have had one grace period since then to reach another node
-	unmet    bool      // this node has not seen it run, so it relies on the peers that have
 	dropping bool
 	restored bool // it comes from the journal of an earlier run, and its origin has not been heard since
 	outdated bool // a new replica is transferred from the start

@@ -66,21 +66,13 @@ func (c *Core) wait(e *entry, w *wait) {
 	}
 }
 
-// waiting returns the number of waits.
-func (c *Core) waiting() int { return c.connWaits.Len() + c.heldWaits.Len() + c.httpWaits.Len() }
-
 // remove handles the waits that are due.
 func (c *Core) remove() {
-	for _, waits := range [...]*btree.BTreeG[*wait]{c.connWaits, c.heldWaits, c.httpWaits} {
+	for _, waits := range [...]*btree.BTreeG[*wait]{c.connWaits, c.httpWaits} {
 		for ; c.left > 0 && c.mayConclude(waits); c.left-- {
 			w, ok := waits.Min()
 			if !ok || c.now.Before(w.since) {
 				break
-			}
-			if waits == c.connWaits && !w.canceled() && c.peerDiedAfter(w.lost) {
-				waits.DeleteMin()
-				c.heldWaits.ReplaceOrInsert(w)
-				continue
 			}
 			ownHTTPClient := w.e.http && w.e.log == c.own
 			if !w.canceled() && !c.requestSync(w.since, w.lost, ownHTTPClient) {
@@ -97,7 +89,7 @@ func (c *Core) remove() {
 // mayConclude reports whether the waits of a queue are handled now. Without a majority, those of connections still
 // are, so that their instances show as unhealthy. HTTP clients may be sending their heartbeats to the majority.
 func (c *Core) mayConclude(waits *btree.BTreeG[*wait]) bool {
-	if waits != c.httpWaits {
+	if waits == c.connWaits {
 		return !c.removalsSuspended()
 	}
 	return c.mayRemove()
@@ -144,29 +136,20 @@ func (c *Core) requestSync(since, lost time.Time, http bool) bool {
 	}
 	done := true
 	for _, p := range c.peers {
-		if c.runs(p) && p.synced.Before(since) {
-			c.want = later(c.want, since)
+		switch {
+		case p.alive || c.reportedAlive(p):
+			if p.synced.Before(since) {
+				c.want = later(c.want, since)
+				done = false
+			}
+		case !http && p.lostAt.After(lost): // the client may have been there, and is on its way again
 			done = false
 		}
 	}
-	if http {
-		return done && !slices.ContainsFunc(c.ordered, c.mayHideHeartbeats)
+	if done && http {
+		return !slices.ContainsFunc(c.ordered, c.mayHideHeartbeats)
 	}
-	return done && !c.peerDiedAfter(lost)
-}
-
-// runs reports whether a sync round waits for the answer of a peer.
-func (c *Core) runs(p *peer) bool { return p.alive || c.reportedAlive(p) }
-
-// peerDiedAfter reports whether a client that was lost at some time may have moved to a peer that is dead now. It would
-// be on its way again.
-func (c *Core) peerDiedAfter(lost time.Time) bool {
-	for _, p := range c.peers {
-		if !c.runs(p) && p.lostAt.After(lost) {
-			return true
-		}
-	}
-	return false
+	return done
 }
 
 // mayHideHeartbeats reports whether HTTP clients may have sent their recent heartbeats to a lost origin, because it is
@@ -405,7 +388,7 @@ func (c *Core) keepsTombstone(l *log, g slot) bool {
 	if n > maxTombstones {
 		return false
 	}
-	awaitsClients := c.waiting() > 0
+	awaitsClients := c.connWaits.Len()+c.httpWaits.Len() > 0
 	lacksTombstone := func(p *peer) bool { return p.position < g.seq }
 	hiddenOrphan := func(e *entry) bool { return e.state.showable() && ended(e, all) }
 	return awaitsClients || slices.ContainsFunc(c.alive, lacksTombstone) || slices.ContainsFunc(all, hiddenOrphan)

@@ -211,7 +211,7 @@ func (s *sim) unfinished() (left []string) {
 				add("%s and %s have not finished", n.name, p.name)
 			}
 		}
-		if w := n.core.waiting(); w > 0 {
+		if w := n.core.connWaits.Len() + n.core.httpWaits.Len(); w > 0 {
 			add("%s still waits for %d clients", n.name, w)
 		}
 	}

@@ -35,7 +35,7 @@ type PeerState struct {
 // State returns what is known at a time.
 func (c *Core) State(now time.Time) State {
 	st := State{
-		Waiting: c.waiting(), Tombstones: len(c.own.tombstones), Repairs: c.repairs,
+		Waiting: c.connWaits.Len() + c.httpWaits.Len(), Tombstones: len(c.own.tombstones), Repairs: c.repairs,
 	}
 	for _, l := range c.ordered {
 		st.Logs = append(st.Logs, LogState{l.Origin, l.length, int(l.live), l.digest, l.why, l.deadline})

@@ -58,7 +58,7 @@ func ended(e *entry, all []*entry) bool {
 		switch {
 		case o == e || o.state != removed:
 			return false
-		case (e.log.vacated || e.log.unmet) && o.expires(e):
+		case e.log.vacated && o.expires(e):
 			return true
 		case !o.follows(e):
 			return false
