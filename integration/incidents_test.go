@@ -155,15 +155,13 @@ func (s *incidentStory) end(t *testing.T, deregister bool) string {
 }
 
 // retire ends the oldest process in a deployment or scale-down. If the service will read its configuration, a process
-// is not killed while it changes nodes or its node stops: so soon after the publication, that would count as a crash.
+// is not killed while it changes nodes: so soon after the publication, that would count as a crash.
 func (s *incidentStory) retire(t *testing.T) {
 	t.Helper()
 	if s.fault != "" && !s.heartbeats && !s.deregisters {
 		s.stopping.RLock()
 		defer s.stopping.RUnlock()
 		s.running[0].call(t, "HealthCheckRequest", Fields{})
-		s.awaitListed(t, s.end(t, false), false)
-		return
 	}
 	s.end(t, s.deregisters)
 }
@@ -254,14 +252,7 @@ func (s *incidentStory) shown(t *testing.T, nodes []*Node) bool {
 // past describes the problem at a node, and the minutes of its timeline that have ended before a time.
 func (s *incidentStory) past(t *testing.T, n *Node, before time.Time) (problem, timeline string) {
 	t.Helper()
-	var p api.Problem
-	mustBecome(t, "the problem is listed", func() string { // it is not while the balancer moves the only caller
-		if p = incidentAt(t, n, s.service, s.fault); p.Code == "" {
-			return s.service + " at " + n.name
-		}
-		return ""
-	})
-	line := ofService[api.Timeline](t, n, "timeline", s.service)
+	p, line := incidentAt(t, n, s.service, s.fault), ofService[api.Timeline](t, n, "timeline", s.service)
 	problem = string(p.Severity)
 	// Without deregistrations, deployments leave open departures too. Their number depends on timing.
 	if s.want == api.SeverityWarning {
