@@ -48,8 +48,6 @@ type cluster struct {
 	site     *client.Client // of the node at the other end of the link
 	serial   atomic.Int64
 
-	deregistered atomic.Int64 // the instances of all batches so far
-
 	reviewing sync.Mutex   // held by the round with the open proposal
 	decided   seen[string] // the last decision that the webhook has got
 }

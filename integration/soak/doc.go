@@ -11,8 +11,8 @@
 // Node n3 is restarted now and then, by turns with SIGTERM and SIGKILL.
 //
 // Some stores are bounded but would grow for hours at that rate: events, audit, history of configurations,
-// departures, tombstones and the Raft log. Extra rounds of the mix fill them at the start, and the run fails unless
-// they are full at the end of the warm-up.
+// tombstones and the Raft log. Extra rounds of the mix fill them at the start, and the run fails unless they are
+// full at the end of the warm-up.
 //
 // # The judgement
 //

@@ -30,7 +30,6 @@ func (c *cluster) stores() [][]store {
 		{
 			{"audit", c.anyAudited(), 192, auditFull(time.Now())},
 			{"events", c.batch, 1, eventsFull},
-			{"departures", c.batch, 1, c.departuresFull},
 		},
 		{
 			{"history of configurations", c.publishSmall, 8, historyFull},
@@ -120,15 +119,6 @@ func historyFull(ctx context.Context, n *node) error {
 		return nil
 	}
 	return fmt.Errorf("it still has the removal of the set-up: %w", err)
-}
-
-// departuresFull passes once the history of services has as many deregistrations as it keeps. No route shows them.
-func (c *cluster) departuresFull(context.Context, *node) error {
-	const limit = 50_000
-	if count := c.deregistered.Load(); count < limit {
-		return fmt.Errorf("batches have deregistered %d instances, fewer than %d", count, limit)
-	}
-	return nil
 }
 
 // eventsFull passes once the file of events has been rotated. It holds more events than the memory.

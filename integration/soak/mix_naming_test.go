@@ -118,11 +118,7 @@ func (c *cluster) batch(ctx context.Context) error {
 	}
 	return subscribed(ctx, c.any().resident, svc, func(count *seen[int]) error {
 		err := steps(func() error { return provider.RegisterBatch(ctx, svc, instances) }, count.becomes(ctx, len(instances)))
-		if err := errors.Join(err, provider.RegisterBatch(ctx, svc, nil)); err != nil {
-			return err
-		}
-		c.deregistered.Add(int64(len(instances)))
-		return nil
+		return errors.Join(err, provider.RegisterBatch(ctx, svc, nil))
 	})
 }
 

@@ -96,6 +96,17 @@ func (s *service) byInstance() map[naming.InstanceKey][]*departure {
 	return all
 }
 
+// limitFor returns the number of departures, in all services, from which on d is not recorded. Deployments leave half
+// of the space for crashes, and for each deregistration that marks the crash before it as part of a scale-down.
+func (s *service) limitFor(d *departure) int {
+	n := len(s.Departures)
+	followsCrash := n > 0 && s.Departures[n-1].isCrash() && d.At.Sub(s.Departures[n-1].At) < lossDelay
+	if d.isCrash() || followsCrash {
+		return maxDepartures
+	}
+	return maxDepartures / 2
+}
+
 func (s *service) depart(d departure) {
 	for n, o := range s.Departures {
 		if o.replacement != nil && o.replacement.Instance == d.Instance { // its later entries are not older

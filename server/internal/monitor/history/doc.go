@@ -28,7 +28,8 @@
 //
 // Except in the first case, it does not count if most of its recipients are healthy, or if a deployment has added
 // instances in between. An instance that ends with its node is lost only just after a publication, when its grace
-// period is over. New instances do not excuse it, because its replacement can arrive within that period.
+// period is over. Its replacement can arrive within that period, so new instances excuse it only after the first
+// version of a configuration.
 //
 // A publication is a suspect, whose undo is suggested, only if all of the following apply. Package overview checks
 // the last two.
@@ -52,7 +53,8 @@
 // Changed services are counted once a second, so a timeline misses a shorter dip. A timeline has a bucket only for
 // each step with a change, and takes less than 3 KB. Only saving visits all services, hourly if nothing changes.
 // The search for incidents holds the lock, and visits each publication that a service has received. It therefore skips
-// the services without callers.
+// the services without callers. A service whose instances have all deregistered keeps only its timeline after ten
+// minutes without callers, so that short-lived services do not use up the limit of departures.
 //
 // # Goroutines
 //

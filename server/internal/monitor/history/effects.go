@@ -58,7 +58,7 @@ func (s *service) effectOf(p *publication, sent *audience, departures map[naming
 		switch {
 		case n >= 0 && p.justPrecedes(all[n]) && sent.of(instance) > Unsure:
 			e.add(p, all[:n], all[n:], failed, s.restartsAgain(all[n:], now))
-		case failed && n >= 0 && last.At.Sub(p.Time) <= justAfter+nodeGrace && last.Cause == consistency.CauseNodeLost:
+		case failed && n >= 0 && p.mayExplainNodeLoss(last):
 			e.failed[instance], e.left = last, append(e.left, last) // only its node knew whether it has received it
 		case failed && n >= 0:
 			e.failed[instance] = all[n]
@@ -71,6 +71,16 @@ func (s *service) effectOf(p *publication, sent *audience, departures map[naming
 
 func (p *publication) justPrecedes(d *departure) bool {
 	return p.precedes(d.At) && d.At.Sub(p.Time) <= justAfter
+}
+
+// isChange is false for a first version, which may be only what the instances were started with.
+func (p *publication) isChange() bool { return p.Version.Number > 1 }
+
+// mayExplainNodeLoss reports whether an instance that has ended with its node counts as a crash after the publication.
+// As with other crashes, new instances excuse it only after a first version.
+func (p *publication) mayExplainNodeLoss(d *departure) bool {
+	excused := !p.isChange() && d.Arrived.After(p.Time)
+	return d.Cause == consistency.CauseNodeLost && d.At.Sub(p.Time) <= justAfter+nodeGrace && !excused
 }
 
 // restartsAgain reports whether an instance has kept departing soon after its return. A restart to apply a further

@@ -2,6 +2,7 @@ package history
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -30,16 +31,24 @@ type Incident struct {
 	Address   string // that has been restarting for longest
 }
 
-// Incidents returns the incidents of the services that have callers at this node, in any order. A service without an
-// instance in traffic has no loss, but an [Outage].
+// Incidents returns the incidents of the services that have callers at this node, in any order. An incident stays
+// while its last caller may be moving to another node. A service without an instance in traffic has no loss, but an
+// [Outage].
 func (t *Tracker) Incidents() (out []Incident) {
 	t.lockCurrent()
 	defer t.mu.Unlock()
-	harmless := make(map[*publication]bool)
+	harmless, now := make(map[*publication]bool), time.Now()
+	maps.DeleteFunc(t.reported, func(_ naming.ServiceKey, at time.Time) bool { return now.Sub(at) >= reconnectTime })
 	for k, s := range t.departed {
-		if t.Called(k) {
-			out = append(out, t.incidentsLocked(k, s, harmless)...)
+		called := t.Called(k)
+		if !called && t.reported[k].IsZero() {
+			continue
 		}
+		found := t.incidentsLocked(k, s, harmless)
+		if called && len(found) > 0 {
+			t.reported[k] = now
+		}
+		out = append(out, found...)
 	}
 	return out
 }
@@ -51,8 +60,7 @@ func (t *Tracker) incidentsLocked(k naming.ServiceKey, s *service, harmless map[
 	loss, loop := s.loss(now), s.crashLoop(now)
 	for p, e := range s.effects(k, now) {
 		lost := summarize(e.left)
-		// A first version may be only what the instances were started with.
-		crashedAfterChange := len(e.crashed) > 0 && p.Version.Number > 1
+		crashedAfterChange := len(e.crashed) > 0 && p.isChange()
 		loss.Certain = loss.Certain || crashedAfterChange || slices.ContainsFunc(e.left, (*departure).isCrash)
 		isLoss, isLoop := !loss.isWarning() && e.isLoss(s.Timeline.InTraffic, now), loop.Count == 0 && len(e.repeated) > 0
 		if !isLoss && !isLoop {

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// reconnectTime is how long callers may take to return to a node that has restarted.
+	// reconnectTime is how long callers may take to subscribe again after a restart of their node or a move.
 	reconnectTime = time.Minute
 	// retention is how long an outage without callers is kept: twice the longest restart delay of Kubernetes.
 	retention = 10 * time.Minute

@@ -147,16 +147,14 @@ func (t *Tracker) removedLocked(s *service, c *change, at time.Time) {
 	if c.Source != consistency.SourceLive || !c.Before.Ephemeral || c.Before.IsCopy() || s.last(d.repeats) != nil {
 		return
 	}
-	limit := maxDepartures
 	if d.Cause == consistency.CauseClient {
 		s.Habit.add(true)
-		limit /= 2 // deployments leave space for crashes
 	} else if !d.isCrash() {
 		return
 	}
 	// The history that a starting node has copied can have a removal that the node applies only later.
 	known := s.last(func(o *departure) bool { return o.Open && o.Instance == d.Instance }) != nil
-	if !known && t.departures < limit && t.wasServing(c) {
+	if !known && t.departures < s.limitFor(&d) && t.wasServing(c) {
 		s.depart(d)
 		t.departures++
 		t.departed[c.Service], t.unmatched[c.Service], s.matchAt = s, s, c.at

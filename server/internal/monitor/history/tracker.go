@@ -68,6 +68,8 @@ type Tracker struct {
 	unsynced     bool                         // an outage has begun, changed or ended since the records were written
 	saveAfter    time.Duration                // the last save
 	paged        []naming.ServiceKey          // sorted for the pages that are being read
+
+	reported map[naming.ServiceKey]time.Time // when a service last had both an incident and callers; guarded by mu
 }
 
 // New returns a tracker that keeps its history in file. Connect [Tracker.Watch] before the stores start.
@@ -77,6 +79,7 @@ func New(file string, router *consistency.Router, clients Clients, nodes *fanout
 		queue: queue{wakeCh: make(chan struct{}, 1)}, saveAfter: saveInterval,
 		all: services{}, changed: services{}, departed: services{}, unmatched: services{}, empty: services{},
 		publications: make(map[Version]*publication), moved: make(map[consistency.Key]bool),
+		reported: make(map[naming.ServiceKey]time.Time),
 	}
 	t.askBegan = fanout.Register(nodes, "history", t.localBegan)
 	t.askPage = fanout.Register(nodes, "history.page", t.localPage)
@@ -173,6 +176,10 @@ func (t *Tracker) expireLocked(now time.Time) {
 			s.needed = now
 		} else if now.Sub(s.needed) >= retention {
 			s.Removal, gone = "", append(gone, k)
+			// A record means that the service has callers at another node.
+			if _, stored := t.recordsLocked()[k]; !stored && s.last((*departure).isCrash) == nil {
+				s.Departures = nil
+			}
 		}
 	}
 	slices.SortFunc(gone, func(a, b naming.ServiceKey) int { return t.all[b].Emptied.Compare(t.all[a].Emptied) })
