@@ -13,6 +13,7 @@ import (
 	"rollcall/server/grpcapi"
 	"rollcall/server/internal/frontend/dnsapi"
 	"rollcall/server/internal/frontend/web"
+	"rollcall/server/internal/monitor/history"
 	"rollcall/server/peers"
 )
 
@@ -106,6 +107,15 @@ func (n *Node) addWebServers(mainPort, consolePort *web.Server) {
 	}
 	stop := func(s *web.Server) error { return s.CloseSince(n.closedAt) }
 	n.add("http", func() error { return all((*web.Server).Start) }, func() error { return all(stop) })
+}
+
+// closeHistory saves the history of services. That can be slow, and the stores need the last third of the timeout.
+func (n *Node) closeHistory(h *history.Tracker) error {
+	ctx, cancel := context.WithDeadlineCause(context.Background(), n.closedAt.Add(n.cfg.ShutdownTimeout/3*2),
+		fmt.Errorf("--shutdown-timeout %v leaves too little time; raise it", n.cfg.ShutdownTimeout))
+	defer cancel()
+	h.Close(ctx)
+	return nil
 }
 
 // LeaveTimeout is how much longer than the shutdown timeout the node may take to close after

@@ -197,6 +197,7 @@ func (n *Node) addFrontEnds(u *useCases, f *nacosFrontEnds, d *diagnosis) error 
 	backend.Webhooks = webhooks
 	n.run("activity", d.activity.Run)
 	n.run("proposals", backend.Proposals.Run)
+	n.add("history file", nil, func() error { return n.closeHistory(d.history) })
 	n.run("history", d.history.Run)
 	n.run("problems", d.overview.Latest.Run)
 	n.run("webhooks", webhooks.Run)

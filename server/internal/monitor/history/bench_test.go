@@ -58,7 +58,7 @@ func BenchmarkLargeRegistry(b *testing.B) {
 		t.load(b.Context())
 		t.Flush()
 	})
-	measure("save", func() { require.NoError(b, t.save()) })
+	measure("save", func() { require.NoError(b, t.save(b.Context())) })
 	measure("idle", func() {
 		t.round(b.Context())
 		t.Incidents()

@@ -109,6 +109,7 @@ func (f *fixture) start(name string) *Tracker {
 
 func (f *fixture) stop(name string, tracker *Tracker) {
 	f.stops[tracker]()
+	tracker.Close(f.t.Context())
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.nodes, name)

@@ -106,7 +106,7 @@ func TestTracker_RestartKeepsTheBeginningAndTheCause(t *testing.T) {
 		want := Outage{orders(), time.Now().UTC(), message.New("service.emptied", "cause", "heartbeat expired"), 0}
 		pass(15 * time.Second)
 		f.publish(orders(), "p", consistency.CauseHeartbeatExpired)
-		f.stops[n1]()
+		f.stop("n1", n1)
 
 		f.call("n1")
 		n1 = f.start("n1")

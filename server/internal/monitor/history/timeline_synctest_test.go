@@ -1,6 +1,7 @@
 package history
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
+	"rollcall/server/internal/cluster/fanout"
 )
 
 // lastBuckets returns the end of the timeline of orders as low-high-last, with r for each restart and ? if it is unobserved.
@@ -130,6 +132,33 @@ func TestTracker_WithoutAnOlderPeer_ReadsItsFileAndShowsTheGap(t *testing.T) {
 		f.stop("n1", n1)
 		f.register(1, 2)
 		require.Empty(t, incidents(f.start("n1")), "the instances have returned meanwhile")
+	})
+}
+
+func TestClose_KeepsThePreviousFile(t *testing.T) {
+	run(t, func(t *testing.T, f *fixture) {
+		n1, path := f.start("n1"), filepath.Join(f.dir, "n1")
+		for n := range pageSize + 1 {
+			f.publish(named(fmt.Sprint(n)), "p", 0, at(1))
+		}
+		f.stop("n1", n1)
+		saved, err := os.ReadFile(path)
+		require.NoError(t, err)
+		requireKept := func(when string) {
+			after, err := os.ReadFile(path)
+			require.NoError(t, err)
+			require.True(t, slices.Equal(saved, after), when)
+		}
+
+		New(path, f.router, nil, fanout.New("n1", nil), f.log).Close(t.Context())
+		requireKept("if the node has not started")
+
+		n1 = f.start("n1")
+		f.stops[n1]()
+		late, cancel := context.WithCancel(t.Context())
+		cancel()
+		n1.Close(late)
+		requireKept("if the shutdown has no time left")
 	})
 }
 

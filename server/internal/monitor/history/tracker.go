@@ -93,7 +93,7 @@ func New(file string, router *consistency.Router, clients Clients, nodes *fanout
 // Follow adds parts that the goroutine of the tracker calls. Call it before Run.
 func (t *Tracker) Follow(followers ...Follower) { t.followers = append(t.followers, followers...) }
 
-// Run follows the changes of the stores until ctx ends, and then saves the history.
+// Run follows the changes of the stores until ctx ends.
 func (t *Tracker) Run(ctx context.Context) {
 	if !t.load(ctx) {
 		return
@@ -109,11 +109,18 @@ func (t *Tracker) Run(ctx context.Context) {
 		case <-ticker.C:
 			t.round(ctx)
 		case <-ctx.Done():
-			if err := errors.Join(t.store(), t.save()); err != nil {
-				problem.Passing(t.log, "the history of services was not saved at the shutdown", "err", err)
-			}
 			return
 		}
+	}
+}
+
+// Close saves the history after Run has returned. If ctx ends first, the previous file stays.
+func (t *Tracker) Close(ctx context.Context) {
+	if t.saved.IsZero() { // it was never loaded
+		return
+	}
+	if err := errors.Join(t.store(), t.save(ctx)); err != nil {
+		problem.Passing(t.log, "the history of services was not saved at the shutdown", "err", err)
 	}
 }
 
@@ -141,7 +148,9 @@ func (t *Tracker) round(ctx context.Context) {
 		problem.OutagesUnwritten.Set(t.log, problem.Self(), errors.Join(t.store(), t.sweep(ctx)))
 	}
 	if saveDue {
-		problem.HistoryUnwritten.Set(t.log, problem.Self(), t.save())
+		if err := t.save(ctx); ctx.Err() == nil {
+			problem.HistoryUnwritten.Set(t.log, problem.Self(), err)
+		}
 	}
 }
 

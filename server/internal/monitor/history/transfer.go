@@ -93,8 +93,8 @@ func readPages(open func(after naming.ServiceKey) (io.Reader, error)) (*page, er
 	}
 }
 
-// save replaces the file. It is compressed for the checksum.
-func (t *Tracker) save() (err error) {
+// save replaces the file, unless ctx ends before the last page. The file is compressed for the checksum.
+func (t *Tracker) save(ctx context.Context) (err error) {
 	t.lockCurrent()
 	t.saved, t.saveAfter = time.Now(), idleSaveInterval
 	t.mu.Unlock()
@@ -111,6 +111,9 @@ func (t *Tracker) save() (err error) {
 		encoded, next, err := t.encodePage(after)
 		if err != nil {
 			return err
+		}
+		if next != (naming.ServiceKey{}) && ctx.Err() != nil {
+			return context.Cause(ctx)
 		}
 		_, _ = w.Write(encoded) // a buffer never fails
 		after = next
