@@ -143,7 +143,7 @@ func TestDeregistration_BeforeTheClientHasRegisteredAgain(t *testing.T) {
 		"killed node": func(t *testing.T, n *Node, _ *Conn) { n.Kill(t) },
 		"drained node": func(t *testing.T, n *Node, old *Conn) {
 			n.Tool(t, "node", "drain", "--wait", "0")
-			require.Equal(t, "ConnectResetRequest", old.Next(t, time.Minute).Type)
+			require.Equal(t, "ConnectResetRequest", old.nextExceptDetection(t, time.Minute).Type)
 			old.Close()
 		},
 	} {

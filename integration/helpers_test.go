@@ -336,3 +336,14 @@ func pause(t *testing.T, d time.Duration) {
 	case <-t.Context().Done():
 	}
 }
+
+// nextExceptDetection is [Conn.Next] without the requests with which a node checks an idle connection at any time.
+func (c *Conn) nextExceptDetection(tb testing.TB, timeout time.Duration) Message {
+	tb.Helper()
+	deadline := time.Now().Add(timeout)
+	for {
+		if m := c.Next(tb, time.Until(deadline)); m.Type != "ClientDetectionRequest" {
+			return m
+		}
+	}
+}

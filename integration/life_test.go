@@ -93,7 +93,7 @@ func TestLife_WhoMovedIsGoneWhenItSaysSo(t *testing.T) {
 		require.NoError(t, err)
 		require.Zero(t, r.ErrorCode)
 		c.Nodes[0].RequireTool(t, "node", "drain")
-		m := old.Next(t, time.Minute)
+		m := old.nextExceptDetection(t, time.Minute)
 		require.Equal(t, "ConnectResetRequest", m.Type)
 		require.Contains(t, string(m.Body), fmt.Sprintf(`"serverPort":"%d"`, c.Nodes[1].HTTPPort()))
 

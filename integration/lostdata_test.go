@@ -32,7 +32,7 @@ func TestLostData_OldJavaIsSubscribedWithoutAList(t *testing.T) {
 
 			restorePresentState(t, n)
 			register(t, n, s.at("127.0.0.1", 80))
-			require.Equal(t, afterRestore, old.Next(t, 3*time.Second).Type)
+			require.Equal(t, afterRestore, old.nextExceptDetection(t, 3*time.Second).Type)
 		}
 	})
 }

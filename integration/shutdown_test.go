@@ -21,7 +21,7 @@ func TestShutdown_MovesClientsToAPeerThatHasJustBecomeReady(t *testing.T) {
 		for _, n := range slices.Repeat(c.Nodes, 3) {
 			client := Connect(t, n.GRPCAddr())
 			n.Restart(t)
-			require.Equal(t, "ConnectResetRequest", client.Next(t, time.Minute).Type)
+			require.Equal(t, "ConnectResetRequest", client.nextExceptDetection(t, time.Minute).Type)
 		}
 	})
 }
@@ -62,7 +62,7 @@ func TestShutdown_JavaClientWithoutAnotherServerCompletesItsMove(t *testing.T) {
 		n, java := StartCluster(t, 3).Nodes[0], WithLibrary("grpc-java-netty/1.64.2")
 		old := Connect(t, n.GRPCAddr(), java)
 		n.signal(t, syscall.SIGTERM)
-		require.Equal(t, "ConnectResetRequest", old.Next(t, time.Minute).Type)
+		require.Equal(t, "ConnectResetRequest", old.nextExceptDetection(t, time.Minute).Type)
 		_, err := TryConnect(n.GRPCAddr(), java)
 		require.Error(t, err, "it must try the other servers first")
 
