@@ -29,6 +29,7 @@ func behindBasicAuth(t *testing.T, n *integration.Node) string {
 			server {
 				listen %s; auth_basic staff; auth_basic_user_file users;
 				location / { proxy_pass http://%s; proxy_set_header Host $http_host; proxy_set_header X-Forwarded-For $remote_addr; }
+				location = /favicon.ico { return 204; } # browsers request it for pages without an icon, such as /livez
 			}
 		}`, address, n.Addr())
 	for name, content := range map[string]string{"nginx.conf": config, "users": "ops:{PLAIN}gate\n"} {
