@@ -28,7 +28,7 @@ const (
 	maxConfigForm = 7 << 20
 )
 
-// maxFields limits the names of a form and the parts of a multipart form. An empty part costs a kilobyte.
+// maxFields limits the names of a form and the parts of a multipart form. Even an empty part costs memory.
 const maxFields = 1000
 
 const (
@@ -202,14 +202,15 @@ func badEscape(name string) error {
 func (p Params) addParts(body []byte, boundary string) error {
 	buffers := make(repeats)
 	parts := multipart.NewReader(bytes.NewReader(body), boundary)
+	var value bytes.Buffer
 	for range maxFields + 1 {
 		part, err := parts.NextPart()
 		if err == io.EOF { //nolint:errorlint // a wrapped one reports a missing last boundary
 			return nil
 		}
-		var value []byte
 		if err == nil {
-			value, err = io.ReadAll(part)
+			value.Reset()
+			_, err = value.ReadFrom(part)
 		}
 		switch {
 		case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
@@ -217,7 +218,7 @@ func (p Params) addParts(body []byte, boundary string) error {
 		case err != nil:
 			return badBody(Printable(err.Error()))
 		case part.FormName() != uploadPart:
-			p.collect(part.FormName(), string(value), buffers)
+			p.collect(part.FormName(), value.String(), buffers)
 		}
 	}
 	return tooManyFields()
