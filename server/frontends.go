@@ -48,7 +48,7 @@ func (n *Node) newGRPC(u *useCases) *grpcapi.Server {
 	cfg := n.cfg.grpc(u.tls)
 	cfg.Copies, cfg.Links = copySupport{u.members, n.persistent}, links.NewBoard(u.fanout)
 	cfg.Published, cfg.Closed = n.router.Store(true).Published, u.recipients.Closed
-	cfg.Admission = n.admission
+	cfg.Admission, cfg.Restarted = n.admission, u.ranBefore
 	return grpcapi.NewWithReporter(cfg, n.grpc, gate, n.registry, u.push, n.guard, n.log, n.metrics)
 }
 

@@ -176,6 +176,9 @@ func (s *Server) configListen(ctx context.Context, c *call, body []byte) *wire.P
 		return wire.ConfigRefused(c.answer, http.StatusServiceUnavailable, reasonMove)
 	}
 	c.noteListened(known)
+	if c.postponed.Load() {
+		return wire.ConfigChanged(nil)
+	}
 	return wire.ConfigChanged(changed)
 }
 
@@ -234,6 +237,9 @@ func (c *conn) configWatcher(store *appconfig.Store, tag string) (*watch.Watcher
 
 // writeConfigNotices tells the client which configurations have changed.
 func (c *conn) writeConfigNotices(ss grpc.ServerStream) error {
+	if c.postponed.Load() {
+		return nil
+	}
 	c.mu.Lock()
 	w, early := c.configs, c.early.take()
 	c.mu.Unlock()

@@ -46,6 +46,7 @@ type conn struct {
 	checks    atomic.Int32  // server checks
 	called    atomic.Bool   // after another call beside a stream
 	tested    atomic.Bool   // after the setup of a client with [agent.SDK.Tested]
+	postponed atomic.Bool   // see postponeChangesLocked
 	ready     chan struct{} // closed after the setup
 	stranger  stranger
 	line      admission.Line
@@ -134,6 +135,7 @@ func (c *conn) register(setup *wire.ConnectionSetupRequest, client push.Client) 
 		c.services = make(map[naming.ServiceKey]int)
 	}
 	c.tested.Store(agent.Of(client.Agent).Tested)
+	c.postponeChangesLocked()
 	idle, _ := c.timeouts()
 	c.silence.Reset(c.server.aligned(idle))
 	close(c.ready)

@@ -85,6 +85,7 @@ type Config struct {
 
 	RequireProxyProtocol bool // Proxies must name it
 	IdleTestedOnly       bool // Idle applies only to tested SDKs; other clients have the timeouts of Nacos
+	Restarted            bool // the node has run before, so its first clients may return from an outage
 
 	MaxConnections      int // 0: no limit
 	MaxConnectionsPerIP int // 0: no limit
@@ -113,6 +114,7 @@ type Server struct {
 	seq        atomic.Uint64 // last request id
 	ids        atomic.Int64  // time of the last connection id, in milliseconds
 	lastMove   atomic.Pointer[time.Time]
+	outageEnd  atomic.Pointer[time.Time] // see noteOutage
 	ejected    prometheus.Counter
 	requests   map[string]requestType
 	callers    *access.Addresses
@@ -199,6 +201,9 @@ func unknownMethod(_ any, ss grpc.ServerStream) error {
 
 // Start starts serving.
 func (s *Server) Start() error {
+	if s.cfg.Restarted {
+		s.noteOutage()
+	}
 	s.wg.Go(s.reviewAccess)
 	s.wg.Go(func() { s.serve(s.listener) })
 	return nil

@@ -136,6 +136,7 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 	}
 	mustReconnect := p.Type == wire.TypeHealthCheck && c.abandoned() // Go and Python take "starting" for healthy
 	if !mustReconnect && s.gate.Ready() != nil {                     // also for requests that do not get as far as the gate
+		s.noteOutage()
 		c.noteUnserved()
 		return wire.Starting(wire.TypeError, nil), nil // the answer reports it
 	}

@@ -36,6 +36,9 @@ type SDK struct {
 	// NeedsOtherServer is set if it ignores a request to reconnect while it knows only one server.
 	NeedsOtherServer bool
 
+	// ReconnectsTwice is set if it can run two reconnect loops in an outage. The slower one closes the connection of the
+	// faster one, which loses what the SDK has registered there, and the listeners that it is reading.
+	ReconnectsTwice bool
 	// After its connection has closed, it has a new one, has registered and subscribed again, and listens to its
 	// configurations again within these times.
 	ConnectsWithin, SubscribesWithin, ListensWithin time.Duration
@@ -96,7 +99,7 @@ func Of(agent string) SDK {
 		return SDK{
 			Tested:          v.in(version{0, 1}, version{1}) || v.in(version{2}, version{4}),
 			ReportsChecksum: true, MaxMessageBytes: 4 * mib, FirstList: ResponseAfterAck, Move: ByClosing,
-			TrustsReads: true, NeedsDismissal: true,
+			TrustsReads: true, NeedsDismissal: true, ReconnectsTwice: true,
 			ConnectsWithin: 15 * s, SubscribesWithin: 45 * s, ListensWithin: 15 * s,
 		}
 	case "Nacos-Rust-Client":

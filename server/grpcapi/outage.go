@@ -1,0 +1,29 @@
+package grpcapi
+
+import "time"
+
+// replacementTime is how long a connection must last until it is unlikely to be replaced. A slower reconnect loop of
+// the Python SDK may first wait 3 s for a node that is still down.
+const replacementTime = 4 * time.Second
+
+// noteOutage records that clients could not use this node until now.
+func (s *Server) noteOutage() { s.outageEnd.Store(new(time.Now())) }
+
+// mayBeReplacedLocked reports whether the client may still have a second reconnect loop, which will close this connection.
+func (c *conn) mayBeReplacedLocked() bool {
+	sdk, end := c.sdkLocked(), c.server.outageEnd.Load()
+	return sdk.ReconnectsTwice && end != nil && time.Since(*end) < sdk.ConnectsWithin
+}
+
+// postponeChangesLocked keeps a new connection that may be replaced from reading changed configurations. Its listeners
+// are registered as usual, so waits include them, and they are notified afterwards.
+func (c *conn) postponeChangesLocked() {
+	if !c.mayBeReplacedLocked() {
+		return
+	}
+	c.postponed.Store(true)
+	time.AfterFunc(replacementTime, func() {
+		c.postponed.Store(false)
+		c.wake()
+	})
+}

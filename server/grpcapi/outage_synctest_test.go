@@ -1,0 +1,79 @@
+package grpcapi
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/server/wire"
+)
+
+// afterOutages runs a test for each way in which a client can find a node. doubtful is set if the SDK may still
+// replace its connection.
+func afterOutages(t *testing.T, run func(t *testing.T, n *node, sdk string, doubtful bool)) {
+	t.Helper()
+	for name, x := range map[string]struct {
+		sdk              string
+		restarted        bool
+		unready, elapsed time.Duration
+		doubtful         bool
+	}{
+		"restart":            {sdk: pythonSDK, restarted: true, elapsed: 10 * time.Second, doubtful: true},
+		"long without ready": {sdk: pythonSDK, unready: time.Hour, doubtful: true},
+		"long after restart": {sdk: pythonSDK, restarted: true, elapsed: 15 * time.Second},
+		"first start":        {sdk: pythonSDK},
+		"other SDK":          {sdk: javaSDK, restarted: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, n *node) {
+				if x.unready > 0 {
+					n.persistent.Fail(errors.New("loading"))
+					pass(x.unready)
+					n.dial(t).call(t, wire.TypeServerCheck, "{}")
+					n.persistent.Fail(nil)
+				}
+				pass(x.elapsed)
+				run(t, n, x.sdk, x.doubtful)
+			}, neverIdle, func(c *Config) { c.Restarted = x.restarted })
+		})
+	}
+}
+
+func TestOutage_PythonSDKKeepsTheInstancesOfAConnectionThatItReplaces(t *testing.T) {
+	afterOutages(t, func(t *testing.T, n *node, sdk string, doubtful bool) {
+		c := n.joinWith(t, sdk, "naming")
+		c.call(t, wire.TypeInstance, named("a")+registerA)
+		require.NoError(t, c.Close())
+		pass(0)
+		pass(moveGrace - ms)
+		require.Equal(t, doubtful, len(n.hosts(service("a"))) == 1)
+		pass(time.Second)
+		require.Empty(t, n.hosts(service("a")))
+	})
+}
+
+func TestOutage_PythonSDKLearnsOfChangesWhenItsConnectionHasLasted(t *testing.T) {
+	afterOutages(t, func(t *testing.T, n *node, sdk string, doubtful bool) {
+		n.publishConfig(t, "before")
+		c := n.joinWith(t, sdk, "config")
+		response := c.call(t, wire.TypeConfigListen, listenTo("before", "after"))
+		n.publishConfig(t, "after")
+		if !doubtful {
+			require.Contains(t, response, `"before"`)
+			require.Contains(t, c.configNotices(), `"after"`)
+			return
+		}
+		require.Contains(t, response, `"success":true`)
+		require.NotContains(t, response, `"before"`)
+		pass(replacementTime - ms)
+		require.Empty(t, c.messages())
+		notices := c.configNotices()
+		response = c.call(t, wire.TypeConfigListen, listenTo("before", "after"))
+		for _, id := range []string{`"before"`, `"after"`} {
+			require.Contains(t, notices, id)
+			require.Contains(t, response, id)
+		}
+	})
+}
