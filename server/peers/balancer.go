@@ -39,9 +39,16 @@ type Balancer struct {
 
 // attempt is one round of moving clients.
 type attempt struct {
-	began time.Time
-	own   int // clients at its begin
-	asked int
+	began       time.Time
+	own, others int // clients of this node and of the targets when it began
+	asked       int
+}
+
+// futile reports whether most of the clients that were asked have stayed or come back. Either count alone would
+// also change with applications that start or exit.
+func (a attempt) futile(own, others int) bool {
+	left, arrived := a.own-own, others-a.others
+	return a.asked > 0 && left < a.asked/2 && 2*arrived < a.asked
 }
 
 // Clients are the gRPC clients of this node; grpcapi.Server documents them.
@@ -171,13 +178,12 @@ func (b *Balancer) surplus(targets []Target, now time.Time) int {
 		}
 	}
 	age := now.Sub(b.last.began)
-	futile := b.last.asked > 0 && own > b.last.own-b.last.asked/2 // too many have stayed or come back
-	if futile && (b.moving && age >= settleTime || !b.moving && age < futileTime/5) {
+	if b.last.futile(own, all-own) && (b.moving && age >= settleTime || !b.moving && age < futileTime/5) {
 		b.pauseUntil, b.last, b.moving = now.Add(futileTime), attempt{}, false
 		return 0
 	}
 	if !b.moving || age >= settleTime {
-		b.moving, b.last = true, attempt{began: now, own: own}
+		b.moving, b.last = true, attempt{began: now, own: own, others: all - own}
 	}
 	return min(over, b.rate)
 }

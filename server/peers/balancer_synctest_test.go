@@ -224,3 +224,23 @@ func TestBalancer_NobodyTakesThem(t *testing.T) {
 	s.moveAll(t.Context(), 2*time.Second)
 	require.Equal(t, 2000, c.Present())
 }
+
+func TestBalancer_NewClientsAreNotTakenForReturningOnes(t *testing.T) {
+	for name, arrivals := range map[string]func(second int) bool{
+		"during a move": func(second int) bool { return second < 20 },
+		"after a move":  func(second int) bool { return second >= 30 && second < 50 },
+	} {
+		c := &crowd{present: 300}
+		s := balance(c, 0, 0)
+		now := time.Now()
+		for second := range 90 {
+			if arrivals(second) {
+				c.present += 150
+			}
+			now = now.Add(time.Second)
+			s.last.asked += c.Move(s.surplus(s.cluster.Targets(), now), toFewest(s.cluster.Targets()))
+			s.cluster = targetList{{IP: "a", Clients: c.moved["a"]}, {IP: "b", Clients: c.moved["b"]}}
+		}
+		require.InDelta(t, 1100, c.present, 100, name)
+	}
+}
