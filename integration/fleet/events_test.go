@@ -149,6 +149,10 @@ func rebalance(s *scene) {
 		for range 60 {
 			crowd = append(crowd, connect(s.t, n))
 		}
+		// Clients that get no target can come back, and the node pauses unless its number of clients falls.
+		for i, conn := range crowd[:30] {
+			time.AfterFunc(seconds(2*i), conn.Close)
+		}
 		s.changeDuring(func() { <-time.After(seconds(7)) }) // a node tolerates an imbalance for 5 s
 		s.requireGone(n, before)                            // listeners are moved only when they are idle
 		for _, conn := range crowd {
