@@ -9,6 +9,7 @@ import (
 	"os"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -23,7 +24,8 @@ type driftSide struct {
 	*moveSide
 	namespace string
 	app       *client.Client
-	ports     [3]int // of the instances
+	ports     [3]int        // of the instances
+	slack     time.Duration // how much longer than Rollcall it lists the copies of a silent link
 }
 
 func newDriftSide(t *testing.T, side *moveSide, namespace string) *driftSide {

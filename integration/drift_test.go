@@ -45,6 +45,9 @@ func TestDrift_RealNacos(t *testing.T) {
 	}
 	namespace := uniqueName(t)
 	d := startDrift(t, openNacosSide(t, namespace, user, password), namespace, user, password)
+	// Nacos suspects a connection after 20 s, in rounds that wait 5 s for answers and then pause for 3 s. A
+	// connection that just misses a round ends after 33 s.
+	d.there.slack = 5 * time.Second
 	d.run(t)
 
 	// A Rollcall site gives out no password hashes, so only these users can be migrated.
@@ -163,7 +166,7 @@ func (d *drift) differences(t *testing.T) map[string]string {
 		require.NoError(t, err, "a call to %s", owner.name)
 		d.calls++
 		if listed, known := d.listedAt[i.Port]; known && i.Port != owner.ports[1] { // that one may just have been enabled
-			require.Less(t, time.Since(listed), d.limit, "a call went to %d, which %s does not list", i.Port, owner.name)
+			require.Less(t, time.Since(listed), d.limit+other.slack, "a call went to %d, which %s does not list", i.Port, owner.name)
 		}
 	}
 	if here, there := d.here.content(t), d.there.content(t); here != there {
@@ -185,9 +188,13 @@ func (d *drift) converge(t *testing.T, step string, edited ...string) {
 				delete(found, subject)
 			}
 		}
-		if len(found) > 0 {
+		for subject := range found {
 			differedAt = time.Now()
-			require.Less(t, asked.Sub(began), d.limit, "%s: %v", step, found)
+			limit := d.limit
+			if subject == d.here.name { // the other side has these copies
+				limit += d.there.slack
+			}
+			require.Less(t, asked.Sub(began), limit, "%s: %v", step, found)
 		}
 	}
 	t.Logf("%s: %v", step, differedAt.Sub(began).Round(time.Second))
