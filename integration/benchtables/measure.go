@@ -276,7 +276,7 @@ func machine() string {
 	cpu := runtime.GOARCH
 	info, _ := os.ReadFile("/proc/cpuinfo")
 	if model := regexp.MustCompile(`model name\s*: (.*)`).FindSubmatch(info); model != nil {
-		cpu = string(model[1])
+		cpu = strings.NewReplacer("(R)", "", "(TM)", "", " Processor", "").Replace(string(model[1]))
 	}
 	return fmt.Sprintf("%d cores of %s", runtime.NumCPU(), cpu)
 }

@@ -100,6 +100,13 @@ func TestCluster_ReportsOnlyAnExitThatNoScenarioCaused(t *testing.T) {
 	c := &cluster{server: &server{name: rnacos}, nodes: []*node{{process: p}}}
 	require.ErrorIs(t, c.exited(), errExited)
 	require.ErrorContains(t, c.exited(), "no space\nexit status 3")
+	p.kill()
+	require.ErrorIs(t, c.exited(), errExited, "it had exited before")
 	p.failed = true
+	require.NoError(t, c.exited())
+
+	c.nodes[0].process, err = startProcess(command(t.Context(), t.TempDir(), "/bin/sh", []string{"-c", "exec sleep 600"}, nil))
+	require.NoError(t, err)
+	c.nodes[0].process.kill()
 	require.NoError(t, c.exited())
 }

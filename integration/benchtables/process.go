@@ -74,6 +74,7 @@ func (p *process) fail(signal syscall.Signal) error {
 }
 
 func (p *process) kill() {
+	p.failed = p.failed || !p.hasExited()
 	_ = p.cmd.Process.Kill()
 	<-p.exitedCh
 }

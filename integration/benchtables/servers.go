@@ -72,7 +72,7 @@ func (s *server) gives(f figure) bool { return f.unit != cpuTime || s.program !=
 // startTime returns the time limit for the start of a cluster.
 func (s *server) startTime() time.Duration {
 	if s.jvm {
-		return 90 * time.Second
+		return 5 * time.Minute
 	}
 	return 30 * time.Second
 }
