@@ -175,10 +175,10 @@ func (s *Server) configListen(ctx context.Context, c *call, body []byte) *wire.P
 	if c.continueDismissal(known) { // it has begun meanwhile
 		return wire.ConfigRefused(c.answer, http.StatusServiceUnavailable, reasonMove)
 	}
-	c.noteListened(known)
-	if c.postponed.Load() {
+	if c.postponed.Load() { // waits keep expecting further listeners
 		return wire.ConfigChanged(nil)
 	}
+	c.noteListened(known)
 	return wire.ConfigChanged(changed)
 }
 

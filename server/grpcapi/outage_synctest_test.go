@@ -2,6 +2,7 @@ package grpcapi
 
 import (
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
@@ -75,5 +76,19 @@ func TestOutage_PythonSDKLearnsOfChangesWhenItsConnectionHasLasted(t *testing.T)
 			require.Contains(t, notices, id)
 			require.Contains(t, response, id)
 		}
+	})
+}
+
+// The SDK sends a new listener only with its next request, which a postponed notice would have caused.
+func TestOutage_PythonSDKCountsAsRestoredOnlyWhenItLearnsOfChanges(t *testing.T) {
+	afterOutages(t, func(t *testing.T, n *node, sdk string, doubtful bool) {
+		c := n.joinWith(t, sdk, "config")
+		restored := func() bool {
+			c.call(t, wire.TypeConfigListen, listenTo("a"))
+			return !slices.Collect(n.Sessions())[0].Restored.IsZero()
+		}
+		require.Equal(t, !doubtful, restored())
+		pass(replacementTime + ms)
+		require.True(t, restored())
 	})
 }
