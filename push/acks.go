@@ -38,7 +38,7 @@ func (s *Subscriber) Ack(seq uint64, ok bool) {
 		d.repeat()
 		e.schedule.after(e.cfg.First, timer{kind: postponedDue, x: x})
 	}
-	took, changeWaits := now-d.sentAt, d.changed != 0
+	took, changeWaits := now-d.sentAt, d.changed != 0 && !d.windowFull(now, s.policy.Spacing)
 	s.mu.Unlock()
 	if changeWaits { // a full window may have kept it out of the queue
 		s.enqueue(x)

@@ -42,8 +42,11 @@ func (d *delivery) forced() bool { return d.state == due || d.state == retrying 
 // awaits reports whether seq is the last push, and has no result yet.
 func (d *delivery) awaits(seq uint64) bool { return d.state == inFlight && d.seq == seq }
 
-// windowFull reports whether a change must wait for the client.
-func (d *delivery) windowFull(now time.Duration) bool {
+// windowFull reports whether a change must wait for the client. spacing is [Policy].Spacing.
+func (d *delivery) windowFull(now, spacing time.Duration) bool {
+	if spacing > 0 {
+		return d.state == inFlight || now-d.sentAt < spacing
+	}
 	return d.unacked == window && now-d.sentAt < maxRest
 }
 

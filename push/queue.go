@@ -1,6 +1,7 @@
 package push
 
 import (
+	"cmp"
 	"time"
 
 	"rollcall/internal/problem"
@@ -12,10 +13,10 @@ import (
 func (s *Subscriber) offer(x *subscription, changed time.Duration) bool {
 	s.mu.Lock()
 	added := x.delivery.change(x.view.list.Load().ChangedMs, changed)
-	full := added && x.delivery.windowFull(s.engine.now())
+	full := added && x.delivery.windowFull(s.engine.now(), s.policy.Spacing)
 	s.mu.Unlock()
 	if full {
-		s.engine.schedule.after(maxRest, timer{kind: windowOpen, x: x}) // unless Ack queues it sooner
+		s.engine.schedule.after(cmp.Or(s.policy.Spacing, maxRest), timer{kind: windowOpen, x: x}) // unless Ack queues it sooner
 	} else if added {
 		s.enqueue(x)
 	}

@@ -36,6 +36,9 @@ type Policy struct {
 	// SharedSeq lets the subscribers of a list get it with the same sequence number, so that the
 	// transport can encode the push once. The numbers of one subscriber still rise.
 	SharedSeq bool
+	// Spacing is the least time between the pushes of two changes of a list. If it is set, a change also waits
+	// until the previous push is acknowledged or has timed out.
+	Spacing time.Duration
 }
 
 // limitsSends reports whether a push can be given up, as it is over UDP.

@@ -34,7 +34,7 @@ func (t timer) expire() {
 	case postponedDue:
 		send = true
 	case windowOpen:
-		send = !x.delivery.windowFull(s.engine.now())
+		send = !x.delivery.windowFull(s.engine.now(), s.policy.Spacing)
 	case retryDue:
 		send = x.delivery.retry(t.seq)
 	case answerStored:

@@ -130,7 +130,9 @@ func (c *conn) register(setup *wire.ConnectionSetupRequest, client push.Client) 
 	module, named := setup.Labels["module"]
 	c.naming = !named || module == wire.ModuleNaming
 	if c.naming {
-		c.subscriber = c.server.engine.NewSubscriber(client, c.server.engine.GRPC(), c.wake)
+		policy := c.server.engine.GRPC()
+		policy.Spacing = c.sdkLocked().PushSpacing
+		c.subscriber = c.server.engine.NewSubscriber(client, policy, c.wake)
 		c.subscriber.ExpectReports(setup.AbilityTable[applied.Name].Value)
 		c.services = make(map[naming.ServiceKey]int)
 	}

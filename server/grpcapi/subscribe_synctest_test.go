@@ -161,3 +161,32 @@ func TestSubscribe_OtherClientsGetTheAnswerBeforeThePush(t *testing.T) {
 		})
 	}
 }
+
+func TestSubscribe_RustGetsAChangeOnlyAfterItsAcknowledgement(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		c := n.connectAs(t, rustAgent)
+		c.subscribe(t)
+		for range 3 { // the first push and its repeat
+			pass(time.Second)
+			for _, p := range c.messages() {
+				c.say(t, "NotifySubscriberResponse", `{"resultCode":200,"requestId":`+gjson.GetBytes(p.JSON(), "requestId").Raw+`}`)
+			}
+		}
+		for _, ip := range []string{"10.0.0.5", "10.0.0.6", "10.0.0.7"} {
+			n.set(t, service("s"), host(ip))
+			pass(700 * ms)
+		}
+		require.Equal(t, "10.0.0.5", c.acceptPush(t).Get("hosts.0.ip").Str)
+		require.Equal(t, "10.0.0.7", c.acceptPush(t).Get("hosts.0.ip").Str)
+
+		n.set(t, service("s"), host("10.0.0.8"))
+		pass(40 * ms)
+		require.Empty(t, c.messages(), "the last push is too recent")
+		pass(20 * ms)
+		n.set(t, service("s"), host("10.0.0.9"))
+		pass(time.Second)
+		require.Len(t, c.messages(), 1)
+		pass(push.DefaultConfig().Ack + push.DefaultConfig().Retry - time.Second)
+		require.Equal(t, "10.0.0.9", c.acceptPush(t).Get("hosts.0.ip").Str, "a lost acknowledgement only delays the change")
+	}, neverIdle)
+}

@@ -12,6 +12,8 @@ type SDK struct {
 	NamesAsList     bool // it reads the names of all services as one list, and not by namespace
 	MaxMessageBytes int  // the largest gRPC message that it accepts by default
 	FirstList       FirstList
+	// PushSpacing is set if it can call a subscriber in reverse order when two pushes follow each other sooner.
+	PushSpacing time.Duration
 	// NeedsSubscription is set if every lookup fails while its subscription is refused, although it has a cached list.
 	NeedsSubscription bool
 	// ReportsChecksum is set if it answers the notice of a changed configuration with the checksum of its content.
@@ -105,7 +107,7 @@ func Of(agent string) SDK {
 	case "Nacos-Rust-Client":
 		return SDK{
 			Tested: v.in(version{0, 8}, version{0, 9}), MaxMessageBytes: 4 * mib, Move: ByClosing, RenewsListeners: true,
-			ConnectsWithin: 25 * s, SubscribesWithin: 25 * s, ListensWithin: 70 * s,
+			PushSpacing: 50 * time.Millisecond, ConnectsWithin: 25 * s, SubscribesWithin: 25 * s, ListensWithin: 70 * s,
 		}
 	case "Rollcall-Go-Client":
 		return SDK{
