@@ -368,7 +368,7 @@ func TestFault_AddressesChange(t *testing.T) {
 	c.Check(t, f, w.all...)
 }
 
-// A node with a full disk refuses persistent data; nothing else changes.
+// A node that runs out of disk space refuses persistent data; nothing else changes while it can follow the leader.
 func TestFault_FullDisk(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -379,7 +379,7 @@ func TestFault_FullDisk(t *testing.T) {
 	w := c.startWriters(t)
 	f := watchedFleet(t, c, 60, 30, 15)
 
-	filler := fill(t, disk)
+	filler := fillAlmost(t, disk)
 	require.Eventually(rerun.Allowed(t), func() bool {
 		s := state(t, full, "")
 		return s.ReadOnly != ""

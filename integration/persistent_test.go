@@ -223,6 +223,17 @@ func fill(t *testing.T, dir string) (path string) {
 	return path
 }
 
+// fillAlmost leaves so little space that a node is read-only, but enough that it can follow a leader. On a full
+// disk, that depends on the unused pages of its log.
+func fillAlmost(t *testing.T, dir string) (path string) {
+	t.Helper()
+	path = fill(t, dir)
+	file, err := os.Stat(path)
+	require.NoError(t, err)
+	require.NoError(t, os.Truncate(path, file.Size()-16<<20))
+	return path
+}
+
 func readOnly(t *testing.T, n *Node, want bool) {
 	t.Helper()
 	line := map[bool]string{true: "\nrollcall_raft_read_only 1\n", false: "\nrollcall_raft_read_only 0\n"}[want]
@@ -283,7 +294,7 @@ func TestPersistent_FullDisk(t *testing.T) {
 			if who == "follower" {
 				full = c.followers(t)[0]
 			}
-			filler := fill(t, filepath.Dir(full.DataDir()))
+			filler := fillAlmost(t, filepath.Dir(full.DataDir()))
 			readOnly(t, full, true)
 			for k, node := range c.Nodes { // through the full one too: it forwards
 				eventually(t, secs(10), func() error {
@@ -339,7 +350,19 @@ func TestPersistent_FullDisk_AnOutdatedNodeStopsServing(t *testing.T) {
 	problemtest.Await(t, full.status(t), api.ProblemNoQuorum)
 	require.Never(t, full.Ready, 7*time.Second, time.Second/4, "the lists of its clients would go back in time")
 	full.RequireTool(t, "snapshot", "save", filepath.Join(t.TempDir(), "survivor"), "--stale")
-	require.NoError(t, errors.Join(leader.Launch(), other.Launch(), os.Remove(filler)))
+
+	require.NoError(t, errors.Join(leader.Launch(), other.Launch()))
+	eventually(t, secs(30), func() error { return other.keep(1) })
+	full.Kill(t)
+	fill(t, filepath.Dir(filler)) // the node has removed files that it could not write
+	require.NoError(t, full.Launch())
+	eventually(t, secs(30), func() error {
+		if _, text := full.get(t.Context(), "http://"+full.Addr()+"/readyz"); !strings.Contains(text, "has not taken the latest writes") {
+			return fmt.Errorf("after a restart, /readyz answers %q", text)
+		}
+		return nil
+	})
+	require.NoError(t, os.Remove(filler))
 	c.await(t)
 	c.settle(t)
 	awaitStatus(http.StatusOK, func() {})
