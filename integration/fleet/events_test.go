@@ -151,7 +151,8 @@ func rebalance(s *scene) {
 		}
 		// Clients that get no target can come back, and the node pauses unless its number of clients falls.
 		for i, conn := range crowd[:30] {
-			time.AfterFunc(seconds(2*i), conn.Close)
+			timer := time.AfterFunc(seconds(2*i), conn.Close)
+			s.t.Cleanup(func() { timer.Stop() })
 		}
 		s.changeDuring(func() { <-time.After(seconds(7)) }) // a node tolerates an imbalance for 5 s
 		s.requireGone(n, before)                            // listeners are moved only when they are idle
