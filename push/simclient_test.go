@@ -66,6 +66,9 @@ func newSimClient(t *testing.T, e *Engine, kind sdk) *simClient {
 	if kind == udpSDK {
 		policy = e.UDP()
 	}
+	if kind == rustSDK {
+		policy.Spacing = 50 * ms
+	}
 	c.Subscriber = e.NewSubscriber(Client{ID: string(kind)}, policy, func() {
 		select {
 		case c.woken <- struct{}{}:
