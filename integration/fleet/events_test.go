@@ -138,6 +138,7 @@ func (s *scene) lacksAConfiguration(a *application) bool {
 
 // rebalance crowds each node with connections that it cannot move, so that it moves all that it can.
 func rebalance(s *scene) {
+	s.rebalances = true
 	s.launchAll()
 	s.keepQuerying()
 	for k, n := range s.cluster.Nodes {

@@ -11,13 +11,21 @@ const fullCheck = 310 * time.Second
 // fault is a fault of an SDK that no server can prevent. It relaxes one bound, never that of invariant 3, and is
 // allowed only if TestNacos shows it too.
 type fault struct {
-	sdk     string
-	expires bool // it takes the provider out of the lists; otherwise it delays configurations
-	after   []condition
-	bound   time.Duration
-	cause   string // with its place in the SDK's source
-	nacos   string // the result of TestNacos with Nacos 2.5.1
+	sdk    string
+	effect effect
+	after  []condition
+	bound  time.Duration
+	cause  string // with its place in the SDK's source
+	nacos  string // the result of TestNacos with Nacos 2.5.1
 }
+
+type effect int
+
+const (
+	delaysConfigs effect = iota
+	expires              // its provider leaves the lists
+	storesOldList        // it keeps a list that a newer one has overtaken, until its next push or query
+)
 
 func knownFaults() []fault {
 	return []fault{{
@@ -31,7 +39,7 @@ func knownFaults() []fault {
 			"(`ServerHttpAgent.httpPost`)",
 		nacos: "137 s during a pause",
 	}, {
-		sdk: "java-1.4.7", expires: true, after: []condition{paused}, bound: untilRepair,
+		sdk: "java-1.4.7", effect: expires, after: []condition{paused}, bound: untilRepair,
 		cause: "It sends each heartbeat to a random server, and waits for 50 s (`NamingProxy.reqApi`)",
 		nacos: "missing for up to 87 s at a time during a pause",
 	}, {
@@ -43,15 +51,30 @@ func knownFaults() []fault {
 		sdk: "go-v1-1.0.8", after: []condition{paused}, bound: seconds(130),
 		cause: "Each poll and each read begins at a random server (`ReqConfigApi` in nacos_server.go)",
 		nacos: "58 s",
+	}, {
+		sdk: "node-2.6.3", effect: storesOldList, bound: seconds(15),
+		cause: "It stores responses and datagrams in the order in which it reads them, also an older one " +
+			"(`processServiceJSON` in host_reactor.js)",
+		nacos: "10 s after a slow answer",
+	}, {
+		sdk: "java-1.4.7", effect: storesOldList, bound: seconds(15),
+		cause: "It logs that a list is out of date, and stores it (`HostReactor.processServiceJson`)",
+		nacos: "10 s after a slow answer",
+	}, {
+		sdk: "go-v1-1.0.8", effect: storesOldList, bound: seconds(15),
+		cause: "It stores each list without comparing its time (`ProcessServiceJson` in host_reator.go)",
+		nacos: "up to 11 s after a slow answer",
 	}}
 }
 
-func (f fault) concerns(sdk, key string) bool { return f.sdk == sdk && f.expires == (key == listKey) }
+func (f fault) concerns(sdk, key string) bool {
+	return f.sdk == sdk && (f.effect == delaysConfigs) == (key != listKey)
+}
 
 // excused returns the bound of a known fault, or zero.
 func excused(sdk, key string, after condition) time.Duration {
 	for _, f := range knownFaults() {
-		if !f.expires && f.concerns(sdk, key) && slices.Contains(f.after, after) {
+		if f.effect == delaysConfigs && f.concerns(sdk, key) && slices.Contains(f.after, after) {
 			return f.bound
 		}
 	}
@@ -61,8 +84,18 @@ func excused(sdk, key string, after condition) time.Duration {
 // mayExpire reports whether a known fault can take the provider of an SDK out of the lists.
 func mayExpire(sdk string, after condition) bool {
 	return slices.ContainsFunc(knownFaults(), func(f fault) bool {
-		return f.expires && f.sdk == sdk && slices.Contains(f.after, after)
+		return f.effect == expires && f.sdk == sdk && slices.Contains(f.after, after)
 	})
+}
+
+// overtakenFor returns how long a known fault lets an SDK keep an overtaken list, or zero.
+func overtakenFor(sdk string) time.Duration {
+	for _, f := range knownFaults() {
+		if f.effect == storesOldList && f.sdk == sdk {
+			return f.bound
+		}
+	}
+	return 0
 }
 
 // suffersFromPreviousRelease reports whether a node of release 0.5.0 can delay a listener until the SDK's full check.

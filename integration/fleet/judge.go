@@ -79,9 +79,12 @@ type record struct {
 	lines  []line
 	claims []claim
 	outage period // in which its instance may be missing, because its SDK pauses for longer than the grace period
+	// overtaken is how long a known fault lets it keep a list from just before a provider's start, or zero.
+	overtaken time.Duration
 }
 
-// violation is a broken invariant. For invariant 1, it belongs to the missing provider.
+// violation is a broken invariant. For invariant 1, it belongs to the missing provider, unless a known fault of the
+// subscriber explains it.
 type violation struct {
 	sdk       string
 	invariant int
@@ -100,7 +103,11 @@ func judge(records []record, end time.Time) (found []violation) {
 				}
 				text := fmt.Sprintf("missing at %s from %s for %.1f s",
 					subscriber.name, gap.from.Format(clock), gap.until.Sub(gap.from).Seconds())
-				found = append(found, violation{r.name, 1, listKey, false, text})
+				if subscriber.wasOvertaken(r.port, gap) {
+					found = append(found, violation{subscriber.name, 1, listKey, true, r.name + " was " + text})
+				} else {
+					found = append(found, violation{r.name, 1, listKey, false, text})
+				}
 			}
 		}
 		for _, c := range r.claims {
@@ -118,6 +125,15 @@ func judge(records []record, end time.Time) (found []violation) {
 		}
 	}
 	return found
+}
+
+// wasOvertaken reports whether a gap begins within a second of the provider's first appearance, and ends in time.
+func (r record) wasOvertaken(port int, gap period) bool {
+	first := slices.IndexFunc(r.lines, func(l line) bool {
+		providers, _ := l.ports()
+		return l.key == listKey && slices.Contains(providers, port)
+	})
+	return gap.from.Sub(r.lines[first].at) <= time.Second && gap.until.Sub(gap.from) < r.overtaken
 }
 
 func (p period) covers(inner period) bool {

@@ -19,6 +19,7 @@ func TestJudge(t *testing.T) {
 		printed string // a line each second
 		claims  []claim
 		outage  period
+		bound   time.Duration // for an overtaken list
 		want    string
 	}{
 		"in time, and repeated":     {printed: "a old,a new,b old,a new,a next", claims: content},
@@ -32,11 +33,14 @@ func TestJudge(t *testing.T) {
 		"still listed":              {printed: "list 20001 10001", claims: drained, want: "subscriber 3"},
 		"provider starts":           {printed: "list,list 7"},
 		"provider flaps":            {printed: "list 7,list 8,list 7", want: "provider 1"},
+		"first list overtaken":      {printed: "list 7,list,list 7", bound: 2 * time.Second, want: "subscriber 1 known"},
+		"overtaken for too long":    {printed: "list 7,list,,,list 7", bound: 2 * time.Second, want: "provider 1"},
+		"too late to be overtaken":  {printed: "list 7,,list,list 7", bound: 2 * time.Second, want: "provider 1"},
 		"provider recovers":         {printed: "list 7,list,list 7", outage: outage},
 		"provider recovers late":    {printed: "list 7,list,,list 7", outage: outage, want: "provider 1"},
 		"provider does not recover": {printed: "list 7,list", outage: outage, want: "provider 1"},
 	} {
-		subscriber := record{name: "subscriber", claims: c.claims}
+		subscriber := record{name: "subscriber", claims: c.claims, overtaken: c.bound}
 		for second, text := range strings.Split(c.printed, ",") {
 			key, value, _ := strings.Cut(text, " ")
 			subscriber.lines = append(subscriber.lines, line{at(second), key, value})

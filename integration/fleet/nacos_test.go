@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -13,7 +14,7 @@ import (
 )
 
 // TestNacos shows whether a fault is the SDK's own. Three proxies in front of one Nacos stand in for the nodes.
-// Nacos sees their connections close and removes providers at once, so only invariant 2 is judged.
+// Nacos sees their connections close and removes providers at once, so only invariant 2 and known faults are judged.
 func TestNacos(t *testing.T) {
 	address := os.Getenv("ROLLCALL_TEST_NACOS")
 	if address == "" {
@@ -56,9 +57,36 @@ func TestNacos(t *testing.T) {
 			proxies(s, 3)
 			start(s)
 		}},
+		{"slow-answers", func(s *scene) { startBehindSlowAnswers(s, proxies(s, 1)[0]) }},
 		{"batch", func(s *scene) {
 			proxies(s, 3)
 			batch(s)
 		}},
 	})
+}
+
+// startBehindSlowAnswers starts providers whose pushes overtake the answers to queries. On a busy machine, pushes and
+// answers swap now and then in any event.
+func startBehindSlowAnswers(s *scene, p *proxy) {
+	s.change(s.t)
+	var others []sdk
+	for _, kind := range s.sdks {
+		if kind.http {
+			s.launch(kind)
+		} else {
+			others = append(others, kind)
+		}
+	}
+	var interval time.Duration // Node.js has just started, and is about to query
+	for _, kind := range others[:min(4, len(others))] {
+		<-time.After(interval)
+		p.holding.Store(true)
+		<-time.After(interval)
+		s.launch(kind)
+		<-time.After(time.Second) // Nacos pushes after 0.5 s
+		p.holding.Store(false)
+		interval = seconds(11) // Java and Go store an answer only after an interval of their queries without a push
+	}
+	<-time.After(seconds(15)) // the next queries end the gaps
+	s.requireWhole()
 }

@@ -19,6 +19,7 @@ type proxy struct {
 	backends []*integration.Node
 	kill     context.CancelFunc
 	paused   atomic.Bool
+	holding  atomic.Bool // it passes HTTP requests on, but holds their answers back
 }
 
 func startProxy(t *testing.T, backends ...*integration.Node) *proxy {
@@ -33,11 +34,11 @@ func startProxy(t *testing.T, backends ...*integration.Node) *proxy {
 func (p *proxy) start() {
 	ctx, cancel := context.WithCancel(p.t.Context())
 	p.kill = cancel
-	p.listen(ctx, (*integration.Node).Addr)
-	p.listen(ctx, (*integration.Node).GRPCAddr)
+	p.listen(ctx, (*integration.Node).Addr, func() bool { return p.paused.Load() || p.holding.Load() })
+	p.listen(ctx, (*integration.Node).GRPCAddr, p.paused.Load)
 }
 
-func (p *proxy) listen(ctx context.Context, address func(*integration.Node) string) {
+func (p *proxy) listen(ctx context.Context, address func(*integration.Node) string, answersWait func() bool) {
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", address(p.front))
 	require.NoError(p.t, err)
 	context.AfterFunc(ctx, func() { _ = l.Close() })
@@ -46,8 +47,8 @@ func (p *proxy) listen(ctx context.Context, address func(*integration.Node) stri
 		for range p.backends {
 			turn++
 			if backend, err := new(net.Dialer).DialContext(ctx, "tcp", address(p.backends[turn%len(p.backends)])); err == nil {
-				go p.copy(ctx, backend, client)
-				go p.copy(ctx, client, backend)
+				go relay(ctx, backend, client, p.paused.Load)
+				go relay(ctx, client, backend, answersWait)
 				return
 			}
 		}
@@ -60,14 +61,14 @@ func (p *proxy) listen(ctx context.Context, address func(*integration.Node) stri
 	}()
 }
 
-func (p *proxy) copy(ctx context.Context, to, from net.Conn) {
+func relay(ctx context.Context, to, from net.Conn, waits func() bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	context.AfterFunc(ctx, func() { _ = to.Close() })
 	buffer := make([]byte, 16<<10)
 	for {
 		n, readErr := from.Read(buffer)
-		await(time.Hour, func() bool { return !p.paused.Load() || ctx.Err() != nil })
+		await(time.Hour, func() bool { return !waits() || ctx.Err() != nil })
 		if _, err := to.Write(buffer[:n]); err != nil || readErr != nil {
 			return
 		}

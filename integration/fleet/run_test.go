@@ -91,7 +91,11 @@ func (s *scene) run(e event, r *result) {
 func (s *scene) report() []violation {
 	var records []record
 	for _, a := range s.apps {
-		records = append(records, record{a.name(), a.port, a.printed(), a.claims, a.outage})
+		r := record{name: a.name(), port: a.port, lines: a.printed(), claims: a.claims, outage: a.outage}
+		if !s.rebalances {
+			r.overtaken = overtakenFor(a.name())
+		}
+		records = append(records, r)
 		if l, count := a.last("failed"); count > 0 {
 			s.t.Logf("%s: %d failed queries, the last with %.120s", a.name(), count, l.value)
 		}

@@ -19,15 +19,16 @@ const graceOver = 50 * time.Second
 // scene is the fleet of one event.
 type scene struct {
 	*writer
-	t         *testing.T
-	dir       string
-	sdks      []sdk
-	started   func()               // lets the next event start
-	cluster   *integration.Cluster // nil with Nacos
-	servers   []string             // the addresses that applications get
-	apps      []*application
-	worst     condition // so far
-	upgrading bool      // nodes of the previous release have served the fleet, and it has not recovered from that
+	t          *testing.T
+	dir        string
+	sdks       []sdk
+	started    func()               // lets the next event start
+	cluster    *integration.Cluster // nil with Nacos
+	servers    []string             // the addresses that applications get
+	apps       []*application
+	worst      condition // so far
+	rebalances bool      // known faults do not apply to these events
+	upgrading  bool      // nodes of the previous release have served the fleet, and it has not recovered from that
 }
 
 func (s *scene) logf(format string, args ...any) {
