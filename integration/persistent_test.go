@@ -352,7 +352,13 @@ func TestPersistent_FullDisk_AnOutdatedNodeStopsServing(t *testing.T) {
 	full.RequireTool(t, "snapshot", "save", filepath.Join(t.TempDir(), "survivor"), "--stale")
 
 	require.NoError(t, errors.Join(leader.Launch(), other.Launch()))
-	eventually(t, secs(30), func() error { return other.keep(1) })
+	eventually(t, secs(30), func() error {
+		r, err := other.TryRaw(http.MethodPost, v1Instance, persistent(s.at("127.0.0.1", 80)).encode(), "")
+		if err == nil && r.Status != http.StatusOK {
+			err = fmt.Errorf("%d %s", r.Status, r.Body)
+		}
+		return err
+	})
 	full.Kill(t)
 	fill(t, filepath.Dir(filler)) // the node has removed files that it could not write
 	require.NoError(t, full.Launch())
