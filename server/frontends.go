@@ -11,6 +11,7 @@ import (
 	"rollcall/server/internal/baseline"
 	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/cluster/rotation"
+	"rollcall/server/internal/cluster/stagger"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/config/proposal"
 	"rollcall/server/internal/drain"
@@ -49,6 +50,7 @@ func (n *Node) newGRPC(u *useCases) *grpcapi.Server {
 	cfg.Copies, cfg.Links = copySupport{u.members, n.persistent}, links.NewBoard(u.fanout)
 	cfg.Published, cfg.Closed = n.router.Store(true).Published, u.recipients.Closed
 	cfg.Admission, cfg.Restarted = n.admission, u.ranBefore
+	cfg.Stagger = stagger.New(u.fanout, func() string { return n.persistent.State().LeaderName })
 	return grpcapi.NewWithReporter(cfg, n.grpc, gate, n.registry, u.push, n.guard, n.log, n.metrics)
 }
 

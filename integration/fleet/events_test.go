@@ -32,6 +32,7 @@ func TestFleet(t *testing.T) {
 		{"pause", on(ownIPs, pause, fixed)},
 		{"upgrade", upgrade},
 		{"all-down", on(ownIPs, killAll)},
+		{"all-down-balancer", on(balancer, killAllAndQueue)},
 		{"drain-balancer", on(balancer, drain, fixed)},
 		{"drain-one-ip", on(oneIP, drain, fixed)},
 		{"drain", on(ownIPs, drain, fixed)},
@@ -62,7 +63,8 @@ func on(l layout, play func(*scene), options ...integration.Option) func(*scene)
 			})
 		}
 		if l == balancer {
-			s.servers = []string{startProxy(s.t, s.cluster.Nodes...).front.Addr()}
+			s.balancer = startProxy(s.t, s.cluster.Nodes...)
+			s.servers = []string{s.balancer.front.Addr()}
 		}
 		s.use(s.t, s.cluster.Nodes[0])
 		play(s)
@@ -166,11 +168,24 @@ func rebalance(s *scene) {
 }
 
 func killAll(s *scene) {
-	s.outage(func() {
-		for _, n := range s.cluster.Nodes {
-			n.Kill(s.t)
-		}
-	}, func() { s.cluster.StartAll(s.t) })
+	s.outage(s.killNodes, func() { s.cluster.StartAll(s.t) })
+}
+
+// killAllAndQueue has the balancer queue connections until the nodes are ready. All attempts of a client then succeed
+// at the same moment, at different nodes, which otherwise happens only by chance.
+func killAllAndQueue(s *scene) {
+	s.outage(s.killNodes, func() {
+		s.balancer.queue.Lock()
+		defer s.balancer.queue.Unlock()
+		s.cluster.StartAll(s.t)
+		<-time.After(seconds(3)) // the longest time between two attempts of the Python SDK
+	})
+}
+
+func (s *scene) killNodes() {
+	for _, n := range s.cluster.Nodes {
+		n.Kill(s.t)
+	}
 }
 
 // outage leaves the fleet without a server for 20 s.

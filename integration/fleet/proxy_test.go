@@ -3,6 +3,7 @@ package fleet
 import (
 	"context"
 	"net"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -20,6 +21,7 @@ type proxy struct {
 	kill     context.CancelFunc
 	paused   atomic.Bool
 	holding  atomic.Bool // it passes HTTP requests on, but holds their answers back
+	queue    sync.Mutex  // while it is locked, new connections wait
 }
 
 func startProxy(t *testing.T, backends ...*integration.Node) *proxy {
@@ -44,6 +46,8 @@ func (p *proxy) listen(ctx context.Context, address func(*integration.Node) stri
 	context.AfterFunc(ctx, func() { _ = l.Close() })
 	turn := 0
 	forward := func(client net.Conn) {
+		p.queue.Lock()
+		defer p.queue.Unlock()
 		for range p.backends {
 			turn++
 			if backend, err := new(net.Dialer).DialContext(ctx, "tcp", address(p.backends[turn%len(p.backends)])); err == nil {

@@ -24,6 +24,7 @@ type scene struct {
 	sdks       []sdk
 	started    func()               // lets the next event start
 	cluster    *integration.Cluster // nil with Nacos
+	balancer   *proxy               // nil: applications reach the nodes directly
 	servers    []string             // the addresses that applications get
 	apps       []*application
 	worst      condition // so far

@@ -19,8 +19,8 @@
 // (close.go). It also closes one whose stream has ended. Unless a client may be dead, its instances then get the long
 // grace period of a move. During a shutdown, Java clients can return if one finds no other server (stranded.go).
 //
-// After an outage, the Python SDK often replaces its first connection. So it learns of changed configurations a
-// little later, and its instances get the long grace period (outage.go).
+// After an outage, the Python SDK often replaces its first connection. So its connections are spaced, it learns of
+// changed configurations a little later, and its instances get the long grace period (outage.go).
 //
 // If there are too many connections, the server closes the transport of a new one, and the
 // client tries the next server.

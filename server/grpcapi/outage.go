@@ -1,6 +1,12 @@
 package grpcapi
 
-import "time"
+import (
+	"context"
+	"net/netip"
+	"time"
+
+	"rollcall/server/internal/agent"
+)
 
 // replacementTime is how long a connection must last until it is unlikely to be replaced. A slower reconnect loop of
 // the Python SDK may first wait 3 s for a node that is still down.
@@ -11,8 +17,21 @@ func (s *Server) noteOutage() { s.outageEnd.Store(new(time.Now())) }
 
 // mayBeReplacedLocked reports whether the client may still have a second reconnect loop, which will close this connection.
 func (c *conn) mayBeReplacedLocked() bool {
-	sdk, end := c.sdkLocked(), c.server.outageEnd.Load()
+	return c.server.mayReconnectTwice(c.sdkLocked())
+}
+
+func (s *Server) mayReconnectTwice(sdk agent.SDK) bool {
+	end := s.outageEnd.Load()
 	return sdk.ReconnectsTwice && end != nil && time.Since(*end) < sdk.ConnectsWithin
+}
+
+// staggerServerCheck keeps two reconnect loops from succeeding together. It uses the address that the client reports,
+// which is the same at all nodes, also behind a proxy.
+func (s *Server) staggerServerCheck(ctx context.Context, c *call) {
+	host, err := netip.ParseAddr(c.payload.ClientIP)
+	if err == nil && s.mayReconnectTwice(agent.OfLibrary(libraryOf(ctx))) {
+		s.cfg.Stagger.Wait(ctx, host)
+	}
 }
 
 // postponeChangesLocked keeps a new connection that may be replaced from reading changed configurations. Its listeners

@@ -7,7 +7,10 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc"
 
+	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/cluster/stagger"
 	"rollcall/server/wire"
 )
 
@@ -37,9 +40,27 @@ func afterOutages(t *testing.T, run func(t *testing.T, n *node, sdk string, doub
 				}
 				pass(x.elapsed)
 				run(t, n, x.sdk, x.doubtful)
-			}, neverIdle, func(c *Config) { c.Restarted = x.restarted })
+			}, neverIdle, func(c *Config) {
+				c.Restarted, c.Stagger = x.restarted, stagger.New(fanout.New("n1", nil), func() string { return "n1" })
+			})
 		})
 	}
+}
+
+func TestOutage_PythonSDKDoesNotCompleteTwoConnectionsTogether(t *testing.T) {
+	afterOutages(t, func(t *testing.T, n *node, sdk string, doubtful bool) {
+		library := map[string]string{pythonSDK: "grpc-python-asyncio/1.66.1", javaSDK: "grpc-java-netty/1.64.2"}[sdk]
+		waits := func(reportedIP string) bool {
+			start, answer := time.Now(), new(wire.Payload)
+			check := &wire.Payload{Type: wire.TypeServerCheck, ClientIP: reportedIP, Body: [][]byte{[]byte("{}")}}
+			require.NoError(t, n.dial(t, grpc.WithUserAgent(library)).Invoke(t.Context(), "/Request/request", check, answer))
+			require.Equal(t, wire.TypeServerCheckAnswer, answer.Type)
+			return time.Since(start) > 0
+		}
+		require.False(t, waits("127.0.0.2"))
+		require.False(t, waits("127.0.0.3"), "another host behind the same proxy")
+		require.Equal(t, doubtful, waits("127.0.0.2"))
+	})
 }
 
 func TestOutage_PythonSDKKeepsTheInstancesOfAConnectionThatItReplaces(t *testing.T) {

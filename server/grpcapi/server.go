@@ -23,6 +23,7 @@ import (
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/admission"
+	"rollcall/server/internal/cluster/stagger"
 	"rollcall/server/internal/monitor/callers"
 	"rollcall/server/internal/monitor/links"
 	"rollcall/server/wire"
@@ -71,7 +72,8 @@ type Config struct {
 	Copies    Copies         // nil: they are not supported
 	Links     *links.Board   // nil: links do not learn of each other
 
-	Admission *admission.Queue // nil: nothing waits
+	Admission *admission.Queue  // nil: nothing waits
+	Stagger   *stagger.Schedule // nil: connections are not spaced after an outage
 
 	// NeedsName reports whether the certificate of the node with an address and main port lacks that address. Optional.
 	//

@@ -2,10 +2,7 @@ package grpcapi
 
 import (
 	"context"
-	"slices"
 	"time"
-
-	"google.golang.org/grpc/metadata"
 
 	"rollcall/internal/problem"
 	"rollcall/internal/system/socket"
@@ -67,5 +64,5 @@ func (c *conn) strandedLocked() bool {
 
 // unwanted reports whether a request has come through the reopened port from an SDK that does not need it.
 func (c *conn) unwanted(ctx context.Context) bool {
-	return c.readmitted && !slices.ContainsFunc(metadata.ValueFromIncomingContext(ctx, "user-agent"), agent.MustCompleteMove)
+	return c.readmitted && !agent.MustCompleteMove(libraryOf(ctx))
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"strings"
 
 	"google.golang.org/grpc"
@@ -150,7 +149,7 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 	}
 	if !served {
 		s.cfg.Admission.Request(ctx, c.from) // clients repeat a refused request at once
-		switchesTwice := slices.ContainsFunc(metadata.ValueFromIncomingContext(ctx, "user-agent"), agent.SwitchesTwice)
+		switchesTwice := agent.SwitchesTwice(libraryOf(ctx))
 		abandoned := p.Type == wire.TypeHealthCheck && c.abandoned()
 		if switchesTwice || abandoned { // these clients mishandle the code for "unregistered"
 			return wire.ErrorAnswer(500, 500, "Connection is unregistered."), nil
@@ -273,8 +272,14 @@ func (c *conn) agent() string {
 	return strings.TrimSpace(c.client.Agent + " " + c.client.App)
 }
 
-func (s *Server) serverCheck(_ context.Context, c *call, _ []byte) *wire.Payload {
+// libraryOf returns the user agent of the gRPC library that has sent a request.
+func libraryOf(ctx context.Context) string {
+	return strings.Join(metadata.ValueFromIncomingContext(ctx, "user-agent"), " ")
+}
+
+func (s *Server) serverCheck(ctx context.Context, c *call, _ []byte) *wire.Payload {
 	c.checks.Add(1)
+	s.staggerServerCheck(ctx, c)
 	return wire.ServerCheckAnswer(c.id)
 }
 

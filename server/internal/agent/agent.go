@@ -123,6 +123,14 @@ func Of(agent string) SDK {
 	}
 }
 
+// OfLibrary returns the behavior of a client before its setup. library is as for [SwitchesTwice].
+func OfLibrary(library string) SDK {
+	if SwitchesTwice(library) {
+		return Of("Nacos-Python-Client")
+	}
+	return Of("")
+}
+
 // SwitchesTwice reports whether the answer "unregistered" makes a client switch servers although it has just done so.
 // The Python SDK then loses listeners, or its whole listening task. Such a request comes without a setup, so the
 // client is known only by the user agent of its gRPC library.
