@@ -74,6 +74,10 @@ func (s *Store) updateLeader() {
 		if next.id == "" {
 			s.leaderlessSince = time.Now()
 		}
+		if next.self && !s.hadLeader {
+			s.firstElected = time.Now()
+		}
+		s.hadLeader = true
 		s.renewLedLocked()
 	}
 	s.mu.Unlock()

@@ -117,6 +117,18 @@ func TestNodes_StepDown(t *testing.T) {
 
 // A write that a leader has in its log when it is partitioned may be lost or not. The caller
 // must not get an error that means that nothing was written.
+func TestNodes_FirstElectedIsSetAfterAStartOfAllNodesAndNotByAHandover(t *testing.T) {
+	simulation.Run(t, func(t *testing.T) {
+		c := startCluster(t, 3, patient)
+		c.writeAll(c.follower(), 0, 1)
+		c.same() // each node knows the leader
+		first := c.leader().State()
+		require.NotZero(t, first.FirstElected)
+		c.close(first.Node)
+		require.Zero(t, c.leader().State().FirstElected)
+	})
+}
+
 func TestNodes_PartitionedLeader_OutcomeIsUnknown(t *testing.T) {
 	simulation.Run(t, func(t *testing.T) {
 		c := startCluster(t, 3, func(cfg *Config) {

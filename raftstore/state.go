@@ -34,6 +34,7 @@ type State struct {
 	AppliedIndex   uint64
 	Leader         string        // server id; empty if unknown
 	LeaderName     string        // node name; empty if unknown
+	FirstElected   time.Time     // when this node was elected, if it has known no leader before in this run; otherwise zero
 	LastContact    time.Duration // since the last message from the leader; 0 on the leader, negative: never
 	Stale          bool          // see [Store.Stale]
 	ReadOnly       error         // why the disk accepts no writes, or nil
@@ -67,6 +68,9 @@ func (s *Store) State() State {
 	st.Term, st.LastIndex, st.CommitIndex, st.AppliedIndex = node.CurrentTerm(), node.LastIndex(), node.CommitIndex(), max(node.AppliedIndex(), s.fsm.index.load())
 	st.HasState = st.LastIndex > 0
 	st.Leader, st.LeaderName = string(l.id), l.node
+	s.mu.Lock()
+	st.FirstElected = s.firstElected
+	s.mu.Unlock()
 	st.LastContact = lastContact(node)
 	st.Stale, st.ReadOnly = s.Stale(), s.diskFault()
 	switch node.State() {

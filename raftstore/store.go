@@ -80,6 +80,8 @@ type Store struct {
 	closing         bool
 	leader          leader
 	leaderlessSince time.Time
+	hadLeader       bool            // in this run
+	firstElected    time.Time       // see [State]
 	led             context.Context // ends when leader changes
 	endLed          context.CancelFunc
 }

@@ -2,6 +2,7 @@ package server
 
 import (
 	"net"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
@@ -50,7 +51,10 @@ func (n *Node) newGRPC(u *useCases) *grpcapi.Server {
 	cfg.Copies, cfg.Links = copySupport{u.members, n.persistent}, links.NewBoard(u.fanout)
 	cfg.Published, cfg.Closed = n.router.Store(true).Published, u.recipients.Closed
 	cfg.Admission, cfg.Restarted = n.admission, u.ranBefore
-	cfg.Stagger = stagger.New(u.fanout, func() string { return n.persistent.State().LeaderName })
+	cfg.Stagger = stagger.New(u.fanout, func() (string, time.Time) {
+		state := n.persistent.State()
+		return state.LeaderName, state.FirstElected
+	})
 	return grpcapi.NewWithReporter(cfg, n.grpc, gate, n.registry, u.push, n.guard, n.log, n.metrics)
 }
 

@@ -41,7 +41,8 @@ func afterOutages(t *testing.T, run func(t *testing.T, n *node, sdk string, doub
 				pass(x.elapsed)
 				run(t, n, x.sdk, x.doubtful)
 			}, neverIdle, func(c *Config) {
-				c.Restarted, c.Stagger = x.restarted, stagger.New(fanout.New("n1", nil), func() string { return "n1" })
+				justElected := func() (string, time.Time) { return "n1", time.Now() }
+				c.Restarted, c.Stagger = x.restarted, stagger.New(fanout.New("n1", nil), justElected)
 			})
 		})
 	}

@@ -1,8 +1,11 @@
-// Package stagger spaces the new connections of a host, across all nodes.
+// Package stagger spaces the new connections of a host after an outage of all nodes.
 //
-// After an outage, the Python SDK runs two reconnect loops. If the second succeeds while the SDK is sending its listeners
-// on the first connection, they are lost until the application restarts. The loops usually reach different nodes, so the
-// leader keeps one schedule for all. It is only in memory: a new leader begins with an empty one.
+// The Python SDK then runs two reconnect loops. If the second succeeds while the SDK is sending its listeners on the
+// first connection, they are lost until the application restarts. The loops usually reach different nodes, so the
+// leader keeps one schedule for all.
+//
+// Only the first leader after the outage does so. In a rolling restart, a client has one loop, and a delay would only
+// make its calls fail.
 //
 // A timer of the runtime deletes each entry. The package starts no goroutine.
 package stagger
@@ -18,15 +21,21 @@ import (
 )
 
 const (
-	// spacing lets the SDK finish its first requests, which took up to 100 ms on a busy machine.
+	// spacing lets the SDK finish its first requests, unless it is short of CPU time or has queued them for minutes.
 	spacing = 250 * time.Millisecond
 	// maxWait is two thirds of the SDK's default timeout.
 	maxWait = 2 * time.Second
+	// recoveryTime is how long after the election both loops have succeeded.
+	recoveryTime = 15 * time.Second
 )
+
+// Leader returns the name of the leader. If that is this node, and it has known no other leader in this run,
+// firstElected is the time of its election.
+type Leader func() (name string, firstElected time.Time)
 
 // Schedule is safe for concurrent use. Use [New].
 type Schedule struct {
-	leader func() string
+	leader Leader
 	ask    fanout.Question[request, time.Duration]
 
 	mu   sync.Mutex
@@ -39,8 +48,8 @@ type request struct {
 	Within time.Duration
 }
 
-// New registers the question of a schedule. leader returns the name of a node, or nothing if it is unknown.
-func New(nodes *fanout.Nodes, leader func() string) *Schedule {
+// New registers the question of a schedule.
+func New(nodes *fanout.Nodes, leader Leader) *Schedule {
 	s := &Schedule{leader: leader, free: make(map[netip.Addr]time.Time)}
 	s.ask = fanout.Register(nodes, "connections.turn", func(_ context.Context, r request) (time.Duration, error) {
 		return s.reserve(r), nil
@@ -62,9 +71,10 @@ func (s *Schedule) Wait(ctx context.Context, host netip.Addr) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, r.Within)
 	defer cancel()
-	delay, err := s.ask.Ask(ctx, spacing, s.leader(), r)
-	if err != nil { // this node can still space its own connections
-		delay = s.reserve(r)
+	leader, _ := s.leader()
+	delay, err := s.ask.Ask(ctx, spacing, leader, r)
+	if err != nil {
+		return // the client must not depend on the leader
 	}
 	select {
 	case <-time.After(delay):
@@ -74,6 +84,9 @@ func (s *Schedule) Wait(ctx context.Context, host netip.Addr) {
 
 // reserve returns the time until the next turn of a host. If that is too late, a random time makes a collision unlikely.
 func (s *Schedule) reserve(r request) time.Duration {
+	if _, elected := s.leader(); time.Since(elected) > recoveryTime {
+		return 0
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()

@@ -29,7 +29,11 @@ func (n network) Ask(ctx context.Context, node, name string, question []byte) ([
 
 func (n network) start(name, leader string) *Schedule {
 	n[name] = fanout.New(name, n)
-	return New(n[name], func() string { return leader })
+	var elected time.Time
+	if name == leader {
+		elected = time.Now()
+	}
+	return New(n[name], func() (string, time.Time) { return leader, elected })
 }
 
 // turns opens a connection of one host at each of the nodes at once, and returns the sorted waiting times.
@@ -64,12 +68,25 @@ func TestWait_SpacesTheConnectionsOfAHostAcrossNodes(t *testing.T) {
 	})
 }
 
-func TestWait_SpacesItsOwnConnectionsWithoutTheLeader(t *testing.T) {
+func TestWait_DelaysNobodyUnlessAllNodesWereDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := network{}
+		first := n.start("a", "a")
+		successor := New(fanout.New("b", n), func() (string, time.Time) { return "b", time.Time{} })
+		require.Equal(t, []time.Duration{0, 0}, turns(t.Context(), successor, successor))
+
+		<-time.After(recoveryTime + time.Second)
+		restarted := n.start("c", "a")
+		require.Equal(t, []time.Duration{0, 0, 0}, turns(t.Context(), first, restarted, restarted))
+	})
+}
+
+func TestWait_GoesOnWithoutTheLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := network{"old": fanout.New("old", nil)}
 		a, b := n.start("a", "old"), n.start("b", "silent")
-		require.Equal(t, []time.Duration{0, spacing}, turns(t.Context(), a, a))
-		require.Equal(t, []time.Duration{spacing, 2 * spacing}, turns(t.Context(), b, b))
+		require.Equal(t, []time.Duration{0, 0}, turns(t.Context(), a, a))
+		require.Equal(t, []time.Duration{spacing, spacing}, turns(t.Context(), b, b))
 	})
 }
 
