@@ -68,6 +68,7 @@ func (t *Tracker) drainLocked() {
 	for last = range b.all {
 		t.applyLocked(last)
 	}
+	t.copiedAt = nil // all later changes are newer than the copy
 	if len(t.moved) > 0 && last != nil && last.Cause != consistency.CauseRegisteredElsewhere {
 		t.moved = make(map[consistency.Key]bool)
 	}
@@ -111,7 +112,7 @@ func (t *Tracker) applyLocked(c *change) {
 	at := cmp.Or(s.overdue[c.Instance], c.at)
 	delete(s.overdue, c.Instance)
 	switch {
-	case c.Source == consistency.SourceDisk, c.at.Before(t.copied):
+	case c.Source == consistency.SourceDisk, c.at.Before(cmp.Or(t.copiedAt[c.Service], t.copied)):
 	case c.Collection != "":
 		s.markDrain(c)
 	case c.Cause == consistency.CauseRegisteredElsewhere:

@@ -53,7 +53,7 @@ type Tracker struct {
 
 	mu           sync.Mutex // writers never wait for it
 	began        time.Time  // of the history, perhaps at another node; zero: it is not loaded yet
-	copied       time.Time  // when a peer sent it; it has the changes up to then
+	copied       time.Time  // when a peer was asked for it; it has the changes up to then
 	gaps         []gap
 	all          services
 	changed      services                 // since they were counted
@@ -70,6 +70,7 @@ type Tracker struct {
 	paged        []naming.ServiceKey          // sorted for the pages that are being read
 
 	reported map[naming.ServiceKey]time.Time // when a service last had both an incident and callers; guarded by mu
+	copiedAt map[naming.ServiceKey]time.Time // replaces copied for the services that the peer has sent; guarded by mu
 }
 
 // New returns a tracker that keeps its history in file. Connect [Tracker.Watch] before the stores start.

@@ -18,12 +18,10 @@ import (
 	"rollcall/internal/problem"
 	"rollcall/internal/system/durable"
 	"rollcall/naming"
-	"rollcall/server/internal/cluster/fanout"
 )
 
 const (
-	pageSize    = 500 // services
-	pageTimeout = 5 * fanout.Timeout
+	pageSize = 500 // services
 
 	// The time from one save to the next: without a change, with one, and with a new service.
 	idleSaveInterval    = time.Hour
@@ -39,14 +37,24 @@ type page struct {
 	Publications []*publication
 
 	Services map[naming.ServiceKey]*service
-	Next     naming.ServiceKey // the last service; zero: this is the last page
+	Listed   map[naming.ServiceKey]uint64 // see [Tracker.listed]; nil: the page is of a file, or of release 0.5.0
+	Next     naming.ServiceKey            // the last service; zero: this is the last page
+
+	copiedAt map[naming.ServiceKey]time.Time // when each service came from a peer
 }
 
-// encodePage returns the page that follows a service.
+// encodePage returns the page of the file that follows a service.
 func (t *Tracker) encodePage(after naming.ServiceKey) (encoded []byte, next naming.ServiceKey, err error) {
 	t.lockCurrent()
 	defer t.mu.Unlock()
-	p := page{Services: make(map[naming.ServiceKey]*service)}
+	p := t.pageLocked(after)
+	encoded, err = p.encode()
+	return encoded, p.Next, err
+}
+
+// pageLocked returns the page that follows a service. Encode it before the lock is released.
+func (t *Tracker) pageLocked(after naming.ServiceKey) *page {
+	p := &page{Services: make(map[naming.ServiceKey]*service)}
 	if after == (naming.ServiceKey{}) {
 		p.Began, p.Saved, p.Gaps, p.Publications = t.began, time.Now(), t.gaps, slices.Collect(maps.Values(t.publications))
 	}
@@ -66,27 +74,36 @@ func (t *Tracker) encodePage(after naming.ServiceKey) (encoded []byte, next nami
 	} else {
 		t.paged = nil
 	}
-	var buffer bytes.Buffer
-	err = gob.NewEncoder(&buffer).Encode(p)
-	return buffer.Bytes(), p.Next, err
+	return p
 }
 
-// readPages joins all pages. open returns the page that follows a service.
-func readPages(open func(after naming.ServiceKey) (io.Reader, error)) (*page, error) {
+func (p *page) encode() ([]byte, error) {
+	var buffer bytes.Buffer
+	err := gob.NewEncoder(&buffer).Encode(p)
+	return buffer.Bytes(), err
+}
+
+func decodePage(r io.Reader) (*page, error) {
+	p := &page{Services: make(map[naming.ServiceKey]*service), copiedAt: make(map[naming.ServiceKey]time.Time)}
+	if err := gob.NewDecoder(r).Decode(p); err != nil {
+		return nil, fmt.Errorf("decode the history: %w", err)
+	}
+	return p, nil
+}
+
+// readPages joins all pages. read returns the page that follows a service.
+func readPages(read func(after naming.ServiceKey) (*page, error)) (*page, error) {
 	var all *page
 	for after := (naming.ServiceKey{}); ; {
-		r, err := open(after)
+		p, err := read(after)
 		if err != nil {
 			return nil, err
-		}
-		p := &page{Services: make(map[naming.ServiceKey]*service)}
-		if err := gob.NewDecoder(r).Decode(p); err != nil {
-			return nil, fmt.Errorf("decode the history: %w", err)
 		}
 		if all == nil {
 			all = p
 		}
 		maps.Copy(all.Services, p.Services)
+		maps.Copy(all.copiedAt, p.copiedAt)
 		if after = p.Next; after == (naming.ServiceKey{}) {
 			return all, nil
 		}
@@ -136,41 +153,7 @@ func (t *Tracker) readFile() (*page, error) {
 		return nil, err
 	}
 	pages := bytes.NewReader(encoded)
-	return readPages(func(naming.ServiceKey) (io.Reader, error) { return pages, nil })
-}
-
-// localBegan returns the start of this node's history; zero: it has not loaded one yet.
-func (t *Tracker) localBegan(context.Context, struct{}) (time.Time, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.began, nil
-}
-
-func (t *Tracker) localPage(_ context.Context, after naming.ServiceKey) ([]byte, error) {
-	encoded, _, err := t.encodePage(after)
-	return encoded, err
-}
-
-// copyPeer returns the longest history that a peer has, if it began before a time; nil: there is none.
-func (t *Tracker) copyPeer(ctx context.Context, before time.Time) *page {
-	peers, _ := t.askBegan.AskAll(ctx, fanout.Timeout, struct{}{})
-	slices.SortFunc(peers, func(a, b fanout.Answer[time.Time]) int { return a.Value.Compare(b.Value) })
-	for _, peer := range peers {
-		if peer.Value.IsZero() || !peer.Value.Before(before) {
-			continue
-		}
-		p, err := readPages(func(after naming.ServiceKey) (io.Reader, error) {
-			encoded, err := t.askPage.Ask(ctx, pageTimeout, peer.Node, after)
-			return bytes.NewReader(encoded), err
-		})
-		if err == nil {
-			return p
-		}
-		if ctx.Err() == nil {
-			problem.Passing(t.log, "the history of services cannot be copied", "peer", peer.Node, "err", err)
-		}
-	}
-	return nil
+	return readPages(func(naming.ServiceKey) (*page, error) { return decodePage(pages) })
 }
 
 // load takes the history of a peer, unless that began after the file was written: the peer may have started empty.
@@ -212,7 +195,7 @@ func (t *Tracker) load(ctx context.Context) bool {
 func (t *Tracker) install(p *page, copied time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.began, t.copied, t.gaps, t.saved = p.Began, copied, p.Gaps, time.Now()
+	t.began, t.copied, t.copiedAt, t.gaps, t.saved = p.Began, copied, p.copiedAt, p.Gaps, time.Now()
 	for k, s := range p.Services {
 		s.convert()
 		t.all[k] = s
