@@ -44,10 +44,10 @@
 //
 // # Restarts
 //
-// A starting node copies the history of a peer as soon as both list the same instances, or else reads its own file. The
-// time since the file was written is shown as unobserved. An outage with callers is also a persistent record, which gives
-// all nodes the same start time, and holds the dismissal by an operator. A removal in a replayed log begins nothing: it
-// may be months old.
+// A starting node copies the history of a peer, each service as soon as both list the same instances. Without a peer it
+// reads its own file, and the time since the file was written is shown as unobserved. An outage with callers is also a
+// persistent record, which gives all nodes the same start time, and holds the dismissal by an operator. A removal in a
+// replayed log begins nothing: it may be months old.
 //
 // # Cost
 //

@@ -62,33 +62,44 @@ func (t *Tracker) copyPeer(ctx context.Context, before time.Time) *page {
 	return nil
 }
 
-// copyPage returns a page of a peer. Each node removes a crashed instance after its own sync round, so the page would
-// lack that crash, or repeat it, while only one of the two nodes lists the instance. It is therefore read again until
-// they agree, or until the deadline.
+// copyPage returns a page of a peer. Each node removes a crashed instance after its own sync round, so a service would
+// lack that crash, or repeat it, while only one of the two nodes lists the instance. The page is therefore read again
+// until they have agreed about each service, or until the deadline.
 func (t *Tracker) copyPage(ctx context.Context, peer string, after naming.ServiceKey, deadline time.Time) (*page, error) {
-	for {
-		encoded, err := t.askPage.Ask(ctx, pageTimeout, peer, after)
-		if err != nil {
-			return nil, err
-		}
-		p, err := decodePage(bytes.NewReader(encoded))
-		if err != nil {
-			return nil, err
-		}
-		agree := true
-		for k := range p.Services {
-			p.copiedAt[k] = time.Now()
-			agree = agree && (p.Listed == nil || p.Listed[k] == t.listed(k))
-		}
-		if agree || time.Now().After(deadline) {
-			return p, nil
-		}
+	p, err := t.askForPage(ctx, peer, after)
+	if err != nil || p.Listed == nil {
+		return p, err
+	}
+	for latest := p; !t.takeAgreed(p, latest) && time.Now().Before(deadline); {
 		select {
 		case <-time.After(interval / 10):
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
+		if latest, err = t.askForPage(ctx, peer, after); err != nil {
+			return nil, err
+		}
 	}
+	return p, nil
+}
+
+func (t *Tracker) askForPage(ctx context.Context, peer string, after naming.ServiceKey) (*page, error) {
+	encoded, err := t.askPage.Ask(ctx, pageTimeout, peer, after)
+	if err != nil {
+		return nil, err
+	}
+	return decodePage(bytes.NewReader(encoded))
+}
+
+// takeAgreed gives p the first version of each service that has the same instances as this node. It reports whether
+// all services have one.
+func (t *Tracker) takeAgreed(p, latest *page) bool {
+	for k := range p.Services {
+		if now := time.Now(); p.agreed[k].IsZero() && latest.Listed[k] == t.listed(k) {
+			p.Services[k], p.agreed[k] = latest.Services[k], now
+		}
+	}
+	return len(p.agreed) == len(p.Services)
 }
 
 // listed returns a checksum of the addresses of a service's ephemeral instances, which is never zero.

@@ -68,7 +68,7 @@ func (t *Tracker) drainLocked() {
 	for last = range b.all {
 		t.applyLocked(last)
 	}
-	t.copiedAt = nil // all later changes are newer than the copy
+	t.agreed = nil // all later changes are newer than the copy
 	if len(t.moved) > 0 && last != nil && last.Cause != consistency.CauseRegisteredElsewhere {
 		t.moved = make(map[consistency.Key]bool)
 	}
@@ -93,7 +93,8 @@ func (t *Tracker) rereadLocked(removal string) {
 			now, _ := t.router.Service(k)
 			t.departed[k], t.unmatched[k] = s, s
 			for n, d := range s.Departures {
-				s.Departures[n].Open = d.Open && now.Find(d.Instance) == nil
+				returned := now.Find(d.Instance) != nil && t.agreed[k].IsZero() // otherwise the queue has the return
+				s.Departures[n].Open = d.Open && !returned
 			}
 		}
 	}
@@ -112,7 +113,7 @@ func (t *Tracker) applyLocked(c *change) {
 	at := cmp.Or(s.overdue[c.Instance], c.at)
 	delete(s.overdue, c.Instance)
 	switch {
-	case c.Source == consistency.SourceDisk, c.at.Before(cmp.Or(t.copiedAt[c.Service], t.copied)):
+	case c.Source == consistency.SourceDisk, c.at.Before(cmp.Or(t.agreed[c.Service], t.copied)):
 	case c.Collection != "":
 		s.markDrain(c)
 	case c.Cause == consistency.CauseRegisteredElsewhere:

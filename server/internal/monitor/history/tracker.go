@@ -70,7 +70,7 @@ type Tracker struct {
 	paged        []naming.ServiceKey          // sorted for the pages that are being read
 
 	reported map[naming.ServiceKey]time.Time // when a service last had both an incident and callers; guarded by mu
-	copiedAt map[naming.ServiceKey]time.Time // replaces copied for the services that the peer has sent; guarded by mu
+	agreed   map[naming.ServiceKey]time.Time // see [page]; for these services it replaces copied; guarded by mu
 }
 
 // New returns a tracker that keeps its history in file. Connect [Tracker.Watch] before the stores start.

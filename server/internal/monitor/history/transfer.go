@@ -40,7 +40,7 @@ type page struct {
 	Listed   map[naming.ServiceKey]uint64 // see [Tracker.listed]; nil: the page is of a file, or of release 0.5.0
 	Next     naming.ServiceKey            // the last service; zero: this is the last page
 
-	copiedAt map[naming.ServiceKey]time.Time // when each service came from a peer
+	agreed map[naming.ServiceKey]time.Time // when a service had the same instances at this node and at the peer
 }
 
 // encodePage returns the page of the file that follows a service.
@@ -84,7 +84,7 @@ func (p *page) encode() ([]byte, error) {
 }
 
 func decodePage(r io.Reader) (*page, error) {
-	p := &page{Services: make(map[naming.ServiceKey]*service), copiedAt: make(map[naming.ServiceKey]time.Time)}
+	p := &page{Services: make(map[naming.ServiceKey]*service), agreed: make(map[naming.ServiceKey]time.Time)}
 	if err := gob.NewDecoder(r).Decode(p); err != nil {
 		return nil, fmt.Errorf("decode the history: %w", err)
 	}
@@ -103,7 +103,7 @@ func readPages(read func(after naming.ServiceKey) (*page, error)) (*page, error)
 			all = p
 		}
 		maps.Copy(all.Services, p.Services)
-		maps.Copy(all.copiedAt, p.copiedAt)
+		maps.Copy(all.agreed, p.agreed)
 		if after = p.Next; after == (naming.ServiceKey{}) {
 			return all, nil
 		}
@@ -195,7 +195,7 @@ func (t *Tracker) load(ctx context.Context) bool {
 func (t *Tracker) install(p *page, copied time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.began, t.copied, t.copiedAt, t.gaps, t.saved = p.Began, copied, p.copiedAt, p.Gaps, time.Now()
+	t.began, t.copied, t.agreed, t.gaps, t.saved = p.Began, copied, p.agreed, p.Gaps, time.Now()
 	for k, s := range p.Services {
 		s.convert()
 		t.all[k] = s

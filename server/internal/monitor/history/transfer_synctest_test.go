@@ -56,6 +56,34 @@ func TestTracker_AStartingNodeCountsEachCrashOnce(t *testing.T) {
 	}
 }
 
+func TestTracker_AnotherServiceThatDiffersHidesNoCrash(t *testing.T) {
+	run(t, func(t *testing.T, f *fixture) {
+		f.start("n1")
+		f.deploy()
+		starting := f.replica(1, 2, 3, 4)
+		f.publish(named("other"), "p", 0, at(1))
+		n2 := starting.start("n2")
+		pass(interval / 2)
+		starting.crash(1, 2, 3)
+		pass(lossDelay)
+		require.Equal(t, []string{"instances-lost 3 of 1"}, incidents(n2))
+	})
+}
+
+func TestTracker_AReturnDuringTheCopyClosesOnlyItsOwnDeparture(t *testing.T) {
+	run(t, func(t *testing.T, f *fixture) {
+		f.start("n1")
+		f.deploy()
+		f.crash(1, 2, 3)
+		starting := f.replica(4)
+		f.publish(named("other"), "p", 0, at(1))
+		n2 := starting.start("n2")
+		pass(interval / 2)
+		starting.register(1)
+		require.Equal(t, 2, n2.State(orders()).Missing)
+	})
+}
+
 func TestTracker_AStartingNodeCopiesAPeerThatKeepsOtherInstances(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
 		f.start("n1")
