@@ -44,10 +44,11 @@
 //
 // # Restarts
 //
-// A starting node copies the history of a peer, each service as soon as both list the same instances. Without a peer it
-// reads its own file, and the time since the file was written is shown as unobserved. An outage with callers is also a
-// persistent record, which gives all nodes the same start time, and holds the dismissal by an operator. A removal in a
-// replayed log begins nothing: it may be months old.
+// A starting node copies the history of a peer, each service as soon as both list the same instances. A service that
+// still differs after two seconds keeps the version that was read first, which can lack or repeat a crash. If no peer
+// supplies a history that began before the node saved its own, the node reads its file, and the time since the file was
+// written is shown as unobserved. An outage with callers is also a persistent record, which gives all nodes the same start
+// time, and holds the dismissal by an operator. A removal in a replayed log begins nothing: it may be months old.
 //
 // # Cost
 //
