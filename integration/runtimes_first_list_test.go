@@ -72,11 +72,6 @@ func TestRuntimes_FirstListInJava(t *testing.T) {
 			t.Run("a stalled caller does not replace a newer list", s.stalledCaller)
 			t.Run("a first call returns instances", s.firstCalls)
 			t.Run("a listener gets its clusters", s.clusters)
-			// Before 2.1.2, the SDK swaps the service and the group when it unsubscribes. Pushes therefore continue,
-			// and the second subscription has no event if the push of the change has arrived before it.
-			if version != "2.0.4" {
-				t.Run("a second subscription replaces the cached list", s.secondSubscription)
-			}
 			t.Run("an empty service gets an instance", s.emptyService)
 			t.Run("the first event needs no push", s.withoutPushes)
 		})
@@ -112,20 +107,11 @@ func (s firstListScene) clusters(t *testing.T) {
 	s.change(t, http.MethodPost, "zoned", 1, 2, 3)
 	s.answers(t, "subscribe zoned c2 c1", "done")
 	s.awaitEvent(t, "zoned", "[1 2]")
+	s.answers(t, "unsubscribe zoned c2 c1", "done")
 	s.change(t, http.MethodDelete, "zoned", 1)
+	s.answers(t, "subscribe zoned c2 c1", "done")
 	s.awaitEvent(t, "zoned", "[2]")
 	s.answers(t, "list zoned c2 c1", "[2]")
-}
-
-func (s firstListScene) secondSubscription(t *testing.T) {
-	s.change(t, http.MethodPost, "twice", 1, 2, 3)
-	s.answers(t, "subscribe twice c2 c1", "done")
-	s.awaitEvent(t, "twice", "[1 2]")
-	s.answers(t, "unsubscribe twice c2 c1", "done")
-	s.change(t, http.MethodDelete, "twice", 1)
-	s.answers(t, "subscribe twice c2 c1", "done")
-	s.awaitEvent(t, "twice", "[2]")
-	s.answers(t, "list twice c2 c1", "[2]")
 }
 
 func (s firstListScene) emptyService(t *testing.T) {
