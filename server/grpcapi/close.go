@@ -41,7 +41,8 @@ func (c *conn) evictLocked(reason string) {
 // copies of a link that has stopped reading do not, because they may be outdated.
 func (c *conn) expectedBackLocked() bool {
 	evictedSDK := c.evicted && c.client.App != copies.App
-	return c.movingLocked() || evictedSDK || c.mayBeReplacedLocked() || time.Since(c.unservedAt) < c.server.cfg.MoveTime
+	switchesAgain := c.mayBeReplacedLocked() || c.mayBeAbandoned()
+	return c.movingLocked() || evictedSDK || switchesAgain || time.Since(c.unservedAt) < c.server.cfg.MoveTime
 }
 
 // noteUnserved records that the node was not ready for a request. The client may then leave before it is asked to.

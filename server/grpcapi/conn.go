@@ -55,6 +55,9 @@ type conn struct {
 	restoreReset sync.Once   // see resetAfterRestore
 	hadRefusal   atomic.Bool // of a registration
 
+	queuesSwitches atomic.Bool // see [agent.QueuesSwitches]
+	returned       atomic.Bool // see noteReturn
+
 	inspect    sync.Once // sets showsProxy; see [conn.proxied]
 	showsProxy bool
 

@@ -26,6 +26,7 @@ func (s *Server) instance(ctx context.Context, c *call, body []byte) *wire.Paylo
 			return wire.ErrorAnswer(400, 400, "Instance can not be null.")
 		}
 		i := reach.Verify(q.Instance.Naming(true), c.from, c.via)
+		c.noteReturn(svc, i)
 		if err := c.change(svc, func() error { return c.registry.Register(ctx, svc, c.id, i) }); err != nil {
 			return s.refuseInstance(c, err)
 		}
@@ -108,6 +109,7 @@ func (s *Server) batchInstance(ctx context.Context, c *call, body []byte) *wire.
 		}
 		instances = append(instances, reach.Verify(i.Naming(true), c.from, c.via))
 	}
+	c.noteReturn(svc, instances...)
 	err := c.change(svc, func() error { return c.registry.RegisterBatch(ctx, svc, c.id, instances) })
 	if err == nil {
 		err = s.withdrawReplaced(ctx, c, svc)

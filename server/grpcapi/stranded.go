@@ -16,7 +16,7 @@ const strandedAfter = 1500 * time.Millisecond
 // ClosePort stops accepting clients at the start of a shutdown. A client that came back, for example through a load
 // balancer, would have to move again before it has recovered.
 //
-// While a client finds no other server, the port is open again for the SDKs of [agent.MustCompleteMove]. They are not
+// While a client finds no other server, the port is open again for the SDKs of [agent.QueuesSwitches]. They are not
 // asked to move a second time. Call ClosePort at most once, and before Close.
 func (s *Server) ClosePort() error {
 	s.wg.Go(func() {
@@ -64,5 +64,5 @@ func (c *conn) strandedLocked() bool {
 
 // unwanted reports whether a request has come through the reopened port from an SDK that does not need it.
 func (c *conn) unwanted(ctx context.Context) bool {
-	return c.readmitted && !agent.MustCompleteMove(libraryOf(ctx))
+	return c.readmitted && !agent.QueuesSwitches(libraryOf(ctx))
 }

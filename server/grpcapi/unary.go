@@ -279,6 +279,7 @@ func libraryOf(ctx context.Context) string {
 
 func (s *Server) serverCheck(ctx context.Context, c *call, _ []byte) *wire.Payload {
 	c.checks.Add(1)
+	c.queuesSwitches.Store(agent.QueuesSwitches(libraryOf(ctx)))
 	s.staggerServerCheck(ctx, c)
 	return wire.ServerCheckAnswer(c.id)
 }

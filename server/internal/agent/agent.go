@@ -136,7 +136,7 @@ func OfLibrary(library string) SDK {
 // client is known only by the user agent of its gRPC library.
 func SwitchesTwice(library string) bool { return strings.Contains(library, "grpc-python") }
 
-// MustCompleteMove reports whether a client that was asked to move must find a server before its old connection
-// closes. Otherwise the Java SDK queues a second switch, and abandons its next connection with what it has registered
-// there. library is as for [SwitchesTwice].
-func MustCompleteMove(library string) bool { return strings.Contains(library, "grpc-java") }
+// QueuesSwitches reports whether a client queues a second switch of servers if its connection closes while it moves, or
+// during a health check. The Java SDK then abandons its next connection with what it has registered there. library is
+// as for [SwitchesTwice].
+func QueuesSwitches(library string) bool { return strings.Contains(library, "grpc-java") }
