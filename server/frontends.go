@@ -34,14 +34,17 @@ type nacosFrontEnds struct {
 	transit   *confirm.Transit
 	operator  operator
 	listeners *delivery.Directory
+	callers   *callers.Callers
+	clients   *callers.Directory
 }
 
 func (n *Node) newNacosFrontEnds(u *useCases, levels *logLevels) *nacosFrontEnds {
-	f := &nacosFrontEnds{grpc: n.newGRPC(u)}
-	f.transit = n.newTransit(u.stores, f.grpc, u.timers)
+	f := &nacosFrontEnds{grpc: n.newGRPC(u), callers: callers.New(u.fanout, u.push)}
+	f.transit = n.newTransit(u.stores, f, u.timers)
 	f.operator = n.newOperator(u, f.grpc, levels)
 	f.listeners = delivery.New(u.fanout, n.configs, n.router, f.transit)
 	f.http = n.newNacosHTTP(u, f.operator, f.listeners)
+	f.clients = callers.NewDirectory(u.fanout, f.callers, n.router, n.presence, f.grpc, f.http)
 	return f
 }
 
@@ -68,15 +71,13 @@ func (n *Node) newNacosHTTP(u *useCases, op operator, listeners *delivery.Direct
 
 // newBackend returns the backend of our own API, with the use cases that only that API calls.
 func (n *Node) newBackend(u *useCases, f *nacosFrontEnds, d *diagnosis) *adminapi.Backend {
-	subscribers := callers.New(u.fanout, u.push)
 	waiter := drain.NewWaiter(u.fanout, u.push, n.registry, n.persistent, f.transit)
 	facts := explain.Sources{
-		Registry: n.registry, Router: n.router, Instances: d.instances, Events: u.events, Callers: subscribers, Waiter: waiter, Checker: u.checker,
+		Registry: n.registry, Router: n.router, Instances: d.instances, Events: u.events, Callers: f.callers, Waiter: waiter, Checker: u.checker,
 		Conditions: n.log.Table,
 	}
-	connected := callers.NewDirectory(u.fanout, subscribers, n.router, n.presence, f.grpc, f.http)
 	finder := &search.Finder{
-		Registry: n.registry, Router: n.router, Configs: n.configs, Listeners: f.listeners, Clients: connected, Events: u.events,
+		Registry: n.registry, Router: n.router, Configs: n.configs, Listeners: f.listeners, Clients: f.clients, Events: u.events,
 		Nodes: f.operator.Nodes, Outages: d.overview.Outages,
 	}
 	return &adminapi.Backend{
@@ -89,11 +90,11 @@ func (n *Node) newBackend(u *useCases, f *nacosFrontEnds, d *diagnosis) *adminap
 		Listeners:     f.listeners,
 		Proposals:     proposal.New(n.router, n.configs, f.listeners, n.guard, n.log),
 		Events:        u.events,
-		Callers:       subscribers,
+		Callers:       f.callers,
 		Drainer:       drain.New(n.registry, d.instances, waiter),
 		Subscriptions: callers.NewCounts(u.fanout, u.push, n.registry.Search),
 		Viewers:       u.viewers,
-		Clients:       connected,
+		Clients:       f.clients,
 		Applications:  callers.NewApplications(u.fanout, f.operator.Applications),
 		Search:        finder,
 		Accounts:      n.guard,

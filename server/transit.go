@@ -1,9 +1,11 @@
 package server
 
 import (
+	"context"
 	"iter"
 	"time"
 
+	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/distro"
 	"rollcall/server/grpcapi"
@@ -14,11 +16,15 @@ import (
 
 // newTransit tells waits when this node or a peer has lost its clients. Peers also notice the restart of a node
 // that has lost its data directory, and with it the evidence that it ran before.
-func (n *Node) newTransit(s *stores, clients *grpcapi.Server, wheel *timers.Wheel) *confirm.Transit {
+func (n *Node) newTransit(s *stores, f *nacosFrontEnds, wheel *timers.Wheel) *confirm.Transit {
+	clients := f.grpc
 	interval := func() time.Duration { return time.Duration(n.registry.Switches().PushCacheMs) * time.Millisecond }
 	transit := confirm.NewTransit(confirm.Node{
 		Name: n.cfg.Node, QueryInterval: interval, Moved: clients.LastMove, Resumed: wheel.Resumed,
 		Connections: connectionsOf(clients),
+		ClientsAt: func(ctx context.Context, node string) ([]api.Client, error) {
+			return f.clients.OfNode(ctx, node) // f.clients is made later, because it lists the clients of all front ends
+		},
 		Reconnected: func() time.Time {
 			_, by := clients.Reconnecting()
 			return by

@@ -87,8 +87,9 @@ func (wr *Waiter) Await(ctx context.Context, w *Wait, instances []Target, timeou
 		q.Pending, q.Absent = w.pendingIDs(), w.absences()
 		began := time.Now()
 		answers, failures := wr.askHolders.Gather(ctx, q.Wait+fanout.Timeout, q)
+		unlisted := confirm.AddNewcomers(ctx, wr.transit, confirm.Subscribers, answers, func(a *holdersAnswer) *confirm.Status { return &a.Status })
 		if ctx.Err() == nil { // otherwise the failures are no fault of the nodes
-			h = w.observe(answers, failures)
+			h = w.observe(answers, slices.Concat(failures, unlisted))
 			w.noteAbsent(failures, began)
 			linked = slices.ContainsFunc(answers, func(a fanout.Answer[holdersAnswer]) bool { return a.Value.Linked })
 		}

@@ -1,12 +1,14 @@
 package confirm
 
 import (
+	"context"
 	"iter"
 	"maps"
 	"math/rand/v2"
 	"sync"
 	"time"
 
+	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/internal/agent"
 )
@@ -27,12 +29,15 @@ type Node struct {
 	Resumed       func() time.Time     // when it last continued after a pause
 	Reconnected   func() time.Time     // by when the clients whose connections it has closed have new ones
 	Connections   iter.Seq[Connection]
+	// ClientsAt asks another node for its clients; see [AddNewcomers]. The error is for users, and names the node.
+	ClientsAt func(ctx context.Context, node string) ([]api.Client, error)
 }
 
 // Transit knows when clients may be between two nodes, so that no node reports them. Safe for concurrent use.
 type Transit struct {
-	node Node
-	run  uint64
+	node     Node
+	run      uint64
+	listings listings
 
 	mu          sync.Mutex
 	disconnects map[disconnect]time.Time
@@ -46,7 +51,10 @@ type disconnect struct {
 
 // NewTransit returns the Transit of a node.
 func NewTransit(node Node) *Transit {
-	return &Transit{node: node, run: rand.Uint64() | 1, disconnects: make(map[disconnect]time.Time)}
+	return &Transit{
+		node: node, run: rand.Uint64() | 1, disconnects: make(map[disconnect]time.Time),
+		listings: listings{byNode: make(map[string]listing)},
+	}
 }
 
 // Restarted records that a node has restarted, and has forgotten its clients. See [Reconnecting] for abrupt.
@@ -88,7 +96,9 @@ func (t *Transit) record(d disconnect) {
 type Status struct {
 	Run          uint64         `json:",omitempty"` // differs after a restart
 	Reconnecting []Reconnecting `json:",omitempty"`
-	Newcomers    []Newcomer     `json:",omitempty"` // empty before release 0.6.0
+	Newcomers    []Newcomer     `json:",omitempty"`
+
+	ReportsNewcomers bool `json:",omitempty"` // false before release 0.6.0
 }
 
 // Legacy reports whether the answer is from release 8d5923b, which sends no status.
@@ -108,7 +118,7 @@ type Reconnecting struct {
 // Status returns the status of this node for a wait. Call it before reading the subscribers or listeners.
 // keys are the configurations of a wait for listeners.
 func (t *Transit) Status(of Audience, keys ...naming.ServiceKey) Status {
-	s, self := Status{Run: t.run, Newcomers: newcomers(t.connections, of, keys...)}, t.node.Name
+	s, self := Status{Run: t.run, Newcomers: newcomers(t.connections, of, keys...), ReportsNewcomers: true}, t.node.Name
 	// An event is reported for as long as one of its clients can be a newcomer.
 	expired := func(by time.Time) bool { return time.Since(by) > lateness+agent.FullSyncInterval }
 	report := func(r Reconnecting, by time.Time) {
@@ -143,5 +153,6 @@ func Undisturbed(name string) Node {
 	return Node{
 		Name: name, QueryInterval: func() time.Duration { return queryInterval },
 		Moved: never, Resumed: never, Reconnected: never, Connections: func(func(Connection) bool) {},
+		ClientsAt: func(context.Context, string) ([]api.Client, error) { return nil, nil },
 	}
 }

@@ -109,6 +109,9 @@ type clientsAnswer struct {
 // maxUnfiltered is the number of clients that a node without the filter by IP address is asked for.
 const maxUnfiltered = 2000
 
+// maxOfNode keeps the answer for [Directory.OfNode] within the size of a message between nodes.
+const maxOfNode = 100_000
+
 func (q clientsQuestion) hasIP(ip string) bool { return q.IP == "" || naming.SameHost(q.IP, ip) }
 
 // ClientKey is unique in the cluster, and gives the order of clients.
@@ -135,6 +138,12 @@ func (d *Directory) Clients(ctx context.Context, q api.ClientsQuery, after strin
 		list.Items = list.Items[:size]
 	}
 	return list, more
+}
+
+// OfNode returns the clients of one node, or the first maxOfNode. The error is for users, and names the node.
+func (d *Directory) OfNode(ctx context.Context, node string) ([]api.Client, error) {
+	all, err := d.askClients.Ask(ctx, 2*fanout.Timeout, node, clientsQuestion{Size: maxOfNode})
+	return all.Items, err
 }
 
 // filterClientsOf answers a question with an IP address for a node that can only search for a text.
