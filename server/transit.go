@@ -39,6 +39,7 @@ func (n *Node) newTransit(s *stores, f *nacosFrontEnds, wheel *timers.Wheel) *co
 		s.members.Listen(func(e distro.Event) {
 			// A node of another release may not prepare its clients for its shutdown.
 			abrupt := e.Kind != distro.Left || e.Member.Version != n.version
+			transit.Drained(e.Member.Name, e.Member.Alive && e.Member.Draining && e.Member.Version != n.version)
 			switch {
 			case e.Kind == distro.Died, e.Kind == distro.Left:
 				transit.Stopped(e.Member.Name, abrupt)

@@ -3,6 +3,7 @@ package confirm
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -62,6 +63,33 @@ func TestAddNewcomers_WaitsForNewConnectionsAtAnEarlierRelease(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestDrained_AttributesNewConnectionsForAsLongAsTheDrainLasts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node := Undisturbed("new")
+		var conns []Connection
+		node.Connections = func(yield func(Connection) bool) { slices.Values(conns)(yield) }
+		upgraded := NewTransit(node)
+		waits := func() bool { return len(mixedRound(t.Context(), new(Nodes), upgraded, Listeners)) > 0 }
+		connect := func() {
+			conns = []Connection{{Audience: Listeners, Agent: "Nacos-Rust-Client:0.8.3", Since: time.Now()}}
+		}
+
+		upgraded.Drained("old", false)
+		require.False(t, waits())
+		upgraded.Drained("old", true)
+		require.True(t, waits(), "its first clients have no connection")
+		time.Sleep(time.Hour)
+		upgraded.Drained("old", true)
+		require.False(t, waits())
+		connect()
+		require.True(t, waits())
+		upgraded.Drained("old", false)
+		time.Sleep(2 * time.Minute)
+		connect()
+		require.False(t, waits())
+	})
 }
 
 func TestAddNewcomers_NeedsTheListOnlyAfterAnEvent(t *testing.T) {

@@ -19,6 +19,8 @@ const (
 	reconnectTime = 5 * time.Second
 	// queryInterval is the default time between two queries of a UDP subscriber, which notices no lost node.
 	queryInterval = 10 * time.Second
+
+	askedToMove = "asked clients to move"
 )
 
 // Node tells a [Transit] about its node.
@@ -41,6 +43,7 @@ type Transit struct {
 
 	mu          sync.Mutex
 	disconnects map[disconnect]time.Time
+	drained     map[string]bool // see [Transit.Drained]
 }
 
 // disconnect is an event by which a node has lost all its clients.
@@ -53,7 +56,7 @@ type disconnect struct {
 func NewTransit(node Node) *Transit {
 	return &Transit{
 		node: node, run: rand.Uint64() | 1, disconnects: make(map[disconnect]time.Time),
-		listings: listings{byNode: make(map[string]listing)},
+		drained: make(map[string]bool), listings: listings{byNode: make(map[string]listing)},
 	}
 }
 
@@ -64,6 +67,17 @@ func (t *Transit) Restarted(node string, abrupt bool) {
 
 // Stopped records that another node has shut down or stopped answering.
 func (t *Transit) Stopped(node string, abrupt bool) { t.record(disconnect{node, "stopped", abrupt}) }
+
+// Drained records whether a node of another release is drained. Release 0.5.0 reports its moves only for a few seconds,
+// so each new connection during the drain counts as one of its clients.
+func (t *Transit) Drained(node string, on bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if on == t.drained[node] {
+		return
+	}
+	t.drained[node], t.disconnects[disconnect{node, askedToMove, true}] = on, time.Now()
+}
 
 // DataRestored records that this node serves again after a loss of data. It has refused its clients until now, so each
 // connection counts as a new one.
@@ -127,7 +141,7 @@ func (t *Transit) Status(of Audience, keys ...naming.ServiceKey) Status {
 			s.Reconnecting = append(s.Reconnecting, r)
 		}
 	}
-	report(Reconnecting{Node: self, Event: "asked clients to move", Brief: true}, t.node.Moved().Add(reconnectTime))
+	report(Reconnecting{Node: self, Event: askedToMove, Brief: true}, t.node.Moved().Add(reconnectTime))
 	report(Reconnecting{Node: self, Event: "closed connections", Brief: true}, t.node.Reconnected())
 	report(Reconnecting{Node: self, Event: "been paused", Brief: true, Abrupt: true}, t.node.Resumed().Add(reconnectTime))
 
@@ -137,6 +151,11 @@ func (t *Transit) Status(of Audience, keys ...naming.ServiceKey) Status {
 	maps.DeleteFunc(t.disconnects, func(_ disconnect, at time.Time) bool { return expired(at.Add(returnTime)) })
 	for d, at := range t.disconnects {
 		report(Reconnecting{Node: d.node, Event: d.event, Abrupt: d.abrupt}, at.Add(returnTime))
+	}
+	for node, on := range t.drained {
+		if on {
+			report(Reconnecting{Node: node, Event: askedToMove, Abrupt: true}, time.Now().Add(-time.Second))
+		}
 	}
 	return s
 }
