@@ -21,6 +21,7 @@
 //
 // After an outage, the Python SDK often replaces its first connection. So its connections are spaced, it learns of
 // changed configurations a little later, and its instances get the long grace period (outage.go).
+// So do the instances of a Java client that closes its connection just after it has reconnected (returned.go).
 //
 // If there are too many connections, the server closes the transport of a new one, and the
 // client tries the next server.
