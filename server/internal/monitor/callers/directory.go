@@ -2,6 +2,7 @@ package callers
 
 import (
 	"context"
+	"fmt"
 	"iter"
 	"slices"
 	"strings"
@@ -140,9 +141,12 @@ func (d *Directory) Clients(ctx context.Context, q api.ClientsQuery, after strin
 	return list, more
 }
 
-// OfNode returns the clients of one node, or the first maxOfNode. The error is for users, and names the node.
+// OfNode returns the clients of one node, and fails if it has more than maxOfNode. The error is for users, and names the node.
 func (d *Directory) OfNode(ctx context.Context, node string) ([]api.Client, error) {
 	all, err := d.askClients.Ask(ctx, 2*fanout.Timeout, node, clientsQuestion{Size: maxOfNode})
+	if err == nil && all.Total > maxOfNode {
+		err = fmt.Errorf("node %s has %d clients, and lists only %d: upgrade it", node, all.Total, maxOfNode)
+	}
 	return all.Items, err
 }
 

@@ -52,3 +52,16 @@ func TestClients_ByIP_IncludesThoseOfAnOlderNode(t *testing.T) {
 		require.Equal(t, want, got)
 	}
 }
+
+// crowdedPeer has more clients than it lists.
+type crowdedPeer struct{ olderPeer }
+
+func (crowdedPeer) Ask(context.Context, string, string, []byte) ([]byte, error) {
+	return json.Marshal(api.List[api.Client]{Total: maxOfNode + 1})
+}
+
+func TestOfNode_IncompleteList_IsAnError(t *testing.T) {
+	d := NewDirectory(fanout.New("new", crowdedPeer{}), &Callers{node: "new"}, nil, nil)
+	_, err := d.OfNode(t.Context(), "old")
+	require.ErrorContains(t, err, "node old has 100001 clients")
+}
