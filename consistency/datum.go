@@ -40,7 +40,8 @@ type Publication struct {
 	Actor     string             // of the removal; empty: the publisher
 	// Gone, in the ephemeral store, makes the publication remove only the instances with these keys
 	// and keep the others. This node need not know them: the registration of an HTTP client may be on
-	// its way from another node.
+	// its way from another node. With CauseRegisteredElsewhere, it instead removes the instances of all
+	// lost connections at those keys that have a copy from another registry.
 	Gone []*naming.Instance
 	// Heartbeats is set for an HTTP client. It sends heartbeats, to any node, and its
 	// publisher is its ip:port. Other publishers are connections to one node.

@@ -172,7 +172,7 @@ func (m *move) measure(t *testing.T, name string, at *moveSide, step func()) {
 			return nil
 		})
 	}
-	pause(t, 12*time.Second) // longer than the grace periods, which could hide a missing instance
+	pause(t, 12*time.Second) // longer than the grace period of a link, which could hide a missing instance
 	m.fleet.awaitCallers(t, m.fleet.members...)
 	answered, failures := m.fleet.takeCounts()
 	t.Logf("%s: %d of %d calls failed in %v", name, len(failures), answered+len(failures), time.Since(began).Round(time.Second))

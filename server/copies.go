@@ -1,9 +1,12 @@
 package server
 
 import (
+	"context"
 	"slices"
 
+	"rollcall/consistency"
 	"rollcall/distro"
+	"rollcall/naming"
 	"rollcall/raftstore"
 )
 
@@ -11,6 +14,12 @@ import (
 type copySupport struct {
 	members    *distro.Members // nil on a standalone node
 	persistent *raftstore.Store
+	ephemeral  consistency.Store
+}
+
+// Supersede ends the registrations of lost connections whose clients have registered in another registry.
+func (s copySupport) Supersede(ctx context.Context, svc naming.ServiceKey, moved []*naming.Instance) error {
+	return s.ephemeral.Publish(ctx, consistency.Publication{Service: svc, Gone: moved, Cause: consistency.CauseRegisteredElsewhere})
 }
 
 // Supported is false if a node runs an older release, or ran one when it was last seen. A member that has been down

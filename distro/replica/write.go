@@ -22,6 +22,12 @@ func (c *Core) Publish(now time.Time, p consistency.Publication) {
 	}
 	s := c.service(p.Service)
 	said := c.clock.next(now)
+	if p.Cause == consistency.CauseRegisteredElsewhere {
+		for _, i := range p.Gone {
+			c.supersede(s.at(i.Key()), said)
+		}
+		return
+	}
 	last := make(map[naming.InstanceKey]int, len(p.Instances)) // of two with one key the later counts
 	for n, i := range p.Instances {
 		last[i.Key()] = n

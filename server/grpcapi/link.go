@@ -93,6 +93,35 @@ func (s *Server) linkCoverage(ctx context.Context, c *call, body []byte) *wire.P
 	return &wire.Payload{Type: c.answer, Body: [][]byte{encoded}}
 }
 
+// superseder is an optional method of [Copies].
+type superseder interface {
+	Supersede(ctx context.Context, svc naming.ServiceKey, moved []*naming.Instance) error
+}
+
+// linkArrivals ends the grace period of clients that have moved to the other registry of a link. The request is a
+// [copies.Arrivals], which has the fields of a batch.
+func (s *Server) linkArrivals(ctx context.Context, c *call, body []byte) *wire.Payload {
+	var q wire.BatchInstanceRequest
+	if answer := s.decode(c, body, &q); answer != nil {
+		return answer
+	}
+	if q.Instances == nil || slices.Contains(*q.Instances, nil) {
+		return wire.ErrorAnswer(400, 400, "Param 'instances' is required: a list of addresses, without null.")
+	}
+	moved := make([]*naming.Instance, len(*q.Instances))
+	for n, i := range *q.Instances {
+		moved[n] = i.Naming(true)
+	}
+	c.outcome = nil
+	if store, ok := s.cfg.Copies.(superseder); ok {
+		c.outcome = store.Supersede(ctx, q.Key(), moved)
+	}
+	if c.outcome != nil {
+		return s.refuseOwn(c, c.answer, c.outcome)
+	}
+	return wire.ConfigDone(c.answer)
+}
+
 // withdrawReplaced withdraws the copies that a link has left in a service on its earlier connections. They would
 // otherwise stay listed for the grace period, even those whose instances have stopped since.
 func (s *Server) withdrawReplaced(ctx context.Context, c *call, svc naming.ServiceKey) error {

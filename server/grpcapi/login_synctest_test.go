@@ -59,7 +59,7 @@ func TestCalls_NeedPermission(t *testing.T) {
 			wire.TypeServiceQuery: "}", wire.TypeSubscribeService: `,"subscribe":true}`, wire.TypeServiceList: `,"pageNo":1,"pageSize":10}`,
 			wire.TypeConfigQuery: config, wire.TypeConfigPublish: config, wire.TypeConfigRemove: config, wire.TypeConfigListen: config,
 			wire.TypeFuzzyWatch: `,"groupKeyPattern":"public>>g>>*","watchType":"WATCH"}`, copies.ReportRequest: "}",
-			copies.CoverageRequest: "}",
+			copies.CoverageRequest: "}", copies.ArrivalsRequest: `,"instances":[]}`,
 		}
 		for typ, request := range n.requests {
 			if request.permission == access.Open {

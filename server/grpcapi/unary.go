@@ -89,6 +89,7 @@ func (s *Server) requestTypes() map[string]requestType {
 		wire.TypeConfigListen:       {permission: access.ReadConfig, serve: s.configListen, answer: wire.TypeConfigListenAnswer},
 		copies.ReportRequest:        {permission: access.Publish, serve: s.linkReport, answer: copies.ReportAnswer},
 		copies.CoverageRequest:      {permission: access.Publish, serve: s.linkCoverage, answer: copies.CoverageAnswer},
+		copies.ArrivalsRequest:      {permission: access.Publish, serve: s.linkArrivals, answer: copies.ArrivalsAnswer},
 	}
 }
 

@@ -11,6 +11,8 @@
 //   - The copies of a service are a function of its two newest lists (rules.plan). Nothing is written before both
 //     are known. Lists are what consumers see, so the overrides of the side where an instance is registered apply at both.
 //   - The copies of a service are one batch. An instance that a side refuses is left out of it.
+//   - After a batch, a Rollcall side is told which of its copies are those of new registrations (arrivals.go). This ends
+//     the grace period of a client that has moved away from it. Nacos has no grace period.
 //   - While a side does not answer, its last lists are valid for [Config.Keep]. Then they count as empty.
 //     The same applies to a list whose pushes a node withholds. The states are in state.go.
 //   - After a reconnect, a grace period keeps the instances that the side has not listed again. Unlike an application,

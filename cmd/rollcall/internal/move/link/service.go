@@ -63,6 +63,9 @@ func (s *service) received(side Side, list instances) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	d := &s.sides[side]
+	if to := side.Other(); d.listing != listAwaited && !s.link.cfg.Sides[to].Nacos {
+		s.sides[to].noteArrivals(d.list, list)
+	}
 	d.list, d.registered = list, len(list.where(copied))
 	if d.listing == listAwaited {
 		d.listing = listCurrent
@@ -90,15 +93,17 @@ func (s *service) planLocked() {
 		})
 		wanted := planned.where(func(i *naming.Instance) bool { return d.refused[i.Key()].instance == nil })
 		s.exposeLocked(side, d.calls.underWay())
-		if wanted.equal(d.wanted) {
-			continue
+		changed := !wanted.equal(d.wanted)
+		if changed {
+			d.wanted = wanted
+			d.trackWithdrawal()
+			if d.interrupt != nil {
+				d.interrupt()
+			}
 		}
-		d.wanted = wanted
-		d.trackWithdrawal()
-		if d.interrupt != nil {
-			d.interrupt()
+		if changed || len(d.arrived) > 0 && d.calls == callsIdle { // with a hold, an arrival need not change a copy
+			s.startLocked(side)
 		}
-		s.startLocked(side)
 	}
 	if s.holdTimer != nil {
 		s.holdTimer.Stop()
@@ -252,6 +257,9 @@ func (s *service) publish(side Side) error {
 		defer s.link.starting[side].Release(1)
 	}
 	err := s.send(ctx, side, batch)
+	if err == nil {
+		return s.reportArrivals(side)
+	}
 	if refusesContent(err) && len(suspects) > 0 {
 		_, err = s.isolate(side, accepted, suspects, err)
 		s.mu.Lock()

@@ -59,6 +59,7 @@ type serviceSide struct {
 	sent       instances // the batch that the side accepted last
 	unanswered instances // the copies of later batches that it may have accepted too
 	exposed    instances // the copies that consumers at the side may get, now or by a call under way
+	arrived    instances // new registrations at the other side that this one has not been told of
 	refused    map[naming.InstanceKey]refusal
 
 	withdrawingSince time.Time // see trackWithdrawal; zero: no copy must go
@@ -78,5 +79,6 @@ type refusal struct {
 }
 
 func (d *serviceSide) due() bool {
-	return d.subscription == nil || d.batch == batchInDoubt || !d.wanted.equal(d.sent)
+	batchDue := d.batch == batchInDoubt || !d.wanted.equal(d.sent)
+	return d.subscription == nil || batchDue || len(d.arrived.within(d.sent)) > 0
 }
