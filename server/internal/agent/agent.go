@@ -140,3 +140,11 @@ func SwitchesTwice(library string) bool { return strings.Contains(library, "grpc
 // during a health check. The Java SDK then abandons its next connection with what it has registered there. library is
 // as for [SwitchesTwice].
 func QueuesSwitches(library string) bool { return strings.Contains(library, "grpc-java") }
+
+// AppName returns the name that a client has reported for its application, or "" if that is the default of an SDK.
+func AppName(reported string) string {
+	if reported == "-" || strings.EqualFold(reported, "unknown") {
+		return ""
+	}
+	return reported
+}

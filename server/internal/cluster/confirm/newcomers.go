@@ -69,7 +69,7 @@ func newcomers(connections iter.Seq[Connection], of Audience, keys ...naming.Ser
 		n.Left, n.LeftAbrupt = usual-n.Age, abrupt-n.Age
 		key := [3]time.Duration{n.Age.Truncate(time.Second), usual, abrupt}
 		if n.LeftAbrupt > distinct[key].LeftAbrupt {
-			name := strings.TrimSpace(fmt.Sprintf("%s at %s (%s)", c.App, c.IP, c.Agent))
+			name := strings.TrimSpace(fmt.Sprintf("%s at %s (%s)", agent.AppName(c.App), c.IP, c.Agent))
 			n.Client = printable.Clip(printable.Text(name), maxClientName)
 			distinct[key] = n
 		}

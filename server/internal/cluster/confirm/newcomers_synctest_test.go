@@ -76,3 +76,8 @@ func TestNewcomers_AreFewForALargeFleet(t *testing.T) {
 		require.Empty(t, newcomers(slices.Values(conns), Listeners))
 	})
 }
+
+func TestNewcomers_DefaultNameOfAnSDK_IsLeftOut(t *testing.T) {
+	c := Connection{App: "unknown", IP: "127.0.0.9", Agent: "Nacos-Rust-Client:0.8.3", Since: time.Now()}
+	require.Equal(t, "at 127.0.0.9 (Nacos-Rust-Client:0.8.3)", newcomers(slices.Values([]Connection{c}), c.Audience)[0].Client)
+}

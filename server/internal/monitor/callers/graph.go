@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 
 	"rollcall/api"
 	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 	"rollcall/push"
+	"rollcall/server/internal/agent"
 	"rollcall/server/internal/cluster/fanout"
 )
 
@@ -124,7 +124,7 @@ func (c calls) names() (out []api.Neighbor) {
 	switch {
 	case out != nil:
 		return out
-	case c.App != "" && c.App != "-" && !strings.EqualFold(c.App, "unknown"): // the defaults of SDKs
+	case agent.AppName(c.App) != "":
 		return []api.Neighbor{{Kind: api.NeighborApplication, Name: c.App}}
 	}
 	return []api.Neighbor{{Kind: api.NeighborAddress, Name: c.IP}}
