@@ -26,3 +26,16 @@ func (c *Core) supersede(a address, said uint64) {
 		}
 	}
 }
+
+// reinstate undoes supersede for the registrations that are still attached when a link withdraws its copy. Their node
+// has not answered, and their own copies may be all that hides the client in the other registry.
+func (c *Core) reinstate(a address) {
+	for _, e := range slices.Clone(c.at(a)) {
+		if !e.attached() || e.http || e.instance.IsCopy() {
+			continue
+		}
+		if tombstone := c.find(c.own, a, e.publisher); tombstone != nil && tombstone.deregisters(e) {
+			c.retract(tombstone, a)
+		}
+	}
+}

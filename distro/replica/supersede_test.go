@@ -82,3 +82,19 @@ func TestSupersede_WithoutACopy_HasNoEffect(t *testing.T) {
 	}
 	g.always(grace-time.Second, 1, g.names...)
 }
+
+// Until its node counts as dead, the earlier registration has a copy at the other side. That copy hides the client's
+// registration there as soon as the client moves on, so the link withdraws its copy here although the client lives.
+func TestSupersede_CopyEndsBeforeTheNodeCountsAsDead_KeepsTheGracePeriod(t *testing.T) {
+	g := groupOf(t, asIs, "n1", "n2", "n3")
+	g.publish("n3", "own", host(1))
+	g.pass(time.Second)
+	g.stop("n3")
+	g.publish("n1", "link", copyOf(host(1)))
+	g.supersede("n1", host(1))
+	g.pass(time.Second)
+	g.publish("n1", "link")
+	g.pass(time.Second)
+	g.die("n3", Left)
+	g.always(grace-time.Second, 1, g.names...)
+}

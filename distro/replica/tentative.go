@@ -21,8 +21,13 @@ func (c *Core) resolveTentative(l *log, m *Message) {
 		}
 		a := t.e.address()
 		if e := c.find(l, a, t.e.publisher); e != nil && e.state == live {
-			t.e.claims = nil
-			c.appendEntry(t.e, a, t.e.instance, t.e.time, removed, t.e.cause)
+			c.retract(t.e, a)
 		}
 	}
+}
+
+// retract takes back a deregistration that this node has written in the name of another node's connection.
+func (c *Core) retract(tombstone *entry, a address) {
+	tombstone.claims = nil
+	c.appendEntry(tombstone, a, tombstone.instance, tombstone.time, removed, tombstone.cause)
 }

@@ -43,6 +43,9 @@ func (c *Core) Publish(now time.Time, p consistency.Publication) {
 			tombstone := keyOnly(i)
 			tombstone.ID = p.Actor // see entry.instance
 			write(tombstone, removed)
+			if i.IsCopy() {
+				c.reinstate(s.at(i.Key()))
+			}
 		}
 	}
 	for n, i := range p.Instances {
