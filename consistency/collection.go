@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"slices"
 	"strings"
+
+	"rollcall/internal/system/compactmap"
 )
 
 // collection has records by name. The lock of the table guards it. A stored value is never
@@ -26,7 +28,7 @@ func (c collection) get(name string) (version uint64, value []byte) {
 // may be parts of a large buffer. The collection may be nil.
 func (c collection) with(name string, version uint64, value []byte) collection {
 	if value == nil {
-		delete(c, name)
+		compactmap.Delete(&c, name)
 		return c
 	}
 	if c == nil {

@@ -1,6 +1,9 @@
 package consistency
 
-import "rollcall/naming"
+import (
+	"rollcall/internal/system/compactmap"
+	"rollcall/naming"
+)
 
 // Usage is what a namespace or a service holds.
 type Usage struct {
@@ -53,7 +56,7 @@ func (d *DataStore) countLocked(s *service, instances, bytes int) {
 	d.instances += instances
 	added := Usage{Instances: instances, Bytes: bytes}
 	if len(s.publishers) == 0 && len(s.records) == 0 {
-		delete(d.services, s.key)
+		compactmap.Delete(&d.services, s.key)
 		d.keysChangedLocked()
 		added.Services = -1
 	}

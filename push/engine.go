@@ -14,6 +14,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"rollcall/internal/problem"
+	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 )
 
@@ -298,7 +299,7 @@ func (e *Engine) remove(x *subscription) {
 	}
 	idle := len(t.subscriptions) == 0
 	if idle {
-		delete(e.topics, t.key)
+		compactmap.Delete(&e.topics, t.key)
 	}
 	e.mu.Unlock()
 	t.signalProgress()

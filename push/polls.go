@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 )
 
@@ -80,7 +81,7 @@ func (s *pollShard) sweepLocked(now time.Time) {
 		maps.DeleteFunc(clients, func(_ Client, p *Poll) bool { return p.expired(now) })
 		s.size += len(clients)
 		if len(clients) == 0 {
-			delete(s.byService, svc)
+			compactmap.Delete(&s.byService, svc)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 )
 
@@ -86,7 +87,7 @@ func (w *Watch) Next() []Change {
 			appeared = append(appeared, Change{svc, true})
 		default:
 			disappeared = append(disappeared, Change{svc, false})
-			delete(w.reported, svc)
+			compactmap.Delete(&w.reported, svc)
 		}
 	}
 	clear(w.changed)

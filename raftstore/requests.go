@@ -3,6 +3,8 @@ package raftstore
 import (
 	"slices"
 	"time"
+
+	"rollcall/internal/system/compactmap"
 )
 
 // All nodes must use the same values, or they get different states from the same log. A
@@ -58,7 +60,7 @@ func (r *requests) expire(nowMs uint64) {
 }
 
 func (r *requests) drop() {
-	delete(r.byID, r.order[r.dropped].id)
+	compactmap.Delete(&r.byID, r.order[r.dropped].id)
 	r.dropped++
 	if r.dropped > 1024 && r.dropped > len(r.order)/2 {
 		r.order = slices.Clone(r.order[r.dropped:])

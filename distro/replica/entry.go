@@ -7,6 +7,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"rollcall/consistency"
+	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 )
 
@@ -184,7 +185,7 @@ func (c *Core) drop(e *entry, a address) {
 	}
 	a.service.entries--
 	if a.service.entries == 0 {
-		delete(c.services, a.service.key)
+		compactmap.Delete(&c.services, a.service.key)
 	}
 }
 

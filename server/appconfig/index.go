@@ -10,6 +10,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/internal/problem"
+	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 )
 
@@ -183,7 +184,7 @@ func (s *Store) noteLocked(name string) {
 func (s *Store) setHeadLocked(k naming.ServiceKey, h *head) {
 	e := cmp.Or(s.entries[k], &entry{key: k})
 	if s.entries[e.key] = e; h == nil {
-		delete(s.entries, k)
+		compactmap.Delete(&s.entries, k)
 	}
 	s.cache.forget(k, e.head)
 	allBefore, liveBefore := e.head.sizes()

@@ -13,6 +13,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/internal/problem"
+	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 	"rollcall/server/internal/probe"
 )
@@ -186,7 +187,7 @@ func (c *Checker) assign(s *naming.Service) {
 		c.leaveLocked(x.target, use{service: service, instance: x.instance})
 	}
 	if c.services[s.Key] = slices.Clone(current); len(current) == 0 { // the copy has no spare capacity
-		delete(c.services, s.Key)
+		compactmap.Delete(&c.services, s.Key)
 	}
 }
 

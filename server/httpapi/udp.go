@@ -13,6 +13,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem"
+	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/access"
@@ -307,7 +308,7 @@ func (u *udp) expired(now time.Time) (out []*udpClient) {
 	defer u.mu.Unlock()
 	for address, c := range u.byAddress {
 		if now.Sub(c.seen) > lease {
-			delete(u.byAddress, address)
+			compactmap.Delete(&u.byAddress, address)
 			delete(u.challenged, c.challenge)
 			out = append(out, c)
 		}

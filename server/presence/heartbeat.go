@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"rollcall/consistency"
+	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 )
 
@@ -74,7 +75,7 @@ func (h *heartbeat) dropLocked() {
 	h.dropped = true
 	s := h.tracker.shard(h.key)
 	s.mu.Lock()
-	delete(s.byKey, h.key)
+	compactmap.Delete(&s.byKey, h.key)
 	s.mu.Unlock()
 	h.tracker.count(h.key.publisher, -1)
 }

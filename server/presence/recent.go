@@ -3,6 +3,7 @@ package presence
 import (
 	"sync"
 
+	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 )
 
@@ -44,14 +45,14 @@ func (r *recentlyLost) remove(k instanceKey, i *naming.Instance) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.byKey[k] == i {
-		delete(r.byKey, k)
+		compactmap.Delete(&r.byKey, k)
 	}
 }
 
 func (r *recentlyLost) forget(k instanceKey) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	delete(r.byKey, k)
+	compactmap.Delete(&r.byKey, k)
 }
 
 // AllRecentlyLost returns the results of [Tracker.RecentlyLost] in the services that fit. fits runs

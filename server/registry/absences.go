@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"rollcall/consistency"
+	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 )
 
@@ -50,7 +51,7 @@ func (all *absences) begin(s subject, nodeLost bool) *absence {
 func (all *absences) end(s subject) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	delete(all.bySubject, s)
+	compactmap.Delete(&all.bySubject, s)
 }
 
 // of returns the absence of a subject; nil if there is none.
@@ -74,6 +75,6 @@ func (a *absence) end() {
 	a.in.mu.Lock()
 	defer a.in.mu.Unlock()
 	if a.in.bySubject[a.subject] == a {
-		delete(a.in.bySubject, a.subject)
+		compactmap.Delete(&a.in.bySubject, a.subject)
 	}
 }

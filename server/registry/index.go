@@ -13,6 +13,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/internal/protocol/traffic"
+	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 )
 
@@ -217,7 +218,7 @@ func (x *index) recountLocked(e entry, former states) {
 	}
 	x.inUse += min(n.tally[stateStored], 1)
 	if e.in.tally[stateListed] == 0 {
-		delete(x.groups, e.in.scope)
+		compactmap.Delete(&x.groups, e.in.scope)
 	}
 	if n.tally[stateListed] == 0 {
 		delete(x.namespaces, n.namespace)

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 )
 
@@ -178,7 +179,7 @@ func (vs *views) drop(k naming.ServiceKey) {
 	if v == nil {
 		return
 	}
-	delete(vs.byKey, k)
+	compactmap.Delete(&vs.byKey, k)
 	v.mu.Lock()
 	v.dropped = true // other goroutines that hold it must not use its time any more
 	last := v.lastMs

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"rollcall/internal/system/compactmap"
 	"rollcall/internal/system/neterr"
 	"rollcall/internal/system/socket"
 	"rollcall/naming"
@@ -166,7 +167,7 @@ func (p *Prober) take(e Endpoint) *connection {
 	defer p.mu.Unlock()
 	c := p.idle[e]
 	if c != nil {
-		delete(p.idle, e)
+		compactmap.Delete(&p.idle, e)
 		c.expiry.Stop()
 	}
 	return c

@@ -26,6 +26,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"rollcall/internal/problem"
+	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 	"rollcall/server/internal/config/gray"
 )
@@ -163,6 +164,6 @@ func (t *Table) enter(k naming.ServiceKey) *entry {
 // leave removes an entry without watches.
 func (t *Table) leave(e *entry) {
 	if len(e.watches) == 0 {
-		delete(t.entries, e.key)
+		compactmap.Delete(&t.entries, e.key)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/btree"
 
+	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 )
 
@@ -60,7 +61,7 @@ func (x *index) update(k naming.ServiceKey) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	listed := x.registry.Populated(k) // with the lock, so that the last caller stores the newest state
-	delete(x.empty, k)
+	compactmap.Delete(&x.empty, k)
 	if !listed {
 		if _, listed = x.registry.Service(k); listed {
 			x.empty[k] = struct{}{}
@@ -75,7 +76,7 @@ func (x *index) update(k naming.ServiceKey) {
 			x.updateSharedLocked(path.text)
 		}
 	case indexed && !listed:
-		delete(x.services, k)
+		compactmap.Delete(&x.services, k)
 		for _, path := range pathsOf(k, x.namespaces) {
 			x.names.Delete(entry{path.text, path.hyphens, new(k)})
 			x.updateSharedLocked(path.text)

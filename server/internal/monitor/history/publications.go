@@ -8,6 +8,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/protocol/quirks"
+	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 )
 
@@ -243,6 +244,6 @@ func (t *Tracker) forgetLocked(v Version) {
 				s.forget(p)
 			}
 		}
-		delete(t.publications, v)
+		compactmap.Delete(&t.publications, v)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/internal/protocol/traffic"
+	"rollcall/internal/system/compactmap"
 	"rollcall/internal/text/printable"
 	"rollcall/naming"
 )
@@ -188,7 +189,7 @@ func (t *Tracker) countLocked(k naming.ServiceKey, s *service) {
 		s.Emptied, t.empty[k] = cmp.Or(s.Emptied, s.written, now), s
 	} else {
 		s.Emptied = time.Time{}
-		delete(t.empty, k)
+		compactmap.Delete(&t.empty, k)
 	}
 }
 

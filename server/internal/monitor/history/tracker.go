@@ -3,13 +3,13 @@ package history
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"rollcall/consistency"
 	"rollcall/internal/problem"
+	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
 )
@@ -195,13 +195,13 @@ func (t *Tracker) expireLocked(now time.Time) {
 	slices.SortFunc(gone, func(a, b naming.ServiceKey) int { return t.all[b].Emptied.Compare(t.all[a].Emptied) })
 	for n, k := range gone {
 		if n >= maxGone || now.Sub(t.all[k].Emptied) > day {
-			delete(t.all, k)
-			delete(t.empty, k)
-			delete(t.departed, k)
+			compactmap.Delete(&t.all, k)
+			compactmap.Delete(&t.empty, k)
+			compactmap.Delete(&t.departed, k)
 		}
 	}
 	t.departures = 0
-	maps.DeleteFunc(t.departed, func(_ naming.ServiceKey, s *service) bool {
+	compactmap.DeleteFunc(&t.departed, func(_ naming.ServiceKey, s *service) bool {
 		s.expireDepartures(now)
 		t.departures += len(s.Departures)
 		return len(s.Departures) == 0

@@ -10,6 +10,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/protocol/copies"
 	"rollcall/internal/protocol/quirks"
+	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 	"rollcall/server/internal/config/gray"
 	"rollcall/server/internal/monitor/callers"
@@ -109,7 +110,7 @@ func (l *Log) expire(now time.Time) {
 	l.removals = slices.DeleteFunc(l.removals, func(r removal) bool { return now.Sub(r.at) > history.Window })
 	l.notes = 0
 	maps.DeleteFunc(l.readers, func(_ string, r *reader) bool {
-		maps.DeleteFunc(r.notes, func(_ history.Version, sent time.Time) bool { return now.Sub(sent) > history.Window })
+		compactmap.DeleteFunc(&r.notes, func(_ history.Version, sent time.Time) bool { return now.Sub(sent) > history.Window })
 		l.notes += len(r.notes)
 		return len(r.notes) == 0
 	})
