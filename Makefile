@@ -26,7 +26,7 @@ BENCHTIME ?= 1s
 BENCH ?= .
 FUZZTIME ?= 1m
 CHAOS ?= 10m
-SOAK ?= 60m
+SOAK ?= 80m
 SEED ?=
 # Arguments of the server that `make run` starts.
 ARGS ?=
@@ -309,9 +309,9 @@ test-chaos: build ## the part of test-long that makes random faults for CHAOS (1
 	  $(GO) test -count=1 -v -timeout 0 -run '^TestChaos$$' .
 
 .PHONY: soak
-soak: build ## three nodes under a steady mix for SOAK (60m); fails on growth, and draws it in bin/soak
+soak: build ## three nodes under a steady mix for SOAK (80m); fails on growth, and draws it in bin/soak
 	rm -rf bin/soak
-	cd integration && ROLLCALL_TEST_SOAK='$(or $(SOAK),60m)' ROLLCALL_TEST_SOAK_DIR=$(CURDIR)/bin/soak ROLLCALL_BINARY=$(CURDIR)/bin/rollcall \
+	cd integration && ROLLCALL_TEST_SOAK='$(or $(SOAK),80m)' ROLLCALL_TEST_SOAK_DIR=$(CURDIR)/bin/soak ROLLCALL_BINARY=$(CURDIR)/bin/rollcall \
 	  $(GO) test -count=1 -v -timeout 0 -run '^TestSoak$$' ./soak
 
 .PHONY: test-clients

@@ -28,7 +28,7 @@ each_check() {
     "$1" "$target" make "$target" GOTESTFLAGS=-v
   done
   "$1" fuzz make fuzz FUZZTIME=30s
-  "$1" soak make soak SOAK=60m
+  "$1" soak make soak SOAK=80m
   for test in Zip Link Move Drift; do
     "$1" "nacos-${test,,}" make test-nacos "ROLLCALL_TEST_NACOS=$nacos" "RUN=Test${test}_RealNacos"
   done

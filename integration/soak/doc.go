@@ -12,11 +12,11 @@
 //
 // Some stores are bounded but would grow for hours at that rate: events, audit, history of configurations,
 // tombstones and the Raft log. Extra rounds of the mix fill them at the start, and the run fails unless they are
-// full at the end of the warm-up.
+// full within ten minutes.
 //
 // # The judgement
 //
-// The warm-up is ten minutes, or a sixth of a shorter run. After it, a series has grown if
+// The warm-up is half an hour. After it, a series has grown if
 //
 //   - its floor in the last third is above its floor in the first third, or
 //   - its floor in the last tenth is above its maximum in the first half,

@@ -9,15 +9,19 @@ import (
 // leastSamples is the number of samples that a period needs to have a floor.
 const leastSamples = 3
 
+// warmUp is the time in which a node's memory settles. The extra rounds at the start also fill its table of recent
+// publications. That empties a quarter of an hour later, and the mix takes as long again to fill it to its usual size.
+const warmUp = 30 * time.Minute
+
 // shortest is the least length of a run. Each third of its judged time must hold a whole cycle of the files of
 // events, about seven minutes. Otherwise the rise within a cycle looks like growth of the data folder.
-const shortest = 30 * time.Minute
+const shortest = warmUp + 25*time.Minute
 
 // period is a time of the run. It includes from, but not to.
 type period struct{ from, to time.Duration }
 
 // judged returns the period after the warm-up of a run.
-func judged(length time.Duration) period { return period{min(10*time.Minute, length/6), length} }
+func judged(length time.Duration) period { return period{warmUp, length} }
 
 // part returns the k-th of n equal parts, from 1.
 func (p period) part(k, n time.Duration) period {

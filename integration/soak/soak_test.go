@@ -16,13 +16,18 @@ import (
 	"rollcall/integration"
 )
 
+const (
+	fillTime        = 10 * time.Minute // within which the bounded stores must be full
+	restartInterval = 5 * time.Minute
+)
+
 func TestSoak(t *testing.T) {
 	setting, dir := os.Getenv("ROLLCALL_TEST_SOAK"), os.Getenv("ROLLCALL_TEST_SOAK_DIR")
 	if setting == "" {
 		t.Skip("SKIP: make soak runs this test")
 	}
 	length, err := time.ParseDuration(setting)
-	require.True(t, err == nil && length >= shortest, "SOAK is %q: it must be a duration of at least %s, such as 60m", setting, shortest)
+	require.True(t, err == nil && length >= shortest, "SOAK is %q: it must be a duration of at least %s, such as 80m", setting, shortest)
 	require.NoError(t, os.MkdirAll(dir, 0o755), "ROLLCALL_TEST_SOAK_DIR")
 	t.Cleanup(integration.RemoveBinary)
 	interrupted, release := signal.NotifyContext(t.Context(), os.Interrupt, syscall.SIGTERM)
@@ -80,9 +85,9 @@ func (r *run) report(err error) {
 	}
 }
 
-// fill fills the bounded stores within the warm-up.
+// fill fills the bounded stores at the start of the warm-up.
 func (r *run) fill(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, r.judged.from)
+	ctx, cancel := context.WithTimeout(ctx, fillTime)
 	defer cancel()
 	for _, group := range r.cluster.stores() {
 		var filling sync.WaitGroup
@@ -96,16 +101,16 @@ func (r *run) fill(ctx context.Context) error {
 		}
 		filling.Wait()
 		if err := errors.Join(errs...); err != nil {
-			return fmt.Errorf("a store is not full after the warm-up, and would look like a leak; run for an hour on an idle machine: %w", err)
+			return fmt.Errorf("a store is not full after %s, and would look like a leak; use an idle machine: %w", fillTime, err)
 		}
 	}
 	return nil
 }
 
-// restart restarts the last node twice in the time of a warm-up.
+// restart restarts the last node until the context ends.
 func (r *run) restart(ctx context.Context) error {
 	n := r.cluster.nodes[2]
-	for kill := false; pause(ctx, r.judged.from/2); kill = !kill {
+	for kill := false; pause(ctx, restartInterval); kill = !kill {
 		if err := n.restart(kill); err != nil {
 			return fmt.Errorf("restart %s: %w", n.name, err)
 		}
