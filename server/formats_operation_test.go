@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -17,11 +18,11 @@ import (
 
 // fixtureOperation is what the fixtures since release 0.5.0 record about approval, mutes and webhooks.
 type fixtureOperation struct {
-	Approver  string                        `json:"approver"`  // a token
-	Proposals map[string]string             `json:"proposals"` // the ID, by kind
-	Approvers map[string]api.Namespace      `json:"approvers"` // only the settings of approval
-	Muted     map[api.ProblemCode]time.Time `json:"muted"`     // the end
-	Webhooks  map[string]api.Webhook        `json:"webhooks"`  // only the last success or the start of the failure
+	Approver  string                   `json:"approver"`  // a token
+	Proposals map[string]string        `json:"proposals"` // the ID, by kind
+	Approvers map[string]api.Namespace `json:"approvers"` // only the settings of approval
+	Muted     map[string]time.Time     `json:"muted"`     // the end, by "CODE" or "CODE SUBJECT"
+	Webhooks  map[string]api.Webhook   `json:"webhooks"`  // only the last success or the start of the failure
 }
 
 // refuseDeliveries points the webhooks of an unpacked fixture at a receiver that fails, so that their recorded times stay.
@@ -49,11 +50,17 @@ func (o fixtureOperation) checkApprovers(t *testing.T, n *Node) {
 	require.Equal(t, o.Approvers, got)
 }
 
-func (o fixtureOperation) checkMutes(t *testing.T, n *Node) {
+func (o fixtureOperation) checkMutes(t *testing.T, n *Node, restored bool) {
 	t.Helper()
-	for code, end := range o.Muted {
+	for key, end := range o.Muted {
+		code, subject, _ := strings.Cut(key, " ")
+		if restored && code == "webhook-failing" { // a backup has no state of deliveries
+			continue
+		}
 		admin := operatorOf(t, n)
-		muted := func(p api.Problem) bool { return p.Code == code && p.MutedUntil.Equal(end) }
+		muted := func(p api.Problem) bool {
+			return string(p.Code) == code && p.MutedUntil.Equal(end) && (subject == "" || subject == p.Service || subject == p.Subject)
+		}
 		wait(t, func() bool {
 			overview, _, err := admin.Overview(t.Context())
 			return err == nil && slices.ContainsFunc(overview.Notices, muted)

@@ -27,6 +27,10 @@ type fixtureAccess struct {
 		Token  string `json:"token"`
 		Status int    `json:"status"` // of reading shop/G1/shop.json
 	} `json:"identities"`
+	Monitor struct {
+		Token    string         `json:"token"`
+		Statuses map[string]int `json:"statuses"` // by path
+	} `json:"monitor"`
 	Production  map[string]bool `json:"production"`  // by namespace
 	CAPublicKey string          `json:"caPublicKey"` // a node signs the certificate again at each start
 }
@@ -71,7 +75,7 @@ func withAbsolutePaths(t *testing.T, dir, name string) string {
 
 func TestFormats_Releases(t *testing.T) {
 	t.Parallel()
-	for version, commit := range map[string]string{"0.3.0": "8d5923b", "0.4.0": "5a62944", "0.5.0": "1b8ec5e"} {
+	for version, commit := range map[string]string{"0.3.0": "8d5923b", "0.4.0": "5a62944", "0.5.0": "1b8ec5e", "0.6.0": "3fa0bae3"} {
 		run := func(name string, check func(*testing.T, *fixture)) {
 			t.Run(version+"/"+name, func(t *testing.T) {
 				simulation.Run(t, func(t *testing.T) { check(t, readRelease(t, commit)) })
@@ -79,7 +83,9 @@ func TestFormats_Releases(t *testing.T) {
 		}
 		run("after SIGTERM", func(t *testing.T, f *fixture) { f.checkStart(t, "standalone-15") })
 		run("after SIGKILL", func(t *testing.T, f *fixture) { f.checkStart(t, "standalone-9") })
-		run("sdk-cache", func(t *testing.T, f *fixture) { f.checkCache(t) })
+		if version != "0.6.0" { // it writes the cache as 0.5.0 does
+			run("sdk-cache", func(t *testing.T, f *fixture) { f.checkCache(t) })
+		}
 		run("backup", func(t *testing.T, f *fixture) {
 			f.check(t, f.restoredNode(t, readAll(t, f.unpack(t, "backup")), f.secretFile(t, "standalone-15/secret")), "backup")
 		})
@@ -187,6 +193,10 @@ func (f *fixture) checkAccess(t *testing.T, n *Node, want fixtureAccess) {
 				"Authorization", "Bearer "+identity.Token)
 			require.Equal(t, identity.Status, got, "%s: %s", name, body)
 		}
+	}
+	for path, status := range want.Monitor.Statuses {
+		got, _, body := auditCall(t, n, "GET "+path, "", "Authorization", "Bearer "+want.Monitor.Token)
+		require.Equal(t, status, got, "%s: %s", path, body)
 	}
 	if want.Production != nil {
 		namespaces, err := operatorOf(t, n).Namespaces(t.Context())

@@ -54,6 +54,7 @@ type fixturePart struct {
 	} `json:"answers"`
 	fixtureAccess
 	fixtureOperation
+	fixtureInstances
 }
 
 func readFixture(t *testing.T, format string) *fixture {
@@ -70,11 +71,7 @@ func (f *fixture) unpack(t *testing.T, name string) string {
 	t.Helper()
 	dir := t.TempDir()
 	// Package archive/tar would fill the holes of each raft.db with 16 MB of zeros.
-	tar := exec.CommandContext(t.Context(), "tar", "-xzmof", f.archive, "-C", dir)
-	if name != "." {
-		tar.Args = slices.Compact(append(tar.Args, "backup", name)) // snapshots may be hard links to the backup
-	}
-	out, err := tar.CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), "tar", "-xzmof", f.archive, "-C", dir).CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	return filepath.Join(dir, name)
 }
@@ -146,7 +143,7 @@ func (f *fixture) check(t *testing.T, n *Node, name string) {
 	}
 	f.checkAccess(t, n, part.fixtureAccess)
 	part.checkApprovers(t, n)
-	part.checkMutes(t, n)
+	part.checkMutes(t, n, name == "backup")
 	if name != "backup" { // a restore does not bring back the state of deliveries
 		part.checkWebhooks(t, n)
 	}
