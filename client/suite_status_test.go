@@ -21,7 +21,7 @@ import (
 
 func TestStatusSuite_Rollcall(t *testing.T) {
 	t.Parallel()
-	statusSuite{address: clienttest.Start(t).Addr(), long: os.Getenv("ROLLCALL_LONG") != ""}.run(t)
+	statusSuite{address: clienttest.Start(t).Addr()}.run(t)
 }
 
 func TestStatusSuite_Nacos(t *testing.T) {
@@ -30,13 +30,12 @@ func TestStatusSuite_Nacos(t *testing.T) {
 	if address == "" {
 		t.Skipf("NOT RUN against Nacos: set %s to the host:port of a Nacos server on this machine", nacosEnv)
 	}
-	statusSuite{address: address, long: true}.run(t)
+	statusSuite{address: address}.run(t)
 }
 
 // statusSuite tests the status page, failover files, quiet lists and the settings of ModeHTTP with any server.
 type statusSuite struct {
 	address string
-	long    bool // run the cases that wait for real timers
 }
 
 func (s statusSuite) run(t *testing.T) {
@@ -56,8 +55,8 @@ func (s statusSuite) run(t *testing.T) {
 		{"heartbeats", client.ModeHTTP, true, s.heartbeats},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if c.long && !s.long {
-				t.Skip("waits for real timers: set ROLLCALL_LONG=1")
+			if c.long && testing.Short() {
+				t.Skip("waits for real timers")
 			}
 			t.Parallel()
 			cfg := configOf(t, s.address)

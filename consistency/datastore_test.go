@@ -201,6 +201,9 @@ func quickConfig(t *testing.T) *quick.Config {
 // After every change, the table agrees with the model, and exactly those listeners with a visible
 // difference were notified.
 func TestDataStore_AgreesWithTheModel(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	require.NoError(t, quick.Check(func(actions []action) bool {
 		d := consistency.NewDataStore()
 		m := &model{rest: make(map[consistency.RecordKey]string)}

@@ -87,8 +87,8 @@ func TestAlerts_HaveRemedyAndTest(t *testing.T) {
 
 func promtool(t *testing.T, args ...string) {
 	t.Helper()
-	if os.Getenv("ROLLCALL_LONG") != "1" {
-		t.Skip("SKIP: make test-deploy runs this test")
+	if _, err := exec.LookPath("promtool"); err != nil {
+		t.Skip("needs promtool, which make test-deploy requires")
 	}
 	out, err := exec.CommandContext(t.Context(), "promtool", args...).CombinedOutput()
 	require.NoError(t, err, "%s", out)

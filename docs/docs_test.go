@@ -34,7 +34,7 @@ func read(t *testing.T, patterns ...string) map[string]string {
 // The architecture page refers to the package comments instead of listing the packages.
 func TestPackages_HaveComments(t *testing.T) {
 	const format = "{{if and .GoFiles (not .Doc)}}{{.ImportPath}}{{end}}"
-	undocumented, err := exec.CommandContext(t.Context(), "go", "list", "-f", format, "rollcall/...").Output()
+	undocumented, err := exec.CommandContext(t.Context(), "go", "list", "-f", format, "../...").Output()
 	require.NoError(t, err)
 	require.Empty(t, strings.Fields(string(undocumented)))
 }

@@ -66,6 +66,9 @@ func (p *program) stop() {
 }
 
 func TestExamples_Run(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	node := clienttest.Start(t)
 	consumer := start(t, "consumer", node.Addr())
 	consumer.says("0 instances: 0 added")

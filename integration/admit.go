@@ -25,11 +25,20 @@ var (
 	admission sync.Mutex // lets only one thread wait for the lock of the queue
 )
 
-// admit waits until the machine has room for the nodes of a test, and keeps that room until the test ends. Each node
+// admit is [reserve] for a test that starts its own nodes. With -short, it skips the test unless they are simulated.
+func admit(tb testing.TB, nodes int) {
+	tb.Helper()
+	if testing.Short() && !simulation.Active() {
+		tb.Skip("starts real processes")
+	}
+	reserve(tb, nodes)
+}
+
+// reserve waits until the machine has room for the nodes of a test, and keeps that room until the test ends. Each node
 // takes the lock of one file, so the limit applies to all test processes together.
 //
 // Only the first call of a test and its subtests waits. Tests that wait while they hold locks could deadlock.
-func admit(tb testing.TB, nodes int) {
+func reserve(tb testing.TB, nodes int) {
 	tb.Helper()
 	if simulation.Active() || isAdmitted(tb.Name()) {
 		return

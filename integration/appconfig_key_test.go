@@ -10,8 +10,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 // dataKeyBytes returns the size of the sealed data key in a backup, which is larger while it has a former key too.
@@ -50,7 +48,7 @@ func TestRotateKey_NodeIsKilledInTheMiddle(t *testing.T) {
 				defer close(doneCh)
 				_, _ = victim.TryRaw(http.MethodPost, "/rollcall/v1/configs/key", "", "")
 			}()
-			require.Eventually(rerun.Allowed(t), func() bool { return auditedKeys(victim) >= round }, secs(60), secs(0.002))
+			require.Eventually(t, func() bool { return auditedKeys(victim) >= round }, secs(60), secs(0.002))
 			victim.Kill(t)
 			<-doneCh
 			if nodes == 1 {
@@ -60,7 +58,7 @@ func TestRotateKey_NodeIsKilledInTheMiddle(t *testing.T) {
 			interrupted = dataKeyBytes(t, survivor) > oneKey
 			require.Equal(t, randomText(configs+7, size), configAt(t, survivor, "c7"))
 			publishSoon(t, survivor, "meanwhile", fmt.Sprint(round))
-			require.Eventually(rerun.Allowed(t), func() bool { return dataKeyBytes(t, survivor) <= oneKey }, secs(120), secs(2), "the previous key is still there")
+			require.Eventually(t, func() bool { return dataKeyBytes(t, survivor) <= oneKey }, secs(120), secs(2), "the previous key is still there")
 			r.StartAll(t)
 		}
 		for k := range configs {

@@ -3,6 +3,7 @@
 package integration
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"path/filepath"
@@ -75,4 +76,21 @@ func TestRuntimes_ApprovalDubbo(t *testing.T) {
 	}
 	r := n.Do(t, http.MethodDelete, "/nacos/v1/cs/configs", Params{"dataId": "app.yaml", "group": configGroup})
 	require.Equal(t, http.StatusBadRequest, r.Status, "approval is on")
+}
+
+// numberedContents returns number and content of all versions of a configuration, the oldest first.
+func numberedContents(t *testing.T, n *Node, id string) (out []string) {
+	t.Helper()
+	var history api.List[api.ConfigState]
+	name := Params{"dataId": id, "group": configGroup}
+	r := n.Do(t, http.MethodGet, "/rollcall/v1/config/history", name)
+	require.Equal(t, http.StatusOK, r.Status, r.Body)
+	require.NoError(t, json.Unmarshal([]byte(r.Body), &history))
+	for _, v := range slices.Backward(history.Items) {
+		var whole api.Config
+		name["number"] = fmt.Sprint(v.Number)
+		require.NoError(t, json.Unmarshal([]byte(n.Do(t, http.MethodGet, "/rollcall/v1/config", name).Body), &whole))
+		out = append(out, fmt.Sprint(v.Number, " ", whole.Content))
+	}
+	return out
 }

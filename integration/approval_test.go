@@ -12,7 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/client"
 	"rollcall/internal/problem/problemtest"
+	"rollcall/naming"
 )
 
 // requireNoFileHas requires that no file below a directory contains a text.
@@ -129,4 +131,19 @@ func TestApproval_NodeIsKilledInTheMiddle(t *testing.T) {
 		require.Equal(t, api.Approval{Proposal: proposed.Proposal, Approver: "ann"}, history[0].Approval, dataID)
 	}
 	problemtest.AwaitEnd(t, survivor.status(t), "proposal-incomplete")
+}
+
+// adminWith returns a client of the node's own API.
+func (n *Node) adminWith(t *testing.T, token string) *client.Admin {
+	t.Helper()
+	admin, err := client.NewAdmin(n.Addr(), token, "test")
+	require.NoError(t, err)
+	return admin
+}
+
+// setApprovers turns approval on in the default namespace, or off with an empty role.
+func (n *Node) setApprovers(t *testing.T, role string) error {
+	t.Helper()
+	_, err := n.adminWith(t, n.OperatorToken()).ChangeNamespace(t.Context(), naming.DefaultNamespace, api.NamespaceChange{Approvers: &role})
+	return err
 }

@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"os"
@@ -14,33 +13,21 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// LastRelease is the commit that upgrade tests start from, and that package gate compares with.
-const LastRelease = "1b8ec5e"
+// LastRelease is the commit of release 0.6.0. Upgrade tests start from it, and its manual must still be valid.
+const LastRelease = "3fa0bae3"
 
-// FourthRelease is 0.4.0. It lacks format 7, the rotation of the CA and the test of Raft ports.
-const FourthRelease = "5a62944"
-
-// ThirdRelease is 0.3.0. Only make test-long builds it.
-const ThirdRelease = "8d5923b"
-
-// SecondRelease is the oldest release whose nodes can be upgraded one by one. It has neither drains nor format 6.
-const SecondRelease = "7ef36c7"
-
-// previousRevision returns [LastRelease], unless ROLLCALL_TEST_PREVIOUS names another revision.
-func previousRevision() string { return cmp.Or(os.Getenv("ROLLCALL_TEST_PREVIOUS"), LastRelease) }
-
-// PreviousBuild builds the server that upgrade tests start from, and returns the path and the revision.
-func PreviousBuild(tb testing.TB) (path, revision string) {
+// PreviousBuild returns the path of the server of [LastRelease].
+func PreviousBuild(tb testing.TB) (path string) {
 	tb.Helper()
-	revision = previousRevision()
-	_, path = BuildRevision(tb, revision)
-	return path, revision
+	_, path = BuildRevision(tb, LastRelease)
+	return path
 }
 
 // BuildRevision returns the source tree of a revision, and the server built from it. The server is built once, and
 // kept in bin/releases. It skips the test in a copy of the source without the history.
 func BuildRevision(tb testing.TB, revision string) (source, path string) {
 	tb.Helper()
+	skipBuildIfShort(tb)
 	module, err := moduleDir()
 	require.NoError(tb, err)
 	git := func(args ...string) (string, error) {
@@ -151,6 +138,7 @@ func NextBuild(tb testing.TB) (path string) {
 // overlaid builds the server with other content of some source files.
 func overlaid(tb testing.TB, files map[string]string) (path string) {
 	tb.Helper()
+	skipBuildIfShort(tb)
 	dir := tb.TempDir()
 	replace := make(map[string]string)
 	for name, content := range files {
@@ -176,4 +164,11 @@ func compile(tb testing.TB, source, path string, flags ...string) {
 	cmd.Env = append(cleanEnv(), "CGO_ENABLED=0")
 	out, err := cmd.CombinedOutput()
 	require.NoError(tb, err, "%s", out)
+}
+
+func skipBuildIfShort(tb testing.TB) {
+	tb.Helper()
+	if testing.Short() {
+		tb.Skip("builds another server")
+	}
 }

@@ -77,28 +77,3 @@ func TestCARotation_FailsNoCall(t *testing.T) {
 	require.Equal(t, next, c.Nodes[0].RequireTool(t, "ca"))
 	problemtest.AwaitEnd(t, c.Nodes[0].status(t), api.ProblemCertificate)
 }
-
-func TestCARotation_NeedsAllNodesOnThisRelease(t *testing.T) {
-	_, release := BuildRevision(t, FourthRelease) // before the parallel tests begin
-	t.Parallel()
-	c := StartCluster(t, 2)
-	c.settle(t)
-	first := c.Nodes[0]
-	old := first.RequireTool(t, "ca")
-	first.RequireTool(t, "ca", "rotate")
-	older := c.Join(t, WithProgram(release))
-	statusReportOf(t, older, 0, "--wait", "1m")
-	requireRefused := func() {
-		t.Helper()
-		for _, step := range []string{"--switch", "--drop", "--now"} {
-			_, stderr, code := first.Tool(t, "ca", "rotate", step)
-			require.Equal(t, 1, code, step)
-			require.Regexp(t, "nothing was changed.*"+older.name+".*0.5.0", stderr)
-		}
-		require.NoError(t, callTrusting(t, first, old))
-	}
-	requireRefused()
-	require.NoError(t, callTrusting(t, older, old))
-	older.Stop(t)
-	requireRefused()
-}

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 // Subscriptions and pushes.
@@ -54,7 +52,7 @@ func TestC113_FirstAnswerIsNotDelayed(t *testing.T) {
 			require.Equal(t, []string{"10.0.0.1:8080"}, c.Subscribe(t, s, "").Addrs())
 			best = min(best, time.Since(began))
 		}
-		require.Less(rerun.Allowed(t), best, 50*time.Millisecond)
+		require.Less(t, best, 50*time.Millisecond)
 	})
 }
 

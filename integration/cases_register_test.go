@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 // Register, deregister and update. Cases with several nodes are in cases_persistent_test.go.
@@ -358,12 +356,12 @@ func TestKind_WrongProviderAfterACrash(t *testing.T) {
 		require.Equal(t, http.StatusOK, wrong(kept))
 		killWithoutJournal(t, n)
 		require.NoError(t, n.Launch())
-		require.Eventually(rerun.Allowed(t), n.Ready, soon, 5*time.Millisecond)
+		require.Eventually(t, n.Ready, soon, 5*time.Millisecond)
 		require.Equal(t, http.StatusServiceUnavailable, wrong(quiet), "it has not been refused before")
 		require.Equal(t, http.StatusOK, wrong(kept), "an old persistent service")
 		right(quiet)
 		require.Equal(t, http.StatusBadRequest, wrong(quiet))
-		require.Eventually(rerun.Allowed(t), func() bool { return n.Do(t, http.MethodGet, v1List, quiet.Params()).Status == http.StatusOK }, secs(20), 50*time.Millisecond)
+		require.Eventually(t, func() bool { return n.Do(t, http.MethodGet, v1List, quiet.Params()).Status == http.StatusOK }, secs(20), 50*time.Millisecond)
 		requireHosts(t, n, quiet, "127.0.0.1:1")
 		require.Equal(t, http.StatusBadRequest, wrong(disputed), "its client needs longer")
 		right(disputed)

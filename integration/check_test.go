@@ -13,14 +13,22 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// fullSize reports whether tests run at the size that is promised, as make test-long does.
+// fullSize reports whether tests run at the size that the manual promises, as they do in make test-full-size.
 func fullSize() bool { return os.Getenv("ROLLCALL_LONG") != "" }
 
-// long skips a test that only make test-long runs.
+// long skips a test with -short.
 func long(t *testing.T) {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("takes long")
+	}
+}
+
+// onlyAtFullSize skips a test that needs the whole machine for minutes.
+func onlyAtFullSize(t *testing.T) {
+	t.Helper()
 	if !fullSize() {
-		t.Skip("SKIP: make test-long runs this test (ROLLCALL_LONG=1)")
+		t.Skip("make test-full-size runs this test")
 	}
 }
 

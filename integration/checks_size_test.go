@@ -253,7 +253,7 @@ func TestChecks_RepeatedRegistration(t *testing.T) {
 
 // A verdict does not overwrite a registration that is made at the same time.
 func TestChecks_FlappingKeepsRegistrations(t *testing.T) {
-	long(t)
+	onlyAtFullSize(t)
 	t.Parallel()
 	c, s, h := StartCluster(t, 3), newService(t), &host{ip: "127.0.4.1"}
 	h.listen(t)
@@ -342,7 +342,7 @@ func TestChecks_Connections(t *testing.T) {
 
 // A node with few file descriptors and a busy machine takes no instance out.
 func TestChecks_BusyMachine(t *testing.T) {
-	long(t)
+	onlyAtFullSize(t)
 	program, err := filepath.Abs(os.Getenv("ROLLCALL_BINARY"))
 	require.NoError(t, err)
 	script := filepath.Join(t.TempDir(), "rollcall")
@@ -405,7 +405,7 @@ func (h *host) close() {
 // A whole zone fails and returns, twice or as often as ROLLCALL_TEST_OUTAGES says. The cluster keeps its
 // leader, accepts registrations, and takes no other instance out. The log shows how long each step took.
 func TestChecks_MassOutage(t *testing.T) {
-	long(t)
+	onlyAtFullSize(t)
 	if testedInOwnNetwork(t) {
 		return
 	}

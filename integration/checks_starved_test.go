@@ -44,7 +44,7 @@ func (n *Node) lowerPriority(t *testing.T) {
 // The leader dies while the nodes get too little CPU time, so the others take over its targets. The targets, which this
 // process serves, have a higher priority than the busy processes and answer in time. Subscribers see no change.
 func TestChecks_StarvedNodes(t *testing.T) {
-	long(t)
+	onlyAtFullSize(t)
 	if testedInOwnNetwork(t) {
 		return
 	}

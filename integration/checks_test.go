@@ -410,8 +410,7 @@ func TestChecks_DeregistrationEndsTheVerdict(t *testing.T) {
 func TestChecks_Upgrade(t *testing.T) {
 	long(t)
 	const count = 30
-	previous, revision := PreviousBuild(t)
-	t.Logf("the previous build is %s", revision)
+	previous := PreviousBuild(t)
 	c, working, dead := StartCluster(t, 3, WithProgram(previous)), newService(t), newService(t)
 	c.await(t)
 	port := portOf(acceptAt(t, "0.0.0.0", 0))

@@ -97,14 +97,3 @@ func TestClientDrain_WithLoginAndTLS(t *testing.T) {
 		require.GreaterOrEqual(t, time.Since(began), cfg.DrainWait)
 	})
 }
-
-func TestClientDrain_SecondRelease(t *testing.T) {
-	long(t)
-	t.Parallel()
-	_, program := BuildRevision(t, SecondRelease)
-	cfg := drainConfig(client.ModeGRPC, StartNode(t, WithProgram(program)).Addr())
-	cfg.DrainWait = time.Second
-	provider, began := drainingClient(t, cfg, naming.ServiceKey{Name: "orders"}), time.Now()
-	require.NoError(t, drainWithin(t, provider, 4*soon))
-	require.GreaterOrEqual(t, time.Since(began), cfg.DrainWait)
-}

@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// clockAhead returns an option for a node whose clock is ahead. Only make test-long builds a
+// clockAhead returns an option for a node whose clock is ahead. Only make test-full-size builds a
 // server for it; otherwise the node finds in its folder that its clock was ahead in its last
 // run.
 func clockAhead(t *testing.T, by time.Duration) Option {

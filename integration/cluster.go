@@ -16,8 +16,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 // Cluster is several nodes that know each other.
@@ -41,8 +39,7 @@ func StartCluster(tb testing.TB, n int, options ...Option) *Cluster {
 		defer c.requireNoneLeft(tb)
 		for k, node := range c.Nodes {
 			node.Close()
-			logCost(tb, time.Duration(node.cpu.Load()))
-			if tb.Failed() || tb.Skipped() {
+			if tb.Failed() {
 				tb.Logf("output of node n%d:\n%s", k+1, node.log.tail())
 			}
 			if report := node.Trouble(); report != "" {
@@ -50,7 +47,7 @@ func StartCluster(tb testing.TB, n int, options ...Option) *Cluster {
 			}
 		}
 	})
-	c.StartAll(rerun.Allowed(tb))
+	c.StartAll(tb)
 	return c
 }
 
@@ -100,7 +97,7 @@ func (c *Cluster) Join(tb testing.TB, options ...Option) *Node {
 	require.NoError(tb, err)
 	c.Nodes = append(c.Nodes, node)
 	c.introduce(0)
-	require.NoError(rerun.Allowed(tb), node.start())
+	require.NoError(tb, node.start())
 	return node
 }
 

@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 // kills is how often the leader is killed: 20 times with ROLLCALL_LONG=1.
@@ -37,7 +35,7 @@ func TestCluster_AcknowledgedWritesSurviveKillsOfTheLeader(t *testing.T) {
 		began := time.Now()
 		leader.Kill(t)
 		other := c.Nodes[(slices.Index(c.Nodes, leader)+1)%len(c.Nodes)]
-		require.Eventually(rerun.Allowed(t), func() bool {
+		require.Eventually(t, func() bool {
 			r, err := other.TryRaw(http.MethodPost, "/nacos/v1/ns/instance", "serviceName=probe&ip=10.9.9.9&port="+strconv.Itoa(len(pauses)+1)+"&ephemeral=false", "")
 			return err == nil && r.Status == http.StatusOK
 		}, 30*time.Second, 10*time.Millisecond, "no write is accepted after the leader was killed")
@@ -105,7 +103,7 @@ func TestCluster_AWipedNodeCatchesUp(t *testing.T) {
 	wiped.Stop(t)
 	require.NoError(t, os.RemoveAll(wiped.DataDir()))
 	require.NoError(t, wiped.Start())
-	require.Eventually(rerun.Allowed(t), func() bool { return len(list(t, wiped, Params{"serviceName": "kept"}).Hosts) == 200 }, 30*time.Second, 100*time.Millisecond)
+	require.Eventually(t, func() bool { return len(list(t, wiped, Params{"serviceName": "kept"}).Hosts) == 200 }, 30*time.Second, 100*time.Millisecond)
 }
 
 // followers returns the running nodes that do not lead, in their order; it waits for

@@ -16,8 +16,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 // composeEnv holds the published HTTP ports of the containers n1, n2 and so on, separated
@@ -51,7 +49,7 @@ func output(t *testing.T, command ...string) string {
 	cmd := exec.CommandContext(context.Background(), command[0], command[1:]...)
 	cmd.Dir = ".."
 	out, err := cmd.CombinedOutput()
-	require.NoError(rerun.Allowed(t), err, "%v: %s", command, out)
+	require.NoError(t, err, "%v: %s", command, out)
 	return strings.TrimSpace(string(out))
 }
 
@@ -77,7 +75,7 @@ func (c *containers) address(t *testing.T, name string) string {
 func (c *containers) awaitReady(t *testing.T) {
 	t.Helper()
 	for k, node := range c.nodes {
-		require.Eventually(rerun.Allowed(t), node.Ready, time.Minute, 50*time.Millisecond, "n%d is not ready", k+1)
+		require.Eventually(t, node.Ready, time.Minute, 50*time.Millisecond, "n%d is not ready", k+1)
 	}
 }
 
@@ -89,7 +87,7 @@ func (c *containers) occupy(t *testing.T, addresses ...string) {
 		wanted[address] = true
 	}
 	for n := 0; len(wanted) > 0; n++ {
-		require.Less(rerun.Allowed(t), n, 20, "the engine does not give %v again", addresses)
+		require.Less(t, n, 20, "the engine does not give %v again", addresses)
 		id := output(t, "docker", "run", "-d", "--rm", "--label", "rollcall-test", "--network", os.Getenv("COMPOSE_PROJECT_NAME")+"_default", os.Getenv("ROLLCALL_IMAGE"))
 		t.Cleanup(func() { _ = exec.CommandContext(context.Background(), "docker", "kill", id).Run() })
 		delete(wanted, output(t, "docker", "inspect", "--format", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}", id))

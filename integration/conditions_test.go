@@ -185,7 +185,7 @@ func (s *faultSite) agree(t *testing.T, present []plantedFault) {
 
 // TestConditions plants each fault at least once. ROLLCALL_TEST_SEED repeats the choices.
 func TestConditions(t *testing.T) {
-	long(t)
+	onlyAtFullSize(t)
 	t.Parallel()
 	random := rand.New(rand.NewPCG(testSeed(t), 0))
 	s := startFaultSite(t)

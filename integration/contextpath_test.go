@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
-	"rollcall/integration/internal/rerun"
 	"rollcall/naming"
 )
 
@@ -76,7 +75,7 @@ func TestClient_ContextPath(t *testing.T) {
 func TestServer_WithVariablesOfNacos(t *testing.T) {
 	t.Parallel()
 	n := StartNode(t, WithEnv("NACOS_SERVERS=127.0.0.1:8848 127.0.0.2:8848", "NACOS_AUTH_TOKEN=hunter2"))
-	require.Eventually(rerun.Allowed(t), func() bool { return strings.Contains(n.Logs(), "THIS NODE IS STANDALONE") }, time.Minute, 10*time.Millisecond)
+	require.Eventually(t, func() bool { return strings.Contains(n.Logs(), "THIS NODE IS STANDALONE") }, time.Minute, 10*time.Millisecond)
 	require.Contains(t, n.Logs(), "NACOS_AUTH_TOKEN has no effect")
 	require.NotContains(t, n.Logs(), "hunter2")
 }

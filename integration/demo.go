@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 const demoTimeout = 3 * time.Minute
@@ -73,7 +71,7 @@ func (d *Demo) Await(tb testing.TB, offset int, pattern string) []string {
 		case <-d.exited:
 			require.FailNow(tb, "the demo has exited", "before it printed %s", pattern)
 		case <-deadline:
-			require.FailNow(rerun.Allowed(tb), "timeout", "the demo has not printed %s", pattern)
+			require.FailNow(tb, "timeout", "the demo has not printed %s", pattern)
 		case <-time.After(50 * time.Millisecond):
 		}
 	}

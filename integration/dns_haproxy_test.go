@@ -18,8 +18,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 // startHAProxy runs the configuration of docs/use/dns.md against two nodes, and returns its URL. Retries are
@@ -70,7 +68,7 @@ func TestDNS_HAProxy_FollowsARollingRestart(t *testing.T) {
 		return b
 	}
 	awaitTraffic := func(b *backend) {
-		require.Eventually(rerun.Allowed(t), func() bool { return b.served.Load() > 0 }, dnsWait, 10*time.Millisecond)
+		require.Eventually(t, func() bool { return b.served.Load() > 0 }, dnsWait, 10*time.Millisecond)
 	}
 	backends := []*backend{start(), start(), start()}
 	url := startHAProxy(t, c.Nodes[1], c.Nodes[2])
@@ -138,7 +136,7 @@ func TestDNS_HAProxy_StopsCallingTheLastInstance(t *testing.T) {
 	at := backend.Listener.Addr().(*net.TCPAddr)
 	Connect(t, n.GRPCAddr()).Register(t, Service{Group: "DEFAULT_GROUP", Name: "orders"}, Instance("127.0.0.1", at.Port)).OK(t)
 	url := startHAProxy(t, n, n)
-	require.Eventually(rerun.Allowed(t), func() bool { return n.statusOf(t.Context(), url) == http.StatusOK }, dnsWait, 10*time.Millisecond)
+	require.Eventually(t, func() bool { return n.statusOf(t.Context(), url) == http.StatusOK }, dnsWait, 10*time.Millisecond)
 	n.RequireTool(t, "instance", "drain", "orders", at.String(), "--settle", "3s")
 	require.Equal(t, http.StatusServiceUnavailable, n.statusOf(t.Context(), url))
 }

@@ -9,17 +9,13 @@
 //
 // # What runs where
 //
-// The tests take minutes, so `go test` runs them only when -run
-// names them.
+// With -short, a test that would start its own processes is skipped. That leaves the simulated tests, and those on one
+// shared node. Tests of Helm, of clients in other runtimes and TestChaos have their own targets.
 //
-//	make test          the fast tests of the packages below; this one has none
-//	make test-cluster  all tests but the long ones, at every change (CI)
-//	make test-long     all tests at full size, before a release
-//	make test-deploy   the Helm chart, a part of make test-long (needs helm)
-//	make test-compose  TestCompose, against containers (CI)
-//
-// Two parts of make test-long have targets of their own: make test-chaos makes random
-// faults, and make test-clients runs clients of other languages (folder clients).
+//	make test              package smoke
+//	make test-integration  -short, and two failovers of real processes
+//	make test-cluster      the tests of this package at normal size
+//	make test-full-size    selected tests at the size that the manual promises
 //
 // Names of tests begin with their subject: TestC001 and so on are faults of other
 // registries, TestD1, TestL4 or TestP2 are rules of the naming protocol, the others name a
@@ -31,10 +27,9 @@
 //
 //	ROLLCALL_BINARY         the server to test, instead of building one
 //	ROLLCALL_RACE=1         builds it with the race detector; a data race fails the test
-//	ROLLCALL_LONG=1         runs long tests, and others at full size
+//	ROLLCALL_LONG=1         runs tests at full size
 //	ROLLCALL_TEST_PROCESSES 1 runs simulated tests with real processes
 //	ROLLCALL_TEST_FLEET     number of clients of each kind in large tests (90; at full size 300)
-//	ROLLCALL_TEST_PREVIOUS  revision to upgrade from (LastRelease)
 //	ROLLCALL_TEST_CHAOS     duration of TestChaos (10m)
 //	ROLLCALL_TEST_OUTAGES   number of outages in TestChecks_MassOutage (2)
 //	ROLLCALL_TEST_ETCD      client addresses of three etcd members for BenchmarkPersistent_BesideEtcd

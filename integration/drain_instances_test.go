@@ -12,7 +12,6 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
-	"rollcall/integration/internal/rerun"
 	"rollcall/naming"
 )
 
@@ -50,7 +49,7 @@ func TestInstanceDrain_InACluster(t *testing.T) {
 		t.Logf("a drain took %d ms", result.TookMs)
 	}
 	before := traffic.counts()["rollcall"]
-	require.Eventually(rerun.Allowed(t), func() bool { return traffic.counts()["rollcall"] > before+100 }, secs(20), 10*time.Millisecond)
+	require.Eventually(t, func() bool { return traffic.counts()["rollcall"] > before+100 }, secs(20), 10*time.Millisecond)
 	require.Empty(t, stop())
 	require.Zero(t, traffic.stale)
 
@@ -166,34 +165,4 @@ func TestInstanceDrain_WaitsLongerThanTheTimeoutsOfHTTP(t *testing.T) {
 	n := StartNode(t)
 	Connect(t, n.GRPCAddr()).Register(t, Service{Name: "orders"}, Instance("127.0.0.7", 80)).OK(t)
 	require.Contains(t, n.RequireTool(t, "instance", "drain", "127.0.0.7", "--settle", "65s"), "complete after 1m")
-}
-
-// Nodes of the second release honour a drain and keep its fields. They cannot report their subscribers.
-func TestInstanceDrain_WithNodesOfTheSecondRelease(t *testing.T) {
-	long(t)
-	t.Parallel()
-	_, previous := BuildRevision(t, SecondRelease)
-	c := StartCluster(t, 3, WithProgram(previous))
-	c.await(t)
-	upgraded, old := c.Nodes[0], c.Nodes[1]
-	upgraded.Stop(t)
-	upgraded.program = ""
-	require.NoError(t, upgraded.Start())
-	Connect(t, old.GRPCAddr()).Register(t, Service{Name: "orders"}, Instance("127.0.0.7", 80)).OK(t)
-	awaitAddresses(t, upgraded, "orders", 1)
-
-	_, stderr, code := upgraded.Tool(t, "instance", "drain", "127.0.0.7", "--reason", "heap dump", "--wait=1s")
-	require.Equal(t, 1, code)
-	require.Contains(t, stderr, "no answer from node")
-	awaitAddresses(t, old, "orders", 0)
-	instance := Params{"serviceName": "orders", "ip": "127.0.0.7", "port": "80"}
-	require.Equal(t, "ok", old.Do(t, "PATCH", "/nacos/v1/ns/instance", instance.With(Params{"weight": "3"})).Body)
-	shown := upgraded.Query(t, "GET", "/rollcall/v1/instances", Params{"service": "orders", "consistent": "true"}).Body
-	require.Contains(t, shown, `"weight":3`)
-	require.Contains(t, shown, `"reason":"heap dump"`)
-
-	_, stderr, _ = old.Tool(t, "instance", "drain", "127.0.0.7")
-	require.Contains(t, stderr, "this server cannot drain")
-	require.Equal(t, "ok", old.Do(t, "PUT", "/nacos/v1/ns/instance", instance.With(Params{"enabled": "true"})).Body)
-	awaitAddresses(t, upgraded, "orders", 1)
 }

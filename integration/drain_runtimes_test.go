@@ -15,7 +15,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
-	"rollcall/integration/internal/rerun"
 )
 
 // Twenty instances are replaced one by one under 1,000 calls a second. Each is drained, and closes its
@@ -47,7 +46,7 @@ func TestRuntimes_RollingDeployment(t *testing.T) {
 		processes = append(processes, p.start(t, c, t.TempDir(), "SERVICE="+service))
 	}
 	stopOwn, stopNacos := callWithOwnSDK(t, c.Nodes[0], service, rate), callWithNacosSDK(t, c.Nodes[1], service, rate)
-	require.Eventually(rerun.Allowed(t), func() bool { return len(traffic.counts()) == 4 }, 2*time.Minute, 100*time.Millisecond, "not all callers call")
+	require.Eventually(t, func() bool { return len(traffic.counts()) == 4 }, 2*time.Minute, 100*time.Millisecond, "not all callers call")
 
 	before, began := traffic.counts(), time.Now()
 	var tookMs []int64

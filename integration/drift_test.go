@@ -73,7 +73,7 @@ func startDrift(t *testing.T, there *moveSide, namespace, user, password string)
 		},
 	}
 	here := &moveSide{name: "here"}
-	if os.Getenv("ROLLCALL_LONG") != "" {
+	if fullSize() {
 		here.nodes = StartCluster(t, 3).Nodes
 	} else {
 		here.nodes = []*Node{StartNode(t)}

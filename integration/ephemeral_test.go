@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 // fleetServices publishes services over gRPC and over HTTP, and returns their names.
@@ -243,7 +241,7 @@ func TestEphemeral_CrashOfASingleNodeShortensNoList(t *testing.T) {
 		provide(0, 10)
 		killWithoutJournal(t, n)
 		require.NoError(t, n.Launch())
-		require.Eventually(rerun.Allowed(t), n.Ready, 20*time.Second, 10*time.Millisecond)
+		require.Eventually(t, n.Ready, 20*time.Second, 10*time.Millisecond)
 		provide(0, 5)
 
 		c := Connect(t, n.GRPCAddr())

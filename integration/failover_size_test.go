@@ -86,7 +86,7 @@ func (p *javaProvider) stay(c *lightConn, server int) {
 // A node with 20,000 clients is killed. One client of each service dies with it: their removal shows that
 // the grace period has ended, and that the subscribers would notice others.
 func TestFailover_TwentyThousandConnections(t *testing.T) {
-	long(t)
+	onlyAtFullSize(t)
 	const services, otherFiles, starting = 200, 200, 3000
 	var files syscall.Rlimit
 	require.NoError(t, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files))

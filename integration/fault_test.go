@@ -13,8 +13,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 // watchedFleet returns clients that publish services and subscribe to them through all
@@ -49,7 +47,7 @@ func TestFault_LeaderLost(t *testing.T) {
 	others := c.followers(t)
 	began := time.Now()
 	leader.Kill(t)
-	require.Eventually(rerun.Allowed(t), func() bool { return others[0].keep(1) == nil }, 20*time.Second, 10*time.Millisecond)
+	require.Eventually(t, func() bool { return others[0].keep(1) == nil }, 20*time.Second, 10*time.Millisecond)
 	t.Logf("writes are accepted %v after the leader was killed", time.Since(began))
 	f.Holds(t, 8*time.Second, others...)
 	require.NoError(t, leader.Start())
@@ -75,7 +73,7 @@ func TestFault_MajorityLostAndBack(t *testing.T) {
 		require.ErrorContains(t, survivor.keep(2), "no leader")
 		require.Len(t, list(t, survivor, Params{"serviceName": "probe"}).Hosts, 1)
 		c.StartAll(t)
-		require.Eventually(rerun.Allowed(t), func() bool { return survivor.keep(2) == nil }, 20*time.Second, 10*time.Millisecond)
+		require.Eventually(t, func() bool { return survivor.keep(2) == nil }, 20*time.Second, 10*time.Millisecond)
 		c.Check(t, f)
 		f.Unharmed(t)
 	})
@@ -92,7 +90,7 @@ func TestFault_StartsAlone(t *testing.T) {
 		began := time.Now()
 		require.NoError(t, c.Nodes[0].Launch())
 		var refused Response
-		require.Eventually(rerun.Allowed(t), func() bool {
+		require.Eventually(t, func() bool {
 			var err error
 			refused, err = c.Nodes[0].TryRaw(http.MethodGet, "/nacos/v1/ns/instance/list", "serviceName=probe", "")
 			return err == nil
@@ -102,7 +100,7 @@ func TestFault_StartsAlone(t *testing.T) {
 		r, err := c.Nodes[0].TryRaw(http.MethodGet, "/readyz", "", "")
 		require.NoError(t, err)
 		require.Contains(t, r.Body, "1 of 3 nodes reached")
-		require.Eventually(rerun.Allowed(t), c.Nodes[0].Ready, 30*time.Second, 50*time.Millisecond)
+		require.Eventually(t, c.Nodes[0].Ready, 30*time.Second, 50*time.Millisecond)
 		t.Logf("ready alone after %v", time.Since(began))
 		require.Len(t, list(t, c.Nodes[0], Params{"serviceName": "probe"}).Hosts, 1)
 		c.StartAll(t)
@@ -126,7 +124,7 @@ func TestFault_OneWayPartition(t *testing.T) {
 			require.ErrorContains(t, err, "no leader")
 		}
 		network.Heal(t)
-		require.Eventually(rerun.Allowed(t), func() bool { return other.keep(2) == nil }, 20*time.Second, 10*time.Millisecond)
+		require.Eventually(t, func() bool { return other.keep(2) == nil }, 20*time.Second, 10*time.Millisecond)
 		w.stop()
 		c.Check(t, f, w.all...)
 		f.Unharmed(t)
@@ -172,7 +170,7 @@ func TestFault_APortIsClosed(t *testing.T) {
 			if !c.separated {
 				f.Complete(t, 10*time.Second, all.Nodes...)
 			}
-			require.Eventually(rerun.Allowed(t), func() bool {
+			require.Eventually(t, func() bool {
 				return slices.ContainsFunc(all.Nodes, func(n *Node) bool { return strings.Contains(n.Logs(), c.says) })
 			}, 30*time.Second, 100*time.Millisecond, "no log says so")
 			taken := 0
@@ -238,7 +236,7 @@ func TestFault_UnreachableNodeIsNamed(t *testing.T) {
 				}
 			}
 			for _, other := range others {
-				require.Eventually(rerun.Allowed(t), func() bool {
+				require.Eventually(t, func() bool {
 					r := other.Query(t, http.MethodGet, "/readyz", nil)
 					require.Equal(t, http.StatusOK, r.Status, r.Body)
 					return strings.Contains(r.Body, c.says)
@@ -380,18 +378,18 @@ func TestFault_FullDisk(t *testing.T) {
 	f := watchedFleet(t, c, 60, 30, 15)
 
 	filler := fillAlmost(t, disk)
-	require.Eventually(rerun.Allowed(t), func() bool {
+	require.Eventually(t, func() bool {
 		s := state(t, full, "")
 		return s.ReadOnly != ""
 	}, 60*time.Second, 100*time.Millisecond, "the node does not say that its disk is full")
 	t.Logf("n4 says: %s", state(t, full, "").ReadOnly)
-	require.Eventually(rerun.Allowed(t), func() bool { return c.Nodes[0].keep(1) == nil }, 10*time.Second, 20*time.Millisecond, "the others go on")
+	require.Eventually(t, func() bool { return c.Nodes[0].keep(1) == nil }, 10*time.Second, 20*time.Millisecond, "the others go on")
 	f.Publish("full", 9, full)
 	f.Complete(t, 10*time.Second, c.Nodes...)
 	require.True(t, full.Ready())
 
 	require.NoError(t, os.Remove(filler))
-	require.Eventually(rerun.Allowed(t), func() bool { return state(t, full, "").ReadOnly == "" }, 60*time.Second, 100*time.Millisecond)
+	require.Eventually(t, func() bool { return state(t, full, "").ReadOnly == "" }, 60*time.Second, 100*time.Millisecond)
 	w.stop()
 	c.Check(t, f, w.all...)
 	f.Unharmed(t)

@@ -19,8 +19,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 // Fleet is a group of clients that behave like SDKs: when a node fails they connect to
@@ -83,11 +81,6 @@ func StartFleet(tb testing.TB, nodes []*Node) *Fleet {
 	tb.Cleanup(func() { <-busy })
 	f := NewFleet(nodes...)
 	tb.Cleanup(f.Stop)
-	tb.Cleanup(func() {
-		if tb.Skipped() { // a missed deadline must not hide what subscribers have seen
-			f.Unharmed(tb)
-		}
-	})
 	return f
 }
 
@@ -620,7 +613,7 @@ func (f *Fleet) Complete(tb testing.TB, within time.Duration, nodes ...*Node) {
 		wrong = f.wrong(nodes)
 		return wrong == ""
 	}, 2*within, 50*time.Millisecond, "lists are not what is published: %v", said{&wrong})
-	require.Less(rerun.Allowed(tb), time.Since(began), within, "the lists were right too late")
+	require.Less(tb, time.Since(began), within, "the lists were right too late")
 }
 
 // said is a text that is not there yet when it is to be printed in case of a failure.
@@ -644,7 +637,7 @@ func (f *Fleet) Holds(tb testing.TB, d time.Duration, nodes ...*Node) {
 // Watched waits until the subscribers have looked at so many lists.
 func (f *Fleet) Watched(tb testing.TB, n int) {
 	tb.Helper()
-	require.Eventually(rerun.Allowed(tb), func() bool { lists, _ := f.Seen(); return lists >= n }, 2*time.Minute, 20*time.Millisecond)
+	require.Eventually(tb, func() bool { lists, _ := f.Seen(); return lists >= n }, 2*time.Minute, 20*time.Millisecond)
 }
 
 // wrong describes the first list that differs from the published instances, "" if none

@@ -21,7 +21,6 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 
-	"rollcall/integration/internal/rerun"
 	"rollcall/integration/wire"
 	"rollcall/internal/system/socket"
 )
@@ -237,7 +236,7 @@ func TryDial(addr string, options ...GRPCOption) (*Conn, error) {
 func Connect(tb testing.TB, addr string, options ...GRPCOption) *Conn {
 	tb.Helper()
 	c, err := TryConnect(addr, options...)
-	require.NoError(rerun.Allowed(tb), err)
+	require.NoError(tb, err)
 	tb.Cleanup(c.Close)
 	return c
 }
@@ -400,9 +399,6 @@ func (c *Conn) TrySend(kind string, body any) error {
 func (c *Conn) Call(tb testing.TB, kind string, body any) Reply {
 	tb.Helper()
 	reply, err := c.TryCall(kind, body)
-	if IsTimeout(err) {
-		tb = rerun.Allowed(tb)
-	}
 	require.NoError(tb, err, kind)
 	return reply
 }
@@ -464,7 +460,7 @@ func (c *Conn) Invoke(message any) (Reply, error) {
 func (c *Conn) Next(tb testing.TB, timeout time.Duration) Message {
 	tb.Helper()
 	m, ok := c.TryNext(timeout)
-	require.True(rerun.Allowed(tb), ok, "no message within %s (stream: %v)", timeout, c.streamErr())
+	require.True(tb, ok, "no message within %s (stream: %v)", timeout, c.streamErr())
 	return m
 }
 
@@ -523,7 +519,7 @@ func (c *Conn) PushUntil(tb testing.TB, timeout time.Duration, want func(Service
 	for {
 		m, ok := c.TryNext(time.Until(deadline))
 		if !ok {
-			require.Fail(rerun.Allowed(tb), "no such push", "within %s; the last one had %v (stream: %v)", timeout, last.Addrs(), c.streamErr())
+			require.Fail(tb, "no such push", "within %s; the last one had %v (stream: %v)", timeout, last.Addrs(), c.streamErr())
 		}
 		if m.Type != "NotifySubscriberRequest" {
 			continue
@@ -570,7 +566,7 @@ func (c *Conn) AwaitEnd(tb testing.TB, timeout time.Duration) {
 	select {
 	case <-c.ended:
 	case <-time.After(timeout):
-		require.Fail(rerun.Allowed(tb), "the server did not end the stream", "within %s", timeout)
+		require.Fail(tb, "the server did not end the stream", "within %s", timeout)
 	}
 }
 

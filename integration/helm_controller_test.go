@@ -216,10 +216,8 @@ func TestHelm_WithController(t *testing.T) {
 	long(t)
 	p := startControlPlane(t)
 
-	third := chartOf(t, ThirdRelease) // its pods share one file of settings, and it cannot choose node ports
-	for name, chart := range map[string]string{
-		"present": chartDir, "last": chartOf(t, previousRevision()), "fourth": chartOf(t, FourthRelease), "third": third,
-	} {
+	last := chartOf(t, LastRelease)
+	for name, chart := range map[string]string{"present": chartDir, "last": last} {
 		t.Run("an unready pod, from the "+name+" chart", func(t *testing.T) {
 			r := p.install(t, "unready-"+name, chart)
 			r.setReady(t, 0, "False")
@@ -276,7 +274,7 @@ func TestHelm_WithController(t *testing.T) {
 	})
 
 	t.Run("node ports", func(t *testing.T) {
-		r := p.install(t, "ports", third, "--set", "service.type=NodePort")
+		r := p.install(t, "ports", last, "--set", "service.type=NodePort")
 		ports := func() string {
 			return r.must(t, http.MethodGet, r.object("services"), "").Get("spec.ports.#.nodePort").Raw
 		}

@@ -12,8 +12,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 const (
@@ -243,7 +241,7 @@ func eventually(tb testing.TB, timeout time.Duration, check func() error) {
 		}
 		select {
 		case <-deadline.C:
-			require.NoError(rerun.Allowed(tb), err, "after %s", timeout)
+			require.NoError(tb, err, "after %s", timeout)
 		case <-tick.C:
 		}
 	}
@@ -284,7 +282,7 @@ func within(t *testing.T, limit time.Duration, attempt func() time.Duration) tim
 		t.Logf("took %v, the limit is %v", took, limit)
 		took = attempt()
 	}
-	require.Less(rerun.Allowed(t), took, limit)
+	require.Less(t, took, limit)
 	return took
 }
 

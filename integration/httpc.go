@@ -15,8 +15,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 // Params are the parameters of an HTTP request, by name.
@@ -124,7 +122,7 @@ func (n *Node) Query(tb testing.TB, method, path string, p Params, options ...HT
 func (n *Node) Raw(tb testing.TB, method, path, query, body string, options ...HTTPOption) Response {
 	tb.Helper()
 	resp, err := n.TryRaw(method, path, query, body, options...)
-	require.NoError(rerun.IfTimeout(tb, err), err)
+	require.NoError(tb, err)
 	return resp
 }
 

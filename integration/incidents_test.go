@@ -326,7 +326,7 @@ func (w *incidentWatch) look(t *testing.T, n *Node) {
 // TestIncidents plays twenty histories at once, while the nodes are restarted and rebalanced. It counts false
 // warnings, notices and misses. ROLLCALL_TEST_SEED repeats the choices of a run, but not their exact timing.
 func TestIncidents(t *testing.T) {
-	long(t)
+	onlyAtFullSize(t)
 	first, err := strconv.ParseUint(os.Getenv("ROLLCALL_TEST_SEED"), 10, 64)
 	if err != nil {
 		first = rand.Uint64N(1_000_000)

@@ -14,7 +14,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/integration/internal/rerun"
 	"rollcall/internal/problem/problemtest"
 )
 
@@ -35,7 +34,7 @@ func (n *Node) connections(t *testing.T) int {
 func (c *Cluster) awaitVoters(t *testing.T, names ...string) {
 	t.Helper()
 	var last []string
-	require.Eventually(rerun.Allowed(t), func() bool {
+	require.Eventually(t, func() bool {
 		for _, node := range c.Running() {
 			states, err := node.States()
 			if err != nil {
@@ -68,14 +67,14 @@ func TestLife_DrainedNodeHasNoClients(t *testing.T) {
 
 		drained.RequireTool(t, "node", "drain")
 		require.False(t, drained.Ready(), "a load balancer must send nobody there")
-		require.Eventually(rerun.Allowed(t), func() bool { return drained.connections(t) == 0 }, 20*time.Second, 50*time.Millisecond)
+		require.Eventually(t, func() bool { return drained.connections(t) == 0 }, 20*time.Second, 50*time.Millisecond)
 		f.Complete(t, 10*time.Second, c.Nodes...)
 		r := drained.Query(t, http.MethodPost, "/nacos/v1/ns/instance", Params{"serviceName": "late", "ip": "10.0.0.1", "port": "80"})
 		require.Equal(t, http.StatusOK, r.Status, "who comes all the same is served: %s", r.Body)
 
 		drained.RequireTool(t, "node", "undrain")
 		require.True(t, drained.Ready())
-		require.Eventually(rerun.Allowed(t), func() bool { return drained.connections(t) >= 50 }, 30*time.Second, 100*time.Millisecond, "clients come back: its share is 60")
+		require.Eventually(t, func() bool { return drained.connections(t) >= 50 }, 30*time.Second, 100*time.Millisecond, "clients come back: its share is 60")
 		c.Check(t, f)
 		f.Unharmed(t)
 	})
@@ -125,7 +124,7 @@ func TestLife_LeavesForGoodAndComesBack(t *testing.T) {
 		leaver := c.await(t) // the hardest one
 		name := c.Name(leaver)
 		leaver.RequireTool(t, "node", "leave")
-		require.Eventually(rerun.Allowed(t), func() bool { return !leaver.Running() }, 20*time.Second, 20*time.Millisecond)
+		require.Eventually(t, func() bool { return !leaver.Running() }, 20*time.Second, 20*time.Millisecond)
 		require.Zero(t, leaver.ExitCode(t))
 		rest := slices.DeleteFunc([]string{"n1", "n2", "n3"}, func(n string) bool { return n == name })
 		c.awaitVoters(t, rest...)
@@ -151,7 +150,7 @@ func TestLife_RefusesToLeaveWithoutAMajority(t *testing.T) {
 		c := StartCluster(t, 3)
 		c.awaitVoters(t, "n1", "n2", "n3")
 		c.Nodes[2].Kill(t)
-		require.Eventually(rerun.Allowed(t), func() bool {
+		require.Eventually(t, func() bool {
 			states, err := c.Nodes[0].States()
 			return err == nil && slices.ContainsFunc(states, func(s NodeState) bool { return s.Name == "n3" && !s.Alive })
 		}, 20*time.Second, 50*time.Millisecond)
@@ -178,13 +177,13 @@ func TestLife_GrowsToFiveAndShrinks(t *testing.T) {
 		f.Knows(c.Nodes...)
 		c.awaitVoters(t, "n1", "n2", "n3", "n4", "n5")
 		for _, node := range c.Nodes[3:] {
-			require.Eventually(rerun.Allowed(t), func() bool { return node.connections(t) >= 20 }, 40*time.Second, 100*time.Millisecond, "clients come to the new node")
+			require.Eventually(t, func() bool { return node.connections(t) >= 20 }, 40*time.Second, 100*time.Millisecond, "clients come to the new node")
 		}
 		f.Complete(t, 20*time.Second, c.Nodes...)
 
 		for _, node := range slices.Backward(c.Nodes[3:]) {
 			node.RequireTool(t, "node", "leave")
-			require.Eventually(rerun.Allowed(t), func() bool { return !node.Running() }, 20*time.Second, 20*time.Millisecond)
+			require.Eventually(t, func() bool { return !node.Running() }, 20*time.Second, 20*time.Millisecond)
 		}
 		c.awaitVoters(t, "n1", "n2", "n3")
 		w.stop()
@@ -282,7 +281,7 @@ func TestLife_TwoLeaveAtOnce(t *testing.T) {
 				}
 				calls.Wait()
 				for _, node := range leavers {
-					require.Eventually(rerun.Allowed(t), func() bool { return !node.Running() }, 70*time.Second, 20*time.Millisecond)
+					require.Eventually(t, func() bool { return !node.Running() }, 70*time.Second, 20*time.Millisecond)
 					require.Zero(t, node.ExitCode(t))
 				}
 				c.awaitVoters(t, c.names(c.Running())...)

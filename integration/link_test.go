@@ -15,7 +15,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
-	"rollcall/integration/internal/rerun"
 	"rollcall/naming"
 )
 
@@ -50,7 +49,7 @@ func startLinkWith(tb testing.TB, variable, password string, args ...string) *li
 
 func (p *linkProcess) await(tb testing.TB, text string) {
 	tb.Helper()
-	require.Eventually(rerun.Allowed(tb), func() bool { return strings.Contains(p.out.String(), text) }, 2*time.Minute, 20*time.Millisecond, text)
+	require.Eventually(tb, func() bool { return strings.Contains(p.out.String(), text) }, 2*time.Minute, 20*time.Millisecond, text)
 }
 
 // idleCPU returns the percentage of one core that the link uses in the next period.

@@ -52,10 +52,10 @@ func TestLogSize_OneLargeConfigurationPublishedOften(t *testing.T) {
 	require.Less(t, largest, 100)
 }
 
-// The log of the second release fills a disk until it refuses writes.
+// The log of release 0.2.0 fills a disk until it refuses writes. That directory must still open.
 func TestLogSize_AFullDiskRecovers(t *testing.T) {
 	long(t)
-	_, previous := BuildRevision(t, SecondRelease)
+	_, previous := BuildRevision(t, "7ef36c7")
 	n := StartNode(t, WithProgram(previous), WithDataDir(filepath.Join(smallDisk(t, 100), "data")))
 	written := 0
 	for ; written < 200 && n.metric(t, "rollcall_raft_read_only") == 0; written++ {

@@ -24,11 +24,6 @@ func TestMain(m *testing.M) {
 	}
 	_ = flag.Set("test.parallel", "1000") // admit and Simulate limit the load
 	flag.Parse()
-	// These tests start processes and wait in real time, which takes minutes.
-	if flag.Lookup("test.run").Value.String() == "" {
-		fmt.Println("SKIP: make test-cluster runs these tests, and go test -run NAME some of them") //nolint:forbidigo // for the caller
-		os.Exit(0)
-	}
 	if flag.Lookup("test.bench").Value.String() == "" {
 		debug.SetGCPercent(400)
 		// This process has the clients of all tests, and competes with dozens of nodes. With one thread for each
@@ -39,7 +34,7 @@ func TestMain(m *testing.M) {
 	err := theShared.close()
 	RemoveBinary()
 	if err != nil {
-		panic(err) // a failure that no second run of a test may hide
+		panic(err)
 	}
 	os.Exit(code)
 }
@@ -59,7 +54,7 @@ var theShared shared
 // after a crash. A failed test prints the node's output since its start.
 func sharedNode(t *testing.T) *Node {
 	t.Helper()
-	admit(t, 1) // for its clients
+	reserve(t, 1) // for its clients
 	n, err := theShared.get()
 	if err != nil {
 		t.Fatal(err)

@@ -17,14 +17,12 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/integration/internal/rerun"
 	"rollcall/internal/system/socket"
 	"rollcall/internal/testing/program"
 	"rollcall/internal/testing/simulation"
@@ -157,7 +155,6 @@ type Node struct {
 	env     []string
 	log     logBuffer
 	http    *http.Client
-	cpu     atomic.Int64 // nanoseconds, of the processes that have ended
 
 	mu   sync.Mutex
 	last *process // nil before the first start
@@ -172,15 +169,14 @@ func StartNode(tb testing.TB, options ...Option) *Node {
 	require.NoError(tb, err)
 	tb.Cleanup(func() {
 		n.Close()
-		logCost(tb, time.Duration(n.cpu.Load()))
-		if tb.Failed() || tb.Skipped() {
+		if tb.Failed() {
 			tb.Logf("output of the node on port %d:\n%s", n.port, n.log.tail())
 		}
 		if report := n.Trouble(); report != "" {
 			tb.Errorf("node on port %d:\n%s", n.port, report)
 		}
 	})
-	require.NoError(rerun.Allowed(tb), n.start())
+	require.NoError(tb, n.start())
 	return n
 }
 

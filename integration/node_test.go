@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 // What the process itself promises.
@@ -20,14 +18,14 @@ func TestNode_StopIsPromptAndClean(t *testing.T) {
 	c.Register(t, s, Instance("10.0.0.1", 1)).OK(t)
 	c.Subscribe(t, s, "")
 	register(t, n, s.at("10.0.0.2", 2))
-	require.Less(rerun.Allowed(t), n.Stop(t), secs(12), "within the shutdown timeout")
+	require.Less(t, n.Stop(t), secs(12), "within the shutdown timeout")
 	c.AwaitEnd(t, soon)
 	require.False(t, n.Running())
 	n.Restart(t)
 	require.Empty(t, n.Trouble())
 
 	// Idle, it ends at once.
-	require.Less(rerun.Allowed(t), n.Stop(t), secs(5))
+	require.Less(t, n.Stop(t), secs(5))
 }
 
 func TestNode_ReadyAndLive(t *testing.T) {

@@ -11,15 +11,13 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 // onAll waits until every node answers a request so that ok holds.
 func (c *Cluster) onAll(t *testing.T, path string, p Params, ok func(body string) bool) {
 	t.Helper()
 	for _, n := range c.Nodes {
-		require.Eventually(rerun.Allowed(t), func() bool {
+		require.Eventually(t, func() bool {
 			return ok(n.Do(t, http.MethodGet, path, p).Body)
 		}, 10*time.Second, 20*time.Millisecond, "%s of %s", path, n.name)
 	}
@@ -96,7 +94,7 @@ func TestOperators_ClientsAreSpread(t *testing.T) {
 			var got struct{ Max, Total int }
 			return json.Unmarshal([]byte(body), &got) == nil && got.Max == 30 && got.Total == 30
 		})
-		require.Eventually(rerun.Allowed(t), func() bool { // clients are sent to nodes that were ready when they were asked last
+		require.Eventually(t, func() bool { // clients are sent to nodes that were ready when they were asked last
 			states, err := crowded.States()
 			return err == nil && len(states) == 3 && !slices.ContainsFunc(states, func(s NodeState) bool { return !s.Ready })
 		}, 10*time.Second, 20*time.Millisecond)

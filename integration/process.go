@@ -13,9 +13,7 @@ import (
 	"strings"
 	"sync"
 	"syscall"
-	"testing"
 	"testing/synctest"
-	"time"
 
 	"rollcall/internal/testing/program"
 	"rollcall/internal/testing/simulation"
@@ -52,20 +50,9 @@ func (n *Node) execute(args []string) (_ *process, err error) {
 	go func() {
 		_ = cmd.Wait()
 		p.code = cmd.ProcessState.ExitCode()
-		n.cpu.Add(int64(cpuTimeOf(cmd)))
 		close(p.exited)
 	}()
 	return p, nil
-}
-
-func cpuTimeOf(exited *exec.Cmd) time.Duration {
-	return exited.ProcessState.UserTime() + exited.ProcessState.SystemTime()
-}
-
-// logCost logs CPU time for scripts/test-times.sh. The duration of a test says little, because it includes queues.
-func logCost(tb testing.TB, cpu time.Duration) {
-	tb.Helper()
-	tb.Logf("CPU seconds: %.2f", cpu.Seconds())
 }
 
 // simulate starts the node in this process.

@@ -14,8 +14,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 // randomText returns text that hardly compresses.
@@ -201,7 +199,7 @@ func TestRestore_KilledAtEveryStep(t *testing.T) {
 			restored := r.round(t, victim, func() {
 				require.NoError(t, os.WriteFile(filepath.Join(victim.DataDir(), "kill-at"), []byte(point), 0o600))
 			}, func() {
-				require.Eventually(rerun.Allowed(t), func() bool { return !victim.Running() }, secs(60), secs(0.01), point)
+				require.Eventually(t, func() bool { return !victim.Running() }, secs(60), secs(0.01), point)
 			})
 			if point == "replacing" || point == "replaced" || point == "committed" {
 				require.True(t, restored, "the last part was committed before %s", point)

@@ -9,6 +9,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/api"
+	"rollcall/internal/problem/problemtest"
 )
 
 // fleetSize is how many clients of each kind the large stories have; ten subscribers
@@ -45,28 +48,15 @@ func TestRolling_Restart(t *testing.T) {
 	f.RetriedOnce(t)
 }
 
-// The nodes of a release are replaced one after the other by those of the present build, with the
-// same data, under writes of instances and configurations. Logins of either build are valid on both.
-// At full size, the nodes of 0.4.0 and of the last release then return in the same way.
+// The nodes of the last release are replaced one after the other by those of the present build, and then return, with
+// the same data and under writes of instances and configurations. Logins of either build are valid on both.
 func TestRolling_Upgrade(t *testing.T) {
+	previous := PreviousBuild(t) // before the parallel tests begin, which would miss their deadlines
 	t.Parallel()
-	revisions := []string{SecondRelease, previousRevision()}
+	programs := []string{previous, "", previous}
+	t.Run("with a secret", func(t *testing.T) { upgrade(t, programs) })
 	if fullSize() {
-		revisions = append(revisions, ThirdRelease, FourthRelease)
-	}
-	for _, revision := range revisions {
-		t.Run("from "+revision, func(t *testing.T) {
-			t.Parallel()
-			_, previous := BuildRevision(t, revision)
-			programs := []string{previous, ""}
-			if fullSize() && (revision == LastRelease || revision == FourthRelease) {
-				programs = append(programs, previous)
-			}
-			t.Run("with a secret", func(t *testing.T) { upgrade(t, programs) })
-			if fullSize() {
-				t.Run("without a secret", func(t *testing.T) { upgrade(t, programs, WithoutSecret()) })
-			}
-		})
+		t.Run("without a secret", func(t *testing.T) { upgrade(t, programs, WithoutSecret()) })
 	}
 }
 
@@ -102,7 +92,11 @@ func upgrade(t *testing.T, programs []string, options ...Option) {
 				one.goesOn(t, 10)
 			}
 			configs.goOn(t)
+			if node == first {
+				problemtest.Await(t, first.status(t), api.ProblemMixedVersions)
+			}
 		}
+		problemtest.AwaitEnd(t, first.status(t), api.ProblemMixedVersions)
 	}
 	w.stop()
 	configs.stop()

@@ -40,8 +40,8 @@ const (
 	notInstalled = 77 // exit status: a requirement cannot be downloaded here
 )
 
-// TestRuntimes runs unmodified clients, each in its own runtime and in all versions that
-// its folder names: against one node that is killed and restarted, and against three, of
+// TestRuntimes runs unmodified clients, each in its own runtime and in the last version that
+// its directory lists, or at full size in all: against one node that is killed and restarted, and against three, of
 // which the first is killed. clients/README.md describes the dialogue between client and
 // test.
 func TestRuntimes(t *testing.T) {
@@ -55,7 +55,11 @@ func TestRuntimes(t *testing.T) {
 		versions, err := os.ReadFile(file)
 		require.NoError(t, err)
 		t.Run(filepath.Base(folder), func(t *testing.T) {
-			for version := range strings.FieldsSeq(string(versions)) {
+			selected := strings.Fields(string(versions))
+			if !fullSize() { // the fleet runs the older versions
+				selected = selected[len(selected)-1:]
+			}
+			for _, version := range selected {
 				t.Run(version, func(t *testing.T) { runRuntime(t, folder, version) })
 			}
 		})

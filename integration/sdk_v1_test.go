@@ -13,8 +13,6 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/model"
 	"github.com/nacos-group/nacos-sdk-go/vo"
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 // The official Go SDK of 1.x: HTTP, heartbeats and UDP push. Its client cannot be closed:
@@ -182,7 +180,7 @@ func TestSDKv1_PushesArriveBeforePolls(t *testing.T) {
 		want = append(want, fmt.Sprintf("10.0.0.1:%d", port))
 		w.await(t, soon, has(want...))
 	}
-	require.Less(rerun.Allowed(t), time.Since(began), secs(9))
+	require.Less(t, time.Since(began), secs(9))
 	_, count := w.last()
 	require.GreaterOrEqual(t, count, 6)
 

@@ -11,8 +11,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 // Pushes.
@@ -110,7 +108,7 @@ func TestP2_LeadingEdgeAndMerging(t *testing.T) {
 			require.Len(t, info.Hosts, 1)
 			best = min(best, m.At.Sub(began))
 		}
-		require.Less(rerun.Allowed(t), best, 250*time.Millisecond, "far below the 500 ms of Nacos")
+		require.Less(t, best, 250*time.Millisecond, "far below the 500 ms of Nacos")
 	}))
 	t.Run("ends with the last change", onNode(func(t *testing.T, n *Node) {
 		s := newService(t)

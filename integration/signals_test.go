@@ -11,8 +11,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 func TestSIGHUP_FromStartToShutdown_EndsNothing(t *testing.T) {
@@ -26,7 +24,7 @@ func TestSIGHUP_FromStartToShutdown_EndsNothing(t *testing.T) {
 	require.NoError(t, err)
 	t.Cleanup(n.Close)
 	awaitReloads := func(count int) {
-		require.Eventually(rerun.Allowed(t), func() bool {
+		require.Eventually(t, func() bool {
 			return strings.Count(n.Logs(), "other settings are read only at the start") == count
 		}, readyTimeout, 10*time.Millisecond)
 	}
@@ -51,7 +49,7 @@ func TestSIGHUP_FromStartToShutdown_EndsNothing(t *testing.T) {
 	p, err := n.process()
 	require.NoError(t, err)
 	n.signal(t, syscall.SIGTERM)
-	require.Eventually(rerun.Allowed(t), func() bool {
+	require.Eventually(t, func() bool {
 		_ = p.cmd.Process.Signal(syscall.SIGHUP) // fails after the exit
 		return !n.Running()
 	}, stopTimeout, time.Millisecond)
@@ -78,7 +76,7 @@ func TestClosedPipe_EndsCommandsButNoNode(t *testing.T) {
 	n.dataDir = t.TempDir()
 	node := command("server", "--bind", n.host, "--port", strconv.Itoa(port), "--data-dir", n.dataDir, "--audit-log", "-")
 	require.NoError(t, node.Start())
-	require.Eventually(rerun.Allowed(t), n.Ready, readyTimeout, 10*time.Millisecond)
+	require.Eventually(t, n.Ready, readyTimeout, 10*time.Millisecond)
 	n.RequireTool(t, "switch", "set", "pushCacheMillis", "20000") // writes to the audit log
 
 	var complaint strings.Builder

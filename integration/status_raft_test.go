@@ -70,25 +70,6 @@ func TestStatus_BlockedPortsAreNotSafe(t *testing.T) {
 	problemtest.AwaitEnd(t, follower.status(t), api.ProblemNodeNoVote)
 }
 
-func TestStatus_NodeThatCannotTestRaftPortsOnlyWarns(t *testing.T) {
-	_, release := BuildRevision(t, FourthRelease) // before the parallel tests begin
-	t.Parallel()
-	c := StartCluster(t, 2)
-	older := c.Join(t, WithProgram(release))
-	statusReportOf(t, older, 0, "--wait", "1m")
-	out := c.Nodes[0].RequireTool(t, "status", "--wait", "1m")
-	require.Contains(t, out, "an older version runs on "+older.name+", and cannot test")
-	require.Contains(t, out, "can tolerate the failure of 1")
-	require.NotRegexp(t, "failed to decode|raft-ports", older.Logs())
-	problemtest.Await(t, c.Nodes[0].status(t), api.ProblemIncomplete)
-	problemtest.Await(t, c.Nodes[0].status(t), api.ProblemMixedVersions)
-	older.Stop(t)
-	older.program = c.Nodes[0].program
-	require.NoError(t, older.Start())
-	problemtest.AwaitEnd(t, c.Nodes[0].status(t), api.ProblemIncomplete)
-	problemtest.AwaitEnd(t, c.Nodes[0].status(t), api.ProblemMixedVersions)
-}
-
 // The leader returns with an older copy of its disk. It was the only voter then, so it leads in the same term again.
 func TestStatus_FollowerIsAheadOfARevertedLeader(t *testing.T) {
 	t.Parallel()

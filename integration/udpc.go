@@ -14,7 +14,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/integration/internal/rerun"
 	"rollcall/internal/system/socket"
 )
 
@@ -75,7 +74,7 @@ func (u *UDP) Subscribe(tb testing.TB, n *Node, p Params, options ...HTTPOption)
 func (u *UDP) Next(tb testing.TB, timeout time.Duration) Datagram {
 	tb.Helper()
 	d, ok := u.next(tb, timeout)
-	require.True(rerun.Allowed(tb), ok, "no datagram within %s", timeout)
+	require.True(tb, ok, "no datagram within %s", timeout)
 	return d
 }
 
@@ -146,7 +145,7 @@ func (u *UDP) Until(tb testing.TB, timeout time.Duration, want func(ServiceInfo)
 	var last ServiceInfo
 	for {
 		d, ok := u.next(tb, time.Until(deadline))
-		require.True(rerun.Allowed(tb), ok, "no such datagram within %s; the last one had %v", timeout, last.Addrs())
+		require.True(tb, ok, "no such datagram within %s; the last one had %v", timeout, last.Addrs())
 		last = d.Info
 		if want(last) {
 			return d

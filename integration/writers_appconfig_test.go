@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 // configWriters publish configurations through each node, and record the acknowledged ones.
@@ -72,7 +70,7 @@ func (w *configWriters) goOn(t *testing.T) {
 	t.Helper()
 	for _, node := range w.nodes {
 		before := len(w.through(node))
-		require.Eventually(rerun.Allowed(t), func() bool { return len(w.through(node)) > before }, secs(30), writePause, "%s accepts no configuration", node.name)
+		require.Eventually(t, func() bool { return len(w.through(node)) > before }, secs(30), writePause, "%s accepts no configuration", node.name)
 	}
 }
 

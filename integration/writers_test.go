@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
 // writers write persistent instances, one through each node.
@@ -47,7 +45,7 @@ func (c *Cluster) startWriters(t *testing.T) *writers {
 // ends a test before its own checks, and must not hide a lost write.
 func (c *Cluster) checkAfterFailure(t *testing.T, check func(*Node) (answered bool)) {
 	t.Helper()
-	if (t.Failed() || t.Skipped()) && !slices.ContainsFunc(c.Running(), check) {
+	if t.Failed() && !slices.ContainsFunc(c.Running(), check) {
 		t.Log("no node can say whether it has the acknowledged writes")
 	}
 }
@@ -181,7 +179,7 @@ func (w *writer) compare(t *testing.T, node *Node, info ServiceInfo) {
 // await returns the leader once there is one.
 func (c *Cluster) await(t *testing.T) (leader *Node) {
 	t.Helper()
-	require.Eventually(rerun.Allowed(t), func() bool {
+	require.Eventually(t, func() bool {
 		leader = c.Leader()
 		return leader != nil
 	}, 30*time.Second, 20*time.Millisecond, "no leader")

@@ -12,6 +12,9 @@ import (
 )
 
 func TestLimit_DroppedSubscriptions_ReportsThatTheOldestAreForgotten(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		e, _ := start(t, newRegistry())
 		drop := func(subscriptions int) time.Time {

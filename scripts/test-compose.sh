@@ -128,6 +128,6 @@ poll 60 all_healthy || fail "ready, but a container's own health check does not 
 
 step "use it from outside"
 export ROLLCALL_TEST_COMPOSE=$N1_HTTP,$N2_HTTP,$N3_HTTP ROLLCALL_TEST_COMPOSE_COMMAND=$compose_command
-scripts/test-twice.sh test-compose '^TestCompose_' . || fail "see above"
+go test -C integration -count=1 -run '^TestCompose_' . || fail "see above"
 
 printf '\nPASS: test-compose\n\n'

@@ -9,6 +9,9 @@ import (
 )
 
 func TestBadInput_HTTP_ContentCountsWithoutItsEscapes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	n := startBadNode(t)
 	content := strings.Repeat("中", 2<<20/3)
 	a := n.form(t, "POST", "/nacos/v1/cs/configs", "", badConfig+"&content="+url.QueryEscape(content))

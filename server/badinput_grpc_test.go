@@ -343,6 +343,9 @@ func badWith(t *testing.T, body string, path []string, raw string) string {
 
 // Every field of every request with every bad value of its kind.
 func TestBadInput_GRPC_EveryField(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	n := startBadNode(t)
 	c := n.connect(t)
 	a := c.call(t, "InstanceRequest", `{"namespace":"fixtures","serviceName":"grpc","groupName":"G1","type":"registerInstance","instance":{"ip":"10.0.0.1","port":80}}`)
@@ -502,6 +505,9 @@ func TestBadInput_GRPC_Messages(t *testing.T) {
 // A setup that cannot be read leaves the connection unregistered, and the next one
 // counts.
 func TestBadInput_GRPC_Setup(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	n := startBadNode(t)
 	for _, s := range []struct{ name, typ, body string }{
 		{"empty", "ConnectionSetupRequest", ""},
@@ -691,6 +697,9 @@ func TestBadInput_GRPC_Accepted(t *testing.T) {
 
 // Large requests within the limit are read whole.
 func TestBadInput_GRPC_Large(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	n := startBadNode(t)
 	c := n.connect(t)
 	before := n.stored(t)

@@ -97,6 +97,9 @@ func TestBadInput_HTTP_Requests(t *testing.T) {
 }
 
 func TestBadInput_HTTP_TooLarge(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	const urlencoded, good = "application/x-www-form-urlencoded", "namespaceId=bad&serviceName=new&ip=10.0.0.1&port=80"
 	form, formType := badMultipart(t, "namespaceId", "bad", "serviceName", "new", "ip", "10.0.0.1", "port", "80", "x", badRepeat("a", 3_000_000))
 	n := startBadNode(t)

@@ -360,6 +360,9 @@ func badClip(s string) string {
 // Every parameter of every endpoint with every bad value of its kind, in the query
 // and, for methods with a body, in a form.
 func TestBadInput_HTTP_EveryParameter(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	n := startBadNode(t)
 	before := n.stored(t)
 	cases := 0

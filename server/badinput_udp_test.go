@@ -14,6 +14,9 @@ import (
 
 // Datagrams that are no acknowledgement do not stop the one that is.
 func TestBadInput_UDP(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	n := startBadNode(t)
 	socket, err := new(net.ListenConfig).ListenPacket(t.Context(), "udp", "127.0.0.1:0")
 	require.NoError(t, err)

@@ -123,6 +123,9 @@ func requireAtMost(t *testing.T, limit uint64, what string, measure func() uint6
 }
 
 func TestConfigLists_LargeFiles_NeedLittleMemory(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	files := 100
 	if os.Getenv("ROLLCALL_LONG") != "" {
 		files = 1000

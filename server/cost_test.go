@@ -46,6 +46,9 @@ type costWalk struct {
 
 // The test is not parallel, because it measures the allocation of the process.
 func TestRequests_CostlyInput_AllocateLittle(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	defer debug.SetGCPercent(debug.SetGCPercent(800)) // for speed
 	w := costWalk{
 		world:  startWorld(t, nil, false, 0),

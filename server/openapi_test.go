@@ -147,6 +147,9 @@ func oddValues() []string {
 // Random requests over the description are answered, and never with a 5xx.
 // ROLLCALL_FUZZ_TIME makes it go on for longer than a moment.
 func TestOpenAPI_RandomRequests(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	during := 2 * time.Second
 	if text := os.Getenv("ROLLCALL_FUZZ_TIME"); text != "" {
 		var err error

@@ -23,6 +23,9 @@ import (
 //   - whether a successful write has changed something, and whether casMd5 is right: no such write has stored values
 //   - that a limit or a quota is reached, and whether the subscribers have acknowledged a drain.
 func TestOpenAPI_RestrictedUser_LearnsNothingOfUnreadableData(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	t.Parallel()
 	endpoints := endpointsOf(t, runNode(t, nodeConfig(t)))
 	var mu sync.Mutex

@@ -2,7 +2,6 @@ package compat
 
 import (
 	"context"
-	"flag"
 	"os"
 	"path/filepath"
 	"slices"
@@ -69,17 +68,13 @@ func (g golden) playedAs(version, group string, scenario Scenario) string {
 	return ""
 }
 
-// TestGolden plays recordings of real servers against a simulated node. It runs only when -run names it, as
-// make test-cluster does. The subtests are the groups.
+// TestGolden plays recordings of real servers against a simulated node. The subtests are the groups.
 //
 //	ROLLCALL_TEST_ADDR=host:port  plays against a running node
 //	ROLLCALL_TEST_OWN=1           that node may also be used by the groups that change the whole server
 //	COMPAT_ALL=1                  plays both versions where one stands for the other
 //	COMPAT_CHECK_STALE=1          also plays unsupported scenarios; one that passes is a failure
 func TestGolden(t *testing.T) {
-	if flag.Lookup("test.run").Value.String() == "" {
-		t.Skip("SKIP: make test-cluster runs this test")
-	}
 	g := loadGolden(t)
 	groups := make(map[string][]Recording)
 	for _, r := range g.recordings {

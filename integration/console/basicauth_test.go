@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/integration"
-	"rollcall/integration/internal/rerun"
 )
 
 // behindBasicAuth returns the address of nginx before a node. It wants the user ops with the password gate.
@@ -39,7 +38,7 @@ func behindBasicAuth(t *testing.T, n *integration.Node) string {
 	nginx.Stderr = t.Output()
 	require.NoError(t, nginx.Start())
 	t.Cleanup(func() { _ = nginx.Wait() }) // reports the signal
-	require.Eventually(rerun.Allowed(t), func() bool {
+	require.Eventually(t, func() bool {
 		c, err := new(net.Dialer).DialContext(t.Context(), "tcp", address)
 		return err == nil && c.Close() == nil
 	}, patience, 25*time.Millisecond)
@@ -48,9 +47,6 @@ func behindBasicAuth(t *testing.T, n *integration.Node) string {
 
 // The browser gets the proxy's password once, so every step fails that makes it ask again.
 func TestServing_BehindBasicAuthOfNginx(t *testing.T) {
-	if !fullSize() {
-		t.Skip("SKIP: it needs nginx; make test-long runs it")
-	}
 	t.Parallel()
 	n := integration.StartNode(t)
 	password := n.AddUser(t, "anna", "ROLE_ADMIN")

@@ -3,7 +3,6 @@ package console
 import (
 	"context"
 	"flag"
-	"fmt"
 	"os"
 	"os/exec"
 	"sync"
@@ -13,7 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/integration"
-	"rollcall/integration/internal/rerun"
 )
 
 //nolint:gochecknoglobals // one Chromium for all tests of the process
@@ -27,10 +25,6 @@ var chromium struct {
 func TestMain(m *testing.M) {
 	_ = flag.Set("test.parallel", "3")
 	flag.Parse()
-	if os.Getenv("ROLLCALL_TEST_CONSOLE") == "" {
-		fmt.Println("SKIP: make test-console runs these tests (ROLLCALL_TEST_CONSOLE=1)") //nolint:forbidigo // for the caller
-		os.Exit(0)
-	}
 	code := m.Run()
 	if chromium.stop != nil {
 		chromium.stop()
@@ -42,6 +36,9 @@ func TestMain(m *testing.M) {
 // browser returns the context of Chromium, which reaches only loopback and the namespaces of [integration.Network].
 func browser(t testing.TB) context.Context {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("starts Chromium")
+	}
 	chromium.once.Do(func() {
 		var path string
 		if path, chromium.err = exec.LookPath("chromium"); chromium.err != nil {
@@ -57,9 +54,9 @@ func browser(t testing.TB) context.Context {
 		chromium.ctx, chromium.stop = ctx, func() { end(); endAllocator() }
 		chromium.err = chromedp.Do(ctx)
 	})
-	require.NoError(rerun.Allowed(t), chromium.err, "install chromium and fonts-noto-cjk")
+	require.NoError(t, chromium.err, "install chromium and fonts-noto-cjk")
 	return chromium.ctx
 }
 
-// fullSize reports whether the tests run before a release, and may take long.
+// fullSize reports whether each view is checked in all languages, themes and widths.
 func fullSize() bool { return os.Getenv("ROLLCALL_LONG") != "" }

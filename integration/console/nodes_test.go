@@ -85,9 +85,6 @@ func TestNodes_DrainSilenceAndRemoval(t *testing.T) {
 
 func TestNodes_PartitionShowsOnBothSidesAndHeals(t *testing.T) {
 	t.Parallel()
-	if !fullSize() {
-		t.Skip("SKIP: make test-long runs this test (ROLLCALL_LONG=1)")
-	}
 	network := integration.StartNetwork(t)
 	c := integration.StartCluster(t, 3, network.On())
 	nodes := c.Running()

@@ -20,7 +20,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/integration"
-	"rollcall/integration/internal/rerun"
 )
 
 const (
@@ -152,7 +151,7 @@ func (b *tab) until(what string, holds func() bool) {
 	for end := time.Now().Add(patience); !holds(); <-tick {
 		if time.Now().After(end) {
 			b.shoot("failed-" + strings.ReplaceAll(b.t.Name(), "/", "-"))
-			require.FailNow(rerun.Allowed(b.t), "waited in vain: "+what, "the page has: %.3000s", b.text())
+			require.FailNow(b.t, "waited in vain: "+what, "the page has: %.3000s", b.text())
 		}
 	}
 }

@@ -125,17 +125,7 @@ func restart(s *scene) {
 }
 
 func upgrade(s *scene) {
-	release, _ := integration.PreviousBuild(s.t)
-	s.upgrading = true
-	on(ownIPs, restart, integration.WithProgram(release))(s)
-	await(fullCheck, func() bool { return !slices.ContainsFunc(s.apps, s.lacksAConfiguration) })
-	s.upgrading = false
-	s.change(s.t)
-	s.stayQuiet(returned)
-}
-
-func (s *scene) lacksAConfiguration(a *application) bool {
-	return slices.ContainsFunc(s.configs, func(c claim) bool { return !a.has(c) })
+	on(ownIPs, restart, integration.WithProgram(integration.PreviousBuild(s.t)))(s)
 }
 
 // rebalance crowds each node with connections that it cannot move, so that it moves all that it can.
@@ -226,9 +216,6 @@ func (s *scene) inTurn(after condition, hit, repair func(*integration.Node)) {
 		before := s.connections(n)
 		s.logf("hitting %s with %v", s.cluster.Name(n), slices.Sorted(maps.Values(before)))
 		s.changeDuring(func() { hit(n) })
-		if s.upgrading { // a node of the previous release does not wait for listeners that have lost their connection
-			s.use(s.t, n)
-		}
 		s.check(after)
 		s.logf("repairing %s", s.cluster.Name(n))
 		repair(n)

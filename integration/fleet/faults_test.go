@@ -97,9 +97,3 @@ func overtakenFor(sdk string) time.Duration {
 	}
 	return 0
 }
-
-// suffersFromPreviousRelease reports whether a node of release 0.5.0 can delay a listener until the SDK's full check.
-// It does not repeat notices, and moves clients while they read.
-func (s sdk) suffersFromPreviousRelease(key string) bool {
-	return key != listKey && !s.http && s.client != "rollcall"
-}

@@ -29,7 +29,6 @@ type scene struct {
 	apps       []*application
 	worst      condition // so far
 	rebalances bool      // known faults do not apply to these events
-	upgrading  bool      // nodes of the previous release have served the fleet, and it has not recovered from that
 }
 
 func (s *scene) logf(format string, args ...any) {
@@ -137,9 +136,6 @@ func (s *scene) stayQuiet(after condition, confirmed ...claim) {
 	claims := make(map[*application][]claim)
 	for _, a := range s.apps {
 		for _, c := range append([]claim{s.list}, s.configs...) {
-			if s.upgrading && a.suffersFromPreviousRelease(c.key) {
-				continue
-			}
 			c.invariant, c.bound, c.excused = 2, a.bound(c.key, after), excused(a.name(), c.key, after)
 			claims[a] = append(claims[a], c)
 		}
@@ -170,6 +166,6 @@ func (s *scene) check(after condition) {
 		s.stayQuiet(after)
 		return
 	}
-	allUp := after <= moved && !s.upgrading && len(s.cluster.Running()) == len(s.cluster.Nodes)
+	allUp := after <= moved && len(s.cluster.Running()) == len(s.cluster.Nodes)
 	s.stayQuiet(after, s.confirm(allUp)...)
 }

@@ -1,11 +1,11 @@
 // Package manual runs the shell blocks of the READMEs and of the manual, and compares what they print.
 //
 //	make test-manual                    # all pages
-//	make test-manual RUN=/drain.md      # one page; GOTESTFLAGS=-v shows all output, -short gives up sooner
+//	make test-manual RUN=/drain.md      # one page; GOTESTFLAGS=-v shows all output
 //
 // The pages are docs/*.md and docs/*/*.md. They are selected by file name, which must be unique; docs/README.md is
 // selected as index, and the reference for a page of docs/operate as reference-NAME. Translations below docs are not
-// run: a test in docs requires that they have the same commands. The tutorial runs only with ROLLCALL_LONG=1.
+// run: a test in docs requires that they have the same commands. The tutorial needs Java and Maven.
 //
 // Each page gets one bash in an empty directory, which is also its home, on a host named n1 that has only
 // loopback addresses and its own processes. The commands run in the order of the page.
@@ -34,11 +34,7 @@
 //
 // # The last release
 //
-// make gate runs the pages of integration.LastRelease, with the functions of that release, in two setups:
-//
-//	binary  every command is the present binary
-//	client  "rollcall server" is the present binary, and every other command is that of the release
-//
-// It compares only exit codes. testdata/corrected.txt lists the codes that have changed on purpose. A step that
-// waits for output also accepts the output of the same command on the present page; see successor for renamed pages.
+// TestLastRelease runs the user manual of integration.LastRelease with the present binary, and compares exit codes.
+// It also requires that the commands, flags, settings, endpoints and metrics of its reference still exist. The function
+// breaks lists the deliberate exceptions.
 package manual

@@ -14,28 +14,19 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/integration/internal/rerun"
 )
 
-// patience returns the end of the time for one step, on a busy machine as well.
-func patience() <-chan time.Time {
-	if testing.Short() {
-		return time.After(15 * time.Second)
-	}
-	return time.After(90 * time.Second)
-}
+// patience is the time for one step, on a busy machine as well.
+const patience = 90 * time.Second
 
 func TestManual(t *testing.T) {
 	t.Parallel()
-	if os.Getenv("ROLLCALL_TEST_MANUAL") == "" {
-		t.Skip("SKIP: make test-manual runs the pages")
-	}
-	binary := os.Getenv("ROLLCALL_BINARY")
-	require.FileExists(t, binary, "ROLLCALL_BINARY")
+	binary := binaryUnderTest(t)
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
-	for name, path := range pages(t, root) {
+	all := pages(t, root)
+	all["pipelines.md"] = "testdata/pipelines.md"
+	for name, path := range all {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			sh := startPage(t, binary, root, name)
@@ -44,6 +35,17 @@ func TestManual(t *testing.T) {
 			}
 		})
 	}
+}
+
+// binaryUnderTest returns the program that pages call as rollcall. It skips the test with -short.
+func binaryUnderTest(t *testing.T) string {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("starts real processes")
+	}
+	binary := os.Getenv("ROLLCALL_BINARY")
+	require.FileExists(t, binary, "ROLLCALL_BINARY, which make test-manual sets")
+	return binary
 }
 
 // pages returns the paths of the pages in a source tree, by name.
@@ -119,9 +121,6 @@ func startPage(t *testing.T, binary, root, name string) *shell {
 // buildTutorial runs the tutorial's Maven command outside the page, which has no network.
 func buildTutorial(t *testing.T, root string) {
 	t.Helper()
-	if os.Getenv("ROLLCALL_LONG") == "" {
-		t.Skip("SKIP: the tutorial downloads Spring and starts two JVMs; ROLLCALL_LONG=1 runs it")
-	}
 	out, err := exec.CommandContext(t.Context(), "mvn", "-q", "-f", root+"/examples/spring", "package").CombinedOutput()
 	require.NoError(t, err, "%s", out)
 }
@@ -164,7 +163,7 @@ func startShell(t *testing.T, binary, root string) *shell {
 // do runs a step, and ends the test unless it does what the page says.
 func (sh *shell) do(t *testing.T, s step) {
 	t.Helper()
-	deadline := patience()
+	deadline := time.After(patience)
 	status, path := sh.run(t, s, deadline)
 	for {
 		got, err := os.ReadFile(path)
@@ -179,10 +178,10 @@ func (sh *shell) do(t *testing.T, s step) {
 		select {
 		case <-time.After(100 * time.Millisecond):
 		case <-deadline:
-			require.FailNow(rerun.Allowed(t), report)
+			require.FailNow(t, report)
 		}
 		if s.mode == "eventually" {
-			status, path = sh.run(t, s, patience())
+			status, path = sh.run(t, s, time.After(patience))
 		}
 	}
 }
@@ -205,6 +204,6 @@ func (sh *shell) run(t *testing.T, s step, deadline <-chan time.Time) (status, p
 	case <-deadline:
 	}
 	got, _ := os.ReadFile(path)
-	require.NotEmpty(rerun.Allowed(t), status, "line %d: %s\nhas not ended, or has ended the shell; output:\n%s", s.line, s.command, got)
+	require.NotEmpty(t, status, "line %d: %s\nhas not ended, or has ended the shell; output:\n%s", s.line, s.command, got)
 	return status, path
 }

@@ -21,18 +21,15 @@ type step struct {
 	compare bool     // output is all that it prints
 	output  []string // lines
 	mode    string   // empty, background or eventually
-
-	alternatives [][]string // to output
 }
 
 // accepts reports whether a command has printed what the step expects. One in the background may print more.
 func (s step) accepts(got string) bool {
-	return !s.compare || slices.ContainsFunc(append([][]string{s.output}, s.alternatives...), func(want []string) bool {
-		if s.mode == "background" {
-			want = append(slices.Clip(want), "…")
-		}
-		return matches(want, got)
-	})
+	want := s.output
+	if s.mode == "background" {
+		want = append(slices.Clip(want), "…")
+	}
+	return !s.compare || matches(want, got)
 }
 
 var (

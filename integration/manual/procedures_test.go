@@ -16,9 +16,7 @@ import (
 // ROLLCALL_TEST_SEED repeats.
 func TestProcedures(t *testing.T) {
 	t.Parallel()
-	if os.Getenv("ROLLCALL_TEST_MANUAL") == "" || os.Getenv("ROLLCALL_LONG") == "" {
-		t.Skip("SKIP: make test-long plays the procedures")
-	}
+	binary := binaryUnderTest(t)
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("ROLLCALL_TEST_SEED"), strconv.Itoa(rand.IntN(1e6))), 10, 64)
 	require.NoError(t, err)
 	order := slices.Repeat([]string{"change_setting", "rotate_ca", "rotate_secret", "rotate_keys", "replace_node", "recover"}, 2)
@@ -27,7 +25,7 @@ func TestProcedures(t *testing.T) {
 
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
-	sh := startPage(t, os.Getenv("ROLLCALL_BINARY"), root, "procedures.md")
+	sh := startPage(t, binary, root, "procedures.md")
 	sh.do(t, step{command: "first_day"})
 	for _, procedure := range order {
 		for _, command := range []string{"publish", procedure, "check"} {

@@ -70,6 +70,9 @@ func TestCache_HasOnlyWhatClientsRead_WithinItsBound(t *testing.T) {
 }
 
 func TestCache_CountsTheRealSizeOfEncodings(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	bubble(t, func(t *testing.T, s *Store, _ *records) {
 		const growth = 6 // of a control character in JSON
 		content, encodings := strings.Repeat("X", 1<<20), 0

@@ -61,6 +61,9 @@ func TestEdit_KeepsWhatItDoesNotName_AndHoldsItsCondition(t *testing.T) {
 }
 
 func TestPublication_ReplicatesOneVersion(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		r := newRecords()
 		s := start(t, r, 64<<20)
@@ -131,6 +134,9 @@ func TestLimit_RemovalMakesRoomAtOnce(t *testing.T) {
 }
 
 func TestLargestContent_IsAcceptedOrRefusedWithItsReason(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		s := start(t, newRecords(), 256<<20)
 		text, accepted := noise(MaxContent), 0

@@ -13,6 +13,9 @@ import (
 )
 
 func TestPage_FiltersAndCounts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	bubble(t, func(t *testing.T, s *Store, r *records) {
 		r.delay = 0
 		for n := range 600 {

@@ -59,6 +59,9 @@ func TestLegacy_IsWrittenWhileMixed_AndConvertedWithTheFirstWriteAfter(t *testin
 
 // Versions can take more room apart than in one record.
 func TestLegacy_RecordAboveTheSizeOfAWriteIsConvertedInSteps(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		r := newRecords()
 		s := start(t, r, 64<<20)

@@ -213,6 +213,9 @@ func simulate(seed uint64) string {
 // Without faults the health is right after 20 s. If only peers reach a target, its recovery may take
 // a minute longer.
 func TestJudge_Simulate(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	seeds := 300
 	if text := os.Getenv("ROLLCALL_SIM_SEEDS"); text != "" {
 		var err error

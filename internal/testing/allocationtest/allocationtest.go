@@ -17,6 +17,9 @@ type Limit struct{ Objects, Bytes uint64 }
 // An average would include the periodic work of other goroutines, whose share grows on a slow machine.
 func Require(tb testing.TB, limit Limit, operation func() error) {
 	tb.Helper()
+	if testing.Short() {
+		tb.Skip("-short runs with the race detector, which allocates too")
+	}
 	objects, bytes := make([]uint64, operations), make([]uint64, operations)
 	var before, after runtime.MemStats
 	for n := range operations {

@@ -73,8 +73,6 @@ func run(t *testing.T, test func(*testing.T), program string, args ...string) {
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	require.Contains(t, string(out), "--- PASS: "+t.Name()+" ")
-	cpu := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-	t.Logf("CPU seconds: %.2f", cpu.Seconds()) // for scripts/test-times.sh
 }
 
 func runBubble(t *testing.T, test func(*testing.T)) {

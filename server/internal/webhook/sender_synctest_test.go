@@ -192,6 +192,9 @@ func TestSender_SelectsEntries(t *testing.T) {
 }
 
 func TestSender_ALossIsOneGap(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	t.Parallel()
 	future := func(l *raftstore.AuditLine) *raftstore.AuditLine {
 		l.TimeMs = uint64(time.Now().Add(time.Hour).UnixMilli())

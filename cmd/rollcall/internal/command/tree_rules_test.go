@@ -54,6 +54,9 @@ func requireAccepted(t *testing.T, line string) {
 }
 
 func TestCommandTree_HelpHasExamplesAndOnlyOptionsWithAnEffect(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	t.Parallel()
 	sh := clitest.New(t)
 	eachLeaf(t, func(c *cobra.Command, path []string) {

@@ -40,6 +40,9 @@ func placeholders(c *cobra.Command) (names []string, required int) {
 }
 
 func TestCommandTree_MistakesExitWith2(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	t.Parallel()
 	sh := clitest.New(t)
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Error("called", r.URL) }))

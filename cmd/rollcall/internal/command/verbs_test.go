@@ -19,6 +19,9 @@ func takesNameInsteadOfVerb(c *cobra.Command) bool {
 }
 
 func TestCommandTree_MistakenVerbIsNoName(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	t.Parallel()
 	sh, _ := clitest.Start(t)
 	var lines []string
@@ -74,6 +77,9 @@ func TestCommandTree_MistakenVerbIsNoName(t *testing.T) {
 }
 
 func TestCommandTree_ReadingVerbGetsOnlyReadingSuggestions(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	t.Parallel()
 	sh, root := clitest.New(t), newRoot(t)
 	suggestion := regexp.MustCompile(`did you mean (.*)\?`)

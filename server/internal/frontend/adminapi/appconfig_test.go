@@ -147,6 +147,9 @@ func TestConfig_BrokenSyntax_IsRefusedUnlessAsked(t *testing.T) {
 }
 
 func TestConfig_LargestContent_PassesFullyEscaped(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	c := startConfigs(t)
 	c.patch("a", `{"content":"`+strings.Repeat(`\u003c`, appconfig.MaxContent)+`"}`)
 	require.Equal(t, appconfig.MaxContent, c.read("a").Bytes)

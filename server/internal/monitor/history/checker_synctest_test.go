@@ -201,6 +201,9 @@ func check(t *testing.T, seeds int, orderly float64, fault func(*application)) (
 }
 
 func TestChecker_CountsFalseWarningsAndMisses(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	const seeds = 40
 	t.Run("always deregisters", func(t *testing.T) { require.Equal(t, outcome{nothing: seeds}, check(t, seeds, 1, nil)) })
 	t.Run("never deregisters", func(t *testing.T) { require.Zero(t, check(t, seeds, 0, nil).warnings) })

@@ -19,6 +19,9 @@ import (
 
 // An agent can register all instances of a site, and read all its configurations, over one connection.
 func TestAllocations_MatchStopsAtTheLimitOfRecipients(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	log, _ := problemtest.Part()
 	nodes := fanout.New("", nil)
 	past := history.New(filepath.Join(t.TempDir(), "history"), nil, nil, nodes, log)

@@ -226,8 +226,8 @@ func TestConfigImport_FollowsEachKindOfServer(t *testing.T) {
 
 func TestConfigImport_StopsFollowingWithoutALogin(t *testing.T) {
 	t.Parallel()
-	if os.Getenv("ROLLCALL_LONG") == "" {
-		t.Skip("waits for several retries: set ROLLCALL_LONG=1")
+	if testing.Short() {
+		t.Skip("waits for several retries")
 	}
 	to := startImportTarget(t)
 	m := &mockNacos{configs: map[string]string{"a": "1"}}
