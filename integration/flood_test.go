@@ -16,7 +16,7 @@ import (
 
 // A faulty application registers ever new names, with the default limits.
 func TestLimits_AFloodIsRefusedInTime(t *testing.T) {
-	long(t)
+	onlyAtFullSize(t)
 	metadata := metadataJSON(t, "text", strings.Repeat("x", 900))
 	for name, request := range map[string]func(k int64) Params{
 		"persistent services": func(k int64) Params {

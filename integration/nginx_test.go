@@ -251,7 +251,14 @@ func TestNginx_Untrusted_IsNotLocal(t *testing.T) {
 
 	tcp := startNginx(t, "include /etc/nginx/modules-enabled/*.conf; events {}\n"+
 		"stream { server { listen 18848; proxy_pass 127.0.0.1:8848; proxy_protocol on; } }", n)
-	require.Equal(t, 400, tcp.listAs(t).Status)
+	// The node answers nginx's header and closes. A request that arrived after that would reset the connection.
+	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", tcp.Addr())
+	require.NoError(t, err)
+	defer conn.Close()
+	require.NoError(t, conn.SetDeadline(time.Now().Add(time.Minute)))
+	status, err := bufio.NewReader(conn).ReadString('\n')
+	require.NoError(t, err)
+	require.Equal(t, "HTTP/1.1 400 Bad Request\r\n", status)
 	n.awaitLogLine(t, "PROXY protocol from an address that is not in --trusted-proxies")
 }
 
