@@ -268,6 +268,9 @@ func TestFault_DeadHTTPClientsTurnUnhealthy(t *testing.T) {
 		}, 12 * time.Minute},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if c.limit > 5*time.Minute {
+				onlyAtFullSize(t)
+			}
 			t.Parallel()
 			network := StartNetwork(t)
 			all := StartCluster(t, 3, network.On())

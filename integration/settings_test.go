@@ -92,7 +92,7 @@ func (c *Cluster) requireExpires(t *testing.T, s Service, client *Conn) {
 // Applications move to other nodes while one node does not learn of it. It must not take their
 // instances for gone and delete what an operator has set.
 func TestSettings_StayWhileANodeIsBlind(t *testing.T) {
-	long(t)
+	onlyAtFullSize(t)
 	t.Parallel()
 	closed := func(offset int) func(*testing.T, *Network, *Cluster, *Node) func() {
 		return func(t *testing.T, network *Network, c *Cluster, blind *Node) func() {
