@@ -100,7 +100,7 @@ linters:
         client:
           list-mode: lax
           files: ["${config-path}/client/**.go", "!${config-path}/client/clienttest/**.go", "!$test"]
-          allow: [rollcall/api$, rollcall/client/internal/, rollcall/internal/, rollcall/naming$, rollcall/server/wire$]
+          allow: [rollcall/api$, rollcall/client/internal/, rollcall/internal/, rollcall/naming$, rollcall/internal/wire$]
           deny:
             - {pkg: rollcall/, desc: "the client knows api, naming and Nacos's formats only"}
         # The one room under client that has a node in it, for users' tests.
@@ -110,11 +110,11 @@ linters:
             - {pkg: rollcall/client$, desc: the tests of client use it}
             - {pkg: rollcall/consistency, desc: a node is run through package server}
             - {pkg: rollcall/push, desc: a node is run through package server}
-            - {pkg: rollcall/server/httpapi, desc: a node is run through package server}
-            - {pkg: rollcall/server/grpcapi, desc: a node is run through package server}
+            - {pkg: rollcall/server/internal/frontend/httpapi, desc: a node is run through package server}
+            - {pkg: rollcall/server/internal/frontend/grpcapi, desc: a node is run through package server}
             - {pkg: rollcall/cmd, desc: imports only point down}
         wire:
-          files: ["${config-path}/server/wire/**.go", "!$test"]
+          files: ["${config-path}/internal/wire/**.go", "!$test"]
           deny: *above-naming
         # Requests reach the stores through consistency.Router. Tests may run the ephemeral
         # store of a standalone node.
@@ -127,43 +127,43 @@ linters:
             - $all
             - "!$test"
             - "!${config-path}/server/*.go"
-            - "!${config-path}/server/peers/*.go"
+            - "!${config-path}/server/internal/cluster/peers/*.go"
             - "!${config-path}/distro/**.go"
             - "!${config-path}/raftstore/**.go"
             # The bare limit of persistent writes is the library without the store.
             - "!${config-path}/cmd/rollcall/internal/bench/limit.go"
           deny:
-            - {pkg: rollcall/distro, desc: only server and server/peers use the stores directly}
-            - {pkg: rollcall/raftstore, desc: only server and server/peers use the stores directly}
+            - {pkg: rollcall/distro, desc: only server and server/internal/cluster/peers use the stores directly}
+            - {pkg: rollcall/raftstore, desc: only server and server/internal/cluster/peers use the stores directly}
         # Below package server there are two layers: the front ends, and everything that they call.
         front-ends:
           files:
-            - "${config-path}/server/httpapi/**.go"
-            - "${config-path}/server/grpcapi/**.go"
+            - "${config-path}/server/internal/frontend/httpapi/**.go"
+            - "${config-path}/server/internal/frontend/grpcapi/**.go"
             - "${config-path}/server/internal/frontend/**.go"
           deny:
             - {pkg: rollcall/server$, desc: imports only point down}
-            - {pkg: rollcall/server/httpapi, desc: the front ends share only web and nacos}
-            - {pkg: rollcall/server/grpcapi, desc: the front ends share only web and nacos}
+            - {pkg: rollcall/server/internal/frontend/httpapi, desc: the front ends share only web and nacos}
+            - {pkg: rollcall/server/internal/frontend/grpcapi, desc: the front ends share only web and nacos}
             - {pkg: rollcall/server/internal/frontend/adminapi, desc: the front ends share only web and nacos}
             - {pkg: rollcall/server/internal/frontend/console, desc: the front ends share only web and nacos}
             - {pkg: rollcall/server/internal/frontend/dnsapi, desc: the front ends share only web and nacos}
-            - {pkg: rollcall/server/peers, desc: call other nodes through this package's own interface}
+            - {pkg: rollcall/server/internal/cluster/peers, desc: call other nodes through this package's own interface}
             - {pkg: rollcall/client, desc: imports only point down}
             - {pkg: rollcall/cmd, desc: imports only point down}
         use-cases:
           files:
             - "${config-path}/server/**.go"
             - "!${config-path}/server/*.go"
-            - "!${config-path}/server/httpapi/**.go"
-            - "!${config-path}/server/grpcapi/**.go"
+            - "!${config-path}/server/internal/frontend/httpapi/**.go"
+            - "!${config-path}/server/internal/frontend/grpcapi/**.go"
             - "!${config-path}/server/internal/frontend/**.go"
           deny:
             - {pkg: rollcall/server$, desc: imports only point down}
-            - {pkg: rollcall/server/httpapi, desc: a use case knows no front end}
-            - {pkg: rollcall/server/grpcapi, desc: a use case knows no front end}
+            - {pkg: rollcall/server/internal/frontend/httpapi, desc: a use case knows no front end}
+            - {pkg: rollcall/server/internal/frontend/grpcapi, desc: a use case knows no front end}
             - {pkg: rollcall/server/internal/frontend, desc: a use case knows no front end}
-            - {pkg: rollcall/server/peers$, desc: call other nodes through fanout or this package's own interface}
+            - {pkg: rollcall/server/internal/cluster/peers$, desc: call other nodes through fanout or this package's own interface}
             - {pkg: rollcall/client, desc: imports only point down}
             - {pkg: rollcall/cmd, desc: imports only point down}
         protocols:
@@ -172,12 +172,12 @@ linters:
             - "${config-path}/server/internal/{cluster,config,drain,instances,monitor}/**.go"
           deny:
             - {pkg: net/http, desc: statuses belong to the front ends}
-            - {pkg: rollcall/server/wire, desc: formats and codes belong to the front ends}
-            - {pkg: rollcall/server/internal/nacostext, desc: only the front ends translate errors}
+            - {pkg: rollcall/internal/wire, desc: formats and codes belong to the front ends}
+            - {pkg: rollcall/server/internal/request/nacostext, desc: only the front ends translate errors}
         presence:
-          files: ["${config-path}/server/presence/*.go"]
+          files: ["${config-path}/server/internal/service/presence/*.go"]
           deny:
-            - {pkg: rollcall/server/registry, desc: imports only point down}
+            - {pkg: rollcall/server/internal/service/registry, desc: imports only point down}
         server:
           files: ["${config-path}/server/*.go", "!$test"]
           deny:

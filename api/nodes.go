@@ -17,7 +17,7 @@ type NodeQuery struct {
 
 // NodeState is the state of one node, as the node that answers knows it.
 //
-// A field that a peer reports also needs one in its StateReply (server/peers/internal/peerpb), which Operator.State fills
+// A field that a peer reports also needs one in its StateReply (server/internal/cluster/peers/internal/peerpb), which Operator.State fills
 // and nodeState reads. The console's stream and --watch send an update whenever a state differs, so prefer a metric for
 // a value that changes constantly.
 type NodeState struct {

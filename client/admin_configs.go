@@ -19,8 +19,8 @@ import (
 	"rollcall/api"
 	"rollcall/internal/config/attribute"
 	"rollcall/internal/text/hint"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // FindConfigs returns all configurations of a query without their contents, from as many pages as that takes.

@@ -7,8 +7,8 @@ import (
 	"maps"
 	"net/http"
 
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // codeNoConfig is the answer to a query of a missing configuration (config.md 4).

@@ -14,8 +14,8 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/client/clienttest"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 func appKey() client.ConfigKey { return client.ConfigKey{Group: naming.DefaultGroup, DataID: "app"} }

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 // auth logs in and holds the access token.

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client/clienttest"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // nacos2 returns a node with the abilities of Nacos 2.3.

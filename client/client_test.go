@@ -10,8 +10,8 @@ import (
 
 	"rollcall/client"
 	"rollcall/client/clienttest"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 func TestClient_RegisterFindDeregister(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"slices"
 
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // Service is a list of a service's instances. Callers share it: do not change the slice,

@@ -18,8 +18,8 @@ import (
 	"rollcall/client/internal/work"
 	"rollcall/internal/system/durable"
 	"rollcall/internal/text/textfile"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // diskCache writes the newest lists to files that other SDKs can read, one for each service

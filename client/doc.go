@@ -14,7 +14,7 @@
 //   - The importer (import*.go) reads accounts and configurations from a Nacos server and copies
 //     them: [Admin.Nacos], [NacosReader], [Admin.CopyConfig].
 //
-// Of the server, the package links only server/wire, for Nacos's formats.
+// Of the server, the package links only internal/wire, for Nacos's formats.
 //
 // # Parts of the SDK
 //

@@ -20,8 +20,8 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/client/clienttest"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // drainer returns a client with host(1) in the service s. It fails the test if Drain waits for DrainWait.

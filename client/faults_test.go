@@ -12,8 +12,8 @@ import (
 
 	"rollcall/client"
 	"rollcall/client/clienttest"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // many is the number of registrations and subscriptions of a crowd.

@@ -8,8 +8,8 @@ import (
 	"maps"
 
 	"rollcall/internal/protocol/copies"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // request is the body of a request.

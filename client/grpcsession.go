@@ -24,8 +24,8 @@ import (
 	"rollcall/internal/protocol/clienthook"
 	"rollcall/internal/protocol/copies"
 	"rollcall/internal/system/socket"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // grpcAgent is the version of the client in the connection setup.

@@ -17,7 +17,7 @@ import (
 	"rollcall/internal/system/neterr"
 	"rollcall/internal/system/redirect"
 	"rollcall/internal/system/socket"
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 // httpAgent is the User-Agent. Servers push over UDP only to agents that they know, and this client is not

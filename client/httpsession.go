@@ -15,8 +15,8 @@ import (
 
 	"rollcall/client/internal/work"
 	"rollcall/internal/protocol/applied"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // Paths of the 1.x API (http.md 2, 6).

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"rollcall/internal/protocol/copies"
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 // configRPC makes one gRPC request about a configuration, on a connection of its own.

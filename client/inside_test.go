@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client/internal/work"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 func instances(ports ...int) []*naming.Instance {

@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"slices"
 
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // Register registers an instance, or changes the one that this client has registered with

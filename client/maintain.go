@@ -10,8 +10,8 @@ import (
 	"net/url"
 	"strconv"
 
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // Settings are an operator's settings for a service.

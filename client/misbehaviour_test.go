@@ -15,8 +15,8 @@ import (
 
 	"rollcall/client"
 	"rollcall/client/clienttest"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // once returns a rewrite that replaces the first message of a type.

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"time"
 
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // serviceQuery returns the HTTP parameters that identify a service.

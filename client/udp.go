@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"rollcall/internal/system/socket"
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 // maxDatagram and maxPush bound a datagram and its uncompressed content, in bytes.

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"rollcall/client/internal/work"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // fullSync is the interval at which a watch is compared with the server.

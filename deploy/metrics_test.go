@@ -16,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
@@ -102,7 +104,7 @@ func startPair(t *testing.T) (nodes []*server.Node) {
 		cfg.BootstrapExpect, cfg.Join, cfg.ShutdownTimeout = 2, network+"1:17847,"+network+"2:17847", time.Second
 		cfg.Auth, cfg.TLSCert, cfg.TLSKey = "observe", certificate, certificate
 		cfg.Limit.Services, cfg.Push.UDPAck = 1, 100*time.Millisecond
-		n, err := server.New(cfg, "test", slog.New(slog.DiscardHandler))
+		n, err := server.New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, n.Close()) })
 		require.NoError(t, n.Start())

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
@@ -90,9 +92,9 @@ func loopback(tb testing.TB, n int, before func(i int, s *Store)) []*storeNode {
 		name := "n" + strconv.Itoa(i+1)
 		mc := fast(name, uint64(i+1))
 		mc.Join = join
-		m, err := NewMembers(mc)
+		m, err := NewMembers(mc, problem.NewReporter(nil))
 		require.NoError(tb, err)
-		s, err := New(Config{Node: name, Boot: mc.Self.Boot, Members: m})
+		s, err := New(Config{Node: name, Boot: mc.Self.Boot, Members: m}, problem.NewReporter(nil))
 		require.NoError(tb, err)
 		before(i, s)
 		tb.Cleanup(func() {
@@ -130,9 +132,9 @@ func BenchmarkCluster_Join(b *testing.B) {
 				for _, r := range all {
 					mc.Join = append(mc.Join, r.node.Self().gossip())
 				}
-				m, err := NewMembers(mc)
+				m, err := NewMembers(mc, problem.NewReporter(nil))
 				require.NoError(b, err)
-				s, err := New(Config{Node: "n3", Boot: boot, Members: m})
+				s, err := New(Config{Node: "n3", Boot: boot, Members: m}, problem.NewReporter(nil))
 				require.NoError(b, err)
 				b.StartTimer()
 				begin := time.Now()

@@ -12,12 +12,14 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
 	"rollcall/consistency/storetest"
-	"rollcall/distro/replica"
+	"rollcall/distro/internal/replica"
 	"rollcall/naming"
 )
 
@@ -37,7 +39,7 @@ func launchWith(t *testing.T, mc MembersConfig, cfg Config, before func(*storeNo
 	t.Helper()
 	n := open(t, mc)
 	cfg.Node, cfg.Boot, cfg.Members = mc.Self.Name, mc.Self.Boot, n.Members
-	s, err := New(cfg)
+	s, err := New(cfg, problem.NewReporter(nil))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.Close()) })
 	r := &storeNode{Store: s, node: n}
@@ -440,7 +442,7 @@ func TestStore_KeepsItsInstancesOverARestart(t *testing.T) {
 	simulated(t, func(t *testing.T) {
 		cfg := Config{Node: "n1", Boot: 1, File: filepath.Join(t.TempDir(), "instances"), Grace: 10 * time.Second}
 		run := func() *storeNode {
-			s, err := New(cfg)
+			s, err := New(cfg, problem.NewReporter(nil))
 			require.NoError(t, err)
 			require.NoError(t, s.Start(NoClients{}))
 			cfg.Boot++

@@ -3,7 +3,6 @@ package distro
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"net/netip"
 	"strconv"
@@ -51,7 +50,6 @@ type MembersConfig struct {
 	// Network makes the connections to other nodes, which belong to the same cluster. nil: a
 	// network of its own.
 	Network *peernet.Network
-	Logger  *slog.Logger          // nil discards
 	Metrics prometheus.Registerer // nil: none
 	// Transport replaces the sockets, for tests. Members close it.
 	Transport memberlist.NodeAwareTransport

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 )
 
@@ -32,7 +34,7 @@ func TestMembersConfig_Validate(t *testing.T) {
 		cfg := fast("n1", 1)
 		change(&cfg)
 		require.ErrorContains(t, cfg.Validate(), want)
-		_, err := NewMembers(cfg)
+		_, err := NewMembers(cfg, problem.NewReporter(nil))
 		require.ErrorContains(t, err, want)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"rollcall/distro/replica"
+	"rollcall/distro/internal/replica"
 	"rollcall/internal/problem"
 )
 

@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"rollcall/distro/replica"
+	"rollcall/distro/internal/replica"
 	"rollcall/internal/problem"
 	"rollcall/internal/system/durable"
 )

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 )
 
@@ -18,7 +20,7 @@ func startWithFile(t *testing.T, content []byte) *storeNode {
 	if content != nil {
 		require.NoError(t, os.WriteFile(cfg.File, content, 0o600))
 	}
-	s, err := New(cfg)
+	s, err := New(cfg, problem.NewReporter(nil))
 	require.NoError(t, err)
 	require.NoError(t, s.Start(NoClients{}))
 	t.Cleanup(func() { require.NoError(t, s.Close()) })

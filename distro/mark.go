@@ -4,13 +4,16 @@ import (
 	"context"
 
 	"rollcall/consistency"
-	"rollcall/distro/replica"
+	"rollcall/distro/internal/replica"
 )
+
+// Origin is one run of a node.
+type Origin = replica.Origin
 
 // Mark is a position in the log of one run of a node. A node that has the log up to there
 // shows everything that was written there before.
 type Mark struct {
-	replica.Origin
+	Origin
 	Length uint64
 }
 

@@ -100,17 +100,12 @@ type member struct {
 }
 
 // NewMembers binds the sockets. If it succeeds, call Close.
-func NewMembers(cfg MembersConfig) (*Members, error) {
-	return NewMembersWithReporter(cfg, problem.NewReporter(cfg.Logger))
-}
-
-// NewMembersWithReporter is [NewMembers] for a node, which collects the conditions of its parts. It ignores cfg.Logger.
-func NewMembersWithReporter(cfg MembersConfig, log *problem.Reporter) (*Members, error) {
+func NewMembers(cfg MembersConfig, log *problem.Reporter) (*Members, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
 	if cfg.Network == nil {
-		cfg.Network = peernet.NewWithReporter("", log)
+		cfg.Network = peernet.New("", log)
 	}
 	m := &Members{
 		cfg:       cfg,

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 )
 
@@ -25,7 +27,7 @@ func pair(b *testing.B) (first *Members, windowCh chan struct{}) {
 		if i > 0 {
 			cfg.Join = []string{nodes[0].Self().gossip()}
 		}
-		m, err := NewMembers(cfg)
+		m, err := NewMembers(cfg, problem.NewReporter(nil))
 		require.NoError(b, err)
 		m.Receive(func(string, []byte) { <-windowCh })
 		require.NoError(b, m.Start())
@@ -84,7 +86,7 @@ func BenchmarkMembers_Membership(b *testing.B) {
 			for _, o := range nodes {
 				cfg.Join = append(cfg.Join, o.Self().gossip())
 			}
-			m, err := NewMembers(cfg)
+			m, err := NewMembers(cfg, problem.NewReporter(nil))
 			require.NoError(b, err)
 			require.NoError(b, m.Start())
 			return m

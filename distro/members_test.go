@@ -133,8 +133,9 @@ func TestMembers_TakenNameIsRefused(t *testing.T) {
 		for i, name := range []string{"n1", "n2"} {
 			cfg := inMemory(name, uint64(i+1), net.add())
 			logs[i], registries[i] = new(safeBuffer), prometheus.NewRegistry()
-			cfg.Logger, cfg.Metrics = slog.New(slog.NewTextHandler(logs[i], nil)), registries[i]
-			nodes = append(nodes, start(t, cfg))
+			cfg.Metrics = registries[i]
+			nodes = append(nodes, openWithLog(t, cfg, slog.New(slog.NewTextHandler(logs[i], nil))))
+			require.NoError(t, nodes[i].Start())
 		}
 		agree(t, soon, nodes...)
 		second := open(t, inMemory("n2", 22, net.add()))

@@ -3,6 +3,7 @@ package distro
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"net"
 	"os"
@@ -11,6 +12,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"rollcall/internal/problem"
 
 	"github.com/hashicorp/memberlist"
 	"github.com/stretchr/testify/require"
@@ -211,7 +214,12 @@ type node struct {
 // open returns a node that is not started.
 func open(t *testing.T, cfg MembersConfig) *node {
 	t.Helper()
-	m, err := NewMembers(cfg)
+	return openWithLog(t, cfg, nil)
+}
+
+func openWithLog(t *testing.T, cfg MembersConfig, log *slog.Logger) *node {
+	t.Helper()
+	m, err := NewMembers(cfg, problem.NewReporter(log))
 	require.NoError(t, err)
 	n := &node{Members: m}
 	n.wire, _ = cfg.Transport.(*wire)

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"rollcall/consistency"
-	"rollcall/distro/replica"
+	"rollcall/distro/internal/replica"
 	"rollcall/internal/problem"
 )
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,10 +11,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"rollcall/consistency"
-	"rollcall/distro/replica"
+	"rollcall/distro/internal/replica"
 	"rollcall/internal/problem"
 	"rollcall/naming"
 )
+
+// DefaultGrace is the default of [Config].Grace.
+const DefaultGrace = replica.DefaultGrace
 
 // Config of a Store.
 type Config struct {
@@ -26,10 +28,9 @@ type Config struct {
 	// Members are the nodes of the cluster; nil on a standalone node.
 	Members *Members
 	// File keeps the instances for the next start. Empty: none.
-	File  string
-	Grace time.Duration // see [replica.Config]
-	// SilentGrace and StoppedGrace: see [replica.Config].
-	SilentGrace, StoppedGrace time.Duration
+	File         string
+	Grace        time.Duration // see [replica.Config]
+	StoppedGrace time.Duration // see [replica.Config]
 	// Contact reports whether this node is in contact with a Raft leader; see
 	// [replica.Config]. Nil: always.
 	Contact func() bool
@@ -39,7 +40,6 @@ type Config struct {
 	// Then the process is dead, not partitioned. Nil: never.
 	Refused func(ctx context.Context, m Member) bool
 
-	Logger  *slog.Logger          // nil discards
 	Metrics prometheus.Registerer // nil: none
 }
 
@@ -107,12 +107,7 @@ const (
 )
 
 // New returns a store that is not started. It has the instances that the last run saved.
-func New(cfg Config) (*Store, error) {
-	return NewWithReporter(cfg, problem.NewReporter(cfg.Logger))
-}
-
-// NewWithReporter is [New] for a node, which collects the conditions of its parts. It ignores cfg.Logger.
-func NewWithReporter(cfg Config, log *problem.Reporter) (*Store, error) {
+func New(cfg Config, log *problem.Reporter) (*Store, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
@@ -131,7 +126,7 @@ func NewWithReporter(cfg Config, log *problem.Reporter) (*Store, error) {
 	if cfg.Grace > 0 {
 		core.Grace = cfg.Grace
 	}
-	core.SilentGrace, core.StoppedGrace = cfg.SilentGrace, cfg.StoppedGrace
+	core.StoppedGrace = cfg.StoppedGrace
 	core.Overloaded = cfg.Overloaded
 	if cfg.File != "" {
 		s.journal = &journal{path: cfg.File, next: s.nextRecord, wakeCh: make(chan struct{}, 1)}

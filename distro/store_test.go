@@ -3,6 +3,8 @@ package distro_test
 import (
 	"testing"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
@@ -13,7 +15,7 @@ import (
 
 func open(t *testing.T) *distro.Store {
 	t.Helper()
-	s, err := distro.New(distro.Config{Node: "n1", Boot: 1})
+	s, err := distro.New(distro.Config{Node: "n1", Boot: 1}, problem.NewReporter(nil))
 	require.NoError(t, err)
 	require.NoError(t, s.Start(distro.NoClients{}))
 	t.Cleanup(func() { require.NoError(t, s.Close()) })
@@ -25,7 +27,7 @@ func TestStore_Contract(t *testing.T) {
 }
 
 func TestStore_ReadyBetweenStartAndClose(t *testing.T) {
-	s, err := distro.New(distro.Config{Node: "n1", Boot: 1})
+	s, err := distro.New(distro.Config{Node: "n1", Boot: 1}, problem.NewReporter(nil))
 	require.NoError(t, err)
 	p := consistency.Publication{Service: naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"}, Publisher: "p"}
 	require.ErrorIs(t, s.Ready(), consistency.ErrNotReady)
@@ -38,6 +40,6 @@ func TestStore_ReadyBetweenStartAndClose(t *testing.T) {
 }
 
 func TestConfig_NodeIsRequired(t *testing.T) {
-	_, err := distro.New(distro.Config{})
+	_, err := distro.New(distro.Config{}, problem.NewReporter(nil))
 	require.ErrorContains(t, err, "node")
 }

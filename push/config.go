@@ -22,15 +22,6 @@ type Config struct {
 	// UDPLease is the time after which a UDP client that sends no query loses its
 	// subscriptions. Clients of 1.x ask for an empty service every 60 s.
 	UDPLease time.Duration `koanf:"udp-lease" doc:"a UDP subscriber expires after this time without a query (Go SDK: or an acknowledgement), but not before 1.2 times cache-time"`
-
-	// Quiet has no effect.
-	//
-	// Deprecated: Changes are merged by their cost; set CPU.
-	Quiet time.Duration `koanf:"quiet" successor:"push-cpu" doc:"it has no effect, changes are merged by their cost"`
-	// Max limits the pause between two pushes of a service; 0: 500 ms.
-	//
-	// Deprecated: Changes are merged by their cost; set CPU.
-	Max time.Duration `koanf:"max" successor:"push-cpu" doc:"it limits the pause between two pushes of a service"`
 }
 
 // DefaultConfig returns the recommended timing.

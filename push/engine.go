@@ -2,7 +2,6 @@ package push
 
 import (
 	"hash/maphash"
-	"log/slog"
 	"maps"
 	"runtime"
 	"slices"
@@ -98,12 +97,7 @@ func (v *view) read(e *Engine) *naming.ServiceInfo {
 
 // New returns an engine that is not started. It takes notifications, but subscribers
 // need [Engine.Start]. The registerer gets the engine's metrics; nil means none.
-func New(cfg Config, log *slog.Logger, reg prometheus.Registerer) (*Engine, error) {
-	return NewWithReporter(cfg, problem.NewReporter(log), reg)
-}
-
-// NewWithReporter is [New] for a node, which collects the conditions of its parts.
-func NewWithReporter(cfg Config, log *problem.Reporter, reg prometheus.Registerer) (*Engine, error) {
+func New(cfg Config, log *problem.Reporter, reg prometheus.Registerer) (*Engine, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}

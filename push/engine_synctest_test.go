@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
@@ -604,7 +606,7 @@ func TestEngine_SequenceNumbers(t *testing.T) {
 func TestEngine_CloseDropsWhatIsNotFlushed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRegistry()
-		e, err := New(DefaultConfig(), slog.New(slog.DiscardHandler), nil)
+		e, err := New(DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
 		require.NoError(t, err)
 		require.NoError(t, e.Start(r))
 		s := e.NewSubscriber(Client{}, e.GRPC(), func() {})
@@ -617,7 +619,7 @@ func TestEngine_CloseDropsWhatIsNotFlushed(t *testing.T) {
 		require.False(t, ok)
 		s.Close()
 
-		e, err = New(DefaultConfig(), slog.New(slog.DiscardHandler), nil)
+		e, err = New(DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
 		require.NoError(t, err)
 		require.NoError(t, e.Close(), "without a start")
 	})

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"testing"
 
+	"rollcall/internal/problem"
+
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
@@ -29,7 +31,7 @@ func TestConfig_Validate(t *testing.T) {
 			cfg := DefaultConfig()
 			c.change(&cfg)
 			require.ErrorContains(t, cfg.Validate(), c.says)
-			_, err := New(cfg, slog.New(slog.DiscardHandler), nil)
+			_, err := New(cfg, problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
 			require.ErrorContains(t, err, c.says)
 		})
 	}
@@ -37,7 +39,7 @@ func TestConfig_Validate(t *testing.T) {
 
 func TestNew_MetricsGoToTheGivenRegisterer(t *testing.T) {
 	for range 2 { // two engines in one process
-		_, err := New(DefaultConfig(), slog.New(slog.DiscardHandler), prometheus.NewRegistry())
+		_, err := New(DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), prometheus.NewRegistry())
 		require.NoError(t, err)
 	}
 }

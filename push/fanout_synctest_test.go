@@ -11,6 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
@@ -159,7 +161,7 @@ func TestEngine_ReportsPushesAndTheirDelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		r, reg := newRegistry(), prometheus.NewRegistry()
-		e, err := New(DefaultConfig(), slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug})), reg)
+		e, err := New(DefaultConfig(), problem.NewReporter(slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))), reg)
 		require.NoError(t, err)
 		require.NoError(t, e.Start(r))
 		defer func() { require.NoError(t, e.Close()) }()

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
@@ -152,7 +154,7 @@ func weight(p Push) int {
 func start(t *testing.T, source Source) (*Engine, *prometheus.Registry) {
 	t.Helper()
 	reg := prometheus.NewRegistry()
-	e, err := New(DefaultConfig(), slog.New(slog.DiscardHandler), reg)
+	e, err := New(DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), reg)
 	require.NoError(t, err)
 	e.cores = 1 // on every machine
 	require.NoError(t, e.Start(source))

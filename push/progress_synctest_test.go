@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
@@ -172,7 +174,7 @@ func TestPolls_AreCountedOnceExpireAndAreBounded(t *testing.T) {
 }
 
 func BenchmarkPolled(b *testing.B) {
-	e, err := New(DefaultConfig(), slog.New(slog.DiscardHandler), nil)
+	e, err := New(DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
 	require.NoError(b, err)
 	list, client := &naming.ServiceInfo{Key: service("s"), CacheMs: 10_000}, Client{IP: "10.0.0.9", Agent: "Nacos-Java-Client:v1.4.6"}
 	b.ReportAllocs()

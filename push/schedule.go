@@ -1,7 +1,6 @@
 package push
 
 import (
-	"cmp"
 	"container/heap"
 	"sync"
 	"time"
@@ -160,7 +159,7 @@ func (e *Engine) dispatch() {
 			if len(f.todo) > 0 {
 				running = append(running, f)
 			} else {
-				e.schedule.finish(f, cmp.Or(e.cfg.Max, maxRest))
+				e.schedule.finish(f, maxRest)
 			}
 			e.schedule.wake() // w.next is out of date
 		}

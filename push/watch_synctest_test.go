@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"rollcall/internal/problem"
+
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
@@ -154,7 +156,7 @@ func TestEngine_Patterns(t *testing.T) {
 func ExampleEngine_Watch() {
 	registry := newRegistry()
 	registry.register(true, service("orders"), service("users"))
-	engine, _ := New(DefaultConfig(), slog.New(slog.DiscardHandler), nil)
+	engine, _ := New(DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
 	_ = engine.Start(registry)
 	defer func() { _ = engine.Close() }()
 

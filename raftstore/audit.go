@@ -135,7 +135,7 @@ func (s *Store) logLine(l *AuditLine) {
 		service = l.GetService().Key().String()
 	}
 	//nolint:forbidigo // an audit entry is no warning
-	s.cfg.Logger.Log(s.ctx, level, "audit", "component", "audit", "collection", l.GetCollection(), "action", l.GetAction(),
+	s.auditLog.Log(s.ctx, level, "audit", "component", "audit", "collection", l.GetCollection(), "action", l.GetAction(),
 		"service", service, "name", l.GetName(), "user", l.GetUser(), "from", l.GetAddress(), "via", l.GetNode(),
 		"before", string(l.GetBefore()), "after", string(l.GetAfter()))
 }

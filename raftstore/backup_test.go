@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
@@ -148,7 +150,7 @@ func TestBackup_Restore(t *testing.T) {
 
 func TestBackup_OfAnEmptyStore(t *testing.T) {
 	t.Parallel()
-	s, err := New(testConfig(t.TempDir()))
+	s, err := New(testConfig(t.TempDir()), problem.NewReporter(nil))
 	require.NoError(t, err)
 	defer func() { require.NoError(t, s.Close()) }()
 	_, err = s.Save(new(bytes.Buffer))

@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
@@ -105,13 +107,14 @@ func (c *cluster) startAt(name string, expect int, addr raft.ServerAddress) *nod
 	cfg.Expect = expect
 	_, transport := raft.NewInmemTransport(addr)
 	cfg.Transport = transport
+	var log *slog.Logger
 	if os.Getenv("ROLLCALL_TEST_LOG") != "" { // to see what happened in a test that fails
-		cfg.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})).With("node", name)
+		log = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})).With("node", name)
 	}
 	if c.tune != nil {
 		c.tune(&cfg)
 	}
-	s, err := New(cfg)
+	s, err := New(cfg, problem.NewReporter(log))
 	require.NoError(c.t, err)
 	if c.prepare != nil {
 		c.prepare(name, s)

@@ -84,7 +84,7 @@ func TestLog_ThatFilledTheDiskIsFreed(t *testing.T) {
 	require.ElementsMatch(t, want, content(s.table))
 	writeAll(t, s, 3, 1)
 	want, term := content(s.table), s.raft.CurrentTerm()
-	_, err := New(testConfig(cfg.Dir))
+	_, err := New(testConfig(cfg.Dir), problem.NewReporter(nil))
 	require.ErrorIs(t, err, ErrInUse, "the new file is locked, too")
 	require.NoError(t, s.Close())
 

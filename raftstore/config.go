@@ -3,7 +3,6 @@ package raftstore
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -30,7 +29,6 @@ type Config struct {
 	// Network makes the connections to other nodes. The store tells it the identity of this
 	// node, which is in the data folder. nil: a network of its own.
 	Network *peernet.Network
-	Logger  *slog.Logger          // nil discards
 	Metrics prometheus.Registerer // nil: none
 
 	// Process reports how long it has recently taken to notice a message. Timeouts grow with that. Lag must not block.

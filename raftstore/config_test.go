@@ -3,6 +3,8 @@ package raftstore
 import (
 	"testing"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 )
 
@@ -22,7 +24,7 @@ func TestConfig_Validate(t *testing.T) {
 		c := good
 		change(&c)
 		require.ErrorContains(t, c.Validate(), want)
-		_, err := New(c)
+		_, err := New(c, problem.NewReporter(nil))
 		require.ErrorContains(t, err, want)
 	}
 }

@@ -38,8 +38,8 @@ var ErrLegacyCluster = errors.New("it belongs to a cluster of release 0.1.0")
 //
 // The new folder is written beside the old one, and two renames exchange them. After a crash
 // at any point, the next call starts again or completes the exchange.
-func Convert(cfg Config) error {
-	c := conversion{cfg: cfg, dir: filepath.Clean(cfg.Dir), rename: renameSynced}
+func Convert(cfg Config, log *slog.Logger) error {
+	c := conversion{cfg: cfg, log: log.With("component", "raftstore"), dir: filepath.Clean(cfg.Dir), rename: renameSynced}
 	if target, err := os.Readlink(c.dir); err == nil { // the new folder stays on the same disk
 		if !filepath.IsAbs(target) {
 			target = filepath.Join(filepath.Dir(c.dir), target)
@@ -50,6 +50,7 @@ func Convert(cfg Config) error {
 }
 
 type conversion struct {
+	log    *slog.Logger
 	cfg    Config
 	dir    string
 	rename func(from, to string) error // tests stop here
@@ -137,13 +138,9 @@ func (c conversion) replace() error {
 	if err := c.rename(c.dir, kept); err != nil {
 		return err
 	}
-	problem.Passing(c.log(), "data of release 0.1.0 converted; delete the old files when you no longer need to roll back",
+	problem.Passing(c.log, "data of release 0.1.0 converted; delete the old files when you no longer need to roll back",
 		"kept", kept, "index", s.Index, "instances", len(s.image.datums), "records", len(s.image.records))
 	return nil
-}
-
-func (c conversion) log() *slog.Logger {
-	return cmp.Or(c.cfg.Logger, slog.New(slog.DiscardHandler)).With("component", "raftstore")
 }
 
 // write writes and syncs the folder of a standalone node: a snapshot, and a log that

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -57,7 +58,7 @@ func setCommit(t *testing.T, dir string, index uint64) {
 // requireConverted converts and starts a folder, and returns the names beside it.
 func requireConverted(t *testing.T, cfg Config, switches int) (names []string) {
 	t.Helper()
-	require.NoError(t, Convert(cfg))
+	require.NoError(t, Convert(cfg, slog.New(slog.DiscardHandler)))
 	s := ready(t, start(t, cfg))
 	require.Equal(t, "a", s.ID())
 	require.Len(t, s.table.Records(naming.ServiceKey{}, "switches"), switches)
@@ -74,7 +75,7 @@ func requireConverted(t *testing.T, cfg Config, switches int) (names []string) {
 // crashedConversion ends a conversion before one of its three renames, without any clean-up.
 func crashedConversion(t *testing.T, cfg Config, renames int) {
 	t.Helper()
-	c := conversion{cfg: cfg, dir: cfg.Dir, rename: func(from, to string) error {
+	c := conversion{cfg: cfg, log: slog.New(slog.DiscardHandler), dir: cfg.Dir, rename: func(from, to string) error {
 		if renames--; renames < 0 {
 			panic("crash")
 		}
@@ -131,26 +132,26 @@ func TestConvert_LinkedFolder_StaysOnItsDisk(t *testing.T) {
 func TestConvert_Refusals(t *testing.T) {
 	t.Parallel()
 	for _, servers := range [][]string{{"a", "b"}, {"b"}} {
-		require.ErrorIs(t, Convert(legacyFolder(t, filepath.Join(t.TempDir(), "raft"), 1, servers...)), ErrLegacyCluster)
+		require.ErrorIs(t, Convert(legacyFolder(t, filepath.Join(t.TempDir(), "raft"), 1, servers...), slog.New(slog.DiscardHandler)), ErrLegacyCluster)
 	}
 
 	cfg := legacyFolder(t, filepath.Join(t.TempDir(), "raft"), 5, "a")
 	if runtime.GOOS != "windows" {
 		unlock, err := lockFolder(filepath.Dir(cfg.Dir))
 		require.NoError(t, err)
-		require.ErrorIs(t, Convert(cfg), ErrInUse, "another process converts")
+		require.ErrorIs(t, Convert(cfg, slog.New(slog.DiscardHandler)), ErrInUse, "another process converts")
 		unlock()
 	}
 
 	setCommit(t, cfg.Dir, 8)
-	require.ErrorContains(t, Convert(cfg), "changes 7 to 8 are neither in a readable snapshot nor in the log")
+	require.ErrorContains(t, Convert(cfg, slog.New(slog.DiscardHandler)), "changes 7 to 8 are neither in a readable snapshot nor in the log")
 
 	setCommit(t, cfg.Dir, 6)
 	path := filepath.Join(cfg.Dir, logFile)
 	b, err := os.ReadFile(path)
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(path, bytes.ReplaceAll(b, []byte("switch-3"), []byte("switch-9")), 0o600))
-	require.ErrorContains(t, Convert(cfg), path+" is missing or damaged: log entry 5: the checksum does not match")
+	require.ErrorContains(t, Convert(cfg, slog.New(slog.DiscardHandler)), path+" is missing or damaged: log entry 5: the checksum does not match")
 	require.NoDirExists(t, cfg.Dir+legacySuffix)
 }
 

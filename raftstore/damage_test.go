@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"testing"
 
+	"rollcall/internal/problem"
+
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
@@ -62,7 +64,7 @@ func (v victim) open(t *testing.T, log []byte, what string) (refusal error) {
 	if log != nil {
 		require.NoError(t, os.WriteFile(path, log, 0o600))
 	}
-	s, err := New(cfg)
+	s, err := New(cfg, problem.NewReporter(nil))
 	if err == nil {
 		defer func() { require.NoError(t, s.Close()) }()
 		err = s.Start(nil)
@@ -189,7 +191,7 @@ func (unreadable) Get([]byte) ([]byte, error) { return nil, os.ErrPermission }
 
 func TestServerID_IsNotReplacedAfterAReadError(t *testing.T) {
 	t.Parallel()
-	s, err := New(testConfig(t.TempDir()))
+	s, err := New(testConfig(t.TempDir()), problem.NewReporter(nil))
 	require.NoError(t, err)
 	defer func() { require.NoError(t, s.Close()) }()
 	bolt := s.logs.disk

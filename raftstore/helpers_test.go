@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
@@ -50,7 +52,7 @@ func testConfig(dir string) Config {
 // before the start.
 func start(t testing.TB, cfg Config, prepare ...func(*Store)) *Store {
 	t.Helper()
-	s, err := New(cfg)
+	s, err := New(cfg, problem.NewReporter(nil))
 	require.NoError(t, err)
 	for _, fn := range prepare {
 		fn(s)

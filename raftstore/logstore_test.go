@@ -5,6 +5,8 @@ import (
 	"io"
 	"testing"
 
+	"rollcall/internal/problem"
+
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 )
@@ -100,13 +102,13 @@ func TestLogStore_CompactsInShortTransactions(t *testing.T) {
 func TestNew_SecondStoreOnTheFolderIsRefused(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	s, err := New(testConfig(dir))
+	s, err := New(testConfig(dir), problem.NewReporter(nil))
 	require.NoError(t, err)
-	_, err = New(testConfig(dir))
+	_, err = New(testConfig(dir), problem.NewReporter(nil))
 	require.ErrorIs(t, err, ErrInUse)
 	require.ErrorContains(t, err, dir)
 	require.NoError(t, s.Close())
-	s, err = New(testConfig(dir))
+	s, err = New(testConfig(dir), problem.NewReporter(nil))
 	require.NoError(t, err)
 	require.NoError(t, s.Close())
 }
@@ -117,10 +119,10 @@ func TestNew_PortInUseIsRefused(t *testing.T) {
 	s := start(t, cfg)
 	cfg.Dir = t.TempDir()
 	cfg.Bind = s.Addr()
-	_, err := New(cfg)
+	_, err := New(cfg, problem.NewReporter(nil))
 	require.ErrorContains(t, err, "address already in use")
 	cfg.Bind = "127.0.0.1:0"
-	second, err := New(cfg) // the refused one let go of the folder
+	second, err := New(cfg, problem.NewReporter(nil)) // the refused one let go of the folder
 	require.NoError(t, err)
 	require.NoError(t, second.Close())
 }

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"testing"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 )
 
@@ -21,7 +23,7 @@ const childFolder = "ROLLCALL_RAFTSTORE_TEST_CHILD"
 // acknowledged write. Snapshots are frequent, so a kill can interrupt one.
 func child(dir string) {
 	cfg := childConfig(dir)
-	s, err := New(cfg)
+	s, err := New(cfg, problem.NewReporter(nil))
 	if err == nil {
 		err = s.Start(nil)
 	}
@@ -76,7 +78,7 @@ func TestStore_KilledProcessLosesNothingAcknowledged(t *testing.T) {
 			acknowledged[n] = true
 		}
 
-		_, err = New(testConfig(dir))
+		_, err = New(testConfig(dir), problem.NewReporter(nil))
 		require.ErrorIs(t, err, ErrInUse)
 		require.ErrorContains(t, err, dir)
 
@@ -90,7 +92,7 @@ func TestStore_KilledProcessLosesNothingAcknowledged(t *testing.T) {
 		require.Error(t, cmd.Wait())
 		require.Empty(t, faults.String())
 
-		s, err := New(childConfig(dir))
+		s, err := New(childConfig(dir), problem.NewReporter(nil))
 		require.NoError(t, err)
 		require.NoError(t, s.Start(nil))
 		ready(t, s)

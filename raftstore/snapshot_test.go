@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/encoding/protodelim"
@@ -178,7 +180,7 @@ func TestStart_NewerData_IsRefused(t *testing.T) {
 	})
 	t.Run("log entry", func(t *testing.T) {
 		cfg, _, _, _ := folderWithTwoSnapshots(t)
-		s, err := New(cfg)
+		s, err := New(cfg, problem.NewReporter(nil))
 		require.NoError(t, err)
 		last, err := s.logs.LastIndex()
 		require.NoError(t, err)
@@ -210,7 +212,7 @@ func replaceState(t *testing.T, folder string, content []byte) {
 // startRefused expects that a store does not start, and says why in one line.
 func startRefused(t *testing.T, cfg Config, why string) {
 	t.Helper()
-	s, err := New(cfg)
+	s, err := New(cfg, problem.NewReporter(nil))
 	require.NoError(t, err)
 	defer func() { require.NoError(t, s.Close()) }()
 	err = s.Start(nil)
@@ -289,7 +291,7 @@ func TestSnapshot_OneThatCannotBeBegunLeavesNothing(t *testing.T) {
 func folderWithTwoSnapshots(t *testing.T) (cfg Config, older, newer string, want []string) {
 	t.Helper()
 	cfg = testConfig(t.TempDir())
-	s, err := New(cfg)
+	s, err := New(cfg, problem.NewReporter(nil))
 	require.NoError(t, err)
 	require.NoError(t, s.Start(nil))
 	for n := range 3 { // of three, two are kept
@@ -365,7 +367,7 @@ func TestStart_NoSnapshotCanBeRead_IsRefused(t *testing.T) {
 	flipByte(t, older)
 	flipByte(t, newer)
 	for range 2 { // and again: a refused start leaves things as they are
-		s, err := New(cfg)
+		s, err := New(cfg, problem.NewReporter(nil))
 		require.NoError(t, err)
 		err = s.Start(nil)
 		require.ErrorContains(t, err, filepath.Join(older, snapshotFile)+" is damaged")
@@ -388,7 +390,7 @@ func TestStart_LogDoesNotReachTheSnapshot_IsRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cfg, _, newer, _ := folderWithTwoSnapshots(t)
 			require.NoError(t, os.Truncate(filepath.Join(newer, snapshotFile), 0))
-			s, err := New(cfg)
+			s, err := New(cfg, problem.NewReporter(nil))
 			require.NoError(t, err)
 			defer func() { require.NoError(t, s.Close()) }()
 			first, err := s.logs.FirstIndex()
@@ -418,7 +420,7 @@ func TestStart_SweepsInterruptedSnapshots(t *testing.T) {
 func TestStart_CompletesAnInterruptedBootstrap(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t.TempDir())
-	s, err := New(cfg)
+	s, err := New(cfg, problem.NewReporter(nil))
 	require.NoError(t, err)
 	require.NoError(t, s.logs.SetUint64([]byte("CurrentTerm"), 1))
 	require.NoError(t, s.Close())

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
@@ -129,7 +131,7 @@ func timeStart(t testing.TB, dir string) time.Duration {
 	t.Helper()
 	runtime.GC()
 	began := time.Now()
-	s, err := New(startConfig(dir, math.MaxInt64))
+	s, err := New(startConfig(dir, math.MaxInt64), problem.NewReporter(nil))
 	require.NoError(t, err)
 	defer func() { require.NoError(t, s.Close()) }()
 	require.NoError(t, s.Start(nil))

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math"
 	"net"
 	"sync"
@@ -40,6 +41,7 @@ const (
 type Store struct {
 	cfg       Config
 	log       *problem.Reporter
+	auditLog  *slog.Logger // without the component
 	table     *consistency.DataStore
 	fsm       *fsm
 	logs      *logStore
@@ -90,22 +92,17 @@ var _ consistency.Persistent = (*Store)(nil)
 
 // New opens the data folder and binds the address, so that conflicts with other processes
 // (see [ErrInUse]) appear early. It starts nothing. If it succeeds, call Close.
-func New(cfg Config) (*Store, error) {
-	return NewWithReporter(cfg, problem.NewReporter(cfg.Logger))
-}
-
-// NewWithReporter is [New] for a node, which collects the conditions of its parts. It ignores cfg.Logger.
-func NewWithReporter(cfg Config, log *problem.Reporter) (*Store, error) {
+func New(cfg Config, log *problem.Reporter) (*Store, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	cfg.Logger = log.Logger // for the audit
 	if cfg.Network == nil {
-		cfg.Network = peernet.NewWithReporter("", log)
+		cfg.Network = peernet.New("", log)
 	}
 	s := &Store{
 		cfg:       cfg,
 		log:       log.With("component", "raftstore"),
+		auditLog:  log.Logger,
 		table:     consistency.NewDataStore(),
 		batcher:   newBatcher(),
 		changedCh: make(chan struct{}, 1),

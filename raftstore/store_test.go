@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
@@ -40,7 +42,7 @@ func TestStore_FirstWriteWaitsForNoTimer(t *testing.T) {
 func TestStore_RestartKeepsEverything(t *testing.T) {
 	t.Parallel()
 	cfg := tcpConfig(t.TempDir()) // another port each time, as of a container that was moved
-	first, err := New(cfg)
+	first, err := New(cfg, problem.NewReporter(nil))
 	require.NoError(t, err)
 	require.NoError(t, first.Start(nil))
 	writeAll(t, first, 0, 30)
@@ -53,7 +55,7 @@ func TestStore_RestartKeepsEverything(t *testing.T) {
 	require.NoError(t, first.Close())
 
 	for _, snapshot := range []bool{true, false} {
-		s, err := New(cfg)
+		s, err := New(cfg, problem.NewReporter(nil))
 		require.NoError(t, err)
 		require.NoError(t, s.Start(nil))
 		ready(t, s)
@@ -71,7 +73,7 @@ func TestStore_RestartKeepsEverything(t *testing.T) {
 func TestStore_NoticesFollowRestart(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	s, err := New(testConfig(dir))
+	s, err := New(testConfig(dir), problem.NewReporter(nil))
 	require.NoError(t, err)
 	require.NoError(t, s.Start(nil))
 	writeAll(t, s, 0, 3)
@@ -79,7 +81,7 @@ func TestStore_NoticesFollowRestart(t *testing.T) {
 	writeAll(t, s, 3, 1)
 	require.NoError(t, s.Close())
 
-	s, err = New(testConfig(dir))
+	s, err = New(testConfig(dir), problem.NewReporter(nil))
 	require.NoError(t, err)
 	var mu sync.Mutex
 	seen := make(map[naming.ServiceKey]bool)
@@ -106,7 +108,7 @@ func TestStore_NoticesFollowRestart(t *testing.T) {
 func TestStore_Lifecycle(t *testing.T) {
 	t.Parallel()
 	t.Run("close without start", func(t *testing.T) {
-		s, err := New(testConfig(t.TempDir()))
+		s, err := New(testConfig(t.TempDir()), problem.NewReporter(nil))
 		require.NoError(t, err)
 		require.ErrorIs(t, s.Ready(), consistency.ErrNotReady)
 		require.NoError(t, s.Close())
@@ -116,7 +118,7 @@ func TestStore_Lifecycle(t *testing.T) {
 	})
 	t.Run("close right after start", func(t *testing.T) {
 		for range 20 {
-			s, err := New(testConfig(t.TempDir()))
+			s, err := New(testConfig(t.TempDir()), problem.NewReporter(nil))
 			require.NoError(t, err)
 			require.NoError(t, s.Start(nil))
 			require.NoError(t, s.Close())
@@ -127,7 +129,7 @@ func TestStore_Lifecycle(t *testing.T) {
 		require.ErrorContains(t, s.Start(nil), "started twice")
 	})
 	t.Run("write before start waits", func(t *testing.T) {
-		s, err := New(testConfig(t.TempDir()))
+		s, err := New(testConfig(t.TempDir()), problem.NewReporter(nil))
 		require.NoError(t, err)
 		defer func() { require.NoError(t, s.Close()) }()
 		doneCh := make(chan error)

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
@@ -29,7 +31,7 @@ func (m *membership) start(t testing.TB, name, dir string, expect int, tune func
 	cfg := DefaultConfig()
 	tune(&cfg)
 	cfg.Node, cfg.Dir, cfg.Expect, cfg.Bind = name, dir, expect, "127.0.0.1:0"
-	s, err := New(cfg)
+	s, err := New(cfg, problem.NewReporter(nil))
 	require.NoError(t, err)
 	require.NoError(t, s.Start(peerList(m.peers)))
 	m.mu.Lock()
@@ -178,7 +180,7 @@ func TestStore_ThreeNodesRestartWithoutMembership(t *testing.T) {
 			cfg := tcpConfig(old.cfg.Dir)
 			fast(&cfg)
 			cfg.Node, cfg.Bind = name, old.Addr()
-			s, err := New(cfg)
+			s, err := New(cfg, problem.NewReporter(nil))
 			require.NoError(t, err)
 			t.Cleanup(func() { require.NoError(t, s.Close()) })
 			require.NoError(t, s.Start(peerList(func() []Peer { return nil })))
@@ -213,7 +215,7 @@ func TestPipeline_EndsWithARefusal(t *testing.T) {
 			}
 		}
 	})
-	s, err := New(testConfig(t.TempDir()))
+	s, err := New(testConfig(t.TempDir()), problem.NewReporter(nil))
 	require.NoError(t, err)
 	defer func() { require.NoError(t, s.Close()) }()
 	p, err := newPeerTransport(s, leader).AppendEntriesPipeline("f", follower.LocalAddr())

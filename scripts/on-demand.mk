@@ -4,10 +4,10 @@
 .PHONY: simulate test-alarms test-full-size soak fuzz test-nacos test-nacos-client test-differential console-screenshots
 simulate: ## simulate the replication of ephemeral data and pushes with SEEDS (10000) seeds, from FIRST (1)
 	GOGC=400 ROLLCALL_SIM_SEEDS=$(or $(SEEDS),10000) ROLLCALL_SIM_FIRST=$(or $(FIRST),1) \
-	  $(TEST) -count=1 -timeout 0 -run '^TestSimulate$$' ./distro/replica ./push
+	  $(TEST) -count=1 -timeout 0 -run '^TestSimulate$$' ./distro/internal/replica ./push
 
 test-alarms: ## count false and missing alarms in WEEKS (100) simulated weeks
-	GOGC=400 ROLLCALL_SIM_WEEKS=$(or $(WEEKS),100) $(TEST) -count=1 -timeout 0 -v ./server/internal/alarmtest
+	GOGC=400 ROLLCALL_SIM_WEEKS=$(or $(WEEKS),100) $(TEST) -count=1 -timeout 0 -v ./server/internal/monitor/alarmtest
 
 test-full-size: build ## the tests of RUN=regexp at the size that the manual promises
 	$(if $(RUN),,$(error select tests with RUN=regexp, because all of them take hours))

@@ -2,7 +2,7 @@ package server
 
 import (
 	"rollcall/internal/problem"
-	"rollcall/server/internal/admission"
+	"rollcall/server/internal/request/admission"
 )
 
 // newAdmission makes the queue in which clients wait for the CPUs, and reports when they wait for long.

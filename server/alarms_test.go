@@ -10,9 +10,9 @@ import (
 	"rollcall/api"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/internal/testing/simulation"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
-	"rollcall/server/wire"
+	"rollcall/server/internal/config/appconfig"
 )
 
 func TestMute_NamesItsSubject_AndAddsUp(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/internal/testing/allocationtest"
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 // The counts include the client's side of gRPC. Each limit is about a tenth above its count.

@@ -14,7 +14,7 @@ import (
 	"rollcall/api"
 	"rollcall/consistency/peernet"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // lastRelease is the format of release 7ef36c7.

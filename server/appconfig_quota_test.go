@@ -9,7 +9,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem/problemtest"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 func TestOverview_WarnsWhileProtectedVersionsExceedTheQuota(t *testing.T) {

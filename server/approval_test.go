@@ -10,15 +10,17 @@ import (
 	"strings"
 	"testing"
 
+	"rollcall/internal/account"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
-	"rollcall/server/httpapi"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/frontend/adminapi"
-	"rollcall/server/wire"
+	"rollcall/server/internal/frontend/httpapi"
 )
 
 // outcome is what a write does in a namespace with approval.
@@ -224,7 +226,7 @@ func startGuardedNode(t *testing.T, auth string, cases []guardedWrite) (g *guard
 	g = &guardedNode{world: &world{Node: runNode(t, cfg), client: client}}
 	t.Cleanup(g.client.CloseIdleConnections)
 	require.NoError(t, g.guard.AddRule(t.Context(), "ops", "prod:*:*", "rw"))
-	g.token, g.admin = g.addUser(t, "me", "ops"), g.addUser(t, "root", access.RoleAdmin)
+	g.token, g.admin = g.addUser(t, "me", "ops"), g.addUser(t, "root", account.RoleAdmin)
 	require.NoError(t, g.registry.CreateNamespace(t.Context(), naming.Namespace{ID: "prod", Name: "prod"}))
 	shared := keyOf("prod/G/shared")
 	g.prepare(t, shared)
@@ -302,7 +304,7 @@ func (g *guardedNode) unapproved() (count int) {
 func TestRelease_AShare_ReplacesNoContentOfAnotherAuthorUnlessConfirmed(t *testing.T) {
 	t.Parallel()
 	g, _ := startGuardedNode(t, authEnforce, nil)
-	anna, ben := g.admin, g.addUser(t, "ben", access.RoleAdmin)
+	anna, ben := g.admin, g.addUser(t, "ben", account.RoleAdmin)
 	for n, step := range []struct{ token, fields, want string }{
 		{anna, `"content":"a","extends":0`, "^200 "},
 		{anna, `"content":"b","extends":1`, "^200 "},

@@ -14,9 +14,9 @@ import (
 	"rollcall/consistency/peernet"
 	"rollcall/naming"
 	"rollcall/raftstore"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
-	"rollcall/server/peers"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/cluster/peers"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // backups saves and restores persistent data, and makes sure that the cluster can decrypt what it restores.

@@ -11,8 +11,8 @@ import (
 	"rollcall/consistency"
 	"rollcall/naming"
 	"rollcall/raftstore"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/proposal"
 	"rollcall/server/internal/monitor/audit"
 )

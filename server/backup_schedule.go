@@ -11,8 +11,8 @@ import (
 	"rollcall/consistency"
 	"rollcall/naming"
 	"rollcall/raftstore"
-	"rollcall/server/access"
-	"rollcall/server/internal/backup"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/cluster/backup"
 )
 
 // backupSource implements [backup.Source].

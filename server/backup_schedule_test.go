@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/internal/problem/problemtest"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 func TestBackupDir_IsAProblemUntilItExists_AndThenGetsTheData(t *testing.T) {

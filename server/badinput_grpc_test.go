@@ -18,7 +18,7 @@ import (
 	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/status"
 
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 // The same for gRPC: a bad request is answered in the protocol's words (grpc.md 2.7

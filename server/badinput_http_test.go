@@ -20,6 +20,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/server"
@@ -50,7 +52,7 @@ func startBadNode(t *testing.T) *badNode {
 	cfg.Node, cfg.DataDir, cfg.Bind, cfg.Port = "n1", t.TempDir(), "127.0.0.1", 0
 	cfg.Idle, cfg.EmptyServiceExpiry = time.Hour, time.Hour // nothing changes by itself
 	panics := new(badPanics)
-	node, err := server.New(cfg, "test", slog.New(slog.NewTextHandler(panics, &slog.HandlerOptions{Level: slog.LevelDebug})))
+	node, err := server.New(cfg, "test", problem.NewReporter(slog.New(slog.NewTextHandler(panics, &slog.HandlerOptions{Level: slog.LevelDebug}))))
 	require.NoError(t, err)
 	t.Cleanup(func() {
 		require.NoError(t, node.Close())

@@ -21,7 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
 
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 // registration is the body of a registration over gRPC as SDKs send it.

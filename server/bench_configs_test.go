@@ -17,7 +17,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 func crowdedConfig(n int) naming.ServiceKey {

@@ -9,10 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/naming"
-	"rollcall/server/registry"
+	"rollcall/server/internal/service/registry"
 )
 
 // BenchmarkGrowth measures one operation of a standalone node's registry, below the
@@ -32,7 +34,7 @@ func growingNode(b *testing.B) *registry.Registry {
 	cfg := DefaultConfig()
 	cfg.Auth = "observe" // tests of logins change it
 	cfg.DataDir, cfg.Bind, cfg.Port = b.TempDir(), "127.0.0.1", 0
-	n, err := New(cfg, "bench", slog.New(slog.DiscardHandler))
+	n, err := New(cfg, "bench", problem.NewReporter(slog.New(slog.DiscardHandler)))
 	require.NoError(b, err)
 	b.Cleanup(func() { require.NoError(b, n.Close()) })
 	require.NoError(b, n.Start())

@@ -25,7 +25,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 // inUse returns the bytes of live objects and of goroutine stacks.

@@ -16,9 +16,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/internal/wire"
 	"rollcall/naming"
 	"rollcall/server"
-	"rollcall/server/wire"
 )
 
 // pushTimeout bounds the wait for pushes.

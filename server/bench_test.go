@@ -13,14 +13,16 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/mem"
 
+	"rollcall/internal/wire"
 	"rollcall/server"
-	"rollcall/server/wire"
 )
 
 // The benchmarks measure a node beside the bare limit of the library under it: a
@@ -40,7 +42,7 @@ func startNode(tb testing.TB, adjust func(*server.Config)) *server.Node {
 	if adjust != nil {
 		adjust(&cfg)
 	}
-	n, err := server.New(cfg, "bench", slog.New(slog.DiscardHandler))
+	n, err := server.New(cfg, "bench", problem.NewReporter(slog.New(slog.DiscardHandler)))
 	require.NoError(tb, err)
 	tb.Cleanup(func() { require.NoError(tb, n.Close()) })
 	require.NoError(tb, n.Start())

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/internal/testing/providertest"
+	"rollcall/internal/wire"
 	"rollcall/server"
-	"rollcall/server/wire"
 )
 
 // BenchmarkWorkloadToken queries a service with the JWT of a workload and with the token of a local user's login, in

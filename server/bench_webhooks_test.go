@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // BenchmarkPublish_WithHangingWebhooks publishes in turns at a node without webhooks, and at one whose five receivers hang.

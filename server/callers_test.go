@@ -15,7 +15,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/system/socket"
 	"rollcall/internal/testing/simulation"
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 // askAboutCallers reads a route of our API.

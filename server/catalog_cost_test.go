@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/naming"
@@ -29,7 +31,7 @@ func newCrowdedNode(tb testing.TB) *crowdedNode {
 	cfg := DefaultConfig()
 	cfg.Auth, cfg.DataDir, cfg.Bind, cfg.Port = "observe", tb.TempDir(), "127.0.0.1", 0
 	cfg.Limit = Limits{}
-	n, err := New(cfg, "test", slog.New(slog.DiscardHandler))
+	n, err := New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
 	require.NoError(tb, err)
 	tb.Cleanup(func() { require.NoError(tb, n.Close()) })
 	require.NoError(tb, n.Start())

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
@@ -46,7 +48,7 @@ func startPair(t *testing.T) (leader, follower *Node) {
 		cfg.BootstrapExpect, cfg.Join = 2, network+"1:7847,"+network+"2:7847"
 		cfg.ShutdownTimeout, cfg.Linger = time.Second, time.Minute
 		cfg.Grace = time.Second // after a pause of this process no client expires for this time
-		n, err := New(cfg, "test", log)
+		n, err := New(cfg, "test", problem.NewReporter(log))
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, n.Close()) })
 		require.NoError(t, n.Start())

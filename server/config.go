@@ -10,18 +10,19 @@ import (
 	"strings"
 	"time"
 
+	"rollcall/internal/text/address"
+
 	"rollcall/naming"
 	"rollcall/push"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/transfer"
 	"rollcall/server/internal/frontend/dnsapi"
 	"rollcall/server/internal/frontend/web"
 )
 
 // Config is the configuration of a node. The doc tags are the help texts of the flags and of
-// docs/reference/settings.md. The koanf tags name flags, environment variables and YAML keys. A
-// field with a successor tag is deprecated: its doc tag is part of the warning.
+// docs/reference/settings.md. The koanf tags name flags, environment variables and YAML keys.
 //
 // A setting is a string, a bool, a signed integer or a duration, and a struct is a group of
 // settings. Further tags say how people may write a value. A string needs kind or words:
@@ -127,16 +128,6 @@ type Config struct {
 	Limit Limits `koanf:"limit"`
 
 	Push push.Config `koanf:"push"`
-
-	// GossipKey has keys of 16, 24 or 32 bytes in base64, separated by commas. In a cluster without
-	// SecretFile they take the place of its lines.
-	//
-	// Deprecated: Use SecretFile.
-	GossipKey string `koanf:"gossip-key" kind:"text" successor:"secret-file" doc:"in a cluster without secret-file its keys are the secret"`
-	// GraceSilent is the grace period of a node that only does not answer; 0: six times Grace.
-	//
-	// Deprecated: Use Grace.
-	GraceSilent time.Duration `koanf:"grace-silent" successor:"grace" doc:"it replaces six times grace for a node that only does not answer"`
 }
 
 // Values of Config.Auth.
@@ -314,7 +305,7 @@ func (c Config) Validate() error {
 	if c.clustered() && c.Port == 0 {
 		bad("port is 0: a node with others needs ports that they can know")
 	}
-	if c.clustered() && c.SecretFile == "" && c.GossipKey == "" && !c.InsecurePeers && !c.onThisMachine() {
+	if c.clustered() && c.SecretFile == "" && !c.InsecurePeers && !c.onThisMachine() {
 		bad("secret-file is empty, and this node has others on other machines: make a secret with `rollcall secret new --file secret`, " +
 			"copy the file to every node, and start each with --secret-file secret. In a network that only the nodes can reach, --insecure-peers does without")
 	}
@@ -344,7 +335,7 @@ func (c Config) Validate() error {
 		bad("anonymous is %q: it must be auto, none, read or write", c.Anonymous)
 	}
 	for _, list := range []struct{ name, value string }{{"anonymous-from", c.AnonymousFrom}, {"trusted-proxies", c.TrustedProxies}, {"check-allow", c.CheckAllow}, {"check-deny", c.CheckDeny}} {
-		if _, err := access.ParsePrefixes(list.value); err != nil {
+		if _, err := address.ParsePrefixes(list.value); err != nil {
 			bad("%s: %w", list.name, err)
 		}
 	}
@@ -402,7 +393,7 @@ func (c Config) Validate() error {
 	if err := c.Push.Validate(); err != nil {
 		errs = append(errs, err)
 	}
-	return errors.Join(append(errs, c.validateDeprecated()...)...)
+	return errors.Join(errs...)
 }
 
 // Limits stop one faulty application before it exhausts the memory of the nodes. They refuse only

@@ -100,13 +100,12 @@ func TestConfig_OnlyAnExplicitIdleAppliesToUnknownClients(t *testing.T) {
 
 func TestConfig_OnlyAnExplicitGraceChangesThePeriodsOfAPartition(t *testing.T) {
 	t.Parallel()
-	set, changed, silent := DefaultConfig(), DefaultConfig(), DefaultConfig()
-	set.GraceSet, changed.Grace, silent.GraceSilent = true, time.Minute, 30*time.Second
+	set, changed := DefaultConfig(), DefaultConfig()
+	set.GraceSet, changed.Grace = true, time.Minute
 	for want, cfg := range map[[2]float64]Config{{45, 30}: DefaultConfig(), {45, 45}: set, {60, 60}: changed} {
 		got := cfg.distro(nil, 0, nil, nil, nil)
 		require.Equal(t, want, [2]float64{got.StoppedGrace.Seconds(), got.Grace.Seconds()})
 	}
-	require.NoError(t, silent.Validate(), "release 0.5.0 accepts it")
 }
 
 func TestConfig_EveryListenAddressWithoutAHostUsesBind(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/system/socket"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/adminapi"
 	"rollcall/server/internal/frontend/console"
 )

@@ -19,7 +19,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 // A request of 1 MB may allocate 100 MB. To be fast, the walk scales both down.

@@ -13,22 +13,23 @@ import (
 	"syscall"
 	"time"
 
+	"rollcall/internal/text/address"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
 	"rollcall/distro"
-	"rollcall/distro/replica"
 	"rollcall/internal/system/neterr"
 	"rollcall/internal/text/printable"
 	"rollcall/raftstore"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
-	"rollcall/server/checks"
-	"rollcall/server/grpcapi"
-	"rollcall/server/peers"
-	"rollcall/server/presence"
-	"rollcall/server/registry"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/cluster/peers"
+	"rollcall/server/internal/config/appconfig"
+	"rollcall/server/internal/frontend/grpcapi"
+	"rollcall/server/internal/service/checks"
+	"rollcall/server/internal/service/presence"
+	"rollcall/server/internal/service/registry"
 )
 
 // The configurations of the node's parts, derived from that of the node.
@@ -89,7 +90,7 @@ func (c Config) members(network *peernet.Network, raftID, version string, boot u
 func (c Config) distro(network *peernet.Network, boot uint64, members *distro.Members, persistent *raftstore.Store, metrics prometheus.Registerer) distro.Config {
 	return distro.Config{
 		Node: c.Node, Boot: boot, Members: members, BootFile: c.bootFile(), File: filepath.Join(c.DataDir, "instances"),
-		Grace: c.graceUnit(), StoppedGrace: c.Grace, SilentGrace: c.GraceSilent,
+		Grace: c.graceUnit(), StoppedGrace: c.Grace,
 		Contact: func() bool { return peers.HasLeader(persistent) },
 		Refused: func(ctx context.Context, m distro.Member) bool {
 			conn, err := network.Dial(ctx, net.JoinHostPort(m.IP, strconv.Itoa(m.PeerPort)), m.ID)
@@ -108,7 +109,7 @@ func (c Config) graceUnit() time.Duration {
 	if c.GraceSet || c.Grace != defaultGrace {
 		return c.Grace
 	}
-	return replica.DefaultConfig().Grace
+	return distro.DefaultGrace
 }
 
 func (c Config) membersFile() string { return filepath.Join(c.DataDir, "members.json") }
@@ -117,7 +118,7 @@ func (c Config) bootFile() string { return filepath.Join(c.DataDir, "boot") }
 
 // access returns the configuration of the guard. The caller has to close the audit log.
 func (c Config) access(operatorToken string, audit io.Writer, notes func(consistency.Author, consistency.Note)) access.Config {
-	from, _ := access.ParsePrefixes(c.AnonymousFrom) // Validate has read it
+	from, _ := address.ParsePrefixes(c.AnonymousFrom) // Validate has read it
 	out := access.Config{
 		Observe: c.Auth == authObserve, ObserveClients: c.Auth == authObserveClients,
 		Anonymous: c.Anonymous, AnonymousFrom: from, TokenTTL: c.TokenTTL, OperatorToken: operatorToken,
@@ -139,8 +140,8 @@ func (c Config) tls() access.TLSConfig {
 
 // checks returns the configuration of health checks. members is nil on a standalone node.
 func (c Config) checks(members *distro.Members) checks.Config {
-	allow, _ := access.ParsePrefixes(c.CheckAllow) // Validate has read them
-	deny, _ := access.ParsePrefixes(c.CheckDeny)
+	allow, _ := address.ParsePrefixes(c.CheckAllow) // Validate has read them
+	deny, _ := address.ParsePrefixes(c.CheckDeny)
 	// Half of the files that this process may open are for clients.
 	out := checks.Config{
 		Node: c.Node, Rate: c.CheckRate, InFlight: int(min(uint64(c.CheckInFlight), access.MaxFiles()/2)), Allow: allow, Deny: deny, Loopback: net.ParseIP(c.Bind).IsLoopback(),

@@ -8,12 +8,12 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem/problemapi"
-	"rollcall/server/internal/instances"
 	"rollcall/server/internal/monitor/history"
 	"rollcall/server/internal/monitor/links"
 	"rollcall/server/internal/monitor/live"
 	"rollcall/server/internal/monitor/overview"
 	"rollcall/server/internal/monitor/recipients"
+	"rollcall/server/internal/service/instances"
 )
 
 // diagnosis are the parts behind `rollcall status`, the timelines of services and the metrics.

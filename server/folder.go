@@ -17,9 +17,7 @@ import (
 // convertFolder converts the data folder of a standalone node of the first release, and refuses
 // that of a cluster. It must run before anything is written to the folder.
 func convertFolder(cfg Config, log *slog.Logger) error {
-	store := cfg.raft(nil, nil)
-	store.Logger = log
-	err := raftstore.Convert(store)
+	err := raftstore.Convert(cfg.raft(nil, nil), log)
 	if errors.Is(err, raftstore.ErrLegacyCluster) {
 		return fmt.Errorf("the data directory %s is intact and unchanged, but %w, which cannot be upgraded node by node. "+
 			"Keep the directory, and stop all nodes. Then run\n\n"+

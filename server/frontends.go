@@ -6,18 +6,17 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"rollcall/server/access"
-	"rollcall/server/grpcapi"
-	"rollcall/server/httpapi"
-	"rollcall/server/internal/baseline"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/cluster/rotation"
 	"rollcall/server/internal/cluster/stagger"
+	"rollcall/server/internal/config/baseline"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/config/proposal"
-	"rollcall/server/internal/drain"
 	"rollcall/server/internal/frontend/adminapi"
 	"rollcall/server/internal/frontend/console"
+	"rollcall/server/internal/frontend/grpcapi"
+	"rollcall/server/internal/frontend/httpapi"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/internal/monitor/audit"
 	"rollcall/server/internal/monitor/callers"
@@ -25,6 +24,7 @@ import (
 	"rollcall/server/internal/monitor/links"
 	"rollcall/server/internal/monitor/overview"
 	"rollcall/server/internal/monitor/search"
+	"rollcall/server/internal/service/drain"
 )
 
 // nacosFrontEnds are the servers for applications, and the parts that depend on their connections.
@@ -58,7 +58,7 @@ func (n *Node) newGRPC(u *useCases) *grpcapi.Server {
 		state := n.persistent.State()
 		return state.LeaderName, state.FirstElected
 	})
-	return grpcapi.NewWithReporter(cfg, n.grpc, gate, n.registry, u.push, n.guard, n.log, n.metrics)
+	return grpcapi.New(cfg, n.grpc, gate, n.registry, u.push, n.guard, n.log, n.metrics)
 }
 
 // newNacosHTTP makes the Nacos HTTP API, with its pushes over UDP.
@@ -66,7 +66,7 @@ func (n *Node) newNacosHTTP(u *useCases, op operator, listeners *delivery.Direct
 	gate := access.NewGate(n.guard, n.registry, httpapi.Backend{Registry: n.registry, Operator: op, Configs: n.configs, Listeners: listeners})
 	cfg := httpapi.Config{Version: n.version, Port: n.http.Addr().(*net.TCPAddr).Port, Console: n.cfg.consoleOnMainPort()}
 	cfg.Admission = n.admission
-	return httpapi.NewWithReporter(cfg, n.udp, gate, n.registry, u.push, n.guard, n.metrics, n.log)
+	return httpapi.New(cfg, n.udp, gate, n.registry, u.push, n.guard, n.metrics, n.log)
 }
 
 // newBackend returns the backend of our own API, with the use cases that only that API calls.

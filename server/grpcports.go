@@ -7,7 +7,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/problem"
 	"rollcall/internal/system/socket"
-	"rollcall/server/grpcapi"
+	"rollcall/server/internal/frontend/grpcapi"
 )
 
 // portsInterval is the time between two tests of the gRPC ports of the peers.

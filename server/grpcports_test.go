@@ -8,7 +8,7 @@ import (
 
 	"rollcall/internal/system/socket"
 	"rollcall/internal/testing/simulation"
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 // Peers and load balancers test the gRPC port with such connections.

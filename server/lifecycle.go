@@ -10,11 +10,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"rollcall/server/grpcapi"
+	"rollcall/server/internal/cluster/peers"
 	"rollcall/server/internal/frontend/dnsapi"
+	"rollcall/server/internal/frontend/grpcapi"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/internal/monitor/history"
-	"rollcall/server/peers"
 )
 
 // part is something that is started and closed.

@@ -7,10 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	"rollcall/internal/account"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/internal/problem/problemtest"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 )
 
 // enforcing returns a node with the default permissions.
@@ -89,7 +91,7 @@ func TestSession_BehindBasicAuthentication(t *testing.T) {
 	t.Parallel()
 	const session, services, password = "/rollcall/v1/session", "/rollcall/v1/services", "Qm4-vhtr-82Xw"
 	n := enforcing(t)
-	require.NoError(t, n.guard.AddUser(t.Context(), "anna", password, access.RoleReader))
+	require.NoError(t, n.guard.AddUser(t.Context(), "anna", password, account.RoleReader))
 	basic := func(name, password string) string {
 		r := http.Request{Header: http.Header{}}
 		r.SetBasicAuth(name, password)

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/account"
+
 	"github.com/miekg/dns"
 	"github.com/stretchr/testify/require"
 
@@ -19,7 +21,7 @@ import (
 	"rollcall/client"
 	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 )
 
 const (
@@ -178,7 +180,7 @@ func (r recovery) run(t *testing.T) {
 	nodes := runTogether(t, configs)
 	n := nodes[0]
 	requireStatuses(t, n, 200, lostStore, lostPublish)
-	require.NoError(t, n.guard.AddUser(ctx, "anna", lostPassword, access.RoleWriter))
+	require.NoError(t, n.guard.AddUser(ctx, "anna", lostPassword, account.RoleWriter))
 
 	var emptied, updated atomic.Int64
 	note := func(empty, latest bool) {

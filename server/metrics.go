@@ -8,8 +8,8 @@ import (
 
 	"rollcall/naming"
 	"rollcall/push"
-	"rollcall/server/checks"
-	"rollcall/server/registry"
+	"rollcall/server/internal/service/checks"
+	"rollcall/server/internal/service/registry"
 )
 
 // newMetrics returns a registry with the metrics of the process.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"os"
 	"sync"
@@ -16,15 +15,15 @@ import (
 	"rollcall/distro"
 	"rollcall/internal/problem"
 	"rollcall/raftstore"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
-	"rollcall/server/internal/admission"
-	"rollcall/server/internal/backup"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/cluster/backup"
+	"rollcall/server/internal/cluster/peers"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/transfer"
 	"rollcall/server/internal/frontend/dnsapi"
-	"rollcall/server/peers"
-	"rollcall/server/presence"
-	"rollcall/server/registry"
+	"rollcall/server/internal/request/admission"
+	"rollcall/server/internal/service/presence"
+	"rollcall/server/internal/service/registry"
 )
 
 // Node is one node of the registry. Use [New].
@@ -60,12 +59,7 @@ type Node struct {
 
 // New opens every listener and the data directory of a node. Nothing runs yet; Close must be
 // called also if Start never is. version is shown to operators.
-func New(cfg Config, version string, log *slog.Logger) (*Node, error) {
-	return NewWithReporter(cfg, version, problem.NewReporter(log))
-}
-
-// NewWithReporter is [New] for the command line, which adds its own conditions to those of the node.
-func NewWithReporter(cfg Config, version string, log *problem.Reporter) (n *Node, err error) {
+func New(cfg Config, version string, log *problem.Reporter) (n *Node, err error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("configuration: %w", err)
 	}

@@ -37,7 +37,9 @@ func nodeConfig(t *testing.T) Config {
 	return cfg
 }
 
-func newNode(cfg Config) (*Node, error) { return New(cfg, "test", slog.New(slog.DiscardHandler)) }
+func newNode(cfg Config) (*Node, error) {
+	return New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
+}
 
 // runNode returns a node that serves.
 func runNode(t *testing.T, cfg Config) *Node {

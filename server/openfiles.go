@@ -8,7 +8,7 @@ import (
 	"github.com/prometheus/procfs"
 
 	"rollcall/internal/problem"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 )
 
 // spareFiles is the number of free files below which the node's own work begins to fail.

@@ -3,10 +3,10 @@ package server
 import (
 	"context"
 
-	"rollcall/server/access"
-	"rollcall/server/grpcapi"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/cluster/fanout"
-	"rollcall/server/peers"
+	"rollcall/server/internal/cluster/peers"
+	"rollcall/server/internal/frontend/grpcapi"
 )
 
 // operator joins the parts of a node that serve the operator calls of the HTTP front ends.

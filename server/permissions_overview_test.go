@@ -11,8 +11,8 @@ import (
 	"rollcall/api"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/internal/testing/simulation"
-	"rollcall/server/appconfig"
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // The endpoints are those that the overview of the console reads.

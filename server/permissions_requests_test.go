@@ -22,7 +22,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // endpoint is an operation of /openapi.yaml.

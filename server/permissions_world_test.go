@@ -10,15 +10,16 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/account"
+
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
 
 	"rollcall/api"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
-	"rollcall/server/internal/paging"
-	"rollcall/server/wire"
+	"rollcall/server/internal/config/appconfig"
+	"rollcall/server/internal/request/paging"
 )
 
 // lasting is metadata with which an instance needs no heartbeats.
@@ -75,12 +76,12 @@ func startWorld(t *testing.T, user restricted, second bool, port int) *world {
 		require.NoError(t, w.guard.AddRule(t.Context(), "team", resource, action))
 		roles = []string{"team"}
 	}
-	w.token, w.admin = w.addUser(t, "me", roles...), w.addUser(t, "root", access.RoleAdmin)
+	w.token, w.admin = w.addUser(t, "me", roles...), w.addUser(t, "root", account.RoleAdmin)
 	w.awaitCount(t, 0) // instances that precede the start of the history never arrive on its timeline
 	namespaces := []string{"shop", "copy"}
 	if second {
 		namespaces = append(namespaces, "vault")
-		w.addUser(t, "bert", access.RoleWriter)
+		w.addUser(t, "bert", account.RoleWriter)
 		probed := naming.NewInstance("127.0.0.1", port)
 		probed.Ephemeral = false
 		require.NoError(t, w.registry.RegisterAddress(t.Context(), keyOf("vault/OPEN/probed"), &probed))

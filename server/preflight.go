@@ -14,9 +14,9 @@ import (
 	"rollcall/consistency/peernet"
 	"rollcall/internal/system/socket"
 	"rollcall/internal/text/textfile"
-	"rollcall/server/access"
-	"rollcall/server/internal/provider"
-	"rollcall/server/internal/webhook"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/access/provider"
+	"rollcall/server/internal/monitor/webhook"
 )
 
 // Preflight returns what would keep a node from starting on this machine: the errors of Validate, or

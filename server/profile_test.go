@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"testing"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 )
 
@@ -18,7 +20,7 @@ func TestNode_ServesProfilesWhereAsked(t *testing.T) {
 	taken := DefaultConfig()
 	taken.DataDir, taken.Bind, taken.Pprof = t.TempDir(), "127.0.0.1", p.listener.Addr().String()
 	taken.Port = 0
-	n, err := New(taken, "test", slog.New(slog.DiscardHandler))
+	n, err := New(taken, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
 	require.ErrorContains(t, err, "listen for profiles")
 	require.ErrorContains(t, err, "--pprof")
 	require.Nil(t, n)

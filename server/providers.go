@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 
 	"rollcall/internal/system/durable"
-	"rollcall/server/internal/provider"
+	"rollcall/server/internal/access/provider"
 )
 
 // newProviders reads the identity providers of the settings.

@@ -11,11 +11,12 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/account"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
 	"rollcall/internal/testing/providertest"
-	"rollcall/server/access"
 )
 
 // providersConfig returns the settings of a node that enforces permissions.
@@ -116,7 +117,7 @@ func TestProviders_BindingsDecide_AlsoForPresentLogins(t *testing.T) {
 		administer(t, n, "PUT binding?"+query, "^400 .*"+want)
 	}
 	administer(t, n, "PUT binding?role=shop&provider=corp&group=team-shop", "^204")
-	require.NoError(t, n.guard.AddUser(t.Context(), "anna", "", access.RoleAdmin))
+	require.NoError(t, n.guard.AddUser(t.Context(), "anna", "", account.RoleAdmin))
 	response, cookie = logInAtIssuer(t, n, issuer)
 	require.Contains(t, response, `"user":"corp/anna","roles":["shop"]`)
 	requireResponse(t, n, cookie, publishInShop, "^200")
@@ -169,7 +170,7 @@ func TestProviders_WorkloadAndLocalUser_WorkAfterARestartWithoutTheIssuer(t *tes
 	cfg := providersConfig(t, issuer.Workloads("ci"), issuer.Workloads("shadowed"))
 	n := runNode(t, cfg)
 	administer(t, n, "PUT binding?role=writer&provider=ci&subject=job", "^204")
-	require.NoError(t, n.guard.AddUser(t.Context(), "ben", "password of ben", access.RoleWriter))
+	require.NoError(t, n.guard.AddUser(t.Context(), "ben", "password of ben", account.RoleWriter))
 	keys := providerKeys(cfg.DataDir + "/provider-keys")
 	wait(t, func() bool { return exists(keys.path("ci")) && exists(keys.path("shadowed")) })
 	issuer.Close()
@@ -214,7 +215,7 @@ func TestProviders_Directory_WorksWhereverAPasswordDoes(t *testing.T) {
 	cfg := providersConfig(t, d.Settings("dir"), "  timeout: 1m\n")
 	cfg.AuditLog = filepath.Join(t.TempDir(), "audit.log")
 	n := runNode(t, cfg)
-	require.NoError(t, n.guard.AddUser(t.Context(), "ben", "local", access.RoleReader))
+	require.NoError(t, n.guard.AddUser(t.Context(), "ben", "local", account.RoleReader))
 	login := func(name, password string) string {
 		token, _ := nacosLogin(t, n, name, password)
 		return token

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"regexp"
 
-	"rollcall/server/access"
+	"rollcall/internal/text/address"
+
+	"rollcall/server/internal/access"
 )
 
 // Values of Config.ProxyProtocol. Empty is proxyOptional.
@@ -19,7 +21,7 @@ const (
 var headerName = regexp.MustCompile("^[\\w!#$%&'*+.^`|~-]+$")
 
 func (c Config) proxies() access.Proxies {
-	proxies, _ := access.ParsePrefixes(c.TrustedProxies) // Validate has read it
+	proxies, _ := address.ParsePrefixes(c.TrustedProxies) // Validate has read it
 	return proxies
 }
 

@@ -20,8 +20,8 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"rollcall/internal/system/socket"
-	"rollcall/server/access"
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
+	"rollcall/server/internal/access"
 )
 
 // behindProxy returns a node that trusts the test as its proxy, and serves 10.1.0.0/16 without a login.

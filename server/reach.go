@@ -7,8 +7,8 @@ import (
 
 	"rollcall/distro"
 	"rollcall/naming"
-	"rollcall/server/internal/probe"
-	"rollcall/server/internal/reach"
+	"rollcall/server/internal/service/probe"
+	"rollcall/server/internal/service/reach"
 )
 
 // probeEphemeral probes ephemeral instances until ctx ends.

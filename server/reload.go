@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"rollcall/internal/problem"
-	"rollcall/server/internal/provider"
+	"rollcall/server/internal/access/provider"
 )
 
 // filesInterval is the time between two reads of the files that the settings name, while all are usable.

@@ -18,8 +18,8 @@ import (
 	"rollcall/internal/system/durable"
 	"rollcall/internal/text/textfile"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // secretInterval is the time between two reads of the secret file. File notifications miss
@@ -32,7 +32,6 @@ const secretInterval = 5 * time.Second
 type secrets struct {
 	file, own  string // paths; file may be empty
 	standalone bool
-	keys       []byte // of --gossip-key, in place of the file of a cluster; nil: none
 	network    *peernet.Network
 	log        *slog.Logger
 	content    []byte // of the files in use; nil: a standalone node has no secret yet
@@ -42,9 +41,7 @@ type secrets struct {
 }
 
 func newSecrets(cfg Config, network *peernet.Network, log *slog.Logger) *secrets {
-	s := &secrets{file: cfg.SecretFile, own: filepath.Join(cfg.DataDir, "secret"), standalone: !cfg.clustered(), network: network, log: log}
-	s.keys, _ = cfg.gossipSecrets() // Validate has read them
-	return s
+	return &secrets{file: cfg.SecretFile, own: filepath.Join(cfg.DataDir, "secret"), standalone: !cfg.clustered(), network: network, log: log}
 }
 
 // read uses what the files have, if that is new. After an error the secrets stay as they were.
@@ -56,8 +53,6 @@ func (s *secrets) read() (changed bool, err error) {
 	case s.file != "":
 		path = s.file
 		content, err = readSecrets(path)
-	case !s.standalone && s.keys != nil:
-		content, err = s.keys, nil
 	case !s.standalone:
 		content, err = []byte("insecure"), nil
 	case missing && s.content == nil:

@@ -5,6 +5,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
@@ -18,7 +20,7 @@ func TestOverview_NamesAnAddressToJoin_UntilTwoVotersHaveFormedACluster(t *testi
 			cfg := DefaultConfig()
 			cfg.Auth, cfg.Node, cfg.DataDir, cfg.BackupDir, cfg.Bind = "observe", name, t.TempDir(), t.TempDir(), ip
 			cfg.BootstrapExpect, cfg.Join = 2, "127.0.1.1:7847,127.0.1.3:7847"
-			n, err := New(cfg, "test", slog.New(slog.DiscardHandler))
+			n, err := New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
 			require.NoError(t, err)
 			t.Cleanup(func() { require.NoError(t, n.Close()) })
 			require.NoError(t, n.Start())

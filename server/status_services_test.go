@@ -12,7 +12,7 @@ import (
 	"rollcall/internal/problem/problemtest"
 	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
-	"rollcall/server/registry"
+	"rollcall/server/internal/service/registry"
 )
 
 func TestOverview_ProblemsOfServicesAndRecordsBeginAndEnd(t *testing.T) {

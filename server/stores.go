@@ -11,7 +11,7 @@ import (
 	"rollcall/distro"
 	"rollcall/raftstore"
 	"rollcall/server/internal/cluster/fanout"
-	"rollcall/server/peers"
+	"rollcall/server/internal/cluster/peers"
 )
 
 // stores are the two stores of a node, and its connections to its peers.
@@ -35,7 +35,7 @@ type stores struct {
 // identity of the node.
 func (n *Node) openStores() (_ *stores, err error) {
 	cfg := n.cfg
-	s := &stores{network: peernet.NewWithReporter(cfg.Cluster, n.log)}
+	s := &stores{network: peernet.New(cfg.Cluster, n.log)}
 	s.secrets = newSecrets(cfg, s.network, n.log.Logger)
 	if _, err := s.secrets.read(); err != nil {
 		return nil, err
@@ -52,7 +52,7 @@ func (n *Node) openStores() (_ *stores, err error) {
 		return nil, err
 	}
 	if cfg.clustered() {
-		s.members, err = distro.NewMembersWithReporter(cfg.members(s.network, n.persistent.ID(), n.version, s.boot, n.metrics), n.log)
+		s.members, err = distro.NewMembers(cfg.members(s.network, n.persistent.ID(), n.version, s.boot, n.metrics), n.log)
 		if err != nil {
 			return nil, err
 		}
@@ -60,7 +60,7 @@ func (n *Node) openStores() (_ *stores, err error) {
 	}
 	ephemeral := cfg.distro(s.network, s.boot, s.members, n.persistent, n.metrics)
 	ephemeral.Overloaded = n.admission.Overloaded
-	s.ephemeral, err = distro.NewWithReporter(ephemeral, n.log)
+	s.ephemeral, err = distro.New(ephemeral, n.log)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +78,7 @@ func (n *Node) openRaft(s *stores) (err error) {
 	}
 	cfg := n.cfg.raft(s.network, n.metrics)
 	cfg.Process = n.admission
-	n.persistent, err = raftstore.NewWithReporter(cfg, n.log)
+	n.persistent, err = raftstore.New(cfg, n.log)
 	if _, listening := errors.AsType[*net.OpError](err); listening {
 		return fmt.Errorf("%w; choose another --raft-port", err)
 	}
@@ -100,13 +100,13 @@ func (n *Node) connectPeers(s *stores) error {
 		s.persistent, s.fanout = n.persistent, fanout.New(n.cfg.Node, nil)
 		return nil
 	}
-	s.cluster = peers.NewClusterWithReporter(s.network, s.members, n.persistent, s.ephemeral, n.log, n.metrics)
+	s.cluster = peers.NewCluster(s.network, s.members, n.persistent, s.ephemeral, n.log, n.metrics)
 	n.add("peers", s.cluster.Start, s.cluster.Close)
 	s.persistent, s.fanout = s.cluster.Forward(n.persistent), fanout.New(n.cfg.Node, s.cluster)
 	listener, err := n.listen(s.network.Listen, n.cfg.PeerPort, "peer-port")
 	if err != nil {
 		return err
 	}
-	s.service = peers.NewServiceWithReporter(listener, n.log)
+	s.service = peers.NewService(listener, n.log)
 	return nil
 }

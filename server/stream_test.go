@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
@@ -34,7 +36,7 @@ func startTrio(t *testing.T, prepare func(*Node)) []*Node {
 		cfg.ShutdownTimeout, cfg.Grace, cfg.OverrideExpiry = time.Second, time.Second, 3*time.Second
 		cfg.EmptyServiceExpiry = 3 * time.Second
 		cfg.Idle = time.Hour // the raw connections of tests answer no health check
-		n, err := New(cfg, "test", slog.New(slog.DiscardHandler))
+		n, err := New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, n.Close()) })
 		prepare(n)

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
@@ -23,7 +25,7 @@ const tlsWait = 20 * time.Second
 func TestTLS_AtThePortsOfPlainText(t *testing.T) {
 	cfg := server.DefaultConfig()
 	cfg.Node, cfg.DataDir, cfg.Bind, cfg.Port = "n1", t.TempDir(), "127.0.0.1", 0
-	n, err := server.New(cfg, "test", slog.New(slog.DiscardHandler))
+	n, err := server.New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, n.Close()) })
 	require.NoError(t, n.Start())

@@ -8,10 +8,10 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/distro"
-	"rollcall/server/grpcapi"
-	"rollcall/server/internal/agent"
 	"rollcall/server/internal/cluster/confirm"
-	"rollcall/server/internal/timers"
+	"rollcall/server/internal/frontend/grpcapi"
+	"rollcall/server/internal/request/agent"
+	"rollcall/server/internal/service/timers"
 )
 
 // newTransit tells waits when this node or a peer has lost its clients. Peers also notice the restart of a node

@@ -5,18 +5,18 @@ import (
 	"path/filepath"
 
 	"rollcall/push"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
-	"rollcall/server/checks"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/access/provider"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/transfer"
 	"rollcall/server/internal/monitor/audit"
 	"rollcall/server/internal/monitor/events"
 	"rollcall/server/internal/monitor/live"
 	"rollcall/server/internal/monitor/recipients"
-	"rollcall/server/internal/provider"
-	"rollcall/server/internal/timers"
-	"rollcall/server/presence"
-	"rollcall/server/registry"
+	"rollcall/server/internal/service/checks"
+	"rollcall/server/internal/service/presence"
+	"rollcall/server/internal/service/registry"
+	"rollcall/server/internal/service/timers"
 )
 
 // useCases are the parts between the stores and the front ends, besides those that [Node] keeps.
@@ -37,7 +37,7 @@ type useCases struct {
 // newUseCases makes the use cases.
 func (n *Node) newUseCases(s *stores) (_ *useCases, err error) {
 	u := &useCases{stores: s, timers: timers.New(n.log.Logger), viewers: new(live.Hub)}
-	u.push, err = push.NewWithReporter(n.cfg.Push, n.log, n.metrics)
+	u.push, err = push.New(n.cfg.Push, n.log, n.metrics)
 	if err != nil {
 		return nil, err
 	}
@@ -55,14 +55,14 @@ func (n *Node) newUseCases(s *stores) (_ *useCases, err error) {
 	if s.cluster != nil {
 		cluster.Cluster, probing = s.cluster, s.cluster
 	}
-	n.registry = registry.NewWithReporter(n.cfg.registry(), n.router, n.presence, u.timers, &n.drain, u.push, cluster, n.log, n.metrics)
+	n.registry = registry.New(n.cfg.registry(), n.router, n.presence, u.timers, &n.drain, u.push, cluster, n.log, n.metrics)
 
-	u.checker = checks.NewWithReporter(n.cfg.checks(s.members), s.persistent, probing, u.timers, n.registry.Switches, n.guard.Last, n.log, n.metrics)
+	u.checker = checks.New(n.cfg.checks(s.members), s.persistent, probing, u.timers, n.registry.Switches, n.guard.Last, n.log, n.metrics)
 
 	u.events = events.New(filepath.Join(n.cfg.DataDir, "events"), n.router, n.presence, s.fanout, n.log)
 	u.events.NodeStarted(n.cfg.Node, s.boot)
 
-	n.configs = appconfig.NewWithReporter(n.router, n.guard, n.cfg.appConfig(), n.log, n.metrics)
+	n.configs = appconfig.New(n.router, n.guard, n.cfg.appConfig(), n.log, n.metrics)
 	u.recipients = recipients.NewLog(n.cfg.Node)
 	return u, nil
 }
@@ -85,7 +85,7 @@ func (n *Node) newGuard(u *useCases) (err error) {
 		return err
 	}
 	u.providers = settings.Providers
-	n.guard = access.NewWithReporter(settings, n.router, u.network, n.log, n.metrics)
+	n.guard = access.New(settings, n.router, u.network, n.log, n.metrics)
 	u.tls, err = access.NewTLS(n.cfg.tls(), n.guard, n.metrics)
 	n.certificate = certificate{u.tls, n.cfg.Node, n.cfg.ip()}
 	return err

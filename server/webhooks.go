@@ -3,7 +3,7 @@ package server
 import (
 	"rollcall/server/internal/monitor/audit"
 	"rollcall/server/internal/monitor/overview"
-	"rollcall/server/internal/webhook"
+	"rollcall/server/internal/monitor/webhook"
 )
 
 // newWebhooks reads the webhooks of the settings. A node without any still answers the others about them.

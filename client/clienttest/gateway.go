@@ -19,7 +19,7 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 // gateway forwards calls and streams to a node.

@@ -18,6 +18,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/internal/system/neterr"
@@ -29,7 +31,6 @@ import (
 // a t fail the test on an error.
 type Node struct {
 	cfg  server.Config
-	log  *slog.Logger
 	port int
 	tls  *tls.Config
 	gate *gateway
@@ -63,7 +64,7 @@ const grpcOffset = 1000
 // Start starts a node, which stops at the end of the test. It blocks until the node is ready.
 func Start(t testing.TB, options ...Option) *Node {
 	t.Helper()
-	n := &Node{cfg: server.DefaultConfig(), log: slog.New(slog.DiscardHandler)}
+	n := &Node{cfg: server.DefaultConfig()}
 	n.cfg.Grace = n.cfg.Linger // so that tests wait less for the removal of lost clients
 	n.cfg.Auth = "observe"     // clients need no user
 	for _, o := range options {
@@ -162,9 +163,9 @@ func (n *Node) Stop(t testing.TB) {
 func (n *Node) Restart(t testing.TB) {
 	t.Helper()
 	n.Stop(t)
-	node, err := server.New(n.cfg, "clienttest", n.log)
+	node, err := server.New(n.cfg, "clienttest", problem.NewReporter(nil))
 	for tries := 1; err != nil && tries < portTries && neterr.Is(err, syscall.EADDRINUSE); tries++ {
-		node, err = server.New(n.cfg, "clienttest", n.log) // a port may be free for TCP only
+		node, err = server.New(n.cfg, "clienttest", problem.NewReporter(nil)) // a port may be free for TCP only
 	}
 	require.NoError(t, err)
 	if err := node.Start(); err != nil {

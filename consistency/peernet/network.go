@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"slices"
 	"sync"
@@ -35,12 +34,7 @@ type Network struct {
 
 // New returns the network of a node without data. name is the configured name of the
 // cluster, which must be equal on all nodes. A nil logger discards.
-func New(name string, log *slog.Logger) *Network {
-	return NewWithReporter(name, problem.NewReporter(log))
-}
-
-// NewWithReporter is [New] for a node, which collects the conditions of its parts.
-func NewWithReporter(name string, log *problem.Reporter) *Network {
+func New(name string, log *problem.Reporter) *Network {
 	n := &Network{name: name, log: log.With("component", "peernet"), refused: make(map[string]time.Time), pending: make(map[string]int)}
 	n.cluster.Store(new(string))
 	n.credentials.Store(&credentials{keys: []*keys{{}}})

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 )
 
@@ -153,7 +155,7 @@ func TestNetwork_JoinEndsConnections(t *testing.T) {
 // A client with another protocol, or a probe of the port, is disconnected.
 func TestNetwork_Strangers(t *testing.T) {
 	var log bytes.Buffer
-	n := New("a", slog.New(slog.NewTextHandler(&log, nil)))
+	n := New("a", problem.NewReporter(slog.New(slog.NewTextHandler(&log, nil))))
 	for name, said := range map[string]string{
 		"a probe": "", "HTTP": "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n", "half a greeting": greetingMagic + "\x00\x10{",
 	} {
@@ -174,7 +176,7 @@ func TestNetwork_Strangers(t *testing.T) {
 // The same refusal is logged once per minute.
 func TestNetwork_LogsARefusalOnce(t *testing.T) {
 	var log bytes.Buffer
-	to := New("a", slog.New(slog.NewTextHandler(&log, nil)))
+	to := New("a", problem.NewReporter(slog.New(slog.NewTextHandler(&log, nil))))
 	to.Identify(here, ours, nil)
 	for range 3 {
 		_, err, _ := exchange(t, member("a", there, other), to, "")

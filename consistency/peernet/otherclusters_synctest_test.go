@@ -26,7 +26,7 @@ func TestNetwork_ReportsAnotherClusterWithItsNameAndSecret(t *testing.T) {
 				require.NoError(t, err)
 				node := func(name, server, cluster string) (*Network, problemtest.Status) {
 					log, status := problemtest.Part()
-					n := NewWithReporter(name, log)
+					n := New(name, log)
 					n.Identify(server, cluster, nil)
 					require.NoError(t, n.Use(secrets))
 					return n, status

@@ -42,7 +42,7 @@ func shape(t *testing.T, typ string, body []byte) state {
 	return out
 }
 
-// minute is what a client does for a minute, and what Nacos sends to it unasked. The tests of server/grpcapi replay
+// minute is what a client does for a minute, and what Nacos sends to it unasked. The tests of server/internal/frontend/grpcapi replay
 // it with a simulated clock.
 type minute struct {
 	Silent   bool           // the client answers nothing
@@ -54,7 +54,7 @@ type minute struct {
 func (r *run) compareMinutes(t *testing.T) {
 	t.Helper()
 	var minutes map[string]minute
-	text, err := os.ReadFile("../../server/grpcapi/testdata/minute-2.5.1.json")
+	text, err := os.ReadFile("../../server/internal/frontend/grpcapi/testdata/minute-2.5.1.json")
 	require.NoError(t, err)
 	require.NoError(t, json.Unmarshal(text, &minutes))
 	ours := integration.StartNode(t, integration.WithArgs("--auth", "observe")) // with the default timeouts

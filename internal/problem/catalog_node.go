@@ -121,10 +121,6 @@ var (
 		Text: "{nodes} runs alone, although its environment asks for a cluster",
 		Fix:  "{advice}",
 	})
-	SettingDeprecated = define(Kind{
-		Name: "setting-deprecated", Code: "setting", Log: "deprecated setting",
-		Text: "a setting of {nodes} is deprecated", Fix: "{advice}",
-	})
 	SettingDoubtful = define(Kind{
 		Name: "setting-doubtful", Code: "setting", Log: "doubtful setting",
 		Text: "a setting of {nodes} is doubtful", Fix: "{advice}",

@@ -16,9 +16,7 @@
 //
 // # Decisions
 //
-//   - Every call takes a [Reporter], so a part that has only a logger does not compile. Internal constructors take it
-//     as an argument. In a package that other modules can import, New must keep its signature: it gives its part a
-//     private table, and a node calls NewWithReporter instead.
+//   - Every call takes a [Reporter], so a part that has only a logger does not compile.
 //   - A kind keeps 10,000 entries, and lists 100 subjects. It keeps the others, and does not only count them,
 //     so that they are listed once the first hundred are repaired.
 //   - A condition that a worse problem explains is left out of `status`, but still logged: a node cannot see the

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 const (

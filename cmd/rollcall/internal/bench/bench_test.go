@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/server"
@@ -45,7 +47,7 @@ func node(t *testing.T) (addr string) {
 	require.Eventually(t, func() bool {
 		cfg.Port = 12000 + rand.IntN(8000)
 		var err error
-		n, err = server.New(cfg, "test", slog.New(slog.DiscardHandler))
+		n, err = server.New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
 		return err == nil
 	}, soon, time.Millisecond)
 	t.Cleanup(func() { require.NoError(t, n.Close()) })

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 const scenarioFill = "fill"

@@ -23,7 +23,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"rollcall/internal/text/address"
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
 
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 // unregistering starts a gRPC server that knows no connection, like a node behind a proxy of single calls.

@@ -19,8 +19,8 @@ import (
 
 	"google.golang.org/grpc"
 
+	"rollcall/internal/wire"
 	"rollcall/raftstore"
-	"rollcall/server/wire"
 )
 
 // LimitCommand is the hidden subcommand that runs the bare server. Its argument is the kind, see

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/peer"
 
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 // broadcast is a bare server for pushes. At each registration one loop sends the same message,

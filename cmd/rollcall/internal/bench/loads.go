@@ -10,7 +10,7 @@ import (
 
 	"rollcall/internal/system/redirect"
 	"rollcall/internal/text/address"
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 // add adds a worker with the default name.

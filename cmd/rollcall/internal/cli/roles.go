@@ -3,12 +3,13 @@ package cli
 import (
 	"context"
 
+	"rollcall/internal/account"
+
 	"rollcall/api"
 	"rollcall/client"
-	"rollcall/server/access"
 )
 
-// adminAlias is the name of [access.RoleAdmin] on the command line.
+// adminAlias is the name of [account.RoleAdmin] on the command line.
 const adminAlias = "admin"
 
 // RoleArg returns the argument ROLE.
@@ -16,7 +17,7 @@ func (t *Tool) RoleArg() Arg {
 	return Arg{Name: "ROLE", Complete: t.Completion(func(ctx context.Context, cl *client.Admin, _ []string, _ string) ([]string, error) {
 		roles, err := cl.Roles(ctx)
 		return NamesOf(roles, func(r api.Role) string {
-			if r.Name == access.RoleAdmin {
+			if r.Name == account.RoleAdmin {
 				return adminAlias
 			}
 			return r.Name
@@ -27,7 +28,7 @@ func (t *Tool) RoleArg() Arg {
 // RoleName returns the name of a role as servers know it.
 func RoleName(name string) string {
 	if name == adminAlias {
-		return access.RoleAdmin
+		return account.RoleAdmin
 	}
 	return name
 }

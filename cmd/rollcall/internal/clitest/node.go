@@ -7,12 +7,15 @@ import (
 	"net/http/httptest"
 	"testing"
 
+	"rollcall/internal/problem"
+
+	"rollcall/internal/account"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
 	"rollcall/internal/testing/providertest"
 	"rollcall/server"
-	"rollcall/server/access"
 )
 
 // User is the administrator that [Start] creates.
@@ -30,9 +33,9 @@ type Node struct {
 // A command that forgets its token therefore fails.
 func Start(t *testing.T, edits ...func(*server.Config)) (Shell, *Node) {
 	t.Helper()
-	closed := func(cfg *server.Config) { cfg.Anonymous = access.AnonymousNone }
+	closed := func(cfg *server.Config) { cfg.Anonymous = "none" }
 	n := StartWithoutUsers(t, append([]func(*server.Config){closed}, edits...)...)
-	require.NoError(t, n.Admin.AddUser(t.Context(), User, "", "", []string{access.RoleAdmin}, true))
+	require.NoError(t, n.Admin.AddUser(t.Context(), User, "", "", []string{account.RoleAdmin}, true))
 	token, err := n.Admin.AddSecret(t.Context(), User)
 	require.NoError(t, err)
 	n.Token, n.Admin = token, n.Admin.WithToken(token)
@@ -47,7 +50,7 @@ func StartWithoutUsers(t *testing.T, edits ...func(*server.Config)) *Node {
 	for _, edit := range edits {
 		edit(&cfg)
 	}
-	n, err := server.New(cfg, "test", slog.New(slog.DiscardHandler))
+	n, err := server.New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, n.Close()) })
 	require.NoError(t, n.Start())

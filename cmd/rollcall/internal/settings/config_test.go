@@ -120,7 +120,7 @@ func TestLoadConfig_IgnoresVariablesOfOrchestrators(t *testing.T) {
 
 func TestSettings_AreDocumentedAndUnique(t *testing.T) {
 	seen := make(map[string]bool)
-	for _, s := range accepted() {
+	for _, s := range All() {
 		require.NotEmpty(t, s.Doc, s.Key)
 		require.False(t, seen[s.flag()], "%s twice", s.flag())
 		seen[s.flag()] = true

@@ -7,9 +7,10 @@ import (
 	"strings"
 	"unicode"
 
+	"rollcall/internal/text/address"
+
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/server"
-	"rollcall/server/access"
 )
 
 // doubtfulSettings returns warnings about values with which a node runs, but which are hardly meant.
@@ -25,7 +26,7 @@ func doubtfulSettings(cfg server.Config) (warnings []string) {
 	if cfg.DNS == "" && cfg.DNSNamespaces != "" {
 		warnings = append(warnings, fmt.Sprintf("dns-namespaces is %q, but dns is empty, so DNS is off: name its port, such as --dns :8600", cfg.DNSNamespaces))
 	}
-	proxies, _ := access.ParsePrefixes(cfg.TrustedProxies) // Validate reports the error
+	proxies, _ := address.ParsePrefixes(cfg.TrustedProxies) // Validate reports the error
 	for _, network := range proxies {
 		if network.Bits() == 0 {
 			warnings = append(warnings, fmt.Sprintf("trusted-proxies has %s, so every client can claim any address: name only the addresses of the proxies", network))

@@ -43,7 +43,7 @@ func Parse(name, text string) (map[string]any, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := settingsFile{all: accepted(), values: make(givenValues), lines: make(map[string]int)}
+	f := settingsFile{all: All(), values: make(givenValues), lines: make(map[string]int)}
 	return f.values, f.readAll(top)
 }
 

@@ -8,14 +8,13 @@ import (
 
 // AddFlags adds a flag for each setting.
 func AddFlags(flags *pflag.FlagSet) {
-	for _, s := range accepted() {
+	for _, s := range All() {
 		s.addFlag(flags)
 	}
 }
 
 func (s Setting) addFlag(flags *pflag.FlagSet) {
 	f := flags.VarPF(&Flag{Setting: s, value: s.Default}, s.flag(), "", s.Doc)
-	f.Hidden = s.successor != ""
 	if f.Value.Type() == "bool" {
 		f.NoOptDefVal = "true"
 	}

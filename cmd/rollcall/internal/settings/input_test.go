@@ -14,8 +14,8 @@ func TestInput_DoubtfulValuesGetAWarning(t *testing.T) {
 	for key, value := range map[string]string{"data-dir": "$HOME/x", "audit-log": "log-$HOST", "advertise": "0.0.0.0", "node": "n1\r"} {
 		_, warnings, err := mergeSettings(nil, nil, nil, givenValues{key: value})
 		require.NoError(t, err)
-		require.Len(t, warnings.Doubtful, 1, key)
-		require.Contains(t, warnings.Doubtful[0], key+" is ")
+		require.Len(t, warnings, 1, key)
+		require.Contains(t, warnings[0], key+" is ")
 	}
 }
 
@@ -25,6 +25,6 @@ func TestInput_MissingSeedGetsAWarningUntilTheNodeHasData(t *testing.T) {
 	for dir, count := range map[string]int{"new": 1, "used": 0} {
 		_, warnings, err := mergeSettings(nil, nil, nil, givenValues{"data-dir": dir, "appconfig-seed": "a=used,b=absent"})
 		require.NoError(t, err)
-		require.Equal(t, count, strings.Count(strings.Join(warnings.Doubtful, "\n"), "appconfig-seed has"), dir)
+		require.Equal(t, count, strings.Count(strings.Join(warnings, "\n"), "appconfig-seed has"), dir)
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 func TestKinds_EverySettingBehavesSo_InEachSource(t *testing.T) {
 	inputtest.Prepare(t)
-	for _, s := range accepted() {
+	for _, s := range All() {
 		cases := inputtest.Cases(s.Kind())
 		require.NotEmpty(t, cases, "%s has no kind: see the tags of server.Config", s.Key)
 		for word := range strings.FieldsSeq(s.tag.Get("words")) {

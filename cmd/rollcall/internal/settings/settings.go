@@ -20,11 +20,10 @@ import (
 // Setting is one field of server.Config, which explains the tags. The name of its flag has hyphens
 // for the dots of the key, and its environment variable is in capitals with underscores.
 type Setting struct {
-	Key, Doc  string
-	Default   any
-	successor string // flag that replaces a deprecated setting; empty: it is not deprecated
-	tag       reflect.StructTag
-	index     []int // of the field
+	Key, Doc string
+	Default  any
+	tag      reflect.StructTag
+	index    []int // of the field
 }
 
 // EnvPrefix begins the name of each environment variable.
@@ -65,13 +64,8 @@ func (s Setting) field(cfg *server.Config) reflect.Value {
 	return reflect.ValueOf(cfg).Elem().FieldByIndex(s.index)
 }
 
-// accepted returns all settings in the order of the fields of server.Config.
-func accepted() []Setting { return settingsOf("", nil, reflect.ValueOf(server.DefaultConfig())) }
-
-// All returns the settings that are not deprecated.
-func All() []Setting {
-	return slices.DeleteFunc(accepted(), func(s Setting) bool { return s.successor != "" })
-}
+// All returns all settings in the order of the fields of server.Config.
+func All() []Setting { return settingsOf("", nil, reflect.ValueOf(server.DefaultConfig())) }
 
 func settingsOf(prefix string, parent []int, v reflect.Value) []Setting {
 	var out []Setting
@@ -85,13 +79,13 @@ func settingsOf(prefix string, parent []int, v reflect.Value) []Setting {
 			out = append(out, settingsOf(key+".", index, v.Field(n))...)
 			continue
 		}
-		out = append(out, Setting{key, field.Tag.Get("doc"), v.Field(n).Interface(), field.Tag.Get("successor"), field.Tag, index})
+		out = append(out, Setting{key, field.Tag.Get("doc"), v.Field(n).Interface(), field.Tag, index})
 	}
 	return out
 }
 
-// Changed returns the keys and values of the settings that differ from their defaults, as attributes for a log. It
-// leaves out deprecated settings, among which is the only one that holds a secret.
+// Changed returns the keys and values of the settings that differ from their defaults, as attributes for a log. No
+// setting has a secret.
 func Changed(cfg server.Config) (attributes []any) {
 	for _, s := range All() {
 		if value := s.field(&cfg).Interface(); value != s.Default {
@@ -100,9 +94,6 @@ func Changed(cfg server.Config) (attributes []any) {
 	}
 	return attributes
 }
-
-// Warnings are the notes about settings that are accepted.
-type Warnings struct{ Deprecated, Doubtful []string }
 
 // FlagError is a fault of the configuration that its flags cause.
 type FlagError struct{ error }
@@ -113,15 +104,15 @@ func (e FlagError) Unwrap() error { return e.error }
 type givenValues map[string]any
 
 // Load reads the configuration. Flags override environment variables, which override the
-// file at path or in ROLLCALL_CONFIG, which overrides defaults. An unknown key is an error, a deprecated one a warning. A fault
-// that the flags cause is a [FlagError].
-func Load(path string, flags *pflag.FlagSet, environment input.Variables) (server.Config, Warnings, error) {
+// file at path or in ROLLCALL_CONFIG, which overrides defaults. An unknown key is an error. A fault
+// that the flags cause is a [FlagError]. The warnings are about settings that are accepted, but probably not meant.
+func Load(path string, flags *pflag.FlagSet, environment input.Variables) (cfg server.Config, warnings []string, err error) {
 	file, errFile := fileValues(cmp.Or(path, environment[EnvPrefix+"CONFIG"]))
 	variables, errVariables := variableValues(environment)
 	if err := errors.Join(errFile, errVariables); err != nil {
-		return server.DefaultConfig(), Warnings{}, err
+		return server.DefaultConfig(), nil, err
 	}
-	cfg, warnings, err := mergeSettings(environment, file, variables, flagValues(flags))
+	cfg, warnings, err = mergeSettings(environment, file, variables, flagValues(flags))
 	if err != nil {
 		_, _, without := mergeSettings(environment, file, variables, nil)
 		for fault := range strings.SplitSeq(err.Error(), "\n") {
@@ -134,34 +125,30 @@ func Load(path string, flags *pflag.FlagSet, environment input.Variables) (serve
 }
 
 // mergeSettings returns the validated configuration of three sources.
-func mergeSettings(environment input.Variables, file, variables, flags givenValues) (cfg server.Config, warnings Warnings, err error) {
+func mergeSettings(environment input.Variables, file, variables, flags givenValues) (cfg server.Config, warnings []string, err error) {
 	cfg = server.DefaultConfig()
-	given := make(map[string]bool)
 	sources := []givenValues{file, variables, flags}
 	var errs []error
-	for _, s := range accepted() {
+	for _, s := range All() {
 		field := s.field(&cfg)
 		for _, source := range sources {
-			value, ok := source[s.Key]
-			given[s.Key] = given[s.Key] || ok
-			if value != nil {
+			if value := source[s.Key]; value != nil {
 				field.Set(reflect.ValueOf(value).Convert(field.Type()))
 			}
 		}
 		if text, set := environment[s.Env()]; set && text == "" && s.isText() && !field.IsZero() && flags[s.Key] == nil {
-			warnings.Doubtful = append(warnings.Doubtful, fmt.Sprintf("%s is empty, which means unset, so %s keeps its value: "+
+			warnings = append(warnings, fmt.Sprintf("%s is empty, which means unset, so %s keeps its value: "+
 				"remove the variable, or clear the setting with --%s=", s.Env(), s.Key, s.flag()))
 		}
 		if s.isText() {
 			value, doubts, err := s.Kind().Resolve(s.Key, field.String())
-			warnings.Doubtful, errs = append(warnings.Doubtful, doubts...), append(errs, err)
+			warnings, errs = append(warnings, doubts...), append(errs, err)
 			field.SetString(value)
 		}
 	}
 	cfg.IdleSet = slices.ContainsFunc(sources, func(source givenValues) bool { return source["idle"] != nil })
 	cfg.GraceSet = slices.ContainsFunc(sources, func(source givenValues) bool { return source["grace"] != nil })
-	warnings.Deprecated = applyDeprecated(&cfg, func(key string) bool { return given[key] })
-	warnings.Doubtful = append(warnings.Doubtful, doubtfulSettings(cfg)...)
+	warnings = append(warnings, doubtfulSettings(cfg)...)
 	_, errLog := NewLogger(io.Discard, cfg.LogLevel, cfg.LogFormat)
 	return cfg, warnings, errors.Join(append(errs, cfg.Validate(), errLog)...)
 }
@@ -181,7 +168,7 @@ func foreign(name, value string) bool {
 
 // variableValues reads the settings in the environment. An empty variable is unset.
 func variableValues(environment input.Variables) (givenValues, error) {
-	all, out := accepted(), make(givenValues)
+	all, out := All(), make(givenValues)
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(environment)) {
 		text := environment[name]

@@ -20,7 +20,7 @@ import (
 
 func settingByKey(t *testing.T, key string) Setting {
 	t.Helper()
-	for _, s := range accepted() {
+	for _, s := range All() {
 		if s.Key == key {
 			return s
 		}
@@ -145,7 +145,7 @@ func TestSettings_RefusalQuotesWhatWasWritten(t *testing.T) {
 // A field of a type that parse does not know would fail only when a user sets it.
 func TestSettings_ReadTheirOwnDefaults(t *testing.T) {
 	var args []string
-	for _, s := range accepted() {
+	for _, s := range All() {
 		args = append(args, fmt.Sprintf("--%s=%v", s.flag(), s.Default))
 		require.Contains(t, []string{"", "B", "KB", "MB", "GB"}, s.tag.Get("unit"), s.Key)
 	}
@@ -251,7 +251,7 @@ func FuzzSettings(f *testing.F) {
 }
 
 func TestSettings_EmptyVariableIsUnset(t *testing.T) {
-	for _, s := range accepted() {
+	for _, s := range All() {
 		t.Setenv(s.Env(), "")
 	}
 	cfg, err := load(t, "")
@@ -285,5 +285,5 @@ func doubts(t *testing.T, args ...string) string {
 	require.NoError(t, flags.Parse(args))
 	_, warnings, err := Load("", flags, input.ProcessVariables())
 	require.NoError(t, err)
-	return strings.Join(warnings.Doubtful, "\n")
+	return strings.Join(warnings, "\n")
 }

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 // nacosDelay is the time in which Nacos shows a write or a connection.

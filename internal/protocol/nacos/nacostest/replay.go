@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
 
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 // Server answers as one version of Nacos did.

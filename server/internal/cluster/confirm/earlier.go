@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/server/internal/agent"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/request/agent"
 )
 
 // listingAge is how long all waits share one list of a node's clients, which is costly for that node.

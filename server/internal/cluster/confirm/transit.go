@@ -10,7 +10,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/internal/agent"
+	"rollcall/server/internal/request/agent"
 )
 
 const (

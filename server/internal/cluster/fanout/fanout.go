@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"rollcall/server/internal/panics"
+	"rollcall/server/internal/request/panics"
 )
 
 // Timeout is how long a read waits for other nodes.

@@ -11,9 +11,9 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // applyTimeout is how long a node may take to catch up with the leader.

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"rollcall/naming"
-	"rollcall/server/appconfig"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/config/appconfig"
 )
 
 type addressQuestion struct{ Address, Namespace string }

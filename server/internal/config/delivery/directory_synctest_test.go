@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
@@ -16,10 +18,10 @@ import (
 	"rollcall/consistency/peernet"
 	"rollcall/consistency/storetest"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/watch"
 )
 
@@ -57,9 +59,9 @@ func startNode(t testing.TB, name string) *node {
 	t.Helper()
 	log, records := slog.New(slog.DiscardHandler), storetest.NewFake()
 	router := consistency.NewRouter(storetest.NewFake(), records)
-	guard := access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", log), log, nil)
+	guard := access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", problem.NewReporter(log)), problem.NewReporter(log), nil)
 	n := new(node)
-	store := appconfig.New(replicated{router, n}, guard, appconfig.DefaultLimits(), log, nil)
+	store := appconfig.New(replicated{router, n}, guard, appconfig.DefaultLimits(), problem.NewReporter(log), nil)
 	records.Listen(store.Changed)
 	t.Cleanup(func() { require.NoError(t, store.Close()) })
 	n.nodes = fanout.New(name, n)

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"rollcall/api"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // judge returns the result of a round for a version. certain means that the clients of all nodes are counted.

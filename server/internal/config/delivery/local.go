@@ -9,10 +9,10 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
 	"rollcall/server/internal/cluster/confirm"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/watch"
-	"rollcall/server/internal/paging"
+	"rollcall/server/internal/request/paging"
 )
 
 // question asks a node for the listeners of some configurations.

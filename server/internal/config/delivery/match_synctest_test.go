@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/server/appconfig"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/config/appconfig"
 )
 
 func TestMatch_CountsOnAllNodesByPrecedence(t *testing.T) {

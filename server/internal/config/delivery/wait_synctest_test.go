@@ -8,7 +8,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/gray"
 	"rollcall/server/internal/config/watch"
 )

@@ -10,7 +10,7 @@ import (
 	"rollcall/internal/config/syntax"
 	"rollcall/internal/text/printable"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/parsing"
 )
 

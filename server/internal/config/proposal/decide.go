@@ -12,7 +12,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/text/printable"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 const hintProposeAgain = "reject it, and propose the change again"

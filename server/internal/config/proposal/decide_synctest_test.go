@@ -10,7 +10,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 func TestApprove_RecordsAuthorAndApprover(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 const cleanInterval = 10 * time.Minute

@@ -8,6 +8,10 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"rollcall/internal/problem"
+
+	"rollcall/internal/account"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
@@ -16,10 +20,10 @@ import (
 	"rollcall/consistency/storetest"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/delivery"
 )
 
@@ -86,8 +90,8 @@ func bubble(t *testing.T, run func(t *testing.T, n *node)) {
 	synctest.Test(t, func(t *testing.T) {
 		log, status := problemtest.Part()
 		r := &records{Router: consistency.NewRouter(storetest.NewFake(), storetest.NewFake())}
-		guard := access.New(access.Config{}, r.Router, peernet.NewWithReporter("", log), slog.New(slog.DiscardHandler), nil)
-		configs := appconfig.NewWithReporter(r, guard, appconfig.Limits{Bytes: quota}, log, nil)
+		guard := access.New(access.Config{}, r.Router, peernet.New("", log), problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
+		configs := appconfig.New(r, guard, appconfig.Limits{Bytes: quota}, log, nil)
 		r.Listen(configs.Changed)
 		listeners := delivery.New(fanout.New("n1", nil), configs, r.Router, confirm.NewTransit(confirm.Undisturbed("n1")))
 		n := &node{New(r, configs, listeners, guard, log), r, guard, status}
@@ -95,7 +99,7 @@ func bubble(t *testing.T, run func(t *testing.T, n *node)) {
 		t.Cleanup(func() {
 			require.NoError(t, configs.Close())
 		})
-		require.NoError(t, guard.AddUser(t.Context(), "dev", "", access.RoleWriter))
+		require.NoError(t, guard.AddUser(t.Context(), "dev", "", account.RoleWriter))
 		require.NoError(t, guard.AddRule(t.Context(), "ops", "prod:*:*", "rw"))
 		require.NoError(t, guard.AddUser(t.Context(), "lead", "", "ops"))
 		n.approvers(t, "ops")

@@ -11,8 +11,8 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
-	"rollcall/server/internal/panics"
+	"rollcall/server/internal/config/appconfig"
+	"rollcall/server/internal/request/panics"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/text/printable"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // The collections of the records, by the ID of the proposal. Its versions are in [appconfig.CollectionProposed].

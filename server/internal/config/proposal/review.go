@@ -11,10 +11,10 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/config/transfer"
-	"rollcall/server/internal/paging"
+	"rollcall/server/internal/request/paging"
 )
 
 const (

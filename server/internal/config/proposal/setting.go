@@ -13,7 +13,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/config/approval"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // maxExcept is the length of the list of excepted groups in bytes. An audit entry shows it whole.

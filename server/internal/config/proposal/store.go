@@ -6,7 +6,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/problem"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/delivery"
 )
 

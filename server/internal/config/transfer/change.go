@@ -9,7 +9,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/config/attribute"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/delivery"
 )
 

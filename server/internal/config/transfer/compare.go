@@ -7,7 +7,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // Pair has the main contents of one name in two namespaces. The version of a side that lacks the name is nil.

@@ -6,7 +6,7 @@ import (
 	"rollcall/internal/config/attribute"
 	"rollcall/internal/config/bundle"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // Export writes the main contents of configurations with their attributes, one at a time, and closes the

@@ -8,11 +8,13 @@ import (
 	"strings"
 	"unicode"
 
+	"rollcall/internal/config/contents"
+
 	"rollcall/api"
 	"rollcall/internal/config/bundle"
 	"rollcall/internal/text/printable"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // Open reads an upload, which is a zip or a dump, and narrows it to the namespace and the group of the query.
@@ -64,7 +66,7 @@ func (c *Change) Import(ctx context.Context, b *bundle.Bundle, q api.ImportQuery
 			if err != nil {
 				return api.Imported{}, err
 			}
-			if fault := cmp.Or(appconfig.CheckKey(item.Key), appconfig.CheckContent(content)); fault != nil {
+			if fault := cmp.Or(appconfig.CheckKey(item.Key), contents.Check(content)); fault != nil {
 				skip(item.Key, fault.Error())
 				continue
 			}

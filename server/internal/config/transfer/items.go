@@ -7,7 +7,7 @@ import (
 
 	"rollcall/internal/config/bundle"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // Items returns the items that import files into a namespace, in their order. A configuration keeps

@@ -18,7 +18,7 @@ import (
 	"rollcall/internal/config/bundle"
 	"rollcall/internal/problem"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // Source is a folder, a zip or a MySQL dump. Namespace is empty if the setting names none. It is the target

@@ -5,9 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/internal/config/contents"
+
 	"rollcall/internal/config/bundle"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // StrictItems is [Items] that refuses what Nacos's calls repair: an unknown type, and a new content for an
@@ -22,9 +24,9 @@ func StrictItems(namespace string, files []bundle.File) []appconfig.Item {
 			switch {
 			case err != nil:
 				return err
-			case f.Type != nil && !slices.Contains(appconfig.Types(), *f.Type):
+			case f.Type != nil && !slices.Contains(contents.Types(), *f.Type):
 				return &naming.InvalidError{Fault: naming.FaultValue, Field: "type", Text: fmt.Sprintf(
-					"type is %q: it must be one of %s. Correct it in .metadata.yml", naming.Clip(*f.Type), strings.Join(appconfig.Types(), ", "))}
+					"type is %q: it must be one of %s. Correct it in .metadata.yml", naming.Clip(*f.Type), strings.Join(contents.Types(), ", "))}
 			case encrypted && c.DataKey == "" && f.DataKey == nil:
 				return &naming.InvalidError{
 					Fault: naming.FaultValue, Field: "encryptedDataKey",

@@ -10,7 +10,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // member is a configuration that a batch has changed. A nil version stands for no main content.

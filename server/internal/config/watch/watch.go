@@ -6,8 +6,8 @@ import (
 
 	"rollcall/internal/problem"
 	"rollcall/naming"
-	"rollcall/server/internal/agent"
 	"rollcall/server/internal/config/gray"
+	"rollcall/server/internal/request/agent"
 )
 
 // Watcher tells one client which configurations have changed. Use [Table.Watch].

@@ -4,9 +4,11 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/internal/account"
+
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 )
 
 func accountRoutes() []route {
@@ -68,7 +70,7 @@ func addUser(q *request, u newUser) (plainText, error) {
 		return done, accounts.ImportUser(q.Context(), u.Name, u.Hash, roles...)
 	}
 	if u.Password != "" {
-		if err := access.CheckPassword(u.Name, u.Password); err != nil {
+		if err := account.CheckPassword(u.Name, u.Password); err != nil {
 			return "", err
 		}
 	}
@@ -102,7 +104,7 @@ func changeUser(q *request, c userChange) (plainText, error) {
 		return "", err
 	}
 	if c.Password != nil {
-		if err := access.CheckPassword(c.User, *c.Password); err != nil {
+		if err := account.CheckPassword(c.User, *c.Password); err != nil {
 			return "", err
 		}
 		if err := accounts.ChangePassword(q.Context(), c.User, *c.Password); err != nil {

@@ -9,11 +9,11 @@ import (
 	"net/http"
 
 	"rollcall/api"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/frontend/web"
-	"rollcall/server/wire"
 )
 
 func legacyConfigRoutes() []route {

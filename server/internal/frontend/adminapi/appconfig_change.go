@@ -13,8 +13,8 @@ import (
 	"rollcall/internal/config/attribute"
 	"rollcall/internal/config/bundle"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/transfer"
 )
 

@@ -8,11 +8,11 @@ import (
 	"rollcall/api"
 	"rollcall/internal/config/syntax"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/keydiff"
 	"rollcall/server/internal/config/transfer"
 	"rollcall/server/internal/frontend/web"
-	"rollcall/server/internal/paging"
+	"rollcall/server/internal/request/paging"
 )
 
 // comparisonCursor is the content of the parameter after.

@@ -17,7 +17,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/config/bundle"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/transfer"
 )
 

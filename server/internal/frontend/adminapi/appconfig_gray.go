@@ -13,12 +13,12 @@ import (
 	"rollcall/internal/config/bundle"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/config/gray"
 	"rollcall/server/internal/frontend/web"
-	"rollcall/server/internal/paging"
+	"rollcall/server/internal/request/paging"
 )
 
 func releaseRoutes() []route {

@@ -12,8 +12,8 @@ import (
 	"rollcall/api"
 	"rollcall/internal/config/bundle"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/transfer"
 	"rollcall/server/internal/frontend/web"
 )

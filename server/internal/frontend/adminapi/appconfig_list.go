@@ -6,12 +6,14 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/internal/config/contents"
+
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/frontend/web"
-	"rollcall/server/internal/paging"
+	"rollcall/server/internal/request/paging"
 )
 
 // configsCursor is the content of the parameter after, in lists and searches.
@@ -71,8 +73,8 @@ func withSearch(f appconfig.Filter, text string) (appconfig.Filter, error) {
 }
 
 func checkConfigType(field, kind string) error {
-	if kind != "" && !slices.Contains(appconfig.Types(), kind) {
-		return badValue(field, "send one of "+strings.Join(appconfig.Types(), ", "), "%s is %q", field, web.Printable(kind))
+	if kind != "" && !slices.Contains(contents.Types(), kind) {
+		return badValue(field, "send one of "+strings.Join(contents.Types(), ", "), "%s is %q", field, web.Printable(kind))
 	}
 	return nil
 }

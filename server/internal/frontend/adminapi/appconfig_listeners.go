@@ -7,10 +7,10 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/frontend/web"
-	"rollcall/server/internal/paging"
+	"rollcall/server/internal/request/paging"
 )
 
 func listenerRoutes() []route {

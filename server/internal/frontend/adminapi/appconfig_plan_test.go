@@ -10,7 +10,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // storeConfig publishes NAMESPACE/GROUP/DATAID, with a tag as a gray release.

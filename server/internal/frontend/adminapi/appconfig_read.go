@@ -9,10 +9,10 @@ import (
 	"rollcall/internal/config/attribute"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/keydiff"
-	"rollcall/server/internal/paging"
+	"rollcall/server/internal/request/paging"
 )
 
 func configRoutes() []route {

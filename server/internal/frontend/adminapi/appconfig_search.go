@@ -6,8 +6,8 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
-	"rollcall/server/internal/paging"
+	"rollcall/server/internal/config/appconfig"
+	"rollcall/server/internal/request/paging"
 )
 
 // Bounds of a search in contents.

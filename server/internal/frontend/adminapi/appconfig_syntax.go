@@ -5,11 +5,13 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/internal/config/contents"
+
 	"rollcall/api"
 	"rollcall/internal/config/syntax"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/parsing"
 	"rollcall/server/internal/frontend/web"
 )
@@ -52,10 +54,10 @@ func checkSyntax(q *request, queue *parsing.Queue, text api.SyntaxText) (api.Syn
 	switch {
 	case text.Type == "" && text.DataID == "":
 		return verdict, missingValue("type", "send type, or a dataId with an extension", "the body names no format")
-	case verdict.Format == "" && text.Type != "" && !slices.Contains(appconfig.Types(), strings.ToLower(text.Type)):
-		return verdict, badValue("type", listKnown("types", appconfig.Types()), "body.type is %q", web.Printable(text.Type))
+	case verdict.Format == "" && text.Type != "" && !slices.Contains(contents.Types(), strings.ToLower(text.Type)):
+		return verdict, badValue("type", listKnown("types", contents.Types()), "body.type is %q", web.Printable(text.Type))
 	}
-	if err := appconfig.CheckSize(text.Content); err != nil {
+	if err := contents.CheckSize(text.Content); err != nil {
 		return verdict, err
 	}
 	fault, err := queue.Check(q.Context(), verdict.Format, text.Content)

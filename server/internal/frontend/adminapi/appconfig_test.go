@@ -7,11 +7,13 @@ import (
 	"strings"
 	"testing"
 
+	"rollcall/internal/config/contents"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/frontend/web"
 )
 
@@ -151,8 +153,8 @@ func TestConfig_LargestContent_PassesFullyEscaped(t *testing.T) {
 		t.Skip("slow with the race detector")
 	}
 	c := startConfigs(t)
-	c.patch("a", `{"content":"`+strings.Repeat(`\u003c`, appconfig.MaxContent)+`"}`)
-	require.Equal(t, appconfig.MaxContent, c.read("a").Bytes)
+	c.patch("a", `{"content":"`+strings.Repeat(`\u003c`, contents.MaxSize)+`"}`)
+	require.Equal(t, contents.MaxSize, c.read("a").Bytes)
 }
 
 func TestConfig_History_HasNumbersAndPositions(t *testing.T) {

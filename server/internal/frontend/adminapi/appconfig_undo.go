@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"rollcall/api"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/transfer"
 )
 

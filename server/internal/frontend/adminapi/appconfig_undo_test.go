@@ -15,7 +15,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/config/attribute"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // stateOfAll returns the contents and attributes of the main contents of a namespace.

@@ -6,7 +6,7 @@ import (
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/internal/frontend/web"
-	"rollcall/server/internal/paging"
+	"rollcall/server/internal/request/paging"
 )
 
 func listConfigValues(q *request, asked api.ConfigValuesQuery, _ none) (out api.List[api.ConfigValue], err error) {

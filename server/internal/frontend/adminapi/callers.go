@@ -8,11 +8,11 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/internal/drain"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/internal/monitor/callers"
-	"rollcall/server/internal/paging"
+	"rollcall/server/internal/request/paging"
+	"rollcall/server/internal/service/drain"
 )
 
 func callerRoutes() []route {

@@ -7,8 +7,8 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/checks"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/service/checks"
 )
 
 // maxProbed is the number of instances that one request may have probed.

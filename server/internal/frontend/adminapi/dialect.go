@@ -18,13 +18,14 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
+	"rollcall/internal/config/contents"
+
 	"github.com/tidwall/gjson"
 
 	"rollcall/api"
 	"rollcall/internal/text/entries"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
 )
 
@@ -32,7 +33,7 @@ import (
 const maxBody = 4 << 20
 
 // maxContentBody has room for the largest configuration with each byte escaped as \u00XX, and its attributes.
-const maxContentBody = 6*appconfig.MaxContent + 1<<20
+const maxContentBody = 6*contents.MaxSize + 1<<20
 
 // embeddedStruct matches the name of a Go type in the path of a field. Fields of the API begin in lower case.
 var embeddedStruct = regexp.MustCompile(`\.[A-Z]\w*`)

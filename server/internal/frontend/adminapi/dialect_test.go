@@ -17,7 +17,7 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/naming"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
 )
 

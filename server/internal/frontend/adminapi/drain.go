@@ -8,9 +8,9 @@ import (
 	"rollcall/api"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/internal/drain"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
+	"rollcall/server/internal/service/drain"
 )
 
 const longestDrain = 365 * 24 * time.Hour

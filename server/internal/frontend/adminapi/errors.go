@@ -14,8 +14,8 @@ import (
 	"rollcall/internal/config/approval"
 	"rollcall/internal/config/attribute"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/frontend/web"
 )
 

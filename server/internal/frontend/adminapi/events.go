@@ -5,7 +5,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 )
 
 func eventRoutes() []route {

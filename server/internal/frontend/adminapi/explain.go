@@ -10,9 +10,9 @@ import (
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemapi"
 	"rollcall/internal/text/selection"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/monitor/explain"
-	"rollcall/server/internal/paging"
+	"rollcall/server/internal/request/paging"
 )
 
 func explainRoutes() []route {

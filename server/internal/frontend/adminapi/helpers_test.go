@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/account"
+
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
@@ -28,21 +30,21 @@ import (
 	"rollcall/internal/testing/runtest"
 	"rollcall/naming"
 	"rollcall/push"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
-	"rollcall/server/checks"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/config/proposal"
 	"rollcall/server/internal/frontend/web"
-	"rollcall/server/internal/instances"
 	"rollcall/server/internal/monitor/callers"
 	"rollcall/server/internal/monitor/live"
 	"rollcall/server/internal/monitor/overview"
-	"rollcall/server/internal/timers"
-	"rollcall/server/presence"
-	"rollcall/server/registry"
+	"rollcall/server/internal/service/checks"
+	"rollcall/server/internal/service/instances"
+	"rollcall/server/internal/service/presence"
+	"rollcall/server/internal/service/registry"
+	"rollcall/server/internal/service/timers"
 )
 
 const wait = 20 * time.Second
@@ -98,7 +100,7 @@ func guarded(t *testing.T, more ...route) *node {
 	t.Helper()
 	n := open(t, operator{}, enforcing(), more...)
 	require.NoError(t, n.backend.Accounts.AddRule(t.Context(), "shop", "shop:*:*", "rw"))
-	for name, roles := range map[string][]string{"nobody": nil, "reader": {access.RoleReader}, "shop": {"shop"}, "admin": {access.RoleAdmin}} {
+	for name, roles := range map[string][]string{"nobody": nil, "reader": {account.RoleReader}, "shop": {"shop"}, "admin": {account.RoleAdmin}} {
 		require.NoError(t, n.backend.Accounts.AddUser(t.Context(), name, "", roles...))
 	}
 	return n
@@ -116,14 +118,14 @@ func (n *node) login(t *testing.T, name string) http.Header {
 func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	t.Helper()
 	n, metrics := &node{persistent: storetest.NewFake()}, prometheus.NewRegistry()
-	engine, err := push.New(push.DefaultConfig(), slog.New(slog.DiscardHandler), metrics)
+	engine, err := push.New(push.DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), metrics)
 	require.NoError(t, err)
-	ephemeral, err := distro.New(distro.Config{Node: "n1", Boot: 1})
+	ephemeral, err := distro.New(distro.Config{Node: "n1", Boot: 1}, problem.NewReporter(nil))
 	require.NoError(t, err)
 	log, router := problem.NewReporter(nil), consistency.NewRouter(ephemeral, n.persistent)
 	wheel, state := timers.New(log.Logger), new(presence.DrainState)
 	tracker := presence.New(presence.Config{Grace: wait, MoveGrace: wait, Remember: wait}, router, ephemeral, wheel, state, log.Logger)
-	reg := registry.NewWithReporter(registry.Config{
+	reg := registry.New(registry.Config{
 		Address: "10.0.1.1:8848", BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second,
 		EmptyServiceExpiry: time.Hour, OverrideExpiry: time.Hour, MetadataLimit: naming.DefaultMetadataLimit,
 	}, router, tracker, wheel, state, engine, registry.Standalone{Clock: ephemeral}, log, metrics)
@@ -136,14 +138,14 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 		require.NoError(t, ephemeral.Close())
 		require.NoError(t, engine.Close())
 	})
-	guard := access.NewWithReporter(cfg, router, peernet.NewWithReporter("", log), log, nil)
-	configs := appconfig.NewWithReporter(router, guard, appconfig.DefaultLimits(), log, nil)
+	guard := access.New(cfg, router, peernet.New("", log), log, nil)
+	configs := appconfig.New(router, guard, appconfig.DefaultLimits(), log, nil)
 	router.Listen(configs.Changed)
 	t.Cleanup(func() { require.NoError(t, configs.Close()) })
 	transit := confirm.NewTransit(confirm.Undisturbed("n1"))
 	n.backend = &Backend{Registry: reg, Configs: configs, Listeners: delivery.New(fanout.New("n1", nil), configs, router, transit), Accounts: guard, Operator: o, Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: "1.2.3", Log: log}
 	n.backend.Proposals = proposal.New(router, configs, n.backend.Listeners, guard, log)
-	checker := checks.NewWithReporter(checks.Config{Node: "n1", Rate: 100, InFlight: 10, Loopback: true}, n.persistent, checks.Alone{}, wheel, reg.Switches, guard.Last, log, metrics)
+	checker := checks.New(checks.Config{Node: "n1", Rate: 100, InFlight: 10, Loopback: true}, n.persistent, checks.Alone{}, wheel, reg.Switches, guard.Last, log, metrics)
 	t.Cleanup(func() { require.NoError(t, checker.Close()) })
 	n.backend.Instances = instances.New(reg, router, tracker, checker, nil, fanout.New("n1", nil))
 	n.backend.Overview = overview.New(overview.Sources{}, fanout.New("n1", nil), log.Logger)

@@ -10,7 +10,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/problem"
 	"rollcall/naming"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
 )
 

@@ -10,10 +10,10 @@ import (
 	"rollcall/api"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/internal/instances"
-	"rollcall/server/internal/panics"
-	"rollcall/server/registry"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/request/panics"
+	"rollcall/server/internal/service/instances"
+	"rollcall/server/internal/service/registry"
 )
 
 const (

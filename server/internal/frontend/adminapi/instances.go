@@ -7,8 +7,8 @@ import (
 	"rollcall/api"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/internal/paging"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/request/paging"
 )
 
 func instanceRoutes() []route {

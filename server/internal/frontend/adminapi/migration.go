@@ -3,7 +3,7 @@ package adminapi
 import (
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 )
 
 func migrationRoutes() []route {

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
 )
 

@@ -11,9 +11,9 @@ import (
 	"rollcall/api"
 	"rollcall/internal/text/nearest"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
-	"rollcall/server/internal/paging"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/config/appconfig"
+	"rollcall/server/internal/request/paging"
 )
 
 func namespaceRoutes() []route {

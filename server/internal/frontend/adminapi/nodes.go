@@ -8,7 +8,7 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/internal/problem/verdict"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/cluster/fanout"
 )
 

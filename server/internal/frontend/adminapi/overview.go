@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"rollcall/api"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/monitor/history"
 )
 

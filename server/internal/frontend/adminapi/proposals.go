@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"slices"
 
+	"rollcall/internal/account"
+
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/proposal"
 )
 
@@ -24,8 +26,8 @@ func proposalRoutes() []route {
 func (q *request) account() proposal.Caller {
 	caller, session := q.Caller(), q.Backend.Accounts.Session(q.Caller())
 	c := proposal.Caller{
-		Name: caller.Name, ID: caller.Name, Local: caller.Name != access.OperatorName,
-		Roles: session.Roles, Admin: slices.Contains(session.Roles, access.RoleAdmin),
+		Name: caller.Name, ID: caller.Name, Local: caller.Name != account.OperatorName,
+		Roles: session.Roles, Admin: slices.Contains(session.Roles, account.RoleAdmin),
 		MayRead:  func(k naming.ServiceKey) bool { return caller.May(access.ReadConfig, k) },
 		MayWrite: func(k naming.ServiceKey) bool { return caller.May(access.WriteConfig, k) },
 	}

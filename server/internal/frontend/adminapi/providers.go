@@ -2,7 +2,7 @@ package adminapi
 
 import (
 	"rollcall/api"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 )
 
 func providerRoutes() []route {

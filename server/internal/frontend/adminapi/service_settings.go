@@ -7,10 +7,10 @@ import (
 	"rollcall/api"
 	"rollcall/internal/protocol/traffic"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/checks"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
-	"rollcall/server/registry"
+	"rollcall/server/internal/service/checks"
+	"rollcall/server/internal/service/registry"
 )
 
 func serviceSettingsRoutes() []route {

@@ -9,10 +9,10 @@ import (
 	"rollcall/api"
 	"rollcall/internal/text/nearest"
 	"rollcall/naming"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
-	"rollcall/server/internal/paging"
-	"rollcall/server/registry"
+	"rollcall/server/internal/request/paging"
+	"rollcall/server/internal/service/registry"
 )
 
 // Bounds of a list of services.

@@ -11,7 +11,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/frontend/web"
 )
 

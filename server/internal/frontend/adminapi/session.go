@@ -5,9 +5,11 @@ import (
 	"net/http"
 	"slices"
 
+	"rollcall/internal/account"
+
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
 )
 
@@ -96,7 +98,7 @@ func beginSession(q *request, _ none, login api.Login) (api.Session, error) {
 // in the folder of the other routes that set the cookie; see [request.setCookie].
 func changeOwnPassword(q *request, _ none, c api.PasswordChange) (api.Session, error) {
 	name := q.Caller().Name
-	if name == "" || name == access.OperatorName {
+	if name == "" || name == account.OperatorName {
 		return api.Session{}, &api.Error{Code: api.CodeForbidden, Text: "only a user has a password", Hint: "log in with a name and a password"}
 	}
 	if id := q.Backend.Accounts.Session(q.Caller()).Identity; id != nil {
@@ -105,7 +107,7 @@ func changeOwnPassword(q *request, _ none, c api.PasswordChange) (api.Session, e
 	if c.OldPassword == "" {
 		return api.Session{}, missingValue("oldPassword", "send the current password", "body.oldPassword is missing")
 	}
-	if err := access.CheckPassword(name, c.Password); err != nil {
+	if err := account.CheckPassword(name, c.Password); err != nil {
 		return api.Session{}, err
 	}
 	q.Audit()

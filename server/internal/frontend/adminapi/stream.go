@@ -15,11 +15,11 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/internal/monitor/live"
-	"rollcall/server/wire"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/text/nearest"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
 )
 

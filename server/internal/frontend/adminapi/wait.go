@@ -11,8 +11,8 @@ import (
 	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/config/gray"
-	"rollcall/server/internal/drain"
 	"rollcall/server/internal/frontend/web"
+	"rollcall/server/internal/service/drain"
 )
 
 func waitForHolders(q *request, query api.HoldersQuery, body api.Wait) (p api.HoldersProgress, err error) {

@@ -7,8 +7,8 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/internal/webhook"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/monitor/webhook"
 )
 
 func webhookRoutes() []route {

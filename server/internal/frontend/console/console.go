@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/miekg/dns"
 
 	"rollcall/naming"
-	"rollcall/server/internal/panics"
+	"rollcall/server/internal/request/panics"
 )
 
 const (

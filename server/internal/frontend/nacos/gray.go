@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // TagHeader names the tag of a client, as a header or as a label of its connection.

@@ -7,8 +7,8 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/internal/config/approval"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // Answer describes the answer to a failed request. A handler whose route answers differently from

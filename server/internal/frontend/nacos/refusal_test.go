@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 func TestRefusal(t *testing.T) {

@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
-	"rollcall/server/internal/nacostext"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/config/appconfig"
+	"rollcall/server/internal/request/nacostext"
 )
 
 const changed = "Cas publish fail, server md5 may have changed."

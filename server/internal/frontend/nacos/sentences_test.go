@@ -17,9 +17,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/appconfig"
-	"rollcall/server/internal/nacostext"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/config/appconfig"
+	"rollcall/server/internal/request/nacostext"
 )
 
 func TestText(t *testing.T) {
@@ -75,7 +75,7 @@ func TestCore_HasNoSentenceOfNacos(t *testing.T) {
 			}
 		}
 	}
-	for _, dir := range []string{"../../../../naming", "../../../registry", "../../../presence", "../../../access", "../../../appconfig"} {
+	for _, dir := range []string{"../../../../naming", "../../service/registry", "../../service/presence", "../../access", "../../config/appconfig"} {
 		names, err := filepath.Glob(dir + "/*.go")
 		require.NoError(t, err)
 		require.NotEmpty(t, names, dir)

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 // Content types in the spelling of Nacos.

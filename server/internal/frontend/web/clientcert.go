@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"path"
 
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 )
 
 // checkCertificate returns an error if a request lacks a client certificate that it needs.

@@ -15,8 +15,8 @@ import (
 	"unicode"
 
 	"rollcall/naming"
-	"rollcall/server/access"
-	"rollcall/server/internal/agent"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/request/agent"
 )
 
 // Sizes of a form in bytes.

@@ -8,7 +8,7 @@ import (
 	"net/netip"
 	"strings"
 
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 )
 
 // Credentials reads the login of a request from its header and its parameters (protocol/security.md 1). basic

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 // Describe returns all routes of the server of a request in OpenAPI 3.0.3.

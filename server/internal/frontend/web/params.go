@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // Params are the parameters of a request by name. Values are UTF-8 and not trimmed.

@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 )
 
 // viaKey is the key of an [access.Via] in the context of a request from a trusted proxy.

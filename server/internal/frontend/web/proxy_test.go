@@ -15,7 +15,7 @@ import (
 	"rollcall/consistency/peernet"
 	"rollcall/consistency/storetest"
 	"rollcall/internal/problem"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 )
 
 // podListener reports that its connections have arrived at the address of a pod, as those of a sidecar do.
@@ -32,7 +32,7 @@ func (l podListener) Accept() (net.Conn, error) {
 
 func TestServer_SidecarIsNotLocal(t *testing.T) {
 	log := problem.NewReporter(nil)
-	guard := access.NewWithReporter(access.Config{}, consistency.NewRouter(storetest.NewFake(), storetest.NewFake()), peernet.New("", nil), log, nil)
+	guard := access.New(access.Config{}, consistency.NewRouter(storetest.NewFake(), storetest.NewFake()), peernet.New("", nil), log, nil)
 	tls, err := access.NewTLS(access.TLSConfig{Mode: access.TLSRequire}, guard, nil)
 	require.NoError(t, err)
 	for _, sidecar := range []bool{false, true} {

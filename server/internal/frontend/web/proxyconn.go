@@ -6,7 +6,7 @@ import (
 	"net"
 	"sync"
 
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 )
 
 // proxyListener adds the PROXY protocol to a listener. The header precedes TLS.

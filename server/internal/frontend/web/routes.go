@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 )
 
 // FrontEnd serves a part of the paths of the port.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"rollcall/internal/problem"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 )
 
 // Config configures a Server.
@@ -48,7 +48,7 @@ type (
 
 // New returns a server on a listener, which it owns. It does not serve yet.
 func New(cfg Config, l net.Listener, log *problem.Reporter, frontEnds ...FrontEnd) *Server {
-	s := &Server{cfg: cfg, router: newRouter(frontEnds, access.NewRefusalsWithReporter(log)), log: log, callers: access.NewAddresses(), closingCh: make(chan struct{})}
+	s := &Server{cfg: cfg, router: newRouter(frontEnds, access.NewRefusals(log)), log: log, callers: access.NewAddresses(), closingCh: make(chan struct{})}
 	s.router.context = cfg.ContextPath
 	s.cfg.ClientAddressHeader = http.CanonicalHeaderKey(cfg.ClientAddressHeader)
 	s.listener = proxyListener{l, s}

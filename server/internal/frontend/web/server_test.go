@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/internal/problem"
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 )
 
 const wait = 20 * time.Second

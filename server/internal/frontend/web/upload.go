@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"strconv"
 
-	"rollcall/server/access"
+	"rollcall/server/internal/access"
 )
 
 // uploadPart is the name of the part that has an archive.

@@ -13,7 +13,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/naming"
 	"rollcall/raftstore" //nolint:depguard // only this store has an audit
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/proposal"
 )
 

@@ -14,7 +14,7 @@ import (
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/fanout"
-	"rollcall/server/internal/paging"
+	"rollcall/server/internal/request/paging"
 )
 
 // Session is a client of a front end.

@@ -9,8 +9,8 @@ import (
 	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 	"rollcall/push"
-	"rollcall/server/internal/agent"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/request/agent"
 )
 
 // callsQuestion asks for the clients that use one of Used, or that publish one of Providers.

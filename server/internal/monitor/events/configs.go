@@ -7,7 +7,7 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // Configs tells publications from the other writes of configurations; see [appconfig.Store].

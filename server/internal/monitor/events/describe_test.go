@@ -13,7 +13,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/naming"
 	"rollcall/push"
-	"rollcall/server/checks"
+	"rollcall/server/internal/service/checks"
 )
 
 // summary returns the newest events as lines, oldest first.

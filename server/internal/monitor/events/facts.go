@@ -9,7 +9,7 @@ import (
 	"rollcall/internal/problem/message"
 	"rollcall/naming"
 	"rollcall/push"
-	"rollcall/server/checks"
+	"rollcall/server/internal/service/checks"
 )
 
 // PushFailed is a listener of the push engine.

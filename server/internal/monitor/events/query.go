@@ -12,7 +12,7 @@ import (
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
-	"rollcall/server/internal/paging"
+	"rollcall/server/internal/request/paging"
 )
 
 // maxRound is the number of events that a node sends at a time.

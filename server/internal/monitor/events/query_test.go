@@ -11,7 +11,7 @@ import (
 	"rollcall/internal/problem/message"
 	"rollcall/naming"
 	"rollcall/push"
-	"rollcall/server/checks"
+	"rollcall/server/internal/service/checks"
 )
 
 func three(t *testing.T) cluster {

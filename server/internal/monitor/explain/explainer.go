@@ -16,15 +16,15 @@ import (
 	"rollcall/internal/protocol/traffic"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
-	"rollcall/server/checks"
 	"rollcall/server/internal/cluster/fanout"
-	"rollcall/server/internal/drain"
-	"rollcall/server/internal/instances"
 	"rollcall/server/internal/monitor/callers"
 	"rollcall/server/internal/monitor/events"
-	"rollcall/server/internal/paging"
-	"rollcall/server/internal/panics"
-	"rollcall/server/registry"
+	"rollcall/server/internal/request/paging"
+	"rollcall/server/internal/request/panics"
+	"rollcall/server/internal/service/checks"
+	"rollcall/server/internal/service/drain"
+	"rollcall/server/internal/service/instances"
+	"rollcall/server/internal/service/registry"
 )
 
 // maxGathering is the number of services whose facts one request collects at once.

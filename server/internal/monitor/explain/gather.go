@@ -11,8 +11,8 @@ import (
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
-	"rollcall/server/internal/drain"
-	"rollcall/server/internal/panics"
+	"rollcall/server/internal/request/panics"
+	"rollcall/server/internal/service/drain"
 )
 
 // gathering has the answers of all nodes about some addresses of a service.

@@ -13,7 +13,7 @@ import (
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
-	"rollcall/server/internal/refused"
+	"rollcall/server/internal/service/refused"
 )
 
 // maxRefused bounds [api.Explanations.Refused].

@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
@@ -136,7 +138,7 @@ func pass(d time.Duration) {
 func run(t *testing.T, test func(t *testing.T, f *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		engine, err := push.New(push.DefaultConfig(), slog.New(slog.DiscardHandler), nil)
+		engine, err := push.New(push.DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
 		require.NoError(t, err)
 		f := &fixture{t: t, store: storetest.NewFake(), engine: engine, nodes: make(map[string]*fanout.Nodes)}
 		require.NoError(t, engine.Start(f))

@@ -8,8 +8,8 @@ import (
 	"rollcall/internal/problem/message"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
-	"rollcall/server/checks"
-	"rollcall/server/internal/probe"
+	"rollcall/server/internal/service/checks"
+	"rollcall/server/internal/service/probe"
 )
 
 // checkPrefix and the state of a check are the code of its problem.

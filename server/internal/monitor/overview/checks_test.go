@@ -7,8 +7,8 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/checks"
-	"rollcall/server/internal/probe"
+	"rollcall/server/internal/service/checks"
+	"rollcall/server/internal/service/probe"
 )
 
 func TestCheckProblems_RefusedAddress_NamesTheTrueFix(t *testing.T) {

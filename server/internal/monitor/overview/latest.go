@@ -13,7 +13,7 @@ import (
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/verdict"
 	"rollcall/naming"
-	"rollcall/server/internal/panics"
+	"rollcall/server/internal/request/panics"
 )
 
 const gatherInterval = 10 * time.Second

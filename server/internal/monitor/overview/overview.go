@@ -24,14 +24,14 @@ import (
 	"rollcall/internal/problem/message"
 	"rollcall/internal/problem/problemapi"
 	"rollcall/internal/problem/verdict"
-	"rollcall/server/appconfig"
-	"rollcall/server/checks"
 	"rollcall/server/internal/cluster/fanout"
-	"rollcall/server/internal/instances"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/monitor/history"
 	"rollcall/server/internal/monitor/links"
-	"rollcall/server/internal/panics"
-	"rollcall/server/registry"
+	"rollcall/server/internal/request/panics"
+	"rollcall/server/internal/service/checks"
+	"rollcall/server/internal/service/instances"
+	"rollcall/server/internal/service/registry"
 )
 
 // largest is the number of namespaces and of services that a report names for their size.

@@ -8,7 +8,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/server/internal/cluster/fanout"
-	"rollcall/server/internal/panics"
+	"rollcall/server/internal/request/panics"
 )
 
 type faultyNodes struct{}

@@ -13,7 +13,7 @@ import (
 	"rollcall/internal/text/hint"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
-	"rollcall/server/registry"
+	"rollcall/server/internal/service/registry"
 )
 
 // oldDrain is the age from which a drain without an end time may have been forgotten.

@@ -11,9 +11,9 @@ import (
 	"rollcall/internal/problem/message"
 	"rollcall/internal/problem/verdict"
 	"rollcall/naming"
-	"rollcall/server/checks"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/monitor/history"
+	"rollcall/server/internal/service/checks"
 )
 
 func TestOldDrains_CountRegisteredInstancesWithoutAnEnd(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"rollcall/internal/problem/message"
 	"rollcall/internal/problem/verdict"
 	"rollcall/server/internal/cluster/fanout"
-	"rollcall/server/internal/panics"
+	"rollcall/server/internal/request/panics"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"rollcall/internal/problem/problemapi"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/monitor/history"
 )
 

@@ -8,7 +8,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/problem/message"
 	"rollcall/server/internal/cluster/fanout"
-	"rollcall/server/registry"
+	"rollcall/server/internal/service/registry"
 )
 
 // localSwitches returns the values that hold on this node alone, by switch.

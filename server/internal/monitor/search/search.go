@@ -15,12 +15,12 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/monitor/callers"
 	"rollcall/server/internal/monitor/events"
-	"rollcall/server/internal/panics"
-	"rollcall/server/registry"
+	"rollcall/server/internal/request/panics"
+	"rollcall/server/internal/service/registry"
 )
 
 // Finder searches the parts of a node. Safe for concurrent use.

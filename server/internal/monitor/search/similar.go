@@ -11,7 +11,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/text/nearest"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // Bounds of the search for similar names.

@@ -8,13 +8,14 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/internal/account"
+
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/input"
-	"rollcall/server/access"
 )
 
 // loginTest has the options of auth test.
@@ -50,7 +51,7 @@ func (o *loginTest) run(c *cobra.Command, cl *client.Admin, args []string) error
 	if err != nil {
 		return err
 	}
-	if s.Enforced && !slices.Contains(s.Roles, access.RoleAdmin) {
+	if s.Enforced && !slices.Contains(s.Roles, account.RoleAdmin) {
 		return fmt.Errorf("the test needs an administrator, and you are %s: log in as one, "+
 			"or run it without a login where it can read the data directory of the node", cmp.Or(s.User, "not logged in"))
 	}

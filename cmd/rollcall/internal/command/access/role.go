@@ -7,12 +7,13 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/internal/account"
+
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/server/access"
 )
 
 // Role returns the command role.
@@ -68,7 +69,7 @@ func writeRoles(w io.Writer, roles []api.Role) {
 	type row struct{ role, action, resource string }
 	var rows []row
 	for _, r := range roles {
-		if permissions := access.BuiltIn(r.Name); permissions != "" {
+		if permissions := account.BuiltIn(r.Name); permissions != "" {
 			rows = append(rows, row{role: r.Name, resource: "(built in: " + permissions + ")"})
 		} else if len(r.Rules) == 0 {
 			rows = append(rows, row{role: r.Name})
@@ -161,7 +162,7 @@ func removeRole(ctx context.Context, cl *client.Admin, name string) error {
 	if err != nil {
 		return err
 	}
-	if access.BuiltIn(role.Name) != "" {
+	if account.BuiltIn(role.Name) != "" {
 		return fmt.Errorf("role %s is built in and stays: take it from a user with `rollcall user revoke`, "+
 			"or remove a stored rule with `rollcall role revoke`", name)
 	}
@@ -171,7 +172,7 @@ func removeRole(ctx context.Context, cl *client.Admin, name string) error {
 // allow adds a rule to a role, and says whether the role has changed.
 func allow(ctx context.Context, cl *client.Admin, name string, r api.Rule) (done string, err error) {
 	stored := cli.RoleName(strings.TrimSpace(name))
-	if stored == access.RoleAdmin {
+	if stored == account.RoleAdmin {
 		return "", fmt.Errorf("the role %s may do everything already: choose another name", name)
 	}
 	roles, err := cl.Roles(ctx)
@@ -179,7 +180,7 @@ func allow(ctx context.Context, cl *client.Admin, name string, r api.Rule) (done
 		return "", err
 	}
 	done = "changed " + name
-	if access.BuiltIn(stored) != "" {
+	if account.BuiltIn(stored) != "" {
 		done += ", which is built in: every user with this role gains the permission"
 	}
 	if slices.ContainsFunc(roles, func(x api.Role) bool { return x.Name == name && slices.Contains(x.Rules, r) }) {
@@ -197,7 +198,7 @@ func revokeRule(c *cobra.Command, cl *client.Admin, name string, r api.Rule) err
 	}
 	if !slices.Contains(role.Rules, r) && confirmsAnyRemoval(ctx, cl) {
 		next := ": see `rollcall role list`"
-		if by := access.AllowedBy(role, r); by != "" {
+		if by := account.AllowedBy(role, r); by != "" {
 			next = ". It has that permission by " + by + ". Rules only allow: remove the wider one, and allow what shall remain"
 		}
 		return fmt.Errorf("role %s has no rule '%s %s', so nothing changed%s", name, r.Action, r.Resource, next)
@@ -206,10 +207,10 @@ func revokeRule(c *cobra.Command, cl *client.Admin, name string, r api.Rule) err
 		return err
 	}
 	others := api.Role{Rules: slices.DeleteFunc(role.Rules, func(x api.Rule) bool { return x == r })}
-	if by := access.AllowedBy(others, r); by != "" {
+	if by := account.AllowedBy(others, r); by != "" {
 		return fmt.Errorf("the rule is removed, but the role %s keeps the permission by %s", name, by)
 	}
-	if permissions := access.BuiltIn(role.Name); permissions != "" {
+	if permissions := account.BuiltIn(role.Name); permissions != "" {
 		cli.Printf(c.ErrOrStderr(), "note: the role %s keeps its built-in permissions: %s\n", name, permissions)
 	}
 	return nil

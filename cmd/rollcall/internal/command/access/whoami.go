@@ -6,12 +6,13 @@ import (
 	"io"
 	"strings"
 
+	"rollcall/internal/account"
+
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/server/access"
 )
 
 // Whoami returns the command whoami.
@@ -72,7 +73,7 @@ func loginSource(t *cli.Tool, s api.Session) string {
 		return "the variable ROLLCALL_TOKEN"
 	case file != "":
 		return origin
-	case s.User == access.OperatorName:
+	case s.User == account.OperatorName:
 		return "the operator's token in the data directory of the node"
 	case s.User != "":
 		path, _ := t.Profiles.LoginsFile() // the login was read from it

@@ -6,6 +6,8 @@ import (
 	"io"
 	"slices"
 
+	"rollcall/internal/config/contents"
+
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
@@ -13,7 +15,6 @@ import (
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/internal/config/syntax"
 	"rollcall/internal/text/textfile"
-	"rollcall/server/appconfig"
 )
 
 // checkedFile is the result of appconfig check for one file.
@@ -80,7 +81,7 @@ func checkFile(c *cobra.Command, file, kind string) checkedFile {
 	}
 	if err != nil {
 		result.Broken, result.Message = true, err.Error()
-	} else if err := appconfig.CheckContent(content); err != nil {
+	} else if err := contents.Check(content); err != nil {
 		result.Broken, result.Message = true, file+": "+err.Error()
 	} else if fault := syntax.Check(result.Format, content); fault != nil {
 		result.Broken, result.Warning = !fault.Warning, fault.Warning

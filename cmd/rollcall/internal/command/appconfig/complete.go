@@ -6,13 +6,14 @@ import (
 	"strconv"
 	"strings"
 
+	"rollcall/internal/config/contents"
+
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/server/appconfig"
 )
 
 // versionFlag adds a flag that names a version of the configuration in the first argument. Its completion offers the
@@ -45,7 +46,7 @@ func versionFlag(t *cli.Tool, c *cobra.Command, into *int64, name, usage string)
 }
 
 // completeType makes --type complete the types of configurations.
-func completeType(c *cobra.Command) { cli.CompleteFlag(c, "type", cli.Words(appconfig.Types()...)) }
+func completeType(c *cobra.Command) { cli.CompleteFlag(c, "type", cli.Words(contents.Types()...)) }
 
 // configGroups lists the groups that have configurations in the namespace.
 func configGroups(t *cli.Tool) cli.ListNames {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/internal/config/contents"
+
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
@@ -16,7 +18,6 @@ import (
 	"rollcall/internal/config/bundle"
 	"rollcall/internal/text/textfile"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
 )
 
 // openFiles reads a directory, a zip or a dump, narrowed to --group and to a namespace of the dump, and warns of
@@ -82,7 +83,7 @@ func readContent(c *cobra.Command, args []string) (content string, err error) {
 		return "", fmt.Errorf("%s is empty, and clients take an empty content for none: "+
 			"write a comment into it, or use rollcall appconfig remove", source)
 	}
-	if err := appconfig.CheckSize(content); err != nil {
+	if err := contents.CheckSize(content); err != nil {
 		return "", fmt.Errorf("%s: %w", source, err)
 	}
 	return content, nil

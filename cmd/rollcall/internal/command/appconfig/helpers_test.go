@@ -15,7 +15,6 @@ import (
 	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/naming"
 	"rollcall/server"
-	"rollcall/server/access"
 )
 
 // exits runs a subcommand of appconfig and checks its exit code.
@@ -88,6 +87,6 @@ func checksum(content string) string { return client.NacosConfig{Content: conten
 // startSource starts a node that an import may read without a login, and returns its shell and its address.
 func startSource(t *testing.T) (clitest.Shell, string) {
 	t.Helper()
-	sh, node := clitest.Start(t, func(c *server.Config) { c.Anonymous = access.AnonymousRead })
+	sh, node := clitest.Start(t, func(c *server.Config) { c.Anonymous = "read" })
 	return sh, node.HTTPAddr()
 }

@@ -19,7 +19,7 @@ import (
 	"google.golang.org/grpc"
 
 	"rollcall/cmd/rollcall/internal/clitest"
-	"rollcall/server/wire"
+	"rollcall/internal/wire"
 )
 
 // mockNacos answers as Nacos 2.5.1 or 3.0.3 does, for a user of the namespace shop.

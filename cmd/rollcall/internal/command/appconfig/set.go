@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/internal/config/contents"
+
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
@@ -12,7 +14,6 @@ import (
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/internal/config/attribute"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
 )
 
 const forceUsage = "publish content with a syntax error although the namespace refuses that"
@@ -129,7 +130,7 @@ func (w *writeOptions) reportPublication(c *cobra.Command, cl *client.Admin, wai
 }
 
 func unknownType(word string) error {
-	return cli.Usagef("type is %q: it must be one of %s", word, strings.Join(appconfig.Types(), ", "))
+	return cli.Usagef("type is %q: it must be one of %s", word, strings.Join(contents.Types(), ", "))
 }
 
 // parseType returns the type that a word stands for, in any letter case; empty: none.
@@ -140,7 +141,7 @@ func parseType(word string) string {
 		return "yaml"
 	case word == "txt":
 		return "text"
-	case slices.Contains(appconfig.Types(), word):
+	case slices.Contains(contents.Types(), word):
 		return word
 	}
 	return ""

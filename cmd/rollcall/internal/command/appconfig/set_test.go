@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"rollcall/internal/config/contents"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
@@ -16,7 +18,6 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
 )
 
 // configTool runs appconfig commands against a node of its own.
@@ -62,7 +63,7 @@ func TestAppConfig_SetStoresBytesOrRefuses(t *testing.T) {
 		"utf16bare": {"a\x00:\x00 \x001\x00", "UTF-8"},
 		"empty":     {"", "is empty"},
 		"mark":      {"\uFEFF\r\n", "is empty"},
-		"large":     {strings.Repeat("x", appconfig.MaxContent+1), "the limit is 2097152"},
+		"large":     {strings.Repeat("x", contents.MaxSize+1), "the limit is 2097152"},
 	} {
 		err := c.set(t, name, bad.content)
 		require.ErrorContains(t, err, bad.cause, name)
@@ -71,7 +72,7 @@ func TestAppConfig_SetStoresBytesOrRefuses(t *testing.T) {
 	}
 	for name, content := range map[string]string{
 		"windows": "\uFEFFa: 张三\r\n", "escapes": "a=100%+%41&b=\\ud800\uFFFD",
-		"largest": strings.Repeat("中", appconfig.MaxContent/3) + `"{`,
+		"largest": strings.Repeat("中", contents.MaxSize/3) + `"{`,
 	} {
 		require.NoError(t, c.set(t, name, content), name)
 		got, err := c.run(t, "get", name)

@@ -7,10 +7,11 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"rollcall/internal/config/contents"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/cmd/rollcall/internal/clitest"
-	"rollcall/server/appconfig"
 )
 
 func TestAppConfig_NumbersStayAndPositionsShift(t *testing.T) {
@@ -82,6 +83,6 @@ func TestAppConfig_SetAtServerThatDropsUnknownCalls(t *testing.T) {
 	mux.HandleFunc("GET /nacos/v1/cs/configs", func(http.ResponseWriter, *http.Request) {})
 	mux.HandleFunc("POST /nacos/v2/cs/config", func(_ http.ResponseWriter, r *http.Request) { size.Store(int64(len(r.FormValue("content")))) })
 	sh := startMock(t, mux)
-	require.Contains(t, requireSet(t, sh, strings.Repeat("x", appconfig.MaxContent), "a"), "published a")
-	require.EqualValues(t, appconfig.MaxContent, size.Load())
+	require.Contains(t, requireSet(t, sh, strings.Repeat("x", contents.MaxSize), "a"), "published a")
+	require.EqualValues(t, contents.MaxSize, size.Load())
 }

@@ -15,6 +15,10 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
+	"rollcall/internal/account"
+
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
@@ -22,9 +26,8 @@ import (
 	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/internal/system/socket"
 	"rollcall/internal/testing/simulation"
+	"rollcall/internal/wire"
 	"rollcall/server"
-	"rollcall/server/access"
-	"rollcall/server/wire"
 )
 
 // startThreeNodes returns the nodes of one simulated cluster. The commands of the shell call the first.
@@ -34,11 +37,11 @@ func startThreeNodes(t *testing.T) (clitest.Shell, []*clitest.Node) {
 	nodes := make([]*clitest.Node, 3)
 	for k := range nodes {
 		cfg := server.DefaultConfig()
-		cfg.Anonymous, cfg.Node, cfg.DataDir, cfg.Bind, cfg.Port = access.AnonymousNone, fmt.Sprint("n", k+1), t.TempDir(),
+		cfg.Anonymous, cfg.Node, cfg.DataDir, cfg.Bind, cfg.Port = "none", fmt.Sprint("n", k+1), t.TempDir(),
 			network+fmt.Sprint(k+1), 18848
 		cfg.BootstrapExpect, cfg.ShutdownTimeout = 3, time.Second
 		cfg.Join = network + "1:17847," + network + "2:17847," + network + "3:17847"
-		n, err := server.New(cfg, "test", slog.New(slog.DiscardHandler))
+		n, err := server.New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, n.Close()) })
 		require.NoError(t, n.Start())
@@ -46,7 +49,7 @@ func startThreeNodes(t *testing.T) (clitest.Shell, []*clitest.Node) {
 	}
 	clitest.Eventually(t, func() bool { return nodes[0].Ready() == nil && nodes[1].Ready() == nil && nodes[2].Ready() == nil })
 	sh := clitest.New(t).With("ROLLCALL_SERVER", nodes[0].HTTPAddr())
-	token := strings.TrimSpace(sh.OK("token", "add", clitest.User, "--role", access.RoleAdmin, "--data-dir", nodes[0].DataDir))
+	token := strings.TrimSpace(sh.OK("token", "add", clitest.User, "--role", account.RoleAdmin, "--data-dir", nodes[0].DataDir))
 	sh = sh.With("ROLLCALL_TOKEN", token)
 	for _, n := range nodes {
 		n.Token = token

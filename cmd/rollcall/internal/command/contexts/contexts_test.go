@@ -5,12 +5,13 @@ import (
 	"path/filepath"
 	"testing"
 
+	"rollcall/internal/account"
+
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/clitest"
-	"rollcall/server/access"
 )
 
 func TestContext_FlagThenVariableThenContext(t *testing.T) {
@@ -49,7 +50,7 @@ func TestContext_KeepsItsOwnLogin(t *testing.T) {
 	t.Parallel()
 	sh := clitest.New(t)
 	_, n := clitest.Start(t)
-	require.NoError(t, n.Admin.AddUser(t.Context(), "anna", "correct horse battery", "", []string{access.RoleAdmin}, false))
+	require.NoError(t, n.Admin.AddUser(t.Context(), "anna", "correct horse battery", "", []string{account.RoleAdmin}, false))
 	for _, name := range []string{"admin", "guest"} {
 		sh.OK("context", "add", name, "--server", clitest.StoppedServer()+","+n.HTTPAddr())
 	}

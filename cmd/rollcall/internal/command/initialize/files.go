@@ -11,12 +11,13 @@ import (
 	"strings"
 	"text/template"
 
+	"rollcall/internal/account"
+
 	"go.yaml.in/yaml/v3"
 
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/consistency/peernet"
 	"rollcall/deploy"
-	"rollcall/server/access"
 )
 
 //go:embed templates
@@ -66,7 +67,7 @@ func writeFiles(dir string, p plan) error {
 
 func newPassword() string {
 	for {
-		if password := rand.Text(); access.CheckPassword("admin", password) == nil { // it may contain a common word
+		if password := rand.Text(); account.CheckPassword("admin", password) == nil { // it may contain a common word
 			return password
 		}
 	}

@@ -3,13 +3,14 @@ package link_test
 import (
 	"testing"
 
+	"rollcall/internal/account"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
-	"rollcall/server/access"
 )
 
 func TestLink_TwoSites_FollowConfigurationsOnlyOnRequest(t *testing.T) {
@@ -39,7 +40,7 @@ func TestLink_TwoSites_FollowConfigurationsOnlyOnRequest(t *testing.T) {
 func TestLink_AllNamespaces_IncludesThoseWithOnlyConfigurations(t *testing.T) {
 	t.Parallel()
 	here, there := startSite(t), startSite(t)
-	require.NoError(t, there.node.Admin.Grant(t.Context(), "link", access.RoleWriter, true))
+	require.NoError(t, there.node.Admin.Grant(t.Context(), "link", account.RoleWriter, true))
 	app := naming.ServiceKey{Namespace: "ghost", Group: "G", Name: "app.txt"}
 	require.NoError(t, there.node.Admin.SetConfig(t.Context(), app, "a", "text", ""))
 	here.Expect(linkTo(there.address, "--all-namespaces --follow-configs --check"), 1, "namespace ghost: missing here")
@@ -70,7 +71,7 @@ func TestLink_UnderApproval_ReportsTheRefusal(t *testing.T) {
 	here, there, ctx := startSite(t), startSite(t), t.Context()
 	app := naming.ServiceKey{Namespace: "shop", Group: "G", Name: "app.txt"}
 	require.NoError(t, there.node.Admin.SetConfig(ctx, app, "a", "text", ""))
-	_, err := here.node.Admin.CreateNamespace(ctx, "shop", api.NamespaceChange{Approvers: new(access.RoleAdmin)})
+	_, err := here.node.Admin.CreateNamespace(ctx, "shop", api.NamespaceChange{Approvers: new(account.RoleAdmin)})
 	require.NoError(t, err)
 	here.startLink(there.address, "-n shop --follow-configs")
 	status := func() api.Overview { o, _, _ := here.node.Admin.Overview(ctx); return o }

@@ -15,7 +15,6 @@ import (
 	"rollcall/cmd/rollcall/internal/move/link"
 	"rollcall/internal/protocol/nacos"
 	"rollcall/internal/text/address"
-	"rollcall/server/access"
 )
 
 var errItself = errors.New("a cluster cannot be linked to itself; name the other registry as the argument, and this cluster with --server")
@@ -115,7 +114,7 @@ func sameCluster(ctx context.Context, admins [2]*client.Admin) bool {
 		return false
 	}
 	for _, admin := range admins { // a refused request would be a problem in rollcall status
-		if s, err := admin.Session(ctx); err != nil || !slices.Contains(s.Permissions, string(access.ReadOperator)) {
+		if s, err := admin.Session(ctx); err != nil || !slices.Contains(s.Permissions, "operator read") {
 			return known
 		}
 	}

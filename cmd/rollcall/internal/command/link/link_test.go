@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/account"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
@@ -17,7 +19,6 @@ import (
 	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/cmd/rollcall/internal/move/link"
 	"rollcall/naming"
-	"rollcall/server/access"
 )
 
 const password = "correct horse battery"
@@ -176,7 +177,7 @@ equal: 0 of 3 services; registered there: 2, here: 1
 func TestLink_AllNamespaces_IncludesLaterOnes(t *testing.T) {
 	t.Parallel()
 	here, there := startSite(t), startSite(t)
-	require.NoError(t, there.node.Admin.Grant(t.Context(), "link", access.RoleAdmin, true))
+	require.NoError(t, there.node.Admin.Grant(t.Context(), "link", account.RoleAdmin, true))
 	there.register(t, "shop", "orders", 80, 1)
 	awaitOutput(t, here.startLink(there.address, "--all-namespaces"), "linked 1 service")
 	here.register(t, "late", "orders", 80, 1)

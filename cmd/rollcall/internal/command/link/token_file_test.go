@@ -14,7 +14,6 @@ import (
 	"rollcall/internal/testing/providertest"
 	"rollcall/naming"
 	"rollcall/server"
-	"rollcall/server/access"
 )
 
 func TestLink_ReadsItsTokenFileAgain(t *testing.T) {
@@ -40,7 +39,7 @@ func TestLink_ReadsTheOperatorTokenAgainAfterARestart(t *testing.T) {
 	there, dir, port := startSite(t), t.TempDir(), freePort(t)
 	start := func() *clitest.Node {
 		return clitest.StartWithoutUsers(t, func(cfg *server.Config) {
-			cfg.DataDir, cfg.Port, cfg.Anonymous = dir, port, access.AnonymousNone
+			cfg.DataDir, cfg.Port, cfg.Anonymous = dir, port, "none"
 		})
 	}
 	here := site{Shell: clitest.New(t).Input(password), node: start()}

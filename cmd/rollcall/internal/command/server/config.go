@@ -37,7 +37,7 @@ stored data are left alone, so the node may be running.`,
 		Run: func(c *cobra.Command, _ []string) error {
 			cfg, found, err := loadSettings(env, c)
 			nacos := settings.NacosEnvironment(env.Variables.Get)
-			warnings := slices.Concat(found.Deprecated, found.Doubtful, nacos.Advice(cfg), memoryWarnings(memoryLimit()))
+			warnings := slices.Concat(found, nacos.Advice(cfg), memoryWarnings(memoryLimit()))
 			if text := nacos.LostCluster(cfg); text != "" && err == nil {
 				warnings = append(warnings, text)
 			}
@@ -114,6 +114,6 @@ func printUsage(c *cobra.Command) error {
 	return err
 }
 
-func loadSettings(env *cli.Env, c *cobra.Command) (server.Config, settings.Warnings, error) {
+func loadSettings(env *cli.Env, c *cobra.Command) (server.Config, []string, error) {
 	return settings.Load(c.Flag("config").Value.String(), c.Flags(), env.Variables)
 }

@@ -49,7 +49,7 @@ Other settings are read only at the start.`,
 }
 
 // serve runs a node until the context of the command ends.
-func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings settings.Warnings, hangups <-chan os.Signal) error {
+func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings []string, hangups <-chan os.Signal) error {
 	logger, err := settings.NewLogger(env.Err, cfg.LogLevel, cfg.LogFormat)
 	if err != nil {
 		return err
@@ -58,7 +58,7 @@ func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings settings.
 	limitMemory(log.Logger)
 	reportSettings(log, cfg, warnings, env.Variables.Get)
 	limitGarbage()
-	node, err := server.NewWithReporter(cfg, env.Version, log)
+	node, err := server.New(cfg, env.Version, log)
 	if err != nil {
 		return err
 	}
@@ -109,14 +109,13 @@ func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings settings.
 }
 
 // reportSettings raises the conditions that last until the node starts with other settings.
-func reportSettings(log *problem.Reporter, cfg server.Config, warnings settings.Warnings, nacos settings.NacosEnvironment) {
+func reportSettings(log *problem.Reporter, cfg server.Config, warnings []string, nacos settings.NacosEnvironment) {
 	raise := func(k *problem.Kind, texts []string) {
 		for _, text := range texts {
 			k.Raise(log, problem.Named(text), "advice", text)
 		}
 	}
-	raise(problem.SettingDeprecated, warnings.Deprecated)
-	raise(problem.SettingDoubtful, slices.Concat(warnings.Doubtful, memoryWarnings(memoryLimit())))
+	raise(problem.SettingDoubtful, slices.Concat(warnings, memoryWarnings(memoryLimit())))
 	raise(problem.NacosVariable, nacos.Advice(cfg))
 	if text := nacos.LostCluster(cfg); text != "" {
 		problem.Standalone.Raise(log, problem.Self(), "advice", text)

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"rollcall/internal/problem"
+
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 
@@ -17,7 +19,7 @@ import (
 func TestFirstStart_PrintsTheLinkOnlyOnATerminal(t *testing.T) {
 	cfg := server.DefaultConfig()
 	cfg.DataDir, cfg.Bind, cfg.Port = t.TempDir(), "127.0.0.1", 0
-	n, err := server.New(cfg, "test", slog.New(slog.DiscardHandler))
+	n, err := server.New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, n.Close()) })
 	whenReady(n, func() { t.Error("the node has not started") })()
@@ -64,7 +66,7 @@ func TestNacosVariables_LostCluster(t *testing.T) {
 func TestSettings_AreProblemsUntilARestartWithoutThem(t *testing.T) {
 	start := func(variables string) problemtest.Status {
 		log, status := problemtest.Part()
-		reportSettings(log, server.DefaultConfig(), settings.Warnings{}, environmentOf(variables))
+		reportSettings(log, server.DefaultConfig(), nil, environmentOf(variables))
 		return status
 	}
 	status := start("NACOS_REPLICAS=3")

@@ -2,7 +2,6 @@ package link_test
 
 import (
 	"fmt"
-	"net/http"
 	"testing"
 	"time"
 
@@ -11,18 +10,17 @@ import (
 	"rollcall/client/clienttest"
 	"rollcall/cmd/rollcall/internal/move/link"
 	"rollcall/internal/protocol/copies"
-	"rollcall/server"
 )
 
-// siteWithOrphan returns a site that lists port 1 of orders for an hour, although its client has left.
+// siteWithOrphan returns a site that lists port 1 of orders for the grace period of a restart, although its client has left.
 func siteWithOrphan(t *testing.T) site {
 	t.Helper()
-	n := clienttest.Start(t, clienttest.WithConfig(func(c *server.Config) { c.Linger = time.Hour }))
+	n := clienttest.Start(t)
 	leaving := dial(t, n.Addr())
 	require.NoError(t, leaving.Register(t.Context(), named("orders"), hosts(1)[0]))
-	n.Answer("", 1000, http.StatusBadRequest)
-	require.ErrorContains(t, leaving.Close(), "deregister")
-	n.Answer("", 0, 0)
+	n.Stop(t)
+	_ = leaving.Close() // it cannot deregister
+	n.Restart(t)
 	return site{n, dial(t, n.Addr())}
 }
 

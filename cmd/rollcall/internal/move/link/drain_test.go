@@ -14,8 +14,8 @@ import (
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/move/link"
 	"rollcall/internal/protocol/copies"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // drain drains port 1 of the service orders.

@@ -21,8 +21,8 @@ import (
 	"rollcall/cmd/rollcall/internal/move/link"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/internal/protocol/copies"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // site is a node with an application that registers and reads instances.

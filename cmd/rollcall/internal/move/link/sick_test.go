@@ -10,8 +10,8 @@ import (
 
 	"rollcall/cmd/rollcall/internal/move/link"
 	"rollcall/internal/problem/problemtest"
+	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 func TestRun_WritesAreRefused_ClosesOnlyForACopyThatMustGo(t *testing.T) {

@@ -7,12 +7,13 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/internal/account"
+
 	"golang.org/x/crypto/bcrypt"
 
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/server/access"
 )
 
 // ImportUsers copies the accounts of a Nacos server. It calls note for what it renames or leaves out.
@@ -131,7 +132,7 @@ func (i *userImport) copyUser(ctx context.Context, name, hash string, own []impo
 		i.leaveOut("user %q is left out: its name has spaces", name)
 		return
 	}
-	if err := access.CheckUserName(name); err != nil {
+	if err := account.CheckName("username", name); err != nil {
 		i.leaveOut("user %s is left out: %v", name, err)
 		return
 	}

@@ -9,9 +9,10 @@ import (
 	"strconv"
 	"strings"
 
+	"rollcall/internal/account"
+
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/access"
 )
 
 var (
@@ -31,14 +32,14 @@ type importedRole struct {
 // copyRoles copies the rules of all roles, and returns the roles by their names at Nacos.
 func (i *userImport) copyRoles(ctx context.Context) (map[string]importedRole, error) {
 	here, rules := i.roles, i.nacosRules()
-	out := map[string]importedRole{access.RoleAdmin: {name: access.RoleAdmin}}
+	out := map[string]importedRole{account.RoleAdmin: {name: account.RoleAdmin}}
 	given := make(map[string]bool)
 	for _, name := range i.known {
 		given[name] = true
 	}
 	for _, role := range slices.Sorted(maps.Keys(rules)) {
 		if name, known := i.known[role]; known {
-			empty := len(rules[role]) == 0 && access.BuiltIn(name) == ""
+			empty := len(rules[role]) == 0 && account.BuiltIn(name) == ""
 			out[role] = importedRole{name: name, empty: empty, known: true, rules: rules[role]}
 			continue
 		}
@@ -87,11 +88,11 @@ func (i *userImport) nacosRules() map[string][]api.Rule {
 	for _, p := range i.from.Permissions {
 		if why := unusableRule(p.Rule, i.from.V3); why == "" {
 			rules[p.Role] = append(rules[p.Role], p.Rule)
-		} else if p.Role != access.RoleAdmin {
+		} else if p.Role != account.RoleAdmin {
 			i.leaveOut("rule %s %s of role %s is left out: %s; see `rollcall role allow`", p.Action, p.Resource, p.Role, why)
 		}
 	}
-	delete(rules, access.RoleAdmin)
+	delete(rules, account.RoleAdmin)
 	return rules
 }
 
@@ -112,7 +113,7 @@ func unusableRule(r api.Rule, v3 bool) string {
 
 // fits reports whether a role can get these rules under a name, without a new permission for anybody.
 func (i *userImport) fits(name string, rules []api.Rule, here []api.Role) bool {
-	builtIn := []string{access.RoleAdmin, "admin", access.RoleOperator, access.RoleMonitor, access.RoleReader, access.RoleWriter}
+	builtIn := []string{account.RoleAdmin, "admin", account.RoleOperator, account.RoleMonitor, account.RoleReader, account.RoleWriter}
 	if name == "" || notOfRoleName.MatchString(name) || slices.Contains(builtIn, name) {
 		return false
 	}

@@ -7,10 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/internal/account"
+
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/naming"
-	"rollcall/server/access"
 )
 
 // accountSync is one pass over the accounts of both sides.
@@ -38,7 +39,7 @@ func (r *run) syncUsers(ctx context.Context) error {
 		return err
 	}
 	switch s := (Subject{Kind: kindUsers}); {
-	case !session.Enforced || slices.Contains(session.Roles, access.RoleAdmin):
+	case !session.Enforced || slices.Contains(session.Roles, account.RoleAdmin):
 	case len(there.Users) == 0:
 		return nil
 	case session.User == "":
@@ -136,7 +137,7 @@ func (a *accountSync) removedHere(name string) bool {
 func (a *accountSync) knownRoles() map[string]string {
 	known := make(map[string]string)
 	add := func(role string) {
-		if a.nacos.rollcall && access.BuiltIn(role) != "" {
+		if a.nacos.rollcall && account.BuiltIn(role) != "" {
 			known[role] = role
 		} else if name := a.base.get(itemRole, role); name != "" {
 			known[role] = name

@@ -8,9 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/internal/account"
+
 	"rollcall/api"
 	"rollcall/internal/text/hint"
-	"rollcall/server/access"
 )
 
 // readPasswords reads the digests of the password hashes at both sides.
@@ -115,7 +116,7 @@ func (a *accountSync) replacePasswords(ctx context.Context) error {
 // would give that role to the user of the source, who may be another person.
 func (a *accountSync) ownOperatorRole(name string) string {
 	roles := a.users[name].Roles
-	if n := slices.IndexFunc(roles, runsRollcall); n >= 0 && !slices.Contains(a.grants[name], access.RoleAdmin) {
+	if n := slices.IndexFunc(roles, runsRollcall); n >= 0 && !slices.Contains(a.grants[name], account.RoleAdmin) {
 		return roles[n]
 	}
 	return ""

@@ -6,9 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/internal/account"
+
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/access"
 )
 
 const (
@@ -19,7 +20,7 @@ const (
 
 // runsRollcall reports whether a role is for the operation of Rollcall. Nacos cannot grant such a role.
 func runsRollcall(role string) bool {
-	return role == access.RoleAdmin || role == access.RoleOperator || role == access.RoleMonitor
+	return role == account.RoleAdmin || role == account.RoleOperator || role == account.RoleMonitor
 }
 
 // returnUsers gives the users that Nacos has the roles and rules that they have here.
@@ -106,9 +107,9 @@ func (a *accountSync) returnGrant(ctx context.Context, user, role, name string) 
 func (a *accountSync) returnRules(ctx context.Context, role api.Role, name string) {
 	switch {
 	case a.nacos.rollcall: // it has the same built-in roles
-	case role.Name == access.RoleReader:
+	case role.Name == account.RoleReader:
 		role.Rules = []api.Rule{{Resource: "*:*:*", Action: "r"}}
-	case role.Name == access.RoleWriter:
+	case role.Name == account.RoleWriter:
 		role.Rules = []api.Rule{{Resource: "*:*:*", Action: "rw"}}
 	}
 	var have []api.Rule

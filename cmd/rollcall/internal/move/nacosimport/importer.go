@@ -12,6 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"rollcall/internal/config/contents"
+
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
@@ -21,7 +23,6 @@ import (
 	"rollcall/internal/text/address"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
 )
 
 // Importer copies the configurations of a namespace from a Nacos server, in rounds. A round copies each one at most
@@ -247,7 +248,7 @@ func (i *Importer) attempt(ctx context.Context, k naming.ServiceKey, was importe
 		base = now.here.sum
 	}
 	from.Note = i.marks[0]
-	if !slices.Contains(appconfig.Types(), from.Type) {
+	if !slices.Contains(contents.Types(), from.Type) {
 		from.Type = "text"
 	}
 	changed, err := i.write(ctx, k, from, base)

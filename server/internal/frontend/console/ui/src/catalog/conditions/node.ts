@@ -46,8 +46,6 @@ export const node: Record<string, string> = {
   'fix.condition.webhook-failing': '修复接收方或更正其 URL，然后运行 `rollcall webhook test {subject}`，即可恢复发送',
   'condition.standalone': '{nodes} 正以单机模式运行，但其环境变量要求组成集群',
   'fix.condition.standalone': '{advice:detail}',
-  'condition.setting-deprecated': '{nodes} 使用了已弃用的设置',
-  'fix.condition.setting-deprecated': '{advice:detail}',
   'condition.setting-doubtful': '{nodes} 的一项设置可能有误',
   'fix.condition.setting-doubtful': '{advice:detail}',
   'condition.nacos-variable': '{nodes} 上设置了 Nacos 镜像的环境变量',

@@ -1,0 +1,91 @@
+package account
+
+import (
+	"strings"
+
+	"rollcall/api"
+	"rollcall/naming"
+)
+
+// Kinds of resources.
+const (
+	KindNaming = "naming"
+	KindConfig = "config"
+)
+
+// Rule allows actions on the services or configurations that match. In each part, * stands for any text.
+type Rule struct {
+	namespace, group, kind, name string
+	read, write                  bool
+}
+
+// ParseRule reads a rule of Nacos: a resource NAMESPACE:GROUP:naming/SERVICE, and r, w or rw.
+func ParseRule(resource, action string) (Rule, error) {
+	r := Rule{read: strings.Contains(action, "r"), write: strings.Contains(action, "w")}
+	if action != "r" && action != "w" && action != "rw" {
+		return r, invalid("action", "action is '"+naming.Clip(action)+"': it must be r, w or rw")
+	}
+	namespace, rest, _ := strings.Cut(resource, ":")
+	r.namespace = namespace
+	if namespace == "" {
+		r.namespace = naming.DefaultNamespace
+	}
+	for _, kind := range [...]string{KindNaming, KindConfig} {
+		if group, name, ok := strings.Cut(rest, ":"+kind+"/"); ok && group != "" && name != "" {
+			r.group, r.kind, r.name = group, kind, name
+			return r, nil
+		}
+	}
+	var whole bool
+	if r.group, whole = strings.CutSuffix(rest, ":*"); !whole || r.group == "" {
+		return r, invalid("resource", "resource is '"+naming.Clip(resource)+"': it must be NAMESPACE:GROUP:naming/SERVICE with * for any text, such as shop:*:* or public:DEFAULT_GROUP:naming/orders")
+	}
+	r.kind, r.name = "*", "*"
+	return r, nil
+}
+
+// Covers reports whether the rule allows reading or writing a resource. An empty part of the key
+// means any, and a key with * is covered if everything that it can match is.
+func (r *Rule) Covers(kind string, k naming.ServiceKey, write bool) bool {
+	return (write && r.write || !write && r.read) && (r.kind == "*" || r.kind == kind) &&
+		(k.Namespace == "" || naming.Matches(r.namespace, k.Namespace)) &&
+		(k.Group == "" || naming.Matches(r.group, k.Group)) &&
+		(k.Name == "" || naming.Matches(r.name, k.Name))
+}
+
+// Describe is the reverse of ParseRule.
+func (r *Rule) Describe() api.Rule {
+	out := api.Rule{Resource: r.namespace + ":" + r.group + ":" + r.kind}
+	if r.kind != "*" {
+		out.Resource += "/" + r.name
+	}
+	if r.read {
+		out.Action = "r"
+	}
+	if r.write {
+		out.Action += "w"
+	}
+	return out
+}
+
+// AllowedBy names what gives a role one of the actions of a rule on its whole resource; empty if nothing does.
+func AllowedBy(role api.Role, r api.Rule) string {
+	want, err := ParseRule(r.Resource, r.Action)
+	if err != nil {
+		return ""
+	}
+	k := naming.ServiceKey{Namespace: want.namespace, Group: want.group, Name: want.name}
+	covers := func(x Rule) bool {
+		return want.read && x.Covers(want.kind, k, false) || want.write && x.Covers(want.kind, k, true)
+	}
+	if builtIn, ok := BuiltInRule(role.Name); ok && covers(builtIn) {
+		return "being built in"
+	}
+	var by []string
+	for _, other := range role.Rules {
+		if x, err := ParseRule(other.Resource, other.Action); err == nil && covers(x) {
+			by = append(by, "'"+other.Action+" "+other.Resource+"'")
+		}
+	}
+	return strings.Join(by, " and ")
+}

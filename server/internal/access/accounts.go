@@ -1,0 +1,449 @@
+package access
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"rollcall/internal/account"
+
+	"golang.org/x/crypto/bcrypt"
+
+	"rollcall/api"
+	"rollcall/consistency"
+	"rollcall/internal/text/printable"
+	"rollcall/naming"
+)
+
+// Collections of persistent records.
+const (
+	collectionUsers   = "users"   // by name
+	collectionRoles   = "roles"   // by name
+	collectionSecrets = "secrets" // of applications, by the hash of the secret
+	collectionKeys    = "keys"    // that sign tokens, by number
+)
+
+// userRecord is a person or an application.
+type userRecord struct {
+	Password string          `json:"password,omitempty"` // bcrypt hash; empty: logs in with secrets only
+	Roles    map[string]bool `json:"roles,omitempty"`
+	Disabled bool            `json:"disabled,omitempty"`
+	Logins   string          `json:"logins"` // random; another one ends all logins with the password
+}
+
+// login identifies the password with which somebody has logged in.
+func (u userRecord) login() string {
+	sum := sha256.Sum256([]byte(u.Password + u.Logins))
+	return base64.RawURLEncoding.EncodeToString(sum[:12])
+}
+
+// roleRecord holds rules as "action resource", so that each is a field that can be set alone. An older version
+// ignores the bindings, keeps them when it changes a rule, and deletes them with the role.
+type roleRecord struct {
+	Rules    map[string]bool `json:"rules,omitempty"`
+	Bindings map[string]bool `json:"bindings,omitempty"` // see bindingField
+}
+
+func splitRule(text string) (resource, action string) {
+	action, resource, _ = strings.Cut(text, " ")
+	return resource, action
+}
+
+// secretRecord is a secret with which an application logs in, as its password or token.
+type secretRecord struct {
+	User   string `json:"user"`
+	MadeMs int64  `json:"madeMs"`
+}
+
+// secretPrefix begins the secret of each application, and no password.
+const secretPrefix = "rc_"
+
+func userKey(name string) consistency.RecordKey {
+	return consistency.RecordKey{Collection: collectionUsers, Name: name}
+}
+
+func roleKey(name string) consistency.RecordKey {
+	return consistency.RecordKey{Collection: collectionRoles, Name: name}
+}
+
+func secretKey(id string) consistency.RecordKey {
+	return consistency.RecordKey{Collection: collectionSecrets, Name: id}
+}
+
+// secretID returns the id of a secret. Secrets are random, so that a simple hash protects them.
+func secretID(secret string) string {
+	sum := sha256.Sum256([]byte(secret))
+	return hex.EncodeToString(sum[:])
+}
+
+// random returns a text of 256 random bits.
+func random() string {
+	b := make([]byte, 32)
+	_, _ = rand.Read(b) // never fails
+	return base64.RawURLEncoding.EncodeToString(b)
+}
+
+// Accounts changes users and roles. Changes count on all nodes within moments. Errors are
+// *naming.InvalidError for a wrong request, or those of package consistency.
+type Accounts struct{ router *consistency.Router }
+
+func invalid(field, text string) error {
+	return &naming.InvalidError{Fault: naming.FaultAccount, Field: field, Text: text}
+}
+
+// nameError returns the error for the name of a user or a role. The text continues the name.
+func nameError(rule naming.Rule, field, name, text string) *naming.InvalidError {
+	return &naming.InvalidError{Fault: naming.FaultAccount, Field: field, Rule: rule, Value: name, Text: fmt.Sprintf("%s is %q: %s", field, naming.Clip(name), text)}
+}
+
+func userUnknown(name string) *naming.InvalidError {
+	return nameError(naming.RuleUnknown, "username", name, "there is no such user. "+seeUsers)
+}
+
+const seeUsers = "See `rollcall user list`"
+
+// Limits of what is stored. They do not apply to removals.
+const (
+	maxResource = 2048   // bytes; the longest namespace, group and service fit
+	maxRoles    = 1000   // of a user
+	maxRules    = 10_000 // of a role
+	hashLength  = 60     // of bcrypt
+)
+
+func checkRoleCount(count int) error {
+	if count > maxRoles {
+		return invalid("role", fmt.Sprintf("a user can have %d roles: put the rules into fewer", maxRoles))
+	}
+	return nil
+}
+
+// hash returns the hash of a password. Hashes of Nacos are accepted as they are.
+func hash(password string) (string, error) {
+	switch {
+	case password == "":
+		return "", invalid("password", "password is empty")
+	case strings.HasPrefix(password, secretPrefix):
+		return "", invalid("password", "password begins with "+secretPrefix+", as only secrets of applications do")
+	case len(password) > 72: // the algorithm ignores the rest
+		return "", invalid("password", "password has more than 72 bytes")
+	}
+	b, err := bcrypt.GenerateFromPassword([]byte(password), passwordCost())
+	return string(b), err
+}
+
+// AddUser creates a user. Without a password it can only log in with secrets; see [Accounts.AddSecret].
+func (a *Accounts) AddUser(ctx context.Context, name, password string, roles ...string) error {
+	u := userRecord{Logins: random()}
+	if password != "" {
+		var err error
+		if u.Password, err = hash(password); err != nil {
+			return err
+		}
+	}
+	for _, role := range roles {
+		if err := a.CheckRole(role); err != nil {
+			return err
+		}
+	}
+	return a.add(ctx, name, u, roles)
+}
+
+func checkHash(hash string) error {
+	if _, err := bcrypt.Cost([]byte(hash)); err != nil || len(hash) != hashLength {
+		return invalid("hash", "hash is no bcrypt hash: it must have 60 characters and begin with $2a$ or $2b$")
+	}
+	return nil
+}
+
+// ImportUser creates a user with a password hash of Nacos.
+func (a *Accounts) ImportUser(ctx context.Context, name, hash string, roles ...string) error {
+	if err := checkHash(hash); err != nil {
+		return err
+	}
+	return a.add(ctx, name, userRecord{Password: hash, Logins: random()}, roles)
+}
+
+func (a *Accounts) add(ctx context.Context, name string, u userRecord, roles []string) error {
+	if err := account.CheckName("username", name); err != nil {
+		return err
+	}
+	if err := checkRoleCount(len(roles)); err != nil {
+		return err
+	}
+	u.Roles = make(map[string]bool)
+	for _, role := range roles {
+		if err := account.CheckName("role", role); err != nil {
+			return err
+		}
+		u.Roles[role] = true
+	}
+	err := a.router.Set(ctx, userKey(name), new(uint64), u)
+	if errors.Is(err, consistency.ErrConflict) {
+		return nameError(naming.RuleExists, "username", name, "that user exists. Choose another name, or change it with `rollcall user password` or `rollcall user grant`")
+	}
+	return err
+}
+
+// CheckRole returns an error for the name of a role that does not exist.
+func (a *Accounts) CheckRole(name string) error {
+	if slices.ContainsFunc(a.Roles(), func(r api.Role) bool { return r.Name == name }) {
+		return nil
+	}
+	return nameError(naming.RuleUnknown, "role", name, "there is no such role. See `rollcall role list`, or create it with `rollcall role allow`")
+}
+
+// change sets fields of a user that exists.
+func (a *Accounts) change(ctx context.Context, name string, fields func(userRecord) ([]consistency.Field, error)) error {
+	return a.router.UntilUnchanged(ctx, func() error {
+		r := a.router.Record(userKey(name))
+		if r.Version == 0 {
+			return userUnknown(name)
+		}
+		set, err := fields(decode[userRecord](r))
+		if err != nil {
+			return err
+		}
+		return a.router.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Set: set, IfVersion: &r.Version})
+	})
+}
+
+// field returns a field with a value that always encodes.
+func field(value any, path ...string) consistency.Field {
+	b, _ := json.Marshal(value)
+	return consistency.Field{Path: path, Value: b}
+}
+
+// ChangePassword replaces a password and ends the logins with the former one.
+func (a *Accounts) ChangePassword(ctx context.Context, name, password string) error {
+	h, err := hash(password)
+	if err != nil {
+		return err
+	}
+	return a.ImportPassword(ctx, name, h)
+}
+
+// ImportPassword is [Accounts.ChangePassword] for a password hash of Nacos.
+func (a *Accounts) ImportPassword(ctx context.Context, name, hash string) error {
+	return a.change(ctx, name, func(userRecord) ([]consistency.Field, error) {
+		return []consistency.Field{field(hash, "password")}, checkHash(hash)
+	})
+}
+
+// PasswordDigests returns the passwords of an [api.Baseline].
+func (a *Accounts) PasswordDigests() map[string]string {
+	out := make(map[string]string)
+	for _, r := range a.records(collectionUsers) {
+		if hash := decode[userRecord](r).Password; hash != "" {
+			out[r.Name] = fmt.Sprintf("%x", sha256.Sum256([]byte(hash)))
+		}
+	}
+	return out
+}
+
+// Disable refuses a user, or accepts it again.
+func (a *Accounts) Disable(ctx context.Context, name string, disabled bool) error {
+	return a.change(ctx, name, func(userRecord) ([]consistency.Field, error) {
+		return []consistency.Field{field(disabled, "disabled")}, nil
+	})
+}
+
+// Logout ends all logins of a user with the password.
+func (a *Accounts) Logout(ctx context.Context, name string) error {
+	return a.change(ctx, name, func(userRecord) ([]consistency.Field, error) {
+		return []consistency.Field{field(random(), "logins")}, nil
+	})
+}
+
+// DeleteUser deletes a user with its secrets. An unknown one is no error. The last administrator
+// stays.
+func (a *Accounts) DeleteUser(ctx context.Context, name string) error {
+	if err := a.router.WaitConsistent(ctx); err != nil {
+		return err
+	}
+	admins := a.Admins()
+	if len(admins) == 1 && admins[0] == name {
+		return nameError(naming.RuleReserved, "username", name, "the last administrator stays. Make another user an administrator first")
+	}
+	for _, s := range a.Secrets() {
+		if s.User == name {
+			if err := a.writeSecret(ctx, s.ID, s.User, nil); err != nil {
+				return err
+			}
+		}
+	}
+	return a.delete(ctx, userKey(name))
+}
+
+func (a *Accounts) delete(ctx context.Context, k consistency.RecordKey) error {
+	return a.router.Update(ctx, consistency.Update{RecordKey: k, Delete: true})
+}
+
+// Grant gives a user a role.
+func (a *Accounts) Grant(ctx context.Context, name, role string) error {
+	return a.change(ctx, name, func(u userRecord) ([]consistency.Field, error) {
+		if u.Roles[role] {
+			err := nameError(naming.RuleExists, "role", role, "user "+name+" has it already. "+seeUsers)
+			err.Detail = name
+			return nil, err
+		}
+		return []consistency.Field{field(true, "roles", role)}, cmp.Or(account.CheckName("role", role), checkRoleCount(len(u.Roles)+1))
+	})
+}
+
+// Revoke takes a role from a user.
+func (a *Accounts) Revoke(ctx context.Context, name, role string) error {
+	return a.change(ctx, name, func(userRecord) ([]consistency.Field, error) {
+		return []consistency.Field{{Path: []string{"roles", role}}}, nil
+	})
+}
+
+// AddRule allows an action on resources to a role, which begins to exist with its first rule.
+func (a *Accounts) AddRule(ctx context.Context, role, resource, action string) error {
+	if err := account.CheckName("role", role); err != nil {
+		return err
+	}
+	if _, err := account.ParseRule(resource, action); err != nil {
+		return err
+	}
+	if len(resource) > maxResource || printable.Text(resource) != resource {
+		return invalid("resource", fmt.Sprintf("resource is %q: it must have at most %d bytes, and no control characters", naming.Clip(resource), maxResource))
+	}
+	if rules := decode[roleRecord](a.router.Record(roleKey(role))).Rules; len(rules) >= maxRules && !rules[action+" "+resource] {
+		return invalid("role", fmt.Sprintf("role %s has %d rules, which is the limit: replace some by one with *", role, len(rules)))
+	}
+	return a.router.Update(ctx, consistency.Update{RecordKey: roleKey(role), Set: []consistency.Field{field(true, "rules", action+" "+resource)}})
+}
+
+// RemoveRule removes a rule of a role. An unknown one is no error.
+func (a *Accounts) RemoveRule(ctx context.Context, role, resource, action string) error {
+	if err := a.router.WaitConsistent(ctx); err != nil {
+		return err
+	}
+	if !decode[roleRecord](a.router.Record(roleKey(role))).Rules[action+" "+resource] {
+		return nil // the update would create the role
+	}
+	return a.router.Update(ctx, consistency.Update{RecordKey: roleKey(role), Set: []consistency.Field{{Path: []string{"rules", action + " " + resource}}}})
+}
+
+// DeleteRole deletes the rules and the bindings of a role and takes it from all users.
+func (a *Accounts) DeleteRole(ctx context.Context, role string) error {
+	if err := a.router.WaitConsistent(ctx); err != nil {
+		return err
+	}
+	for _, u := range a.Users() {
+		if slices.Contains(u.Roles, role) {
+			if err := a.Revoke(ctx, u.Name, role); err != nil {
+				return err
+			}
+		}
+	}
+	return a.delete(ctx, roleKey(role))
+}
+
+// AddSecret makes a secret for an application. It works as password and as token, until it is
+// removed, and is not shown again.
+func (a *Accounts) AddSecret(ctx context.Context, name string) (string, error) {
+	if err := a.router.WaitConsistent(ctx); err != nil {
+		return "", err
+	}
+	if a.router.Record(userKey(name)).Version == 0 {
+		return "", userUnknown(name)
+	}
+	secret := secretPrefix + random()
+	return secret, a.writeSecret(ctx, secretID(secret), name, []consistency.Field{field(name, "user"), field(time.Now().UnixMilli(), "madeMs")})
+}
+
+// writeSecret sets the fields of a secret; without fields it deletes the secret. The id is a hash, so the
+// audit gets only the beginning that `rollcall token list` shows.
+func (a *Accounts) writeSecret(ctx context.Context, id, user string, set []consistency.Field) error {
+	note := &consistency.Note{Key: secretKey(fmt.Sprintf("%.12s", id)), After: map[string]string{"user": user}}
+	if set == nil {
+		note.Before, note.After = note.After, nil
+	}
+	return a.router.Update(ctx, consistency.Update{RecordKey: secretKey(id), Set: set, Delete: set == nil, Note: note})
+}
+
+// RemoveSecret removes the secret with an id that begins with a text.
+func (a *Accounts) RemoveSecret(ctx context.Context, id string) error {
+	if err := a.router.WaitConsistent(ctx); err != nil {
+		return err
+	}
+	found := slices.DeleteFunc(a.Secrets(), func(s api.Secret) bool { return !strings.HasPrefix(s.ID, id) })
+	if len(found) != 1 || id == "" {
+		return invalid("id", "id is '"+naming.Clip(id)+"': it must be the beginning of the id of one token, see `rollcall token list`")
+	}
+	return a.writeSecret(ctx, found[0].ID, found[0].User, nil)
+}
+
+func (a *Accounts) records(collection string) []consistency.Record {
+	return a.router.Records(naming.ServiceKey{}, collection)
+}
+
+// Users returns all users, sorted by name.
+func (a *Accounts) Users() []api.User {
+	out := []api.User{}
+	for _, r := range a.records(collectionUsers) {
+		u := decode[userRecord](r)
+		roles := slices.AppendSeq([]string{}, maps.Keys(u.Roles))
+		slices.Sort(roles)
+		out = append(out, api.User{Name: r.Name, Roles: roles, Disabled: u.Disabled, Password: u.Password != ""})
+	}
+	return out
+}
+
+// Admins returns the names of the users that may do everything.
+func (a *Accounts) Admins() (out []string) {
+	for _, u := range a.Users() {
+		if slices.Contains(u.Roles, account.RoleAdmin) {
+			out = append(out, u.Name)
+		}
+	}
+	return out
+}
+
+// Roles returns all roles with their rules, sorted by name: those that are built in, have rules, or
+// belong to a user.
+func (a *Accounts) Roles() []api.Role {
+	rules := map[string][]api.Rule{account.RoleAdmin: nil, account.RoleOperator: nil, account.RoleMonitor: nil, account.RoleReader: nil, account.RoleWriter: nil}
+	for _, u := range a.Users() {
+		for _, role := range u.Roles {
+			rules[role] = nil
+		}
+	}
+	bindings := make(map[string][]api.Binding)
+	for _, r := range a.records(collectionRoles) {
+		stored := decode[roleRecord](r)
+		rules[r.Name], bindings[r.Name] = nil, stored.bindings()
+		for text := range stored.Rules {
+			resource, action := splitRule(text)
+			rules[r.Name] = append(rules[r.Name], api.Rule{Resource: resource, Action: action})
+		}
+	}
+	out := make([]api.Role, 0, len(rules))
+	for _, name := range slices.Sorted(maps.Keys(rules)) {
+		list := append([]api.Rule{}, rules[name]...)
+		slices.SortFunc(list, func(a, b api.Rule) int { return strings.Compare(a.Resource+a.Action, b.Resource+b.Action) })
+		out = append(out, api.Role{Name: name, Rules: list, BuiltIn: account.BuiltIn(name), Bindings: bindings[name]})
+	}
+	return out
+}
+
+// Secrets returns the secrets of all applications without their texts.
+func (a *Accounts) Secrets() []api.Secret {
+	out := []api.Secret{}
+	for _, r := range a.records(collectionSecrets) {
+		s := decode[secretRecord](r)
+		out = append(out, api.Secret{ID: r.Name, User: s.User, Made: time.UnixMilli(s.MadeMs)})
+	}
+	return out
+}

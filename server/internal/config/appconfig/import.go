@@ -1,0 +1,246 @@
+package appconfig
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"rollcall/internal/config/contents"
+
+	"rollcall/naming"
+	"rollcall/server/internal/config/gray"
+)
+
+// Item is one configuration of an import.
+type Item struct {
+	Key naming.ServiceKey
+	// Edit is that of [Store.Edit]. It runs for the check and again for the write, so that contents need
+	// not stay in memory, and concurrently with that of other items.
+	Edit func(*Config) error
+	// Bytes is the size of the content, if it is known. Fewer large items than small ones run at a time.
+	Bytes int
+	// Remove makes the item a removal with its gray releases. It needs no Edit.
+	Remove bool
+	// Origin is the number of the previous version that Edit restores; 0: it is none.
+	Origin int64
+	// Approved publishes a proposed version, in place of Edit and Origin. Remove then only orders the item last.
+	Approved *Approved
+}
+
+// importBytes bounds the contents on which the imports of a node work at a time.
+const importBytes = 4 * contents.MaxSize
+
+// Policy says what an import does with a configuration that exists.
+type Policy int
+
+// The policies, as in Nacos.
+const (
+	Abort     Policy = iota // write the items before it, and skip those after it
+	Skip                    // leave it as it is
+	Overwrite               // replace it
+)
+
+// Effect is what an import has done with an item, or in a dry run would do.
+type Effect string
+
+// The effects.
+const (
+	EffectCreated   Effect = "created"
+	EffectChanged   Effect = "changed"
+	EffectRemoved   Effect = "removed"
+	EffectUnchanged Effect = "unchanged"
+	EffectSkipped   Effect = "skipped"   // by the policy
+	EffectConflict  Effect = "conflict"  // it exists, and has ended an import with [Abort]
+	EffectFailed    Effect = "failed"    // see Err
+	EffectUnwritten Effect = "unwritten" // because of an error elsewhere
+)
+
+// Outcome is the result of one item. Its version has no content.
+type Outcome struct {
+	Result
+	Effect Effect
+	Err    error
+	Seen   Seen
+}
+
+// Seen is the state of a configuration on which an [Outcome] is based.
+type Seen struct {
+	Number int64  // of the main content; 0: there is none
+	MD5    string // of the main content, because the numbers of a legacy record repeat
+	// For a removal: the number of gray releases, and the highest number of a live version.
+	Releases int
+	Newest   int64
+}
+
+// Import checks all items, the limit included, and only then writes them, the removals last. It returns an
+// outcome for each item, in their order. After an error of the check nothing is written, and each faulty item
+// has its error. After a failed write, the outcomes say which items are written.
+func (s *Store) Import(ctx context.Context, items []Item, policy Policy, w Write) ([]Outcome, error) {
+	return s.ImportIf(ctx, items, policy, w, nil)
+}
+
+// ImportIf is [Store.Import] that passes the outcomes of a successful check to approve, unless that is nil. It returns
+// them with an error of approve, and writes nothing then. Otherwise an item fails with [ErrChanged] if its configuration
+// is no longer as the check has seen it.
+func (s *Store) ImportIf(ctx context.Context, items []Item, policy Policy, w Write, approve func([]Outcome) error) ([]Outcome, error) {
+	if policy != Overwrite {
+		w.IfNumber = new(int64)
+	}
+	checks := make([]check, len(items))
+	outcomes, err := s.plan(ctx, items, checks, policy, w)
+	if err == nil && approve != nil {
+		if err := approve(outcomes); err != nil {
+			return outcomes, err
+		}
+	}
+	if w.dry() && err == nil {
+		return outcomes, nil
+	}
+	if n := slices.IndexFunc(outcomes, func(o Outcome) bool { return o.NeedsApproval }); n >= 0 && err == nil {
+		err = s.approvalRequired(items[n].Key)
+	}
+	for n, o := range outcomes {
+		if o.Changed {
+			outcomes[n] = Outcome{Effect: EffectUnwritten, Seen: o.Seen}
+			if w.Batch.ID != "" {
+				w.Batch.Size++
+			}
+		}
+	}
+	write := func(removals bool) error {
+		return each(ctx, len(items), func(n int) error {
+			if outcomes[n].Effect != EffectUnwritten || items[n].Remove != removals {
+				return nil
+			}
+			var expected *Seen
+			if approve != nil {
+				expected = new(outcomes[n].Seen)
+			}
+			outcomes[n] = s.importItem(ctx, items[n], &checks[n], w, expected)
+			return outcomes[n].failure(items[n].Key)
+		})
+	}
+	if err == nil {
+		err = write(false)
+	}
+	if err == nil {
+		err = write(true)
+	}
+	return outcomes, err
+}
+
+// plan is the dry run of an import.
+func (s *Store) plan(ctx context.Context, items []Item, checks []check, policy Policy, w Write) ([]Outcome, error) {
+	outcomes := make([]Outcome, len(items))
+	for n := range outcomes {
+		outcomes[n].Effect = EffectUnwritten
+	}
+	w.DryRun = true
+	err := each(ctx, len(items), func(n int) error {
+		outcomes[n] = s.importItem(ctx, items[n], &checks[n], w, nil)
+		if _, faulty := errors.AsType[*naming.InvalidError](outcomes[n].Err); faulty {
+			return nil // go on, to name all
+		}
+		return outcomes[n].failure(items[n].Key)
+	})
+	var total growth
+	aborted, seen := false, make(map[naming.ServiceKey]bool, len(items))
+	for n, item := range items {
+		o := &outcomes[n]
+		switch {
+		case seen[item.Key]:
+			*o = Outcome{Effect: EffectFailed, Err: invalid("dataId", "the import has this configuration twice: remove one of them")}
+		case o.Err != nil:
+		case aborted:
+			*o = Outcome{Effect: EffectSkipped}
+		case o.Effect == EffectSkipped && policy == Abort:
+			o.Effect, aborted = EffectConflict, true
+		}
+		seen[item.Key], total = true, growth{total.live + o.growth.live, total.kept + o.growth.kept}
+		if err == nil {
+			err = o.failure(item.Key)
+		}
+	}
+	if err != nil {
+		return outcomes, err
+	}
+	return outcomes, s.admit(total)
+}
+
+// importItem writes an item. With expected, it fails unless the configuration is in that state.
+func (s *Store) importItem(ctx context.Context, item Item, checked *check, w Write, expected *Seen) Outcome {
+	if item.Remove && item.Approved == nil {
+		return s.removeItem(ctx, item.Key, w, expected)
+	}
+	size := int64(min(item.Bytes, importBytes))
+	if err := s.importing.Acquire(ctx, size); err != nil {
+		return Outcome{Effect: EffectFailed, Err: err}
+	}
+	defer s.importing.Release(size)
+	w.checked, w.origin = checked, item.Origin
+	if item.Approved != nil {
+		return s.publishApproved(ctx, item, w)
+	}
+	if expected != nil {
+		w.IfNumber, w.IfMD5 = &expected.Number, expected.MD5
+	}
+	var seen Seen
+	result, err := s.Edit(ctx, item.Key, w, func(c *Config) error {
+		seen.MD5 = ""
+		if c.Content != "" {
+			seen.MD5 = gray.SumOf(c.Content).String()
+		}
+		return item.Edit(c)
+	})
+	switch {
+	case errors.Is(err, ErrChanged) && expected == nil:
+		return Outcome{Effect: EffectSkipped}
+	case err != nil:
+		return Outcome{Effect: EffectFailed, Err: err}
+	}
+	o := Outcome{Result: result, Effect: EffectUnchanged, Seen: seen}
+	o.Version, o.Seen.Number = o.Version.described(), o.Version.Number
+	if o.Changed {
+		o.Effect, o.Seen.Number = EffectChanged, o.Version.Replaces
+		if o.Seen.Number == 0 {
+			o.Effect = EffectCreated
+		}
+	}
+	return o
+}
+
+// removeItem is [Store.importItem] for a removal. A configuration that does not exist is unchanged.
+func (s *Store) removeItem(ctx context.Context, k naming.ServiceKey, w Write, expected *Seen) Outcome {
+	o := Outcome{Effect: EffectUnchanged}
+	w.IfNumber = nil // a policy applies only to contents
+	result, err := s.change(ctx, k, w, func(c *snapshot, main *Version) (*Version, error) {
+		if len(c.Live) == 0 {
+			return nil, nil
+		}
+		o.Seen = Seen{Releases: len(c.releases())}
+		if main != nil {
+			o.Seen.Number, o.Seen.MD5 = main.Number, main.MD5()
+		}
+		for _, l := range c.Live {
+			o.Seen.Newest = max(o.Seen.Newest, l.Number)
+		}
+		if expected != nil && o.Seen != *expected {
+			return nil, ErrChanged
+		}
+		o.Effect, o.Changed = EffectRemoved, true
+		return &Version{Action: Removed}, nil
+	})
+	if err != nil {
+		return Outcome{Effect: EffectFailed, Err: err}
+	}
+	o.releases, o.NeedsApproval = result.releases, result.NeedsApproval
+	return o
+}
+
+func (o Outcome) failure(k naming.ServiceKey) error {
+	if o.Err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s/%s: %w", naming.Clip(k.Group), naming.Clip(k.Name), o.Err)
+}

@@ -1,0 +1,158 @@
+package appconfig
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"rollcall/internal/config/contents"
+
+	"rollcall/api"
+	"rollcall/internal/config/syntax"
+	"rollcall/internal/protocol/quirks"
+	"rollcall/naming"
+)
+
+// Write holds the author and the conditions of a change.
+type Write struct {
+	User, From string // the author, and its address
+	Note       string
+	// Rule makes a publication a gray release. It replaces the release with the same [gray.Rule.Name].
+	Rule Rule
+	// IfMD5 makes the change fail with [ErrChanged] if there is a content with another checksum.
+	IfMD5 string
+	// IfNumber does the same unless the live version has this number, or is absent if it is 0.
+	IfNumber *int64
+	Syntax   SyntaxMode // empty: that of the namespace
+	DryRun   bool       // check everything, and write nothing
+	KeepApp  bool       // for [Store.Set]: the publication has no application, so a main content keeps its own
+	// Batch marks the versions of an import, so that it can be undone. [Store.Import] sets its size.
+	Batch api.Batch
+	// Propose makes the write a dry run that passes its new versions to a collector.
+	Propose *Collector
+
+	approved    *Approved
+	origin      int64   // see [Item]
+	unknownType *string // the type that [Store.Set] has replaced with text, such as yml
+	checked     *check  // the last syntax check for this write
+}
+
+// dry reports whether the write publishes nothing.
+func (w Write) dry() bool { return w.DryRun || w.Propose != nil }
+
+// Result is the outcome of a change.
+type Result struct {
+	Version *Version      // the new one, or without a change the live one, which may be nil
+	Changed bool          // false: nothing had to be written
+	Warning *syntax.Error // the error or warning of a content that was published in spite of it
+	// NeedsApproval is set by a dry run if the write itself would be refused, because it can only be proposed.
+	NeedsApproval bool
+
+	growth growth
+	// releases has a name on each line. A slice would make Result incomparable.
+	releases string
+}
+
+// Releases returns the other gray releases that were live before the change. If the change is a removal, it has
+// stopped them. Otherwise they stay live, and their clients do not get the change.
+func (r Result) Releases() []string {
+	return strings.FieldsFunc(r.releases, func(c rune) bool { return c == '\n' })
+}
+
+// Set publishes a configuration as Nacos does: it replaces all fields but empty tags.
+func (s *Store) Set(ctx context.Context, k naming.ServiceKey, c Config, w Write) (Result, error) {
+	if err := CheckKey(k); err != nil {
+		return Result{}, err
+	}
+	if !slices.Contains(contents.Types(), c.Type) {
+		w.unknownType = new(c.Type)
+	}
+	if c.check() != nil {
+		stored, _ := s.load(k) // empty with an error
+		if err := stored.checkChange(&c); err != nil {
+			return Result{}, err
+		}
+	}
+	if quirks.IsDubboMapping(k) && w.IfMD5 != "" && w.Rule == (Rule{}) {
+		if names, ok := quirks.DubboApplications(c.Content); ok {
+			return s.join(ctx, k, c, names, w)
+		}
+	}
+	return s.Edit(ctx, k, w, func(present *Config) error {
+		if c.repeats(present) && s.approvalOf(k).Covers(k) { // applications publish the same at each start
+			return nil
+		}
+		next := c
+		next.Tags = cmp.Or(c.Tags, present.Tags)
+		if w.KeepApp && w.Rule == (Rule{}) {
+			next.App = present.App
+		}
+		if w.IfMD5 == "" && quirks.SameDubboDefinition(k, present.Content, c.Content) {
+			next.Content = present.Content
+		}
+		*present = next
+		return nil
+	})
+}
+
+// Edit publishes a configuration with the fields that edit leaves or sets. edit gets the live version, which
+// is empty if there is none, and runs again if another write comes in between. A gray release keeps only
+// the content, its data key and the application; its type counts only without a main content.
+func (s *Store) Edit(ctx context.Context, k naming.ServiceKey, w Write, edit func(*Config) error) (Result, error) {
+	var warning *syntax.Error
+	w.checked = cmp.Or(w.checked, new(check))
+	result, err := s.change(ctx, k, w, func(c *snapshot, present *Version) (_ *Version, err error) {
+		v, before := &Version{Action: Created, Rule: w.Rule}, new(Version)
+		warning = nil // of an earlier attempt
+		if present != nil {
+			present.exempt()
+			v.Action, v.Config, v.Broken, before = Changed, present.Config, present.Broken, present
+		}
+		if w.origin != 0 {
+			v.Action, v.Origin = Restored, w.origin
+		}
+		if err := edit(&v.Config); err != nil {
+			return nil, err
+		}
+		if err := cmp.Or(c.checkChange(&v.Config), c.fitRelease(v)); err != nil {
+			return nil, err
+		}
+		if before.same(&v.Config) && before.Rule == v.Rule {
+			return nil, nil // nothing to write
+		}
+		if before.Content != v.Content || before.Type != v.Type {
+			warning, err = s.checkSyntax(ctx, k, &v.Config, &before.Config, w)
+			v.Broken = warning != nil && !warning.Warning
+		}
+		return v, err
+	})
+	result.Warning = warning
+	broken := warning != nil && !warning.Warning
+	if broken && err == nil && !w.dry() {
+		s.warn(k, warning, w)
+	}
+	return result, err
+}
+
+// Remove removes a configuration and stops its gray releases, if there are any. Its history stays.
+func (s *Store) Remove(ctx context.Context, k naming.ServiceKey, w Write) error {
+	if _, err := s.RemoveExisting(ctx, k, w); !errors.Is(err, ErrMissing) {
+		return err
+	}
+	return nil
+}
+
+// RemoveExisting is [Store.Remove] that fails with [ErrMissing] if there is nothing to remove.
+func (s *Store) RemoveExisting(ctx context.Context, k naming.ServiceKey, w Write) (Result, error) {
+	missing := ErrMissing
+	w.Rule = Rule{}
+	return s.change(ctx, k, w, func(c *snapshot, _ *Version) (*Version, error) {
+		if len(c.Live) == 0 && !c.lost {
+			return nil, missing
+		}
+		missing = nil // a repetition may find the removal of this attempt
+		return &Version{Action: Removed}, nil
+	})
+}

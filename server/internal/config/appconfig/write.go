@@ -1,0 +1,188 @@
+package appconfig
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"slices"
+	"time"
+
+	"rollcall/internal/config/contents"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+const (
+	// maxWrite is the size of the records in one update. It leaves room for the audit's line below the
+	// limit of a persistent write.
+	maxWrite = 1<<20 - 2<<10
+	// maxDropped is the number of oldest versions that a publication can drop. Maintenance drops further ones.
+	maxDropped = maxReleases + 2 + recentVersions
+)
+
+// turnOf returns the lock that the writers of a configuration on this node share.
+func (s *Store) turnOf(k naming.ServiceKey) turn {
+	return s.turns[crc32.ChecksumIEEE([]byte(recordKey(k).Name))%uint32(len(s.turns))]
+}
+
+// exclusively runs a write on the newest state of a configuration, again if another write came in between.
+func (s *Store) exclusively(ctx context.Context, k naming.ServiceKey, write func(*snapshot) error) error {
+	return s.records.UntilUnchanged(ctx, func() error {
+		return s.turnOf(k).run(ctx, func() error { return s.withNewest(ctx, k, write) })
+	})
+}
+
+// withNewest passes a writer the state of a configuration on this node. A version that is dropped meanwhile
+// is a [consistency.ErrConflict].
+func (s *Store) withNewest(ctx context.Context, k naming.ServiceKey, use func(*snapshot) error) error {
+	c, err := s.load(k)
+	if errors.Is(err, errOtherKey) { // unless this node is applying a restore, whose key it sees a moment later
+		if err := s.records.WaitConsistent(ctx); err != nil {
+			return err
+		}
+		c, err = s.load(k)
+	}
+	c.lost = errors.Is(err, errOtherKey)
+	if err != nil && !c.lost {
+		return err
+	}
+	if err = use(c); errors.Is(err, errDropped) && c.stale() {
+		return consistency.ErrConflict
+	}
+	return err
+}
+
+// update writes a head, unless it has changed since the snapshot.
+func (s *Store) update(ctx context.Context, c *snapshot, u consistency.Update) error {
+	u.RecordKey, u.IfVersion = c.record.RecordKey, &c.record.Version
+	err := s.records.Update(ctx, u)
+	if errors.Is(err, consistency.ErrConflict) { // the next writer must not read the same stale version
+		return cmp.Or(s.records.WaitConsistent(ctx), err)
+	}
+	return err
+}
+
+// stamp completes a new version.
+func (v *Version) stamp(number int64, present *Version, w Write) {
+	v.measure()
+	v.Number, v.User, v.From, v.Note, v.Live = number, w.User, w.From, w.Note, v.HasContent()
+	v.ModifiedMs, v.Batch = time.Now().UnixMilli(), w.Batch
+	if v.CreatedMs = cmp.Or(v.CreatedMs, v.ModifiedMs); present != nil {
+		v.CreatedMs, v.Replaces = present.CreatedMs, present.Number
+	}
+}
+
+// growth is the number of bytes that a change adds to the live versions, and to those with the protected ones.
+type growth struct{ live, kept int64 }
+
+func growthOf(before, after *head) growth {
+	_, liveBefore := before.sizes()
+	_, live := after.sizes()
+	return growth{live - liveBefore, live - liveBefore + after.protectedBytes() - before.protectedBytes()}
+}
+
+// commit checks the limits and writes the version of a draft.
+func (s *Store) commit(ctx context.Context, d draft, dryRun bool) (growth, error) {
+	c, v := d.base, d.next
+	parts := v.pack()
+	if size := len(parts[partContent]); size > contents.MaxPacked {
+		return growth{}, contents.TooLarge(size, contents.MaxPacked)
+	}
+	before := c.classified()
+	h := before.with(v, sealedSize(parts...))
+	recent := h.recent()
+	dropped := h.remove(func(n int) bool {
+		return n < maxDropped && s.limits.tooMany(h, n, slices.Contains(recent, n))
+	})
+	grown := growthOf(before, h)
+	if err := s.admit(grown); err != nil || dryRun {
+		return grown, err
+	}
+	note := v.audited(c.record.RecordKey, d.present)
+	ring, err := s.makeKey(ctx)
+	switch {
+	case errors.Is(err, errOldMember) && v.Rule == (Rule{}): // such a cluster has no approval
+		return grown, s.writeLegacy(ctx, c, v, note)
+	case err != nil:
+		return growth{}, err
+	case c.legacy:
+		return growth{}, cmp.Or(s.convert(ctx, c, ring), consistency.ErrConflict) // and start again
+	}
+	u := ring.sealHead(c.record.RecordKey, h)
+	u.Note, u.With = note, append(deletions(c.key, dropped), ring.unchanged(), ring.seal(versionKey(c.key, v.Number), parts...))
+	u.With = append(u.With, d.with...)
+	if over := writeSize(u) + 2*len(v.Note) - maxWrite; over > 0 {
+		return growth{}, contents.TooLarge(len(parts[partContent]), len(parts[partContent])-over)
+	}
+	return grown, s.update(ctx, c, u)
+}
+
+// FullError refuses a write for [Limits.Bytes]. It is a [*naming.InvalidError] too.
+type FullError struct{ invalid error }
+
+func (e *FullError) Error() string { return e.invalid.Error() }
+
+// Unwrap returns the [*naming.InvalidError].
+func (e *FullError) Unwrap() error { return e.invalid }
+
+// admit returns a [*FullError] if the live versions would exceed the limit, or with the protected ones its ceiling.
+func (s *Store) admit(g growth) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if size := s.live + g.live; g.live > 0 && size > s.limits.Bytes {
+		return &FullError{invalid("content", "the configurations of all applications would have %d bytes: the limit is %d. "+
+			"Remove some, or start the nodes with a larger --appconfig-limit", size, s.limits.Bytes)}
+	}
+	if size := s.live + s.protected + g.kept; g.kept > 0 && size/ceiling >= s.limits.Bytes {
+		return &FullError{invalid("content", "the configurations of all applications and their protected previous versions would have %d bytes: "+
+			"the limit is %d times %d. Remove some, or start the nodes with a larger --appconfig-limit, or with a lower --appconfig-versions",
+			size, ceiling, s.limits.Bytes)}
+	}
+	return nil
+}
+
+func deletions(k naming.ServiceKey, versions []former) []consistency.Update {
+	var out []consistency.Update
+	for _, f := range versions {
+		out = append(out, consistency.Update{RecordKey: versionKey(k, f.Number), Delete: true})
+	}
+	return out
+}
+
+// writeSize estimates the encoded size of an update from above.
+func writeSize(u consistency.Update) (size int) {
+	const fields = 48 // lengths, conditions and the like
+	for _, u := range append(slices.Clip(u.With), u) {
+		size += len(u.Collection) + len(u.Name) + len(u.Value) + fields
+	}
+	return size
+}
+
+// errOldMember means that the cluster cannot write format 6 yet.
+var errOldMember = errors.New("gray releases and the data key need this version on all nodes")
+
+// makeKey returns the data key. The first call makes it, which the leader refuses while a member cannot
+// read its format.
+func (s *Store) makeKey(ctx context.Context) (*keyring, error) {
+	ring, err := s.keyring()
+	if err != nil || ring.version != 0 {
+		return ring, err
+	}
+	switch err := s.keys.SetDataKey(ownWork(ctx), newKey(), 0); {
+	case errors.Is(err, consistency.ErrNotReady):
+		return nil, fmt.Errorf("%w: %w", errOldMember, err)
+	case err != nil:
+		return nil, err
+	}
+	s.wake()
+	if ring, err = s.keyring(); err == nil && ring.version == 0 {
+		err = consistency.ErrConflict // a restore has removed it
+	}
+	return ring, err
+}
+
+// ownWork returns a context for writes that have no author and no line in the audit.
+func ownWork(ctx context.Context) context.Context { return consistency.WithActor(ctx, "") }

@@ -1,0 +1,41 @@
+package grpcapi
+
+import (
+	"bytes"
+	"context"
+
+	"rollcall/internal/wire"
+	"rollcall/server/internal/access"
+)
+
+// answerInTurn answers a request when the node has admitted it. It returns nil if the caller has gone meanwhile.
+func (s *Server) answerInTurn(ctx context.Context, c *call) *wire.Payload {
+	if c.permission == access.Open { // a late health check would cost the connection
+		return s.answer(ctx, c)
+	}
+	if ctx.Err() == nil && mayDeregister(c.payload) { // an application that exits does not repeat it
+		ctx = context.WithoutCancel(ctx)
+	}
+	if !c.line.Enter(ctx) {
+		return nil
+	}
+	admitted := s.cfg.Admission.Request(ctx, c.from)
+	if c.payload.Type == wire.TypeInstance || c.payload.Type == wire.TypeBatchInstance {
+		defer c.line.Leave() // the next change must not overtake this one
+	} else {
+		c.line.Leave()
+	}
+	if !admitted {
+		return nil
+	}
+	c.touch() // a client that waits for this node is not silent
+	return s.answer(ctx, c)
+}
+
+// mayDeregister reports whether a request can remove an instance. A batch removes those that it omits.
+func mayDeregister(p *wire.Payload) bool {
+	if p.Type == wire.TypeBatchInstance {
+		return true
+	}
+	return changesInstances(p.Type) && bytes.Contains(p.JSON(), []byte(wire.DeregisterInstance))
+}

@@ -1,0 +1,93 @@
+package httpapi
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"net/http"
+	"strings"
+
+	"rollcall/internal/wire"
+	"rollcall/naming"
+	"rollcall/server/internal/config/appconfig"
+	"rollcall/server/internal/config/gray"
+	"rollcall/server/internal/frontend/web"
+)
+
+// grayRule reads for which clients a publication is meant; the zero rule: for all. Addresses win over a tag.
+// Nacos ignores the parameters betaIps and grayName, and publishes for all by mistake.
+func (q *request) grayRule() (appconfig.Rule, error) {
+	list, err := q.List("betaIps")
+	if err != nil {
+		return appconfig.Rule{}, err
+	}
+	header := strings.Join(q.Header.Values("betaIps"), ",")
+	addresses, tag := cmp.Or(header, strings.TrimSpace(list)), q.Text("tag", "")
+	switch {
+	case addresses != "":
+		return appconfig.Rule{Addresses: addresses}, nil
+	case tag == "" && q.Word("grayName") != "":
+		return appconfig.Rule{}, web.BadValue("grayName", q.Word("grayName"), "left out: select the clients with the header betaIps or the parameter tag")
+	}
+	return appconfig.Rule{Tag: tag}, nil
+}
+
+// describeRule returns the type, the expression and the priority of a rule in the terms of Nacos, which has
+// no rules for labels.
+func describeRule(r appconfig.Rule) (typ, expr string, priority int) {
+	switch {
+	case r.Addresses != "":
+		return "beta", r.Addresses, math.MaxInt32
+	case r.Tag != "":
+		return "tag", r.Tag, math.MaxInt32 - 1
+	}
+	return "label", r.Labels, math.MaxInt32 - 2
+}
+
+// ruleVersion is the version of Nacos's rules.
+const ruleVersion = "1.0.0"
+
+func (q *request) betaV1(k naming.ServiceKey) (any, error) {
+	c, err := q.configs.Release(q.Context(), k, gray.BetaName)
+	var data any
+	if c != nil {
+		data = object("id", configID(k), "dataId", k.Name, "group", k.Group, "content", c.Content, "md5", c.MD5(),
+			"encryptedDataKey", nullable(c.DataKey), "tenant", tenantOf(k), "appName", c.App, "type", nil, "betaIps", c.Rule.Addresses)
+	}
+	return answer{http.StatusOK, jsonText, object("code", http.StatusOK, "message", "query beta ok", "data", data)}, err
+}
+
+func (s *Server) betaV3(q *request) (any, error) {
+	k, err := q.configKey()
+	if err != nil {
+		return nil, err
+	}
+	c, err := q.configs.Release(q.Context(), k, gray.BetaName)
+	switch {
+	case err != nil:
+		return nil, err
+	case c == nil:
+		return q.missingV3("Config is not in beta."), nil
+	}
+	typ, expr, priority := describeRule(c.Rule)
+	rule := object("type", typ, "version", ruleVersion, "expr", expr, "priority", priority)
+	return object(append(detailV3(k, c), "grayName", gray.BetaName, "grayRule", string(rule))...), nil
+}
+
+// stopBeta ends the release for addresses. Only v3 tells whether there was one.
+func (s *Server) stopBeta(q *request) (any, error) {
+	k, err := q.configKey()
+	if err != nil {
+		return nil, err
+	}
+	_, err = q.configs.Stop(q.Context(), k, gray.BetaName, q.configWrite())
+	switch missing := errors.Is(err, appconfig.ErrNoRelease); {
+	case err != nil && !missing:
+		return nil, q.configFault(err)
+	case q.version == 1:
+		return answer{http.StatusOK, jsonText, object("code", http.StatusOK, "message", "stop beta ok", "data", true)}, nil
+	case missing:
+		return jsonBody(object("code", wire.CodeServerError, "message", "remove beta data error", "data", false)), nil
+	}
+	return true, nil
+}

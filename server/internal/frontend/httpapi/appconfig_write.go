@@ -1,0 +1,158 @@
+package httpapi
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"rollcall/internal/config/contents"
+
+	"rollcall/internal/config/attribute"
+	"rollcall/internal/wire"
+	"rollcall/naming"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/config/appconfig"
+	"rollcall/server/internal/config/gray"
+	"rollcall/server/internal/frontend/nacos"
+	"rollcall/server/internal/frontend/web"
+)
+
+// warningHeader reports a doubt about a publication, such as a syntax error. The body is Nacos's.
+const warningHeader = "Rollcall-Warning"
+
+// maxRemoved is the number of ids in one removal.
+const maxRemoved = 1000
+
+func (s *Server) publishConfig(q *request) (any, error) {
+	k, err := q.configKey()
+	if err != nil {
+		return nil, err
+	}
+	w := q.configWrite()
+	if w.Rule, err = q.grayRule(); err != nil {
+		return nil, q.configFault(err)
+	}
+	if err := contents.CheckSize(q.params["content"]); err != nil {
+		return nil, web.NewError(http.StatusRequestEntityTooLarge, err.Error())
+	}
+	if w.IfMD5 = q.Header.Get("casMd5"); q.version != 1 { // v1 of Nacos is known to ignore the parameter
+		// So does v2, where a caller with a correct checksum in upper case therefore succeeds.
+		w.IfMD5 = cmp.Or(w.IfMD5, strings.ToLower(q.Word("casMd5")))
+	}
+	_, hasApp := q.params["appName"]
+	w.KeepApp = !hasApp
+	config := appconfig.Config{Content: q.params["content"]}
+	attribute.FromParams(q.params).Apply(&config)
+	if config.Tags, err = q.configTags(); err != nil {
+		return nil, q.configFault(err)
+	}
+	result, err := q.configs.Set(q.Context(), k, config, w)
+	if err != nil {
+		return nil, q.publicationFault(err)
+	}
+	if fault := result.Warning; fault != nil {
+		q.w.Header().Set(warningHeader, "content is not valid "+fault.Place())
+	}
+	if member := gray.Unmatchable(w.Rule); member != "" {
+		q.w.Header().Add(warningHeader, fmt.Sprintf("betaIps has %+q, which is no address or network such as 10.0.0.0/24", naming.Clip(member)))
+	}
+	return configDone(q), nil
+}
+
+// configTags reads the list of tags under both of its names. That of the request's version wins.
+func (q *request) configTags() (string, error) {
+	if q.version == 1 {
+		return q.List("config_tags", "configTags")
+	}
+	return q.List("configTags", "config_tags")
+}
+
+// publicationFault is configFault for a publication.
+func (q *request) publicationFault(err error) error {
+	a := nacos.Refusal(err)
+	if a.Wrapped = a.Text; q.version == 1 {
+		a = a.Thrown()
+	}
+	if errors.Is(err, appconfig.ErrChanged) {
+		a.Status, a.Code = http.StatusConflict, wire.CodeConflict
+		return a
+	}
+	if _, broken := errors.AsType[*appconfig.SyntaxError](err); broken {
+		a.Wrapped = appconfig.ForAuthor(a.Wrapped, err) // the audit gets only Text
+		return a
+	}
+	return q.configFault(err)
+}
+
+// removeConfig removes a configuration, or only the gray release of a tag.
+func (s *Server) removeConfig(q *request) (any, error) {
+	k, err := q.configKey()
+	if err != nil {
+		return nil, err
+	}
+	if err := nacos.Remove(q.Context(), q.configs, k, q.Text("tag", ""), q.configWrite()); err != nil {
+		return nil, q.configFault(err)
+	}
+	return configDone(q), nil
+}
+
+// removeConfigs removes the configurations with some ids, and none unless the caller may remove all of
+// them. For unknown ids see [request.configsByID].
+func (s *Server) removeConfigs(q *request) (any, error) {
+	if _, err := q.Choice("delType", "ids"); err != nil {
+		return nil, q.configFault(err)
+	}
+	ids, err := q.configIDs()
+	if err != nil {
+		return nil, err
+	}
+	if len(ids) > maxRemoved {
+		return nil, q.configFault(web.BadValue("ids", strconv.Itoa(len(ids))+" ids", "at most "+strconv.Itoa(maxRemoved)+" in one call"))
+	}
+	if err := q.registry.AwaitConsistent(q.Context()); err != nil { // an id may be unknown to this node only
+		return nil, err
+	}
+	keys, err := q.configsByID(ids, access.WriteConfig)
+	if err != nil {
+		return nil, err
+	}
+	for _, k := range keys {
+		if err := q.configs.Remove(q.Context(), k, q.configWrite()); err != nil {
+			return nil, q.configFault(err)
+		}
+	}
+	if q.version == 1 {
+		return answer{http.StatusOK, jsonText, restResult(true)}, nil
+	}
+	return true, nil
+}
+
+// configIDs reads the parameter ids: numbers of configurations, separated by commas. It may be blank.
+func (q *request) configIDs() (ids []uint64, err error) {
+	list, err := q.List("ids")
+	if err != nil {
+		return nil, q.configFault(err)
+	}
+	for word := range strings.SplitSeq(list, ",") {
+		if word = strings.TrimSpace(word); word == "" {
+			continue
+		}
+		id, err := strconv.ParseUint(word, 10, 64)
+		if err != nil {
+			return nil, q.configFault(web.BadValue("ids", word, "numbers of configurations, separated by commas"))
+		}
+		ids = append(ids, id)
+	}
+	return ids, nil
+}
+
+// configDone is the answer to a write. Some clients of v1 compare its bytes.
+func configDone(q *request) any {
+	if q.version == 1 {
+		return answer{http.StatusOK, jsonText, []byte("true")}
+	}
+	return true
+}

@@ -1,0 +1,141 @@
+package checks
+
+import (
+	"context"
+	"encoding/json"
+	"sync"
+	"time"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+	"rollcall/server/internal/request/panics"
+	"rollcall/server/internal/service/probe"
+)
+
+const (
+	maxBatch   = 500                   // instances in one call to a peer
+	batchDelay = 10 * time.Millisecond // for which a call waits for more instances
+)
+
+// Instance names an instance to a peer. The peer probes it only if it is registered, and reads the
+// settings from its own store.
+type Instance struct {
+	Service naming.ServiceKey
+	naming.InstanceKey
+}
+
+// questions has the calls to peers that are not sent yet. Each worker waits for at most one call to
+// each peer, which bounds their number.
+type questions struct {
+	mu   sync.Mutex
+	open map[batchKey]*batch
+}
+
+// batchKey groups probes that take about equally long, because a call waits for its slowest one.
+type batchKey struct {
+	node    string
+	timeout time.Duration
+	last    Class
+}
+
+// batch is one call to a peer.
+type batch struct {
+	instances []Instance
+	results   []Result
+	doneCh    chan struct{} // gets a value for each instance when results is set
+}
+
+// add adds an instance to a batch, and returns its index there.
+func (q *questions) add(k batchKey, i Instance) (*batch, int) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	b := q.open[k]
+	if b == nil || len(b.instances) == maxBatch {
+		b = &batch{doneCh: make(chan struct{}, maxBatch)}
+		q.open[k] = b
+	}
+	b.instances = append(b.instances, i)
+	return b, len(b.instances) - 1
+}
+
+// seal ends the additions to a batch.
+func (q *questions) seal(k batchKey, b *batch) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.open[k] == b {
+		delete(q.open, k)
+	}
+}
+
+// ask has peers probe the target of a round. The returned function waits for their results.
+func (c *Checker) ask(r *round, nodes ...string) (wait func() []Result) {
+	i, timeout := r.use.name(), r.target.settings.Value().Timeout
+	batches, indexes := make([]*batch, len(nodes)), make([]int, len(nodes))
+	for n, node := range nodes {
+		k := batchKey{node, timeout, r.last}
+		if batches[n], indexes[n] = c.questions.add(k, i); indexes[n] == 0 {
+			c.wg.Go(func() { c.send(k, batches[n]) })
+		}
+	}
+	return func() []Result {
+		results := make([]Result, len(nodes))
+		for n, b := range batches {
+			<-b.doneCh
+			results[n] = b.results[indexes[n]]
+			results[n].Node = nodes[n]
+		}
+		return results
+	}
+}
+
+// send makes the call of a batch.
+func (c *Checker) send(k batchKey, b *batch) {
+	<-time.After(batchDelay)
+	c.questions.seal(k, b)
+	// When many targets fail, a probe may have to wait for one probe of each other node.
+	nodes, _ := c.cluster.Others()
+	ctx, cancel := context.WithTimeout(c.ctx, time.Second+time.Duration(len(nodes)+1)*k.timeout)
+	defer cancel()
+	b.results = c.cluster.Probe(ctx, k.node, b.instances)
+	for n := range b.instances { // closing the channel would wake all workers at once
+		b.doneCh <- struct{}{}
+		yieldAfter(n)
+	}
+}
+
+// Probe probes instances for another node, and returns the results in the same order.
+func (c *Checker) Probe(ctx context.Context, instances []Instance) []Result {
+	results := make([]Result, len(instances))
+	var probes panics.WaitGroup
+	for n, i := range instances {
+		instance, cluster := c.find(i), c.clusterOf(i)
+		if instance == nil || cluster.Checker.Type == naming.CheckNone {
+			results[n].Text = "this node does not know the instance"
+			continue
+		}
+		e := probe.Endpoint{Host: probe.HostOf(i.IP), Port: checkedPort(instance, cluster), Settings: probe.SettingsOf(cluster.Checker)}
+		probes.Go(func() { results[n] = c.probe(ctx, e, false) })
+		yieldAfter(n)
+	}
+	probes.Wait()
+	return results
+}
+
+// find returns a registered instance, or nil. Reading its service would sort all instances.
+func (c *Checker) find(i Instance) *naming.Instance {
+	for _, instance := range c.store.Published(i.Service, i.Address()) {
+		if instance.Key() == i.InstanceKey {
+			return instance
+		}
+	}
+	return nil
+}
+
+// clusterOf returns the settings of an instance's cluster, like [naming.Service.ClusterOf].
+func (c *Checker) clusterOf(i Instance) *naming.Cluster {
+	r := c.store.Record(consistency.RecordKey{Collection: consistency.CollectionClusters, Service: i.Service, Name: i.Cluster})
+	if cluster := new(naming.Cluster); r.Version != 0 && json.Unmarshal(r.Value, cluster) == nil {
+		return cluster
+	}
+	return naming.DefaultClusterSettings()
+}

@@ -1,0 +1,202 @@
+package instances
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"rollcall/api"
+	"rollcall/consistency"
+	"rollcall/internal/problem/message"
+	"rollcall/internal/text/selection"
+	"rollcall/naming"
+	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/monitor/links"
+	"rollcall/server/internal/request/panics"
+	"rollcall/server/internal/service/checks"
+	"rollcall/server/internal/service/presence"
+	"rollcall/server/internal/service/registry"
+)
+
+// Directory answers for the instances of the whole cluster. Safe for concurrent use.
+type Directory struct {
+	registry *registry.Registry
+	router   *consistency.Router
+	clients  *presence.Tracker
+	checker  *checks.Checker
+	links    *links.Tracker
+
+	heartbeats fanout.Question[heartbeatQuestion, map[string]time.Duration]
+	removals   fanout.Question[removal, struct{}]
+	probes     fanout.Question[[]checks.Instance, []api.Probe]
+	self       string // name of this node
+}
+
+// New returns a directory, and registers its questions. Call it before the node starts.
+func New(r *registry.Registry, router *consistency.Router, clients *presence.Tracker, checker *checks.Checker, links *links.Tracker,
+	nodes *fanout.Nodes,
+) *Directory {
+	d := &Directory{registry: r, router: router, clients: clients, checker: checker, links: links, self: nodes.Self()}
+	d.heartbeats = fanout.Register(nodes, "instances.heartbeats", d.localHeartbeats)
+	d.removals = fanout.Register(nodes, "instances.remove", d.removeHere)
+	d.probes = fanout.Register(nodes, "instances.probe", d.probeHere)
+	return d
+}
+
+// Collect returns all facts about the instances that pass a filter, and the nodes that did not answer.
+func (d *Directory) Collect(ctx context.Context, svc naming.ServiceKey, f selection.Filter) (found []api.Instance, missing []string) {
+	found, _ = d.Select(svc, f)
+	return found, d.Complete(ctx, svc, found)
+}
+
+// Select returns the instances that pass a filter, sorted by key, without the facts that
+// [Directory.Complete] adds. It asks no other node. exists is false for an unknown service.
+func (d *Directory) Select(svc naming.ServiceKey, f selection.Filter) (found []api.Instance, exists bool) {
+	s, exists := d.registry.Service(svc)
+	s.Key = svc
+	protected := naming.Filter{}.View(&s).ReachedProtection
+	for n, effective := range s.Effective() {
+		if i := describe(&s, s.Instances[n], effective, protected); f.Matches(&i) {
+			found = append(found, i)
+		}
+	}
+	return found, exists
+}
+
+// SelectAt is [Directory.Select] for the visible services that have an instance at an address of the filter. It looks in the
+// namespace and the group of a key; an empty one stands for all. It scans the instances of the namespace once for each address.
+func (d *Directory) SelectAt(within naming.ServiceKey, f selection.Filter, visible func(naming.ServiceKey) bool) (found []api.Instance) {
+	services := make(map[naming.ServiceKey]bool)
+	for _, a := range f.Addresses {
+		for _, datum := range d.registry.InstancesOfHost(within.Namespace, a.IP, max(a.Port, 0), visible) {
+			services[datum.Service] = within.Group == "" || within.Group == datum.Service.Group
+		}
+	}
+	for svc, wanted := range services {
+		if wanted {
+			of, _ := d.Select(svc, f)
+			found = append(found, of...)
+		}
+	}
+	return found
+}
+
+// Key returns the key of an instance.
+func Key(i *api.Instance) naming.InstanceKey {
+	return naming.InstanceKey{Cluster: i.Cluster, IP: i.IP, Port: i.Port}
+}
+
+// Complete adds publishers, origins of copies, times, the cause of the health and the reason to results of [Directory.Select].
+// It asks the other nodes if an instance sends heartbeats, and returns those that did not answer.
+func (d *Directory) Complete(ctx context.Context, svc naming.ServiceKey, list []api.Instance) (missing []string) {
+	_, missing = d.CompleteWithHealth(ctx, svc, list)
+	return missing
+}
+
+// CompleteAll is [Directory.Complete] for instances that are ordered by service. It asks about all services at once, so a node that
+// does not answer delays it only once.
+func (d *Directory) CompleteAll(ctx context.Context, list []api.Instance) []string {
+	missing := make([][]string, len(list))
+	var calls panics.WaitGroup
+	for start, end := 0, 1; end <= len(list); end++ {
+		if end < len(list) && list[end].ServiceName == list[start].ServiceName {
+			continue
+		}
+		part := list[start:end]
+		calls.Go(func() { missing[end-1] = d.Complete(ctx, part[0].ServiceKey(), part) })
+		start = end
+	}
+	calls.Wait()
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(missing...))))
+}
+
+// CompleteWithHealth is like [Directory.Complete], and also returns the message of each instance's health.
+func (d *Directory) CompleteWithHealth(
+	ctx context.Context, svc naming.ServiceKey, list []api.Instance,
+) (health []*api.Message, missing []string) {
+	question := heartbeatQuestion{Service: svc}
+	for n := range list {
+		if i := &list[n]; i.Ephemeral {
+			if d.addPublisher(svc, i); i.Connection == "" {
+				question.Publishers = append(question.Publishers, Key(i).Address())
+			}
+			if i.Copy && i.Connection != "" {
+				i.CopiedFrom = d.links.From(ctx, i.Connection)
+			}
+		}
+	}
+	var answers []fanout.Answer[map[string]time.Duration]
+	now := time.Now()
+	if question.Publishers != nil {
+		answers, missing = d.heartbeats.AskAll(ctx, fanout.Timeout, question)
+	}
+	for n := range list {
+		i := &list[n]
+		for _, a := range answers {
+			ago, ok := a.Value[Key(i).Address()]
+			if at := now.Add(-ago).Truncate(time.Millisecond).UTC(); ok && i.Ephemeral && i.Connection == "" && at.After(i.LastHeartbeat) {
+				i.LastHeartbeat = at
+			}
+		}
+		health = append(health, d.explain(svc, i, now))
+	}
+	return health, missing
+}
+
+// Registered describes an instance that was just registered, which this node may not list yet. It has no
+// publisher and no times.
+func (d *Directory) Registered(svc naming.ServiceKey, published *naming.Instance) api.Instance {
+	s, _ := d.router.ServiceAt(svc, published.Key())
+	s.Key, s.Instances = svc, []*naming.Instance{published}
+	i := describe(&s, published, s.Effective()[0], false)
+	d.explain(svc, &i, time.Now())
+	return i
+}
+
+func (d *Directory) explain(svc naming.ServiceKey, i *api.Instance, now time.Time) (health *api.Message) {
+	if i.Ephemeral {
+		health = explainEphemeral(i, now)
+	} else {
+		health = explainPersistent(i, d.router.Record(consistency.VerdictKey(svc, Key(i))))
+	}
+	i.Health.Text = message.Text(health)
+	i.Reason = reason(i)
+	return health
+}
+
+// publications returns the ephemeral publications of an instance, the one that is shown first.
+func (d *Directory) publications(svc naming.ServiceKey, k naming.InstanceKey) []consistency.Datum {
+	all := slices.DeleteFunc(d.router.Store(true).AtAddress(svc, k.IP, k.Port), func(p consistency.Datum) bool { return p.Key.Instance != k })
+	slices.SortFunc(all, consistency.Datum.ComparePrecedence)
+	return all
+}
+
+func (d *Directory) addPublisher(svc naming.ServiceKey, i *api.Instance) {
+	for n, p := range d.publications(svc, Key(i)) {
+		if n > 0 {
+			i.OtherPublishers = append(i.OtherPublishers, p.Publisher)
+			continue
+		}
+		i.Node, i.Registered = p.Version.Node, timeOf(int64(p.Version.Time>>16)) // see consistency.Version
+		if p.Publisher != Key(i).Address() {
+			i.Connection = p.Publisher
+		}
+	}
+}
+
+// heartbeatQuestion asks how long ago HTTP clients sent their last heartbeats. Durations do not depend on
+// the clock of the node that answers.
+type heartbeatQuestion struct {
+	Service    naming.ServiceKey
+	Publishers []string
+}
+
+func (d *Directory) localHeartbeats(_ context.Context, q heartbeatQuestion) (map[string]time.Duration, error) {
+	ago := make(map[string]time.Duration)
+	for _, publisher := range q.Publishers {
+		if last := d.clients.LastHeartbeat(q.Service, publisher); !last.IsZero() {
+			ago[publisher] = time.Since(last)
+		}
+	}
+	return ago, nil
+}
