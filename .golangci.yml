@@ -173,7 +173,7 @@ linters:
           deny:
             - {pkg: net/http, desc: statuses belong to the front ends}
             - {pkg: rollcall/internal/wire, desc: formats and codes belong to the front ends}
-            - {pkg: rollcall/server/internal/request/nacostext, desc: only the front ends translate errors}
+            - {pkg: rollcall/server/internal/frontend/nacostext, desc: only the front ends translate errors}
         presence:
           files: ["${config-path}/server/internal/service/presence/*.go"]
           deny:

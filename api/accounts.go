@@ -45,7 +45,7 @@ type Refused struct {
 	Since      time.Time `json:"since"`
 	Last       time.Time `json:"last"`
 	Count      int       `json:"count"`
-	Served     bool      `json:"served,omitempty"` // the node only observes such requests; nodes of earlier releases do not report it
+	Served     bool      `json:"served,omitempty"` // the node only observes such requests
 }
 
 // Refusal is an item of GET /rollcall/v1/refusals: a caller that one node has refused.

@@ -34,7 +34,7 @@ type ConfigState struct {
 	Schema string `json:"schema,omitempty"`
 
 	// Number counts the changes of the configuration from 1, those of its gray releases included. It never
-	// changes. Nodes of earlier releases send none.
+	// changes.
 	Number int64 `json:"number,omitempty"`
 	// Position counts the former versions of the main content, 1 being the newest; only in a history. It
 	// shifts with each publication.

@@ -11,7 +11,7 @@ type Restored struct {
 	Secret  string `json:"secret,omitempty"`
 	LeftOut Sealed `json:"leftOut,omitzero"` // see RestoreOptions.WithoutSealed
 	// Differences has the removed, the altered and then the added items, each by kind, and those with
-	// Grants first. Nodes before 0.5.0 omit it.
+	// Grants first.
 	Differences []BackupDifference `json:"differences,omitzero"`
 }
 

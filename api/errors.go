@@ -42,7 +42,7 @@ const (
 	ReasonEncoding         = "encoding"          // the file in Value is not UTF-8 text
 )
 
-// ErrorHeader is set in the errors of legacy endpoints, whose body is no [Error]. Its value has the fields code,
+// ErrorHeader is set in the errors of form-style endpoints, whose body is no [Error]. Its value has the fields code,
 // reason, field, value and limit, encoded as a URL query.
 const ErrorHeader = "Rollcall-Error"
 

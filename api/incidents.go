@@ -129,7 +129,7 @@ type Map struct {
 	Vertices  []Vertex `json:"vertices"`
 	Edges     []Edge   `json:"edges"`
 	Truncated bool     `json:"truncated,omitempty"` // the edges with the fewest clients are left out
-	Missing   []string `json:"missing,omitempty"`   // nodes that did not answer, or run an older release
+	Missing   []string `json:"missing,omitempty"`   // nodes that did not answer
 }
 
 // Vertex is a service or an application in a [Map].

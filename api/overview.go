@@ -5,7 +5,7 @@ import "time"
 // Overview is the answer to GET /rollcall/v1/overview.
 type Overview struct {
 	Summary string `json:"summary"` // for people
-	// SummaryMessage is the summary for programs; nil from a node of an older release.
+	// SummaryMessage is the summary for programs.
 	SummaryMessage *Message `json:"summaryMessage,omitempty"`
 	// Safe reports that no problem has the severity failing or degraded: maintenance may go on with the next node.
 	Safe     bool      `json:"safe"`
@@ -32,7 +32,7 @@ type Counts struct {
 	Instances     int `json:"instances"`
 	Connections   int `json:"connections"` // of gRPC clients
 	Subscriptions int `json:"subscriptions"`
-	// Configurations is absent if there are none, and from a node of an older release.
+	// Configurations is absent if there are none.
 	Configurations int `json:"configurations,omitempty"`
 }
 
@@ -43,7 +43,7 @@ type Problem struct {
 	Text     string      `json:"text"`   // its words may change
 	Remedy   string      `json:"remedy"` // the next step
 
-	// Text and Remedy for programs; empty from a node of an older release.
+	// Text and Remedy for programs.
 	TextMessage   EncodedMessage `json:"textMessage,omitempty"`
 	RemedyMessage EncodedMessage `json:"remedyMessage,omitempty"`
 

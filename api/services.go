@@ -63,7 +63,7 @@ type ServiceRow struct {
 	Disabled    int      `json:"disabled"`
 	Subscribers int      `json:"subscribers"` // subscriptions at all nodes
 	States      []string `json:"states"`
-	// InTraffic counts the instances that clients choose; see [Instance]. It is nil if the server is Nacos or a legacy release.
+	// InTraffic counts the instances that clients choose; see [Instance]. It is nil if the server is Nacos.
 	InTraffic *int `json:"inTraffic,omitempty"`
 	// Changed is when the answering node last applied a change of the service. A node applies all
 	// services when it starts.

@@ -45,7 +45,7 @@ type ConfigVersion struct {
 	ConfigName
 	Number int64 `json:"number,omitempty"` // 0: the present one
 	// MD5 is the checksum that the version must have, or empty if it must have no content; nil: any. Send it, because
-	// numbers are used again after the restore of a snapshot. Nodes up to 0.4.0 refuse it.
+	// numbers are used again after the restore of a snapshot.
 	MD5 *string `json:"md5,omitempty"`
 }
 
@@ -67,7 +67,7 @@ type ConfigDelivery struct {
 	Pending       int              `json:"pending"`
 	Listeners     []ConfigListener `json:"listeners,omitempty"` // the first 20 pending ones
 	// Own and Others divide Current and Pending. Own are the listeners that get the version. Others get another gray
-	// release or the main content, so they do not confirm this version. Nodes up to 0.4.0 send neither field.
+	// release or the main content, so they do not confirm this version.
 	Own    *ConfigAudience  `json:"own,omitempty"`
 	Others []ConfigAudience `json:"others,omitempty"`
 }

@@ -28,7 +28,7 @@ var (
 	ErrTooLarge = errors.New("message too large")
 )
 
-// MaxMessage is the largest payload of Send, in bytes. Nodes of release 8d5923b refuse messages of 20 MiB.
+// MaxMessage is the largest payload of Send, in bytes.
 const MaxMessage = 16 << 20
 
 // sendsPerPeer limits the concurrent messages to one node. It bounds the memory and the
@@ -46,7 +46,6 @@ type Member struct {
 	PeerPort, RaftPort, GossipPort int
 	Version                        string
 	Draining, Leaving, Voter       bool
-	KnowsCopies                    bool // it prefers an own registration to a copy; see package replica
 	Alive                          bool // also while it is suspected to be dead
 }
 

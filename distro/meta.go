@@ -17,7 +17,7 @@ const (
 	flagDraining = 1 << iota
 	flagLeaving
 	flagVoter
-	flagKnowsCopies
+	flagKnowsCopies // always set; without it, nodes of 0.6.0 refuse links
 )
 
 // encodeMeta writes what gossip carries of a member besides its name, its IP
@@ -27,7 +27,7 @@ func encodeMeta(m Member) []byte {
 	for _, f := range []struct {
 		set bool
 		bit byte
-	}{{m.Draining, flagDraining}, {m.Leaving, flagLeaving}, {m.Voter, flagVoter}, {m.KnowsCopies, flagKnowsCopies}} {
+	}{{m.Draining, flagDraining}, {m.Leaving, flagLeaving}, {m.Voter, flagVoter}, {true, flagKnowsCopies}} {
 		if f.set {
 			flags |= f.bit
 		}
@@ -57,7 +57,6 @@ func decodeMeta(b []byte) (m Member, err error) {
 		return m, errors.New("meta data is truncated")
 	}
 	m.Draining, m.Leaving, m.Voter = b[1]&flagDraining != 0, b[1]&flagLeaving != 0, b[1]&flagVoter != 0
-	m.KnowsCopies = b[1]&flagKnowsCopies != 0
 	m.Boot = binary.BigEndian.Uint64(b[2:])
 	for n, port := range []*int{&m.HTTPPort, &m.GRPCPort, &m.PeerPort, &m.RaftPort} {
 		*port = int(binary.BigEndian.Uint16(b[10+2*n:]))

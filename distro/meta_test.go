@@ -12,16 +12,21 @@ import (
 
 func TestMeta_RoundTrip(t *testing.T) {
 	t.Parallel()
-	check := func(boot uint64, http, grpc, peer, raft uint16, draining, leaving, voter, copies bool, later []byte) bool {
+	check := func(boot uint64, http, grpc, peer, raft uint16, draining, leaving, voter bool, later []byte) bool {
 		m := Member{
 			ID: "8f2b0f0e-9f6c-4c3f-8a43-2f8f4f5d3a11", Version: "v1.2.3", Boot: boot,
 			HTTPPort: int(http), GRPCPort: int(grpc), PeerPort: int(peer), RaftPort: int(raft),
-			Draining: draining, Leaving: leaving, Voter: voter, KnowsCopies: copies,
+			Draining: draining, Leaving: leaving, Voter: voter,
 		}
 		got, err := decodeMeta(append(encodeMeta(m), later...))
 		return err == nil && got == m
 	}
 	require.NoError(t, quick.Check(check, nil))
+}
+
+func TestMeta_HasTheFlagThatRelease060Needs(t *testing.T) {
+	t.Parallel()
+	require.EqualValues(t, 1<<3, encodeMeta(Member{})[1])
 }
 
 func TestMeta_LargestFits(t *testing.T) {

@@ -88,13 +88,7 @@ func SameHost(a, b string) bool {
 	return errA == nil && errB == nil && x == y
 }
 
-// Services returns services by their keys.
-type Services interface {
-	Service(svc ServiceKey) (Service, bool)
-}
-
-// Addresses is an optional extension of [Services]. With it, [Spellings] and [RegisteredIP] do not
-// read the whole service.
+// Addresses finds the instances at an address without reading the whole service.
 type Addresses interface {
 	// PublishesAddress reports whether an HTTP or persistent instance has exactly this ip and port.
 	PublishesAddress(svc ServiceKey, ip string, port int) bool
@@ -104,9 +98,9 @@ type Addresses interface {
 
 // Spellings returns all spellings in which ip is registered with port in a service, or ip itself if
 // it is not registered.
-func Spellings(services Services, svc ServiceKey, ip string, port int) []string {
+func Spellings(addresses Addresses, svc ServiceKey, ip string, port int) []string {
 	if !numeric(ip) {
-		if found := registeredSpellings(services, svc, ip, port); found != nil {
+		if found := registeredSpellings(addresses, svc, ip, port); found != nil {
 			return found
 		}
 	}
@@ -116,15 +110,15 @@ func Spellings(services Services, svc ServiceKey, ip string, port int) []string 
 // RegisteredIP returns the spelling in which ip is registered with port in a service, or ip itself if
 // it is not registered. The error is that of [CheckIP], unless an instance has exactly this ip: stored
 // instances stay removable whatever their address is.
-func RegisteredIP(services Services, svc ServiceKey, ip string, port int) (string, error) {
+func RegisteredIP(addresses Addresses, svc ServiceKey, ip string, port int) (string, error) {
 	err := CheckIP(ip)
 	if err == nil && numeric(ip) { // an IPv4 address has one spelling
 		return ip, nil
 	}
-	if a, ok := services.(Addresses); ok && a.PublishesAddress(svc, ip, port) {
+	if addresses.PublishesAddress(svc, ip, port) {
 		return ip, nil
 	}
-	found := registeredSpellings(services, svc, ip, port)
+	found := registeredSpellings(addresses, svc, ip, port)
 	switch {
 	case slices.Contains(found, ip):
 		return ip, nil
@@ -134,15 +128,8 @@ func RegisteredIP(services Services, svc ServiceKey, ip string, port int) (strin
 	return found[0], nil
 }
 
-func registeredSpellings(services Services, svc ServiceKey, ip string, port int) (found []string) {
-	var instances []*Instance
-	if a, ok := services.(Addresses); ok {
-		instances = a.InstancesAt(svc, ip, port)
-	} else {
-		s, _ := services.Service(svc)
-		instances = s.Instances
-	}
-	for _, i := range instances {
+func registeredSpellings(addresses Addresses, svc ServiceKey, ip string, port int) (found []string) {
+	for _, i := range addresses.InstancesAt(svc, ip, port) {
 		if i.Port == port && SameHost(i.IP, ip) && !slices.Contains(found, i.IP) {
 			found = append(found, i.IP)
 		}

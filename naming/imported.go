@@ -1,7 +1,7 @@
 package naming
 
 // ByMigrate is the author of an [Override] that a migration has imported. No user can have this name. The first change
-// by an operator replaces the author and so makes it an ordinary override, even at an older node.
+// by an operator replaces the author and so makes it an ordinary override.
 const ByMigrate = "rollcall migrate"
 
 // Imported reports whether an override, which may be nil, has nothing but the values of a migration.

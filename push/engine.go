@@ -23,17 +23,14 @@ type Source interface {
 	// ServiceInfo returns what a client sees of a service now: the same pointer as long
 	// as the content does not change.
 	ServiceInfo(svc naming.ServiceKey, f naming.Filter) *naming.ServiceInfo
+	// Withholds reports whether a list must not be pushed yet. The engine asks again after [Config.Retry].
+	Withholds(list *naming.ServiceInfo) bool
 	// Search returns services for a [Watch].
 	Search(q naming.Search) []naming.ServiceKey
 	// Populated reports whether a service has an instance.
 	Populated(svc naming.ServiceKey) bool
 	// Idle is called when the last subscription of a service has ended.
 	Idle(svc naming.ServiceKey)
-}
-
-// withholder is a [Source] with lists that must not be pushed yet. The engine asks again after [Config.Retry].
-type withholder interface {
-	Withholds(list *naming.ServiceInfo) bool
 }
 
 // Engine is the push engine of one node. Use [New].
@@ -60,9 +57,6 @@ type Engine struct {
 	failures []func(Failure) // set before Start
 	pace     func()          // likewise
 	schedule schedule
-	done     chan struct{}
-	wg       sync.WaitGroup
-	once     sync.Once
 }
 
 // topic is a service with subscriptions.
@@ -96,7 +90,7 @@ func (v *view) read(e *Engine) *naming.ServiceInfo {
 }
 
 // New returns an engine that is not started. It takes notifications, but subscribers
-// need [Engine.Start]. The registerer gets the engine's metrics; nil means none.
+// need [Engine.Run]. The registerer gets the engine's metrics; nil means none.
 func New(cfg Config, log *problem.Reporter, reg prometheus.Registerer) (*Engine, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -105,7 +99,7 @@ func New(cfg Config, log *problem.Reporter, reg prometheus.Registerer) (*Engine,
 		cores: float64(cfg.CPU*runtime.GOMAXPROCS(0)) / 100,
 		log:   log.With("component", "push"), warn: rate.Sometimes{Interval: time.Minute},
 		pace: runtime.Gosched,
-		cfg:  cfg, started: time.Now(), seed: maphash.MakeSeed(), done: make(chan struct{}),
+		cfg:  cfg, started: time.Now(), seed: maphash.MakeSeed(),
 		topics: make(map[naming.ServiceKey]*topic), watches: make(map[Pattern]map[*Watch]struct{}), byTransport: make(map[string]int),
 	}
 	e.schedule.signal, e.schedule.timeouts = make(chan struct{}, 1), make(map[time.Duration]*fifo)
@@ -117,22 +111,11 @@ func New(cfg Config, log *problem.Reporter, reg prometheus.Registerer) (*Engine,
 }
 
 // Pace sets the function with which the dispatcher waits for the CPUs after each millisecond of pushes. Call it before
-// Start.
+// Run.
 func (e *Engine) Pace(wait func()) { e.pace = wait }
 
-// Start starts the dispatcher, which reads services from the source.
-func (e *Engine) Start(source Source) error {
-	e.source = source
-	e.wg.Go(e.dispatch)
-	return nil
-}
-
-// Close stops the dispatcher and drops pending changes.
-func (e *Engine) Close() error {
-	e.once.Do(func() { close(e.done) })
-	e.wg.Wait()
-	return nil
-}
+// Connect sets the source of services, which needs the engine before it exists. Call it before Run and any subscription.
+func (e *Engine) Connect(source Source) { e.source = source }
 
 // now returns the time since the engine was created, which takes a third of the memory of a [time.Time].
 func (e *Engine) now() time.Duration { return time.Since(e.started) }

@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/testing/runtest"
+
 	"rollcall/internal/problem"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -603,25 +605,21 @@ func TestEngine_SequenceNumbers(t *testing.T) {
 	})
 }
 
-func TestEngine_CloseDropsWhatIsNotFlushed(t *testing.T) {
+func TestEngine_EndDropsWhatIsNotFlushed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRegistry()
 		e, err := New(DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
 		require.NoError(t, err)
-		require.NoError(t, e.Start(r))
+		e.Connect(r)
+		stop := runtest.Start(t, e.Run)
 		s := e.NewSubscriber(Client{}, e.GRPC(), func() {})
 		s.Subscribe(service("a"), naming.Filter{})
-		require.NoError(t, e.Close())
-		require.NoError(t, e.Close())
+		stop()
 		e.Notify(service("a"))
 		pass(time.Minute)
 		_, ok := s.Next()
 		require.False(t, ok)
 		s.Close()
-
-		e, err = New(DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
-		require.NoError(t, err)
-		require.NoError(t, e.Close(), "without a start")
 	})
 }
 

@@ -11,6 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/testing/runtest"
+
 	"rollcall/internal/problem"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -163,8 +165,8 @@ func TestEngine_ReportsPushesAndTheirDelay(t *testing.T) {
 		r, reg := newRegistry(), prometheus.NewRegistry()
 		e, err := New(DefaultConfig(), problem.NewReporter(slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))), reg)
 		require.NoError(t, err)
-		require.NoError(t, e.Start(r))
-		defer func() { require.NoError(t, e.Close()) }()
+		e.Connect(r)
+		runtest.Start(t, e.Run)
 		s := e.NewSubscriber(Client{ID: "c1"}, e.GRPC(), func() {})
 		s.Subscribe(service("a"), naming.Filter{})
 		for _, delay := range []time.Duration{2 * time.Second, 900 * ms, 1200 * ms, 1300 * ms} {

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/testing/runtest"
+
 	"rollcall/internal/problem"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -157,8 +159,8 @@ func start(t *testing.T, source Source) (*Engine, *prometheus.Registry) {
 	e, err := New(DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), reg)
 	require.NoError(t, err)
 	e.cores = 1 // on every machine
-	require.NoError(t, e.Start(source))
-	t.Cleanup(func() { require.NoError(t, e.Close()) })
+	e.Connect(source)
+	runtest.Start(t, e.Run)
 	return e, reg
 }
 
@@ -278,3 +280,5 @@ func awaited(s *Subscriber) int {
 	}
 	return n
 }
+
+func (*registry) Withholds(*naming.ServiceInfo) bool { return false }

@@ -29,8 +29,6 @@ type Progress struct {
 	Dropped bool
 	// Denied is set while pushes are withheld; see [Subscriber.Deny].
 	Denied bool
-	// Reports is set if Holds also covers what the client keeps beyond its list; see [Subscriber.ExpectReports].
-	Reports bool
 }
 
 // Progress returns the subscriptions to a service on this node, in no particular order. match selects
@@ -171,7 +169,7 @@ func (in inspection) progress(x *subscription) Progress {
 	p := Progress{
 		Subscription: Subscription{s.client, v.filter.Clusters}, Service: v.topic.key, Transport: s.policy.Transport,
 		Since: s.created, LastAck: s.lastAck, Refusals: s.refusals, Current: latest.ms() >= newest.ms(),
-		Arriving: x.evidence.arriving(), Dropped: x.delivery.state == dropped, Denied: x.delivery.denied, Reports: s.reports,
+		Arriving: x.evidence.arriving(), Dropped: x.delivery.state == dropped, Denied: x.delivery.denied,
 	}
 	if latest != nil {
 		p.Updated = in.engine.started.Add(x.evidence.updated)

@@ -56,7 +56,7 @@ func (s *Subscriber) Next() (p Push, ok bool) {
 		if !needed {
 			continue
 		}
-		if w, ok := e.source.(withholder); ok && w.Withholds(info) {
+		if e.source.Withholds(info) {
 			e.schedule.after(e.cfg.Retry, timer{kind: postponedDue, x: x})
 			continue
 		}

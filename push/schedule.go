@@ -2,6 +2,7 @@ package push
 
 import (
 	"container/heap"
+	"context"
 	"sync"
 	"time"
 
@@ -127,8 +128,8 @@ func (s *schedule) take(now time.Time) (w tasks) {
 	return w
 }
 
-// dispatch is the dispatcher goroutine: it runs the tasks that are due.
-func (e *Engine) dispatch() {
+// Run is the dispatcher: it runs the tasks that are due until ctx ends, and then drops pending changes.
+func (e *Engine) Run(ctx context.Context) {
 	alarm := time.NewTimer(time.Hour)
 	defer alarm.Stop()
 	var (
@@ -172,7 +173,7 @@ func (e *Engine) dispatch() {
 		}
 		alarm.Reset(wait)
 		select {
-		case <-e.done:
+		case <-ctx.Done():
 			return
 		case <-e.schedule.signal:
 		case <-alarm.C:

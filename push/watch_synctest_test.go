@@ -1,6 +1,7 @@
 package push
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"sync/atomic"
@@ -157,8 +158,10 @@ func ExampleEngine_Watch() {
 	registry := newRegistry()
 	registry.register(true, service("orders"), service("users"))
 	engine, _ := New(DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
-	_ = engine.Start(registry)
-	defer func() { _ = engine.Close() }()
+	engine.Connect(registry)
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop()
+	go engine.Run(ctx)
 
 	wakeCh := make(chan struct{}, 1)
 	w, _ := engine.Watch(Pattern{Namespace: "public", Group: "*", Name: "*"}, nil, 0, func() {

@@ -21,6 +21,9 @@ import (
 // command.proto. There is no format 3, because backups of the first release have that number.
 const newestFormat = 7
 
+// oldestMemberFormat is the newest format of release 0.6.0, the oldest one that can be in a cluster with this program.
+const oldestMemberFormat = 7
+
 // approvalFormat is the first format with the approval settings of namespaces.
 const approvalFormat = 7
 

@@ -121,8 +121,8 @@
 // between nodes. Nodes report the newest format that they read, and the leader refuses an
 // operation that a member of the cluster cannot read. Otherwise that node would stop in
 // the middle of a rolling upgrade. Members are all servers in Raft's configuration. One
-// that is down counts with the format that it reported last, or with the first format if
-// the leader never received a report: it can return with an old build, and then reads the
+// that is down counts with the format that it reported last, or with that of the last
+// release if the leader never received a report: it can return with that build, and then reads the
 // log from where it stopped. To use a new format without it, remove it. Once the log
 // contains an operation of a format, every member can read that format and there is no
 // further check.

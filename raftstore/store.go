@@ -405,9 +405,10 @@ func (s *Store) checkMembers(format uint32) error {
 	}
 	view := s.view()
 	for _, server := range s.servers() {
-		if id := string(server.ID); view.formats[id] < format {
+		id := string(server.ID)
+		if reads := cmp.Or(view.formats[id], oldestMemberFormat); reads < format {
 			return refusal{consistency.ErrNotReady, fmt.Sprintf("node %s cannot read this write, upgrade the node first, or remove it: "+
-				"it reads formats up to %d, the write has format %d", cmp.Or(view.name(id), id), max(view.formats[id], 1), format)}
+				"it reads formats up to %d, the write has format %d", cmp.Or(view.name(id), id), reads, format)}
 		}
 	}
 	return nil

@@ -79,7 +79,7 @@ func (c Config) members(network *peernet.Network, raftID, version string, boot u
 	out := distro.DefaultMembersConfig()
 	out.PeerFile = c.membersFile()
 	out.Self = distro.Member{
-		Name: c.Node, ID: raftID, Boot: boot, IP: c.ip(), Version: version, Voter: true, KnowsCopies: true,
+		Name: c.Node, ID: raftID, Boot: boot, IP: c.ip(), Version: version, Voter: true,
 		HTTPPort: c.Port, GRPCPort: c.GRPCPort, PeerPort: c.PeerPort, RaftPort: c.RaftPort,
 	}
 	out.Bind, out.Port, out.Join = c.Bind, c.GossipPort, c.joins()

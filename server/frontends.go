@@ -51,7 +51,7 @@ func (n *Node) newNacosFrontEnds(u *useCases, levels *logLevels) *nacosFrontEnds
 func (n *Node) newGRPC(u *useCases) *grpcapi.Server {
 	gate := access.NewGate(n.guard, n.registry, grpcapi.Backend{Registry: n.registry, Configs: n.configs})
 	cfg := n.cfg.grpc(u.tls)
-	cfg.Copies, cfg.Links = copySupport{u.members, n.persistent, n.router.Store(true)}, links.NewBoard(u.fanout)
+	cfg.Links = links.NewBoard(u.fanout)
 	cfg.Published, cfg.Closed = n.router.Store(true).Published, u.recipients.Closed
 	cfg.Admission, cfg.Restarted = n.admission, u.ranBefore
 	cfg.Stagger = stagger.New(u.fanout, func() (string, time.Time) {

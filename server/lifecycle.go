@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -25,20 +24,41 @@ type part struct {
 
 // run adds a part that works until its context ends. Its close waits for that.
 func (n *Node) run(name string, work func(context.Context)) {
-	ctx, cancel := context.WithCancel(context.Background())
-	var wg sync.WaitGroup
-	start := func() error {
-		wg.Go(func() { work(ctx) })
-		return nil
-	}
-	n.add(name, start, func() error {
-		cancel()
-		wg.Wait()
+	n.runFallible(name, func(ctx context.Context) error {
+		work(ctx)
 		return nil
 	})
 }
 
-// add adds a part that owns a port or a file, or whose Start and Close are public API. start may be nil.
+// runFallible is [Node.run] for a part whose end can fail.
+func (n *Node) runFallible(name string, work func(context.Context) error) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var running errgroup.Group
+	start := func() error {
+		running.Go(func() error { return work(ctx) })
+		return nil
+	}
+	n.add(name, start, func() error {
+		cancel()
+		return running.Wait()
+	})
+}
+
+// serve adds a part that owns a port. The port is also closed if the node never starts.
+func (n *Node) serve(name string, work func(context.Context) error, closePort func() error) {
+	n.add(name+" port", nil, closePort)
+	n.runFallible(name, work)
+}
+
+// prepare adds a step that the later parts wait for at the start.
+func (n *Node) prepare(name string, step func()) {
+	n.add(name, func() error {
+		step()
+		return nil
+	}, nil)
+}
+
+// add adds a step of the start that can fail, such as opening a store, and its reverse. Either may be nil.
 func (n *Node) add(name string, start, stop func() error) {
 	n.parts = append(n.parts, part{name, start, stop})
 }
@@ -81,6 +101,9 @@ func (n *Node) Close() error {
 	}
 	var errs []error
 	for _, p := range slices.Backward(n.parts) {
+		if p.close == nil {
+			continue
+		}
 		if err := p.close(); err != nil {
 			errs = append(errs, fmt.Errorf("close %s: %w", p.name, err))
 		}
@@ -96,17 +119,17 @@ func (n *Node) handOver(clients *grpcapi.Server) error {
 // addWebServers adds one part for both HTTP ports, so that they wait for running requests at the same time.
 // consolePort may be nil.
 func (n *Node) addWebServers(mainPort, consolePort *web.Server) {
-	all := func(do func(*web.Server) error) error {
-		var group errgroup.Group
-		for _, s := range []*web.Server{mainPort, consolePort} {
-			if s != nil {
-				group.Go(func() error { return do(s) })
-			}
-		}
-		return group.Wait()
+	servers := []*web.Server{mainPort}
+	if consolePort != nil {
+		servers = append(servers, consolePort)
 	}
-	stop := func(s *web.Server) error { return s.CloseSince(n.closedAt) }
-	n.add("http", func() error { return all((*web.Server).Start) }, func() error { return all(stop) })
+	n.runFallible("http", func(ctx context.Context) error {
+		var running errgroup.Group
+		for _, s := range servers {
+			running.Go(func() error { return s.Run(ctx, func() time.Time { return n.closedAt }) })
+		}
+		return running.Wait()
+	})
 }
 
 // closeHistory saves the history of services. That can be slow, and the stores need the last third of the timeout.

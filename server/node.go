@@ -83,7 +83,7 @@ func New(cfg Config, version string, log *problem.Reporter) (n *Node, err error)
 }
 
 // build makes the parts, and adds them in the order of their start. Each is a constructor argument of the parts that
-// need it. Where two parts need each other, the first gets the second at its start.
+// need it. Where two parts need each other, the first gets the second in a call of Connect or Run.
 //
 // Ports, files and stores are added as they are opened, so that a failure of a later step closes them.
 func (n *Node) build(levels *logLevels) error {
@@ -132,6 +132,7 @@ func (n *Node) connect(u *useCases, d *diagnosis) {
 	n.guard.ListenKeys(n.configs.Reload)
 	n.registry.Listen(u.viewers.Changed)
 
+	u.push.Connect(n.registry)
 	u.push.Pace(n.admission.Pushes)
 	u.push.ListenFailures(u.events.PushFailed)
 	u.checker.Listen(u.events.CheckNoticed)
@@ -148,21 +149,23 @@ func (n *Node) connect(u *useCases, d *diagnosis) {
 func (n *Node) addUseCases(u *useCases, f *nacosFrontEnds) {
 	n.run("audit", u.notes.Run)
 	n.run("providers", u.providers.Run)
-	n.add("access", n.guard.Start, n.guard.Close)
+	n.run("access", n.guard.Run)
 	n.run("events", u.events.Run)
 	n.addRestartNotice(u.stores, f.transit)
 	if n.cfg.clustered() {
-		n.add("peer service", func() error { return u.service.Start(f.operator.forPeers) }, u.service.Close)
+		servePeers := func(ctx context.Context) error { return u.service.Run(ctx, f.operator.forPeers) }
+		n.serve("peer service", servePeers, u.service.Close)
 		n.add("permanent removal", nil, n.lifecycle.End) // closes after the front ends; see peers.Lifecycle.End
 	}
-	n.add("push", func() error { return u.push.Start(n.registry) }, u.push.Close)
+	n.run("push", u.push.Run)
 	n.run("timers", u.timers.Run)
-	n.add("registry", func() error { return n.registry.Start(grpcClients{f.grpc}) }, n.registry.Close)
-	n.add("checks", u.checker.Start, u.checker.Close)
+	n.prepare("lists", func() { n.registry.Connect(grpcClients{f.grpc}) })
+	n.run("registry", n.registry.Run)
+	n.run("checks", u.checker.Run)
 	if n.cfg.clustered() && n.cfg.CheckEphemeral { // a standalone node has no peer to lose
 		n.run("ephemeral probes", func(ctx context.Context) { n.probeEphemeral(ctx, u.stores) })
 	}
-	n.add("configurations", n.configs.Start, n.configs.Close)
+	n.run("configurations", n.configs.Run)
 	n.run("secrets", func(ctx context.Context) { u.secrets.watch(ctx, n.guard, n.configs) })
 	n.run("seed", func(ctx context.Context) { n.seed.Run(ctx, n.configs, n.router) })
 }
@@ -180,8 +183,8 @@ func (n *Node) addUpkeep(op operator) {
 
 // addFrontEnds adds the protocols, and the parts that only our own API calls.
 func (n *Node) addFrontEnds(u *useCases, f *nacosFrontEnds, d *diagnosis) error {
-	n.add("grpc", f.grpc.Start, f.grpc.Close)
-	n.add("udp", f.http.Start, f.http.Close)
+	n.serve("grpc", f.grpc.Run, f.grpc.Close)
+	n.serve("udp", f.http.Run, f.http.Close)
 
 	backend := n.newBackend(u, f, d)
 	webhooks, err := n.newWebhooks(u, backend.Audit, d.overview.Latest)
@@ -203,11 +206,12 @@ func (n *Node) addFrontEnds(u *useCases, f *nacosFrontEnds, d *diagnosis) error 
 			return err
 		}
 		n.registry.Listen(n.dns.Changed)
-		n.add("dns", n.dns.Start, n.dns.Close)
+		n.serve("dns", n.dns.Run, n.dns.Close)
 	}
 	n.add("recipients", nil, d.recipients.Close) // closes before HTTP, whose timeout includes the time until then
 	if n.cfg.clustered() {
-		n.add("lifecycle", n.lifecycle.Start, func() error { return n.handOver(f.grpc) })
+		n.add("handover", nil, func() error { return n.handOver(f.grpc) })
+		n.run("balancer", n.lifecycle.Run)
 	}
 	return nil
 }

@@ -43,7 +43,7 @@ func OperatorAddress(dataDir string) string {
 	if _, err := strconv.ParseUint(parts[1], 10, 16); err != nil {
 		return ""
 	}
-	// A node of an earlier release writes only the token, which has its port.
+	// A node that listens on all addresses is reached over loopback.
 	written, _ := os.ReadFile(filepath.Join(dataDir, operatorAddressFile))
 	if at, err := netip.ParseAddrPort(string(written)); err == nil && !at.Addr().IsUnspecified() && strconv.Itoa(int(at.Port())) == parts[1] {
 		return at.String()

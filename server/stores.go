@@ -43,7 +43,7 @@ func (n *Node) openStores() (_ *stores, err error) {
 	if err := n.openRaft(s); err != nil {
 		return nil, err
 	}
-	n.add("secret", func() error { return s.secrets.create(n.persistent) }, func() error { return nil })
+	n.add("secret", func() error { return s.secrets.create(n.persistent) }, nil)
 
 	_, err = os.Stat(cfg.bootFile())
 	s.ranBefore = err == nil
@@ -101,7 +101,7 @@ func (n *Node) connectPeers(s *stores) error {
 		return nil
 	}
 	s.cluster = peers.NewCluster(s.network, s.members, n.persistent, s.ephemeral, n.log, n.metrics)
-	n.add("peers", s.cluster.Start, s.cluster.Close)
+	n.runFallible("peers", s.cluster.Run)
 	s.persistent, s.fanout = s.cluster.Forward(n.persistent), fanout.New(n.cfg.Node, s.cluster)
 	listener, err := n.listen(s.network.Listen, n.cfg.PeerPort, "peer-port")
 	if err != nil {

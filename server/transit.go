@@ -1,11 +1,9 @@
 package server
 
 import (
-	"context"
 	"iter"
 	"time"
 
-	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/distro"
 	"rollcall/server/internal/cluster/confirm"
@@ -22,9 +20,6 @@ func (n *Node) newTransit(s *stores, f *nacosFrontEnds, wheel *timers.Wheel) *co
 	transit := confirm.NewTransit(confirm.Node{
 		Name: n.cfg.Node, QueryInterval: interval, Moved: clients.LastMove, Resumed: wheel.Resumed,
 		Connections: connectionsOf(clients),
-		ClientsAt: func(ctx context.Context, node string) ([]api.Client, error) {
-			return f.clients.OfNode(ctx, node) // f.clients is made later, because it lists the clients of all front ends
-		},
 		Reconnected: func() time.Time {
 			_, by := clients.Reconnecting()
 			return by
@@ -37,12 +32,9 @@ func (n *Node) newTransit(s *stores, f *nacosFrontEnds, wheel *timers.Wheel) *co
 	})
 	if s.members != nil {
 		s.members.Listen(func(e distro.Event) {
-			// A node of another release may not prepare its clients for its shutdown.
-			abrupt := e.Kind != distro.Left || e.Member.Version != n.version
-			transit.Drained(e.Member.Name, e.Member.Alive && e.Member.Draining && e.Member.Version != n.version)
 			switch {
 			case e.Kind == distro.Died, e.Kind == distro.Left:
-				transit.Stopped(e.Member.Name, abrupt)
+				transit.Stopped(e.Member.Name, e.Kind == distro.Died)
 			case e.Before.Name != "" && e.Member.Boot != e.Before.Boot:
 				transit.Restarted(e.Member.Name, e.Before.Alive && !e.Before.Leaving)
 			}
@@ -53,12 +45,11 @@ func (n *Node) newTransit(s *stores, f *nacosFrontEnds, wheel *timers.Wheel) *co
 
 // addRestartNotice tells transit at the start that the clients of an earlier run are on their way back.
 func (n *Node) addRestartNotice(s *stores, transit *confirm.Transit) {
-	n.add("transit", func() error {
+	n.prepare("transit", func() {
 		if s.ranBefore {
 			transit.Restarted(n.cfg.Node, s.ephemeral.CrashedUnseen(agent.FullSyncInterval))
 		}
-		return nil
-	}, func() error { return nil })
+	})
 }
 
 func connectionsOf(clients *grpcapi.Server) iter.Seq[confirm.Connection] {

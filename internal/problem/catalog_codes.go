@@ -235,7 +235,7 @@ var codes = []Code{
 	},
 	{
 		"incomplete", warning,
-		"a node sent no report, or runs an older release; its subscribers, health checks or Raft connections are unknown",
+		"a node sent no report; its subscribers, health checks or Raft connections are unknown",
 		"run `status` again; then check the load, the peer port and the version of that node",
 	},
 	{

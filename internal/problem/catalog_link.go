@@ -89,9 +89,4 @@ var (
 		Text: "the link at {subject}[ from {from}] has sent no valid report since it connected",
 		Fix:  "read the output of the link, and check its credentials",
 	})
-	LinkLegacy = define(Kind{
-		Name: "link-legacy", Code: "link-silent", Notice: true, Log: "a link is too old to report",
-		Text: "the link at {subject}[ from {from}] runs an older release, and does not report its problems",
-		Fix:  "upgrade the link; until then, watch its output",
-	})
 )

@@ -79,7 +79,7 @@
 //     registration name a copy, because the link's connection may bring the address again later.
 //     A copy names only copies that are orphans: an attached one may be that of a second link.
 //     It names them again when it is withdrawn. A link that has reconnected withdraws the copies of
-//     its earlier connections in their name. Links of 0.5.0 do not, so an origin also removes the
+//     its earlier connections in their name. A restarted link cannot, so an origin also removes the
 //     copy of a lost connection if a newer one is attached.
 //   - A link that has seen a client register in the other registry says so. That ends the client's
 //     orphans here, as a registration at another node would.

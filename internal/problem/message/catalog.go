@@ -28,10 +28,6 @@ var catalog = map[string]string{
 	"cluster.undecryptable":      "{nodes} cannot decrypt stored data",
 	"cluster.data-lost":          "the raft directory was lost: the previous users, configurations and persistent instances are missing",
 	"cluster.mixed-versions":     "the nodes run different versions: {versions:, }",
-	"cluster.older":              "an older version runs on {nodes}; {problem}",
-	"cluster.no-history":         "lost and restarting instances are not reported for the callers at {nodes}, because of an older release",
-	"cluster.untracked":          "an older version runs on {nodes}, and does not report callers that have no instance",
-	"cluster.raft-untested":      "an older version runs on {nodes}, and cannot test whether it reaches the Raft ports of the other voters",
 	"cluster.two-voters":         "the cluster has only two voters, and loses its quorum when either of them fails or restarts",
 	"cluster.incomplete":         "no report from {nodes}: problems of the subscribers and health checks there are unknown",
 

@@ -1,7 +1,7 @@
 package copies
 
 const (
-	// ArrivalsRequest is the type of the gRPC request with [Arrivals]. A node of 0.5.0 refuses it.
+	// ArrivalsRequest is the type of the gRPC request with [Arrivals].
 	ArrivalsRequest = "RollcallArrivalsRequest"
 	// ArrivalsAnswer is the type of its answer, which is empty.
 	ArrivalsAnswer = "RollcallArrivalsResponse"

@@ -3,7 +3,7 @@ package copies
 import "time"
 
 const (
-	// CoverageRequest is the type of the gRPC request with a [Coverage]. A node of 0.4.0 refuses it.
+	// CoverageRequest is the type of the gRPC request with a [Coverage].
 	CoverageRequest = "RollcallCoverageRequest"
 	// CoverageAnswer is the type of its answer, which is a [Covered].
 	CoverageAnswer = "RollcallCoverageResponse"

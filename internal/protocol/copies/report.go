@@ -8,7 +8,7 @@ import (
 
 const (
 	// ReportAbility is announced by a node that takes reports. A link sets it to true on the connection that carries
-	// them, and to false on its others. An older link omits it.
+	// them, and to false on its others.
 	ReportAbility = "rollcall.problems"
 	// ReportRequest is the type of the gRPC request with a [Report].
 	ReportRequest = "RollcallProblemsRequest"
@@ -28,6 +28,5 @@ type Report struct {
 
 // Reporter is what a node knows about a connection that should carry reports.
 type Reporter struct {
-	Legacy  bool     // the link cannot report
 	Reports []Report // the last one of each namespace
 }

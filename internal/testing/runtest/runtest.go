@@ -21,3 +21,13 @@ func Start(tb testing.TB, run func(context.Context)) (stop func()) {
 	tb.Cleanup(stop)
 	return stop
 }
+
+// Serve is [Start] for a part whose end can fail, which fails the test.
+func Serve(tb testing.TB, run func(context.Context) error) (stop func()) {
+	tb.Helper()
+	return Start(tb, func(ctx context.Context) {
+		if err := run(ctx); err != nil {
+			tb.Errorf("end of a part: %v", err)
+		}
+	})
+}

@@ -105,9 +105,8 @@ type Guard struct {
 
 	ring    atomic.Pointer[ring]
 	dataKey atomic.Pointer[dataKey]
-	ctx     context.Context // ends with Close
+	ctx     context.Context // of logins at providers, which callers share; it ends with Run
 	cancel  context.CancelFunc
-	wg      sync.WaitGroup
 }
 
 // New returns a guard that is not started.
@@ -166,18 +165,13 @@ func New(cfg Config, router *consistency.Router, sealer Sealer, log *problem.Rep
 // it before the stores start. fn runs on the goroutine of the state machine, and must not block.
 func (g *Guard) ListenKeys(fn func()) { g.keyListeners = append(g.keyListeners, fn) }
 
-// Start starts the maintenance of the keys and the cached logins.
-func (g *Guard) Start() error {
-	g.wg.Go(g.maintain)
-	g.wg.Go(g.maintainNames)
-	return nil
-}
-
-// Close waits for the goroutines of the guard.
-func (g *Guard) Close() error {
-	g.cancel()
-	g.wg.Wait()
-	return nil
+// Run maintains the keys, the cached logins and the names of identities until ctx ends.
+func (g *Guard) Run(ctx context.Context) {
+	defer g.cancel()
+	var wg sync.WaitGroup
+	wg.Go(func() { g.maintainNames(ctx) })
+	g.maintain(ctx)
+	wg.Wait()
 }
 
 // identify returns the caller of a request. It blocks only to check a new password, or to fetch the keys of a provider.

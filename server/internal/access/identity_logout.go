@@ -43,7 +43,8 @@ func (g *Guard) loginOf(id api.ProviderIdentity) string {
 }
 
 // loggedOut returns a function that reports whether the identity was logged out after a login. It compares the logout
-// of the ID separately, because [Guard.loginOf] must have the same result on nodes of 0.4.0.
+// of the ID separately, because [Guard.loginOf] must have the same result as for tokens that are
+// already issued.
 func (g *Guard) loggedOut(id api.ProviderIdentity, login string, idLogoutMs int64) func() bool {
 	return func() bool { return g.loginOf(id) != login || g.logoutAt(id.Provider, id.ID) != idLogoutMs }
 }

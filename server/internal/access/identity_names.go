@@ -1,6 +1,7 @@
 package access
 
 import (
+	"context"
 	"crypto/sha256"
 	"fmt"
 	"strings"
@@ -50,28 +51,28 @@ func (g *Guard) noteName(id api.ProviderIdentity) {
 }
 
 // maintainNames stores the queued names, and deletes those that are no longer used.
-func (g *Guard) maintainNames() {
+func (g *Guard) maintainNames(ctx context.Context) {
 	hourly := time.NewTicker(time.Hour)
 	defer hourly.Stop()
 	for {
 		var retry <-chan time.Time
-		if g.storeNames() != nil { // the store reports its own faults
+		if g.storeNames(ctx) != nil { // the store reports its own faults
 			retry = time.After(time.Second)
 		}
 		select {
-		case <-g.ctx.Done():
+		case <-ctx.Done():
 			return
 		case <-retry:
 		case <-g.newNamesCh:
 		case <-hourly.C:
-			g.deleteOldNames()
+			g.deleteOldNames(ctx)
 		}
 	}
 }
 
-func (g *Guard) storeNames() error {
+func (g *Guard) storeNames(ctx context.Context) error {
 	for _, r := range g.newNames.Values() {
-		if err := g.router.Set(g.ctx, r.key(), nil, r); err != nil {
+		if err := g.router.Set(ctx, r.key(), nil, r); err != nil {
 			return err
 		}
 		g.newNames.Remove(r.key())
@@ -79,17 +80,17 @@ func (g *Guard) storeNames() error {
 	return nil
 }
 
-func (g *Guard) deleteOldNames() {
+func (g *Guard) deleteOldNames(ctx context.Context) {
 	for _, r := range g.records(collectionIdentityNames) {
 		if nameAge(r) > g.cfg.TokenTTL+nameRetention {
 			removal := consistency.Update{RecordKey: r.RecordKey, Delete: true, IfVersion: &r.Version}
-			_ = g.router.Update(g.ctx, removal) // the next round tries again
+			_ = g.router.Update(ctx, removal) // the next round tries again
 		}
 	}
 }
 
 // resolveName returns the IDs of the identities that have used a name or an ID, in lower case. It also returns their
-// subjects, because tokens and nodes of 0.4.0 identify a directory entry only by its subject.
+// subjects, because tokens of 0.4.0, which may still be valid, identify a directory entry only by its subject.
 func (g *Guard) resolveName(provider, name string) map[string]bool {
 	all := g.newNames.Values() // first: a name leaves the queue only after it is stored
 	for _, r := range g.records(collectionIdentityNames) {

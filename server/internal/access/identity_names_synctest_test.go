@@ -6,6 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/testing/runtest"
+
 	"rollcall/internal/account"
 
 	"github.com/stretchr/testify/require"
@@ -27,8 +29,7 @@ func TestLogoutIdentity_AtAnotherNode_EndsTheLoginsOfAllNames(t *testing.T) {
 			c.Providers = provider.New(configs, nil, problem.NewReporter(nil))
 		}
 		g, peer := guardOf(t, router, sealer, directory), guardOf(t, router, sealer, directory)
-		g.wg.Go(g.maintainNames)
-		defer func() { require.NoError(t, g.Close()) }()
+		runtest.Start(t, g.maintainNames)
 		require.NoError(t, g.Bind(ctx, account.RoleWriter, api.Binding{Provider: "ad", Group: "team"}))
 		logIn := func(id, name string) Credentials {
 			who := api.ProviderIdentity{Provider: "ad", ID: id, Subject: name, Name: name, Groups: []string{"team"}}

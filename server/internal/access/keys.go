@@ -205,17 +205,17 @@ func (g *Guard) ReplaceKeys(ctx context.Context) error {
 }
 
 // maintain runs on the guard's goroutine. All nodes try to reseal the keys, and one of them succeeds.
-func (g *Guard) maintain() {
+func (g *Guard) maintain(ctx context.Context) {
 	ticker := time.NewTicker(keyInterval)
 	defer ticker.Stop()
 	for {
 		select {
-		case <-g.ctx.Done():
+		case <-ctx.Done():
 			return
 		case <-ticker.C:
 		}
 		g.forgetLogins()
-		g.Reseal(g.ctx)
+		g.Reseal(ctx)
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/testing/runtest"
+
 	"rollcall/internal/account"
 
 	"github.com/stretchr/testify/require"
@@ -39,8 +41,7 @@ func TestGuard_KeysAreReplacedWithoutRefusal(t *testing.T) {
 		short := func(c *Config) { c.TokenTTL = time.Minute }
 		a, b := guardOf(t, router, network(t, secret), short), guardOf(t, router, network(t, secret), short)
 		for _, g := range []*Guard{a, b} {
-			require.NoError(t, g.Start())
-			defer func() { require.NoError(t, g.Close()) }()
+			runtest.Start(t, g.Run)
 		}
 		require.NoError(t, a.ImportUser(t.Context(), "anna", cheap(t, "x"), account.RoleWriter))
 		var token Token
@@ -71,13 +72,13 @@ func TestGuard_TokensOutliveTheSecretOfTheCluster(t *testing.T) {
 		router, former, next := consistency.NewRouter(storetest.NewFake(), storetest.NewFake()), peernet.NewSecret(), peernet.NewSecret()
 		n := network(t, former)
 		g := guardOf(t, router, n)
-		require.NoError(t, g.Start())
+		stop := runtest.Start(t, g.Run)
 		require.NoError(t, g.ImportUser(t.Context(), "anna", cheap(t, "x"), account.RoleWriter))
 		token, err := g.Login(t.Context(), "anna", "x", elsewhere)
 		require.NoError(t, err)
 		use(t, n, next)
 		time.Sleep(2 * keyInterval)
-		require.NoError(t, g.Close())
+		stop()
 
 		require.Empty(t, guardOf(t, router, network(t, next)).with(t, Credentials{Token: token.Text}))
 		stranger := guardOf(t, router, network(t, former))
@@ -132,8 +133,7 @@ func TestGuard_ForgetsEndedLogins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		router := consistency.NewRouter(storetest.NewFake(), storetest.NewFake())
 		g := guardOf(t, router, network(t, peernet.NewSecret()), func(c *Config) { c.TokenTTL = time.Minute })
-		require.NoError(t, g.Start())
-		defer func() { require.NoError(t, g.Close()) }()
+		runtest.Start(t, g.Run)
 		require.NoError(t, g.ImportUser(t.Context(), "anna", cheap(t, "x"), account.RoleWriter))
 		secret, err := g.AddSecret(t.Context(), "anna")
 		require.NoError(t, err)

@@ -10,9 +10,6 @@
 //   - No node reports a client that has not confirmed.
 //   - Every such client that an earlier round has seen has confirmed or is back ([Roster]).
 //
-// Nodes of releases before 0.6.0 report no newcomers, so the waiting node derives them from their lists of clients
-// ([AddNewcomers]).
-//
 // The state of a wait is a value. It travels with the caller between requests ([Encode]), so any node can
 // continue a wait, and no node stores one.
 //

@@ -22,9 +22,6 @@ type Nodes struct {
 	MovedBy, AbruptBy time.Time `json:",omitzero"`
 }
 
-// unknownRun differs from every run. A legacy node cannot tell whether it has restarted while it was silent.
-const unknownRun = 2
-
 // Return is the time by which the clients that a node has lost can be back.
 type Return struct {
 	Event string
@@ -48,9 +45,6 @@ func (n *Nodes) Observe(answers map[string]Status, failures []fanout.Failure) Ro
 	r := Round{silent: make(map[string]bool), remembers: make(map[string]bool)}
 	for _, f := range failures {
 		r.silent[f.Node] = true
-		if run, seen := n.Runs[f.Node]; seen && (Status{Run: run}).Legacy() {
-			n.Runs[f.Node] = unknownRun
-		}
 		r.Unknown = append(r.Unknown, api.UnknownNode{Node: f.Node, Reason: api.UnknownSilent, Text: f.Err.Error()})
 	}
 	for node, s := range answers {

@@ -1,14 +1,12 @@
 package confirm
 
 import (
-	"context"
 	"iter"
 	"maps"
 	"math/rand/v2"
 	"sync"
 	"time"
 
-	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/internal/request/agent"
 )
@@ -19,8 +17,6 @@ const (
 	reconnectTime = 5 * time.Second
 	// queryInterval is the default time between two queries of a UDP subscriber, which notices no lost node.
 	queryInterval = 10 * time.Second
-
-	askedToMove = "asked clients to move"
 )
 
 // Node tells a [Transit] about its node.
@@ -31,19 +27,15 @@ type Node struct {
 	Resumed       func() time.Time     // when it last continued after a pause
 	Reconnected   func() time.Time     // by when the clients whose connections it has closed have new ones
 	Connections   iter.Seq[Connection]
-	// ClientsAt asks another node for its clients; see [AddNewcomers]. The error is for users, and names the node.
-	ClientsAt func(ctx context.Context, node string) ([]api.Client, error)
 }
 
 // Transit knows when clients may be between two nodes, so that no node reports them. Safe for concurrent use.
 type Transit struct {
-	node     Node
-	run      uint64
-	listings listings
+	node Node
+	run  uint64
 
 	mu          sync.Mutex
 	disconnects map[disconnect]time.Time
-	drained     map[string]bool // see [Transit.Drained]
 }
 
 // disconnect is an event by which a node has lost all its clients.
@@ -54,10 +46,7 @@ type disconnect struct {
 
 // NewTransit returns the Transit of a node.
 func NewTransit(node Node) *Transit {
-	return &Transit{
-		node: node, run: rand.Uint64() | 1, disconnects: make(map[disconnect]time.Time),
-		drained: make(map[string]bool), listings: listings{byNode: make(map[string]listing)},
-	}
+	return &Transit{node: node, run: rand.Uint64() | 1, disconnects: make(map[disconnect]time.Time)}
 }
 
 // Restarted records that a node has restarted, and has forgotten its clients. See [Reconnecting] for abrupt.
@@ -67,17 +56,6 @@ func (t *Transit) Restarted(node string, abrupt bool) {
 
 // Stopped records that another node has shut down or stopped answering.
 func (t *Transit) Stopped(node string, abrupt bool) { t.record(disconnect{node, "stopped", abrupt}) }
-
-// Drained records whether a node of another release is drained. Release 0.5.0 reports its moves only for a few seconds,
-// so each new connection during the drain counts as one of its clients.
-func (t *Transit) Drained(node string, on bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if on == t.drained[node] {
-		return
-	}
-	t.drained[node], t.disconnects[disconnect{node, askedToMove, true}] = on, time.Now()
-}
 
 // DataRestored records that this node serves again after a loss of data. It has refused its clients until now, so each
 // connection counts as a new one.
@@ -112,11 +90,8 @@ type Status struct {
 	Reconnecting []Reconnecting `json:",omitempty"`
 	Newcomers    []Newcomer     `json:",omitempty"`
 
-	ReportsNewcomers bool `json:",omitempty"` // false before release 0.6.0
+	ReportsNewcomers bool `json:",omitempty"` // always set; only nodes of 0.6.0 read it
 }
-
-// Legacy reports whether the answer is from release 8d5923b, which sends no status.
-func (s Status) Legacy() bool { return s.Run == 0 }
 
 // Reconnecting says that clients of a node may be on their way to another one.
 type Reconnecting struct {
@@ -141,7 +116,7 @@ func (t *Transit) Status(of Audience, keys ...naming.ServiceKey) Status {
 			s.Reconnecting = append(s.Reconnecting, r)
 		}
 	}
-	report(Reconnecting{Node: self, Event: askedToMove, Brief: true}, t.node.Moved().Add(reconnectTime))
+	report(Reconnecting{Node: self, Event: "asked clients to move", Brief: true}, t.node.Moved().Add(reconnectTime))
 	report(Reconnecting{Node: self, Event: "closed connections", Brief: true}, t.node.Reconnected())
 	report(Reconnecting{Node: self, Event: "been paused", Brief: true, Abrupt: true}, t.node.Resumed().Add(reconnectTime))
 
@@ -151,11 +126,6 @@ func (t *Transit) Status(of Audience, keys ...naming.ServiceKey) Status {
 	maps.DeleteFunc(t.disconnects, func(_ disconnect, at time.Time) bool { return expired(at.Add(returnTime)) })
 	for d, at := range t.disconnects {
 		report(Reconnecting{Node: d.node, Event: d.event, Abrupt: d.abrupt}, at.Add(returnTime))
-	}
-	for node, on := range t.drained {
-		if on {
-			report(Reconnecting{Node: node, Event: askedToMove, Abrupt: true}, time.Now().Add(-time.Second))
-		}
 	}
 	return s
 }
@@ -172,6 +142,5 @@ func Undisturbed(name string) Node {
 	return Node{
 		Name: name, QueryInterval: func() time.Duration { return queryInterval },
 		Moved: never, Resumed: never, Reconnected: never, Connections: func(func(Connection) bool) {},
-		ClientsAt: func(context.Context, string) ([]api.Client, error) { return nil, nil },
 	}
 }

@@ -3,7 +3,6 @@ package peers
 import (
 	"context"
 	"errors"
-	"sync"
 	"time"
 
 	"rollcall/server/internal/cluster/peers/internal/peerpb"
@@ -21,10 +20,6 @@ type Balancer struct {
 
 	// Store is the node's data; optional. While it is not ready, all clients are moved at once. Set it before Start.
 	Store interface{ Ready() error }
-
-	stopCh chan struct{}
-	once   sync.Once
-	wg     sync.WaitGroup
 
 	// The following belong to the goroutine.
 	uneven     int // checks in a row that found the nodes unbalanced
@@ -54,18 +49,13 @@ type Clients interface {
 	Present() int
 	Staying() int
 	Move(n int, to func() (ip string, port int)) int
-	Expel(ago time.Duration) int
-}
-
-// sdkClients are Clients that know what each SDK tolerates. Clients is a released interface, so it cannot get
-// these methods.
-type sdkClients interface {
 	MoveTested(n int, to func() (ip string, port int)) int
 	MoveRecovered(n int, to func() (ip string, port int)) int
 	Reconnecting() (clients int, by time.Time)
+	Expel(ago time.Duration) int
 }
 
-// mover is [Clients.Move], or one of its variants in [sdkClients].
+// mover is [Clients.Move], or one of its variants for what each SDK tolerates.
 type mover func(n int, to func() (ip string, port int)) int
 
 // targets returns the nodes that clients may move to.
@@ -102,36 +92,20 @@ const (
 // NewBalancer returns a Balancer that is not started. rate is the number of clients that it
 // moves in a second.
 func NewBalancer(clients Clients, cluster targets, state *presence.DrainState, rate int) *Balancer {
-	return &Balancer{clients: clients, cluster: cluster, state: state, rate: rate, stopCh: make(chan struct{})}
+	return &Balancer{clients: clients, cluster: cluster, state: state, rate: rate}
 }
 
-// Start starts the goroutine.
-func (b *Balancer) Start() error {
-	b.wg.Go(b.run)
-	return nil
-}
-
-// Close ends the goroutine. It is idempotent.
-func (b *Balancer) Close() error {
-	b.once.Do(func() { close(b.stopCh) })
-	b.wg.Wait()
-	return nil
-}
-
-func (b *Balancer) run() {
-	rebalance, drain := b.clients.Move, b.clients.Move
-	if c, ok := b.clients.(sdkClients); ok {
-		rebalance, drain = c.MoveTested, c.MoveRecovered
-	}
+// Run rebalances, and moves the clients of a drained node, until ctx ends.
+func (b *Balancer) Run(ctx context.Context) {
 	timer := time.NewTimer(balanceInterval)
 	defer timer.Stop()
 	for {
 		select {
-		case <-b.stopCh:
+		case <-ctx.Done():
 			return
 		case <-timer.C:
 		}
-		move, draining := drain, b.state.Draining()
+		move, draining := b.clients.MoveRecovered, b.state.Draining()
 		if b.Store != nil && b.Store.Ready() != nil { // no client can recover here
 			move, draining = b.clients.Move, true
 		}
@@ -142,7 +116,7 @@ func (b *Balancer) run() {
 		}
 		if b.rate > 0 {
 			targets := b.cluster.Targets()
-			b.last.asked += rebalance(b.surplus(targets, time.Now()), toFewest(targets))
+			b.last.asked += b.clients.MoveTested(b.surplus(targets, time.Now()), toFewest(targets))
 		}
 		timer.Reset(balanceInterval)
 	}

@@ -7,6 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/testing/runtest"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/server/internal/service/presence"
@@ -35,6 +37,12 @@ func (c *crowd) Move(n int, to func() (string, int)) int {
 	}
 	return n
 }
+
+func (c *crowd) MoveTested(n int, to func() (string, int)) int { return c.Move(n, to) }
+
+func (c *crowd) MoveRecovered(n int, to func() (string, int)) int { return c.Move(n, to) }
+
+func (*crowd) Reconnecting() (int, time.Time) { return 0, time.Time{} }
 
 func (c *crowd) Expel(time.Duration) int {
 	c.expelled += c.going
@@ -95,17 +103,13 @@ type unknownCrowd struct{ *crowd }
 
 func (unknownCrowd) MoveTested(int, func() (string, int)) int { return 0 }
 
-func (c unknownCrowd) MoveRecovered(n int, to func() (string, int)) int { return c.Move(n, to) }
-
-func (unknownCrowd) Reconnecting() (int, time.Time) { return 0, time.Time{} }
-
 func TestBalancer_MovesUnknownClientsOnlyInADrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &crowd{present: 300, moved: make(map[string]int)}
 		b := NewBalancer(unknownCrowd{c}, make(targetList, 2), new(presence.DrainState), 100)
-		require.NoError(t, b.Start())
+		stop := runtest.Start(t, b.Run)
 		time.Sleep(time.Minute)
-		require.NoError(t, b.Close())
+		stop()
 		require.Empty(t, c.moved)
 		require.True(t, b.drain(b.clients.Move, 300))
 	})

@@ -87,17 +87,13 @@ func newCluster(members Members, caller Caller, persistent persistentStore, ephe
 	return c
 }
 
-// Start starts to poll the other nodes and to forward heartbeats.
-func (c *Cluster) Start() error {
-	c.states.wg.Go(c.states.run)
+// Run polls the other nodes and forwards heartbeats until ctx ends. It then closes the connections to them, so that
+// calls under way fail.
+func (c *Cluster) Run(ctx context.Context) error {
+	c.states.wg.Go(func() { c.states.run(ctx) })
 	c.renewals.wg.Go(c.renewals.run)
-	return nil
-}
-
-// Close closes the connections to other nodes. Calls under way fail. Call it once.
-func (c *Cluster) Close() error {
+	<-ctx.Done()
 	c.renewals.cancel()
-	close(c.states.stopCh)
 	err := c.client.close()
 	c.renewals.wg.Wait()
 	c.states.wg.Wait()

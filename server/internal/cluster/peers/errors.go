@@ -12,7 +12,6 @@ import (
 	"rollcall/consistency"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/peers/internal/peerpb"
-	"rollcall/server/internal/request/nacostext"
 )
 
 // sharedErrors pairs the errors that nodes tell each other with their codes.
@@ -40,9 +39,7 @@ func statusOf(err error) error {
 	}
 	if invalid, ok := errors.AsType[*naming.InvalidError](err); ok {
 		whole, _ := json.Marshal(invalid) // it has only texts and numbers
-		st, detailErr := status.New(codes.InvalidArgument, invalid.Text).WithDetails(&peerpb.Invalid{
-			Fault: int32(invalid.Fault), Field: validText(invalid.Field), Text: validText(nacostext.Of(invalid)), Json: whole,
-		})
+		st, detailErr := status.New(codes.InvalidArgument, invalid.Text).WithDetails(&peerpb.Invalid{Json: whole})
 		if detailErr != nil {
 			return detailErr
 		}
@@ -74,7 +71,6 @@ func callError(node string, err error) error {
 			if whole := new(naming.InvalidError); json.Unmarshal(x.GetJson(), whole) == nil {
 				return whole
 			}
-			return &naming.InvalidError{Fault: naming.Fault(x.GetFault()), Field: x.GetField(), Text: x.GetText()}
 		}
 	}
 	for _, e := range sharedErrors() {

@@ -56,8 +56,8 @@ func NewLifecycle(cluster *Cluster, members *distro.Members, persistent *raftsto
 	}
 }
 
-// Start starts the balancer.
-func (l *Lifecycle) Start() error { return l.balancer.Start() }
+// Run runs the balancer. It must have returned before [Lifecycle.HandOver].
+func (l *Lifecycle) Run(ctx context.Context) { l.balancer.Run(ctx) }
 
 // Drain moves all clients to other nodes and takes no new ones, until it is called with
 // false or the node restarts. The node serves the clients that are still connected. It does
@@ -121,7 +121,7 @@ func (l *Lifecycle) mayLeave() error {
 // HandOver is the first step of a shutdown: clients move, and leadership is transferred.
 func (l *Lifecycle) HandOver() error {
 	began := time.Now()
-	if err := errors.Join(l.balancer.Close(), l.Drain(true)); err != nil {
+	if err := l.Drain(true); err != nil {
 		l.log.Debug("other nodes were not told about the shutdown", "err", err)
 	}
 	within := time.Duration(float64(l.timeout) * handOverShare)

@@ -103,8 +103,8 @@ func (n *Operator) nodesWith(own *peerpb.StateReply, stateOf func(node string) *
 	self.Address, self.GRPCAddress, self.RaftAddress = n.Address, n.GRPCAddress, s.Addr
 	self.Self, self.Alive, self.Draining = true, true, n.DrainState.Draining()
 	self.Moving = max(0, n.Clients.Present()-self.Connections)
-	if clients, ok := n.Clients.(sdkClients); ok && self.Draining {
-		mayReturn, _ := clients.Reconnecting()
+	if self.Draining {
+		mayReturn, _ := n.Clients.Reconnecting()
 		self.Moving += mayReturn
 	}
 	out := []api.NodeState{self}

@@ -11,6 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/testing/runtest"
+
 	"rollcall/internal/problem"
 
 	"github.com/stretchr/testify/require"
@@ -177,8 +179,9 @@ func TestOutbox_EachWriteHasItsOwnError(t *testing.T) {
 		answers[e.err.Error()] = fmt.Errorf("%w: because", e.err)
 	}
 	service := NewService(l, problem.NewReporter(slog.New(slog.DiscardHandler)))
-	require.NoError(t, service.Start(Handlers{Persistent: judge{answers: answers}}))
-	defer func() { require.NoError(t, service.Close()) }()
+	runtest.Serve(t, func(ctx context.Context) error {
+		return service.Run(ctx, Handlers{Persistent: judge{answers: answers}})
+	})
 	p := newClient(nodes{"n2": {Name: "n2", IP: "127.0.0.1", PeerPort: l.Addr().(*net.TCPAddr).Port}}, peernet.New("", nil))
 	defer func() { require.NoError(t, p.close()) }()
 

@@ -3,7 +3,6 @@ package peers
 import (
 	"context"
 	"errors"
-	"io"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -180,15 +179,11 @@ func (p *pair) start(t *testing.T, self string, ephemeral *distro.Store, persist
 		BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second, EmptyServiceExpiry: time.Minute,
 		OverrideExpiry: time.Minute, MetadataLimit: naming.DefaultMetadataLimit,
 	}, router, n.tracker, wheel, state, engine, n.cluster, log, metrics)
-	require.NoError(t, n.cluster.Start())
+	runtest.Serve(t, n.cluster.Run)
 	runtest.Start(t, wheel.Run)
-	require.NoError(t, n.Start(nil))
+	n.Connect(nil)
+	runtest.Start(t, n.Run)
 	synctest.Wait()
-	t.Cleanup(func() {
-		for _, c := range []io.Closer{n.Registry, n.cluster} {
-			require.NoError(t, c.Close())
-		}
-	})
 	return n
 }
 

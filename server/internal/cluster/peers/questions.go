@@ -63,14 +63,11 @@ func askError(ctx context.Context, node string, err error) error {
 		return err
 	case code == codes.Unimplemented:
 		return fmt.Errorf("node %s %w: upgrade it", node, fanout.ErrOutdated)
-	case code == codes.Unknown: // see Service.ask
-		return fmt.Errorf("node %s %w and cannot answer (%s): upgrade it", node, fanout.ErrOutdated, answered.GRPCStatus().Message())
 	}
 	return fmt.Errorf("node %s: %s", node, answered.GRPCStatus().Message())
 }
 
-// ask gives every error a code. So the code Unknown identifies an older release, which uses it for a
-// question that it does not know.
+// ask gives every error a code, because nodes of 0.6.0 take the code Unknown for the answer of an older release.
 func (s *Service) ask(ctx context.Context, q *peerpb.Question) (proto.Message, error) {
 	answer, err := s.Questions.Answer(ctx, q.GetName(), q.GetJson())
 	if err != nil && status.Code(statusOf(err)) == codes.Unknown {

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/testing/runtest"
+
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -71,7 +73,7 @@ func TestService_AFaultEndsOnlyItsCall(t *testing.T) {
 		}
 		return "fine", nil
 	})
-	require.NoError(t, service.Start(Handlers{Questions: questions}))
+	stop := runtest.Serve(t, func(ctx context.Context) error { return service.Run(ctx, Handlers{Questions: questions}) })
 	members := nodes{"n2": {Name: "n2", IP: "127.0.0.1", PeerPort: l.Addr().(*net.TCPAddr).Port, Alive: true}}
 	p := newClient(members, peernet.New("", nil))
 	defer func() { require.NoError(t, p.close()) }()
@@ -91,6 +93,6 @@ func TestService_AFaultEndsOnlyItsCall(t *testing.T) {
 	answer, err := c.Ask(ctx, "n2", "q", []byte(`""`))
 	require.NoError(t, err)
 	require.Equal(t, `"fine"`, string(answer))
-	require.NoError(t, service.Close())
+	stop()
 	require.Equal(t, 4, strings.Count(log.String(), "panic while serving"))
 }

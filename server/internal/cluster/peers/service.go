@@ -127,8 +127,8 @@ func contain(log *problem.Reporter, call string, handler func() error) error {
 	return err
 }
 
-// Start starts to serve.
-func (s *Service) Start(h Handlers) error {
+// Run serves until ctx ends, and then closes the service.
+func (s *Service) Run(ctx context.Context, h Handlers) error {
 	s.Handlers = h
 	desc := &grpc.ServiceDesc{
 		ServiceName: serviceName, HandlerType: (*any)(nil), Methods: s.calls(),
@@ -142,7 +142,8 @@ func (s *Service) Start(h Handlers) error {
 			problem.PeerPortClosed.Set(s.log, problem.Self(), err)
 		}
 	})
-	return nil
+	<-ctx.Done()
+	return s.Close()
 }
 
 // Close ends all calls and closes the listener.

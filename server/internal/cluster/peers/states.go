@@ -20,7 +20,6 @@ type states struct {
 	store   raftMembership
 	log     *problem.Reporter
 	pollCh  chan struct{}
-	stopCh  chan struct{}
 	wg      sync.WaitGroup
 
 	mu     sync.Mutex
@@ -60,7 +59,7 @@ const (
 func newStates(members Members, caller Caller, store raftMembership, log *problem.Reporter) *states {
 	return &states{
 		members: members, caller: caller, store: store, log: log.With("component", "peers"),
-		pollCh: make(chan struct{}, 1), stopCh: make(chan struct{}),
+		pollCh: make(chan struct{}, 1),
 		byNode: make(map[string]*answer), silent: make(map[string]*silence),
 	}
 }
@@ -93,21 +92,21 @@ func (s *states) Fresh(node string) *peerpb.StateReply {
 	return nil
 }
 
-// run polls until stopCh is closed.
-func (s *states) run() {
+// run polls until ctx ends.
+func (s *states) run(ctx context.Context) {
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
 	for {
 		s.poll(context.Background())
 		select {
-		case <-s.stopCh:
+		case <-ctx.Done():
 			return
 		case <-ticker.C:
 			continue
 		case <-s.pollCh:
 		}
 		select {
-		case <-s.stopCh:
+		case <-ctx.Done():
 			return
 		case <-time.After(pollDelay):
 		}

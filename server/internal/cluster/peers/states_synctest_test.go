@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/testing/runtest"
+
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
@@ -59,11 +61,8 @@ func startStates(t *testing.T) *questions {
 		reply.(*peerpb.StateReply).Node = node
 		return nil
 	}), q, problem.NewReporter(nil))
-	q.wg.Go(q.run)
-	t.Cleanup(func() {
-		close(q.stopCh)
-		q.wg.Wait()
-	})
+	t.Cleanup(q.wg.Wait)
+	runtest.Start(t, q.run)
 	synctest.Wait()
 	return q
 }

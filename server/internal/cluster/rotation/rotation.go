@@ -1,7 +1,7 @@
 // Package rotation replaces the CA of a cluster on all nodes.
 //
-// A step needs an answer from every member: a node that is partitioned or runs release 0.4.0 would keep using the
-// old CA. Only the way back needs no more than a quorum.
+// A step needs an answer from every member: a node that is partitioned would keep using the old CA.
+// Only the way back needs no more than a quorum.
 package rotation
 
 import (
@@ -60,6 +60,6 @@ func (c *CA) awaitNodes(ctx context.Context, consequence string) error {
 	if len(failures) == 0 {
 		return nil
 	}
-	const hint = "all nodes must be up, and run release 0.5.0 or later; see rollcall node list"
+	const hint = "all nodes must be up; see rollcall node list"
 	return &api.Error{Code: api.CodeConflict, Text: fmt.Sprintf("%s: %v", consequence, failures[0].Err), Hint: hint}
 }

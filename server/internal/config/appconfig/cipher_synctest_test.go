@@ -11,26 +11,9 @@ import (
 	"rollcall/server/internal/config/watch"
 )
 
-// inBothFormats runs a test with a function that replaces the key of the records, as a restore does.
-func inBothFormats(t *testing.T, run func(t *testing.T, s *Store, restore func())) {
-	t.Helper()
-	for _, legacy := range []bool{false, true} {
-		synctest.Test(t, func(t *testing.T) {
-			r := newRecords()
-			r.mixed.Store(legacy)
-			k := newKeys(r, "before")
-			run(t, startWith(t, r, k, DefaultLimits()), func() {
-				if k.secret.Store("restored"); !legacy {
-					r.replaceDataKey(t)
-				}
-			})
-		})
-	}
-}
-
 func TestStore_KeyIsReplacedDuringAWrite(t *testing.T) {
-	inBothFormats(t, func(t *testing.T, s *Store, restore func()) {
-		time.AfterFunc(time.Millisecond, restore)
+	bubble(t, func(t *testing.T, s *Store, r *records) {
+		time.AfterFunc(time.Millisecond, func() { r.replaceDataKey(t) })
 		require.NoError(t, s.set(t, id("a"), Config{Content: "1"}, ""))
 		require.Equal(t, "1", s.content(t, id("a")))
 		require.NoError(t, s.Undecryptable())
@@ -38,22 +21,32 @@ func TestStore_KeyIsReplacedDuringAWrite(t *testing.T) {
 }
 
 func TestStore_RecordsOfAnotherKey_AreReportedAndCanBeReplaced(t *testing.T) {
-	inBothFormats(t, func(t *testing.T, s *Store, restore func()) {
-		for _, name := range []string{"a", "b"} {
-			require.NoError(t, s.set(t, id(name), Config{Content: "1"}, ""))
-		}
-		restore()
-		s.Reload()
-		synctest.Wait()
-		require.ErrorContains(t, s.Undecryptable(), "2 configurations")
-		_, err := s.Get(t.Context(), id("a"))
-		require.ErrorIs(t, err, consistency.ErrNotReady)
-		require.NoError(t, s.set(t, id("a"), Config{Content: "2"}, ""))
-		require.NoError(t, s.Remove(t.Context(), id("b"), Write{}))
-		require.Equal(t, "2", s.content(t, id("a")))
-		require.Empty(t, s.content(t, id("b")))
-		require.NoError(t, s.Undecryptable())
-	})
+	for _, legacy := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRecords()
+			k := newKeys(r, "before")
+			s := startWith(t, r, k, DefaultLimits())
+			if legacy {
+				s.storeLegacy(t, id("a"), "1")
+				s.storeLegacy(t, id("b"), "1")
+			} else {
+				s.publish(t, id("a"), Write{}, "1")
+				s.publish(t, id("b"), Write{}, "1")
+				r.replaceDataKey(t)
+			}
+			k.secret.Store("restored")
+			s.Reload()
+			synctest.Wait()
+			require.ErrorContains(t, s.Undecryptable(), "2 configurations")
+			_, err := s.Get(t.Context(), id("a"))
+			require.ErrorIs(t, err, consistency.ErrNotReady)
+			require.NoError(t, s.set(t, id("a"), Config{Content: "2"}, ""))
+			require.NoError(t, s.Remove(t.Context(), id("b"), Write{}))
+			require.Equal(t, "2", s.content(t, id("a")))
+			require.Empty(t, s.content(t, id("b")))
+			require.NoError(t, s.Undecryptable())
+		})
+	}
 }
 
 func TestStore_KeyComesLate_ListenersAreTold(t *testing.T) {

@@ -5,6 +5,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/testing/runtest"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
@@ -18,8 +20,7 @@ func TestStore_ReportsUnreadableRecordsAndFailedMaintenance(t *testing.T) {
 		k := newKeys(r, "a")
 		s := New(r, k, Limits{Bytes: 1 << 20, Age: time.Second}, log, nil)
 		r.persistent.Listen(s.Changed)
-		require.NoError(t, s.Start())
-		defer func() { require.NoError(t, s.Close()) }()
+		runtest.Start(t, s.Run)
 
 		s.publish(t, id("a"), Write{}, "1")
 		r.replaceDataKey(t)

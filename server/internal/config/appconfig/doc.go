@@ -35,7 +35,7 @@
 //
 // # Goroutines
 //
-//   - maintain drops old versions, converts records and completes the replacement of a key, until Close.
+//   - maintain drops old versions, converts records and completes the replacement of a key, until Run ends.
 //   - Short-lived ones index the changed heads and notify their listeners, reload the records, and write the
 //     waiting mappings of Dubbo. The state machine only queues names; a request that needs the index catches up first.
 //   - Work on many records runs up to 64 goroutines until it returns, so that writes share log entries.

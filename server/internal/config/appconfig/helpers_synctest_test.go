@@ -13,6 +13,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/testing/runtest"
+
 	"rollcall/internal/problem"
 
 	"github.com/stretchr/testify/require"
@@ -29,7 +31,6 @@ type records struct {
 	*consistency.Router
 	persistent *storetest.Fake
 	away       atomic.Bool
-	mixed      atomic.Bool // a member cannot read format 6
 	writes     atomic.Int64
 	written    atomic.Int64 // bytes
 	delay      time.Duration
@@ -62,7 +63,7 @@ func (r *records) UntilUnchanged(ctx context.Context, write func() error) error 
 func (r *records) Update(ctx context.Context, u consistency.Update) error {
 	r.writes.Add(1)
 	r.written.Add(int64(writeSize(u)))
-	if writeSize(u) > 1<<20 || r.mixed.Load() && len(u.With) > 0 {
+	if writeSize(u) > 1<<20 {
 		return errors.New("the log refuses this write")
 	}
 	if r.before != nil {
@@ -96,8 +97,6 @@ func (k *keys) Derive(label string) ([]byte, error) {
 	return b[:], nil
 }
 
-func (*keys) MakeAuthority(context.Context) error { return nil }
-
 func (k *keys) DataKey() ([]byte, uint64, error) {
 	r := k.records.Record(consistency.DataKeyRecord())
 	if r.Version != 0 && k.secret.Load() == "" {
@@ -107,9 +106,6 @@ func (k *keys) DataKey() ([]byte, uint64, error) {
 }
 
 func (k *keys) SetDataKey(ctx context.Context, secret []byte, ifVersion uint64) error {
-	if k.records.mixed.Load() {
-		return fmt.Errorf("%w: node old cannot read this write", consistency.ErrNotReady)
-	}
 	return k.records.Router.Update(ctx, consistency.Update{RecordKey: consistency.DataKeyRecord(), Value: secret, IfVersion: &ifVersion})
 }
 
@@ -138,8 +134,7 @@ func startWith(t testing.TB, r *records, k *keys, limits Limits) *Store {
 	t.Helper()
 	s := New(r, k, limits, problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
 	r.persistent.Listen(s.Changed)
-	require.NoError(t, s.Start())
-	t.Cleanup(func() { require.NoError(t, s.Close()) })
+	runtest.Start(t, s.Run)
 	return s
 }
 

@@ -114,25 +114,22 @@ func TestLimit_OldestVersionsGiveWay(t *testing.T) {
 }
 
 func TestLimit_RemovalMakesRoomAtOnce(t *testing.T) {
-	for _, mixed := range []bool{false, true} {
-		synctest.Test(t, func(t *testing.T) {
-			r := newRecords()
-			r.mixed.Store(mixed)
-			s := start(t, r, 64*smallest)
-			for round := range 10 {
-				name := func(n int) naming.ServiceKey { return id(fmt.Sprint(round, "-", n)) }
-				for n := range 64 {
-					s.publish(t, name(n), Write{}, noise(1000))
-				}
-				require.ErrorContains(t, s.set(t, name(64), Config{Content: "x"}, ""), "--appconfig-limit")
-				for n := range 64 {
-					require.NoError(t, s.Remove(t.Context(), name(n), Write{}))
-				}
-				require.LessOrEqual(t, s.size, int64(64*smallest))
+	synctest.Test(t, func(t *testing.T) {
+		r := newRecords()
+		s := start(t, r, 64*smallest)
+		for round := range 10 {
+			name := func(n int) naming.ServiceKey { return id(fmt.Sprint(round, "-", n)) }
+			for n := range 64 {
+				s.publish(t, name(n), Write{}, noise(1000))
 			}
-			require.Less(t, r.storedBytes(), 80*smallest)
-		})
-	}
+			require.ErrorContains(t, s.set(t, name(64), Config{Content: "x"}, ""), "--appconfig-limit")
+			for n := range 64 {
+				require.NoError(t, s.Remove(t.Context(), name(n), Write{}))
+			}
+			require.LessOrEqual(t, s.size, int64(64*smallest))
+		}
+		require.Less(t, r.storedBytes(), 80*smallest)
+	})
 }
 
 func TestLargestContent_IsAcceptedOrRefusedWithItsReason(t *testing.T) {
@@ -157,8 +154,8 @@ func TestLargestContent_IsAcceptedOrRefusedWithItsReason(t *testing.T) {
 func TestPublished_NamesChangesButNoMaintenance(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRecords()
-		r.mixed.Store(true)
 		s := start(t, r, 1<<20)
+		s.storeLegacy(t, id("legacy"), "1", "2")
 		var seen []string
 		r.persistent.Watch(func(c consistency.Change) {
 			if k, v := s.Published(c); v != nil {
@@ -166,7 +163,6 @@ func TestPublished_NamesChangesButNoMaintenance(t *testing.T) {
 			}
 		})
 		s.publish(t, id("a"), Write{}, "1", "2")
-		r.mixed.Store(false)
 		require.NoError(t, s.ReplaceKey(t.Context()))
 		require.NoError(t, s.Remove(t.Context(), id("a"), Write{}))
 		time.Sleep(2 * removalMemory)

@@ -2,7 +2,6 @@ package appconfig
 
 import (
 	"bytes"
-	"context"
 	"crypto/cipher"
 	"encoding/binary"
 	"encoding/json"
@@ -19,7 +18,6 @@ import (
 const (
 	legacyHeadSize   = len(gray.Sum{}) + 8
 	legacyHeadSealed = legacyHeadSize + 12 + 16 // with the nonce and the tag of GCM
-	legacyHistory    = 5                        // former versions, if they fit
 )
 
 // legacyValue has no content after a removal.
@@ -85,39 +83,4 @@ func (s *Store) decodeLegacy(r consistency.Record) ([]*Version, error) {
 		out = append(out, v)
 	}
 	return out, err
-}
-
-// writeLegacy writes a change of the main content for a cluster in which some member cannot read format 6.
-func (s *Store) writeLegacy(ctx context.Context, old *snapshot, v *Version, note *consistency.Note) error {
-	if err := s.keys.MakeAuthority(ctx); err != nil {
-		return err
-	}
-	c, key, err := s.legacyCipher()
-	if err != nil {
-		return err
-	}
-	value := legacyValue{Config: v.Config}
-	for _, former := range slices.Backward(old.inline) {
-		if former.HasContent() && len(value.History) < legacyHistory {
-			value.History = append(value.History, former.Config)
-		}
-	}
-	var packed []byte
-	for ; ; value.History = value.History[:len(value.History)-1] {
-		text, _ := json.Marshal(value) // numbers and strings have no error
-		if packed = contents.Compress(text); len(packed) <= contents.MaxPacked {
-			break
-		}
-		if len(value.History) == 0 {
-			return contents.TooLarge(len(packed), contents.MaxPacked)
-		}
-	}
-	v.Number = int64(len(value.History) + 1)
-	checksum, name := gray.ParseSum(v.Checksum), []byte(old.record.Name)
-	sealed := c.Seal(nil, nil, binary.BigEndian.AppendUint64(checksum[:], uint64(v.ModifiedMs)), name)
-	err = s.update(ctx, old, consistency.Update{Value: c.Seal(sealed, nil, packed, name), Note: note})
-	if now, _ := s.keys.Derive(Collection); err == nil && !bytes.Equal(now, key) {
-		return consistency.ErrConflict // a restore has replaced the key: encrypt again
-	}
-	return err
 }

@@ -68,10 +68,13 @@ func TestLatest_Removed_OffersOnlyAContentThatIsKept(t *testing.T) {
 	for _, legacy := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			r := newRecords()
-			r.mixed.Store(legacy)
 			s := startWith(t, r, newKeys(r, "secret"), Limits{Bytes: 1 << 20, Age: time.Hour})
-			s.publish(t, id("a"), Write{}, "1", "2")
-			require.NoError(t, s.Remove(t.Context(), id("a"), Write{User: "anna"}))
+			if legacy {
+				s.storeLegacy(t, id("a"), "1", "2", "")
+			} else {
+				s.publish(t, id("a"), Write{}, "1", "2")
+				require.NoError(t, s.Remove(t.Context(), id("a"), Write{User: "anna"}))
+			}
 			removed := func() (out []string) {
 				synctest.Wait()
 				page, _, err := s.Latest(t.Context(), Filter{Removed: true}, Position{}, 10)

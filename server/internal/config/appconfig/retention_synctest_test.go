@@ -14,6 +14,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/testing/runtest"
+
 	"rollcall/internal/problem"
 
 	"github.com/stretchr/testify/require"
@@ -94,8 +96,7 @@ func TestUpgrade_NearlyFullStoreKeepsItsHistory(t *testing.T) {
 		s := New(r, newKeys(r, "a"), Limits{Bytes: old.Limit}, problem.NewReporter(slog.New(slog.NewTextHandler(&log, nil))), nil)
 		r.persistent.Listen(s.Changed)
 		s.Reload()
-		require.NoError(t, s.Start())
-		defer func() { require.NoError(t, s.Close()) }()
+		stop := runtest.Start(t, s.Run)
 		time.Sleep(time.Minute)
 
 		s.publish(t, id("odd"), Write{}, "starts the conversion")
@@ -127,7 +128,7 @@ func TestUpgrade_NearlyFullStoreKeepsItsHistory(t *testing.T) {
 		verify(true)
 		time.Sleep(31 * day)
 		verify(false)
-		require.NoError(t, s.Close())
+		stop()
 		s.log.Table.Refresh()
 		require.Equal(t, 1, strings.Count(log.String(), "level=WARN"))
 		require.Contains(t, log.String(), "--appconfig-limit")
@@ -247,42 +248,37 @@ func TestLimit_BoundsProtectedVersions_AndRemovalFreesThem(t *testing.T) {
 
 func TestStoredValues_AboveNewerLimits_PassUnchanged(t *testing.T) {
 	t.Parallel()
-	for _, mixed := range []bool{false, true} {
-		bubble(t, func(t *testing.T, s *Store, r *records) {
-			r.mixed.Store(mixed)
-			loadLegacyStore(t, r)
-			stored, err := s.Get(t.Context(), id("odd"))
-			require.NoError(t, err)
-			odd := func(content string) Config { return Config{Content: content, App: stored.App, DataKey: stored.DataKey} }
-			require.ErrorContains(t, s.set(t, id("other"), odd("1"), ""), "encryptedDataKey")
-			require.ErrorContains(t, s.set(t, id("odd"), Config{Content: "1", App: stored.App + "a"}, ""), "appName has 301")
-			require.ErrorContains(t, s.set(t, id("odd"), odd(" "), ""), "content is blank")
+	bubble(t, func(t *testing.T, s *Store, r *records) {
+		loadLegacyStore(t, r)
+		stored, err := s.Get(t.Context(), id("odd"))
+		require.NoError(t, err)
+		odd := func(content string) Config { return Config{Content: content, App: stored.App, DataKey: stored.DataKey} }
+		require.ErrorContains(t, s.set(t, id("other"), odd("1"), ""), "encryptedDataKey")
+		require.ErrorContains(t, s.set(t, id("odd"), Config{Content: "1", App: stored.App + "a"}, ""), "appName has 301")
+		require.ErrorContains(t, s.set(t, id("odd"), odd(" "), ""), "content is blank")
 
-			require.NoError(t, s.set(t, id("odd"), odd("1"), ""))
-			_, err = s.Edit(t.Context(), id("odd"), Write{}, func(c *Config) error { c.Content = "2"; return nil })
-			require.NoError(t, err)
-			if !mixed {
-				_, err = s.Set(t.Context(), id("odd"), odd("gray"), Write{Rule: Rule{Tag: "t"}})
-				require.NoError(t, err)
-			}
+		require.NoError(t, s.set(t, id("odd"), odd("1"), ""))
+		_, err = s.Edit(t.Context(), id("odd"), Write{}, func(c *Config) error { c.Content = "2"; return nil })
+		require.NoError(t, err)
+		_, err = s.Set(t.Context(), id("odd"), odd("gray"), Write{Rule: Rule{Tag: "t"}})
+		require.NoError(t, err)
 
-			source, err := s.Version(t.Context(), id("odd"), stored.Number)
+		source, err := s.Version(t.Context(), id("odd"), stored.Number)
+		require.NoError(t, err)
+		for _, want := range []Effect{EffectCreated, EffectUnchanged} {
+			outcomes, err := s.Import(t.Context(), []Item{{Key: id("clone"), Edit: func(c *Config) error {
+				c.CreatedMs, c.ModifiedMs = source.CreatedMs, source.ModifiedMs
+				require.Equal(t, want == EffectUnchanged, *c == source.Config, "callers compare with ==")
+				*c = source.Config
+				return nil
+			}}}, Overwrite, Write{})
 			require.NoError(t, err)
-			for _, want := range []Effect{EffectCreated, EffectUnchanged} {
-				outcomes, err := s.Import(t.Context(), []Item{{Key: id("clone"), Edit: func(c *Config) error {
-					c.CreatedMs, c.ModifiedMs = source.CreatedMs, source.ModifiedMs
-					require.Equal(t, want == EffectUnchanged, *c == source.Config, "callers compare with ==")
-					*c = source.Config
-					return nil
-				}}}, Overwrite, Write{})
-				require.NoError(t, err)
-				require.Equal(t, want, outcomes[0].Effect)
-			}
+			require.Equal(t, want, outcomes[0].Effect)
+		}
 
-			require.NoError(t, s.Remove(t.Context(), id("odd"), Write{}))
-			require.NoError(t, s.set(t, id("odd"), odd("again"), ""))
-		})
-	}
+		require.NoError(t, s.Remove(t.Context(), id("odd"), Write{}))
+		require.NoError(t, s.set(t, id("odd"), odd("again"), ""))
+	})
 }
 
 func TestRetention_AboveTheLimit_ARemovalCanBeUndone_AndALowerCountAppliesSoon(t *testing.T) {

@@ -28,19 +28,12 @@ func (r *records) legacyCount() (n int) {
 	return n
 }
 
-func TestLegacy_IsWrittenWhileMixed_AndConvertedWithTheFirstWriteAfter(t *testing.T) {
+func TestLegacy_IsConvertedWithTheFirstWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRecords()
-		r.mixed.Store(true)
 		s := start(t, r, 64<<20)
-		s.publish(t, id("a"), Write{User: "anna"}, "1", "2", "3", "4", "5", "6", "7")
-		s.publish(t, id("removed"), Write{}, "1")
-		require.NoError(t, s.Remove(t.Context(), id("removed"), Write{}))
-		_, err := s.Set(t.Context(), id("a"), Config{Content: "gray"}, Write{Rule: Rule{Tag: "t"}})
-		require.ErrorContains(t, err, "node old")
-		require.ErrorIs(t, s.ReplaceKey(t.Context()), consistency.ErrNotReady)
-
-		r.mixed.Store(false)
+		s.storeLegacy(t, id("a"), "2", "3", "4", "5", "6", "7")
+		s.storeLegacy(t, id("removed"), "1", "")
 		time.Sleep(10 * 24 * time.Hour)
 		require.Equal(t, 2, r.legacyCount(), "a node that only starts can go back")
 		before := [][]string{s.story(t, id("a")), s.story(t, id("removed"))}
@@ -128,7 +121,8 @@ func TestReplaceKey_Interrupted_AnotherNodeCompletesIt(t *testing.T) {
 			return nil
 		}
 		require.ErrorContains(t, s.ReplaceKey(t.Context()), "killed")
-		require.NoError(t, s.Close())
+		s.cancel() // ends its maintenance
+		synctest.Wait()
 		r.before = nil
 		other := start(t, r, 1<<20)
 		require.Len(t, r.Record(consistency.DataKeyRecord()).Value, 2*keySize)

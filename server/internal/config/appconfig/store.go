@@ -44,7 +44,6 @@ type Keys interface {
 	DataKey() (secret []byte, version uint64, err error)
 	SetDataKey(ctx context.Context, secret []byte, ifVersion uint64) error
 	Derive(label string) ([]byte, error)
-	MakeAuthority(ctx context.Context) error
 }
 
 // Limits say how much the store keeps. A zero Versions or Age selects the value of [DefaultLimits], and exempts
@@ -146,14 +145,10 @@ func (s *Store) Usage() (live, limit int64) {
 	return s.live, s.limits.Bytes
 }
 
-// Start starts the maintenance.
-func (s *Store) Start() error {
+// Run maintains the stored versions until ctx ends. It then waits for the goroutines that requests have started.
+func (s *Store) Run(ctx context.Context) {
 	s.wg.Go(s.maintain)
-	return nil
-}
-
-// Close stops all goroutines and waits for them.
-func (s *Store) Close() error {
+	<-ctx.Done()
 	s.mu.Lock()
 	s.closed = true
 	s.mu.Unlock()
@@ -162,7 +157,6 @@ func (s *Store) Close() error {
 	s.pending.mu.Unlock()
 	s.wg.Wait()
 	s.notices.Close()
-	return nil
 }
 
 // turn is a lock whose waiters give up when their context ends.

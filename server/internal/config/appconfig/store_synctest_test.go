@@ -11,6 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/testing/runtest"
+
 	"rollcall/internal/problem"
 
 	"rollcall/internal/config/contents"
@@ -126,9 +128,9 @@ func TestStore_SecretsStaySecret(t *testing.T) {
 		require.NotContains(t, value, string(sum[:]))
 		r.replaceDataKey(t)
 		other := New(r, newKeys(r, "a"), DefaultLimits(), problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
+		runtest.Start(t, other.Run)
 		_, err := other.Get(t.Context(), id("a"))
 		require.ErrorContains(t, err, "another secret")
-		require.NoError(t, other.Close())
 	})
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"hash/crc32"
 	"slices"
 	"time"
@@ -104,8 +103,6 @@ func (s *Store) commit(ctx context.Context, d draft, dryRun bool) (growth, error
 	note := v.audited(c.record.RecordKey, d.present)
 	ring, err := s.makeKey(ctx)
 	switch {
-	case errors.Is(err, errOldMember) && v.Rule == (Rule{}): // such a cluster has no approval
-		return grown, s.writeLegacy(ctx, c, v, note)
 	case err != nil:
 		return growth{}, err
 	case c.legacy:
@@ -161,20 +158,13 @@ func writeSize(u consistency.Update) (size int) {
 	return size
 }
 
-// errOldMember means that the cluster cannot write format 6 yet.
-var errOldMember = errors.New("gray releases and the data key need this version on all nodes")
-
-// makeKey returns the data key. The first call makes it, which the leader refuses while a member cannot
-// read its format.
+// makeKey returns the data key. The first call makes it.
 func (s *Store) makeKey(ctx context.Context) (*keyring, error) {
 	ring, err := s.keyring()
 	if err != nil || ring.version != 0 {
 		return ring, err
 	}
-	switch err := s.keys.SetDataKey(ownWork(ctx), newKey(), 0); {
-	case errors.Is(err, consistency.ErrNotReady):
-		return nil, fmt.Errorf("%w: %w", errOldMember, err)
-	case err != nil:
+	if err := s.keys.SetDataKey(ownWork(ctx), newKey(), 0); err != nil {
 		return nil, err
 	}
 	s.wake()

@@ -104,7 +104,6 @@ func (d *Directory) Find(ctx context.Context, keys []naming.ServiceKey, sel Sele
 func (d *Directory) find(ctx context.Context, nodes *confirm.Nodes, q question) Found {
 	keys, sel := q.Keys, q.Selection
 	answers, failures := d.listeners.Gather(ctx, askTimeout, q)
-	unlisted := confirm.AddNewcomers(ctx, d.transit, confirm.Listeners, answers, func(a *answer) *confirm.Status { return &a.Status })
 	f := Found{Items: []api.ConfigListener{}, Summaries: make(map[naming.ServiceKey]Summary), Missing: fanout.Names(failures)}
 	first := firstRows(sel.Size)
 	statuses := make(map[string]confirm.Status)
@@ -114,7 +113,7 @@ func (d *Directory) find(ctx context.Context, nodes *confirm.Nodes, q question) 
 			first.Add(r)
 		}
 	}
-	f.Round = nodes.Observe(statuses, append(failures, unlisted...))
+	f.Round = nodes.Observe(statuses, failures)
 	for n, k := range keys {
 		sum := Summary{Releases: make(map[string]Count), connected: make(map[confirm.Identity]int)}
 		var spans []span

@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/testing/runtest"
+
 	"rollcall/internal/problem"
 
 	"github.com/stretchr/testify/require"
@@ -63,7 +65,7 @@ func startNode(t testing.TB, name string) *node {
 	n := new(node)
 	store := appconfig.New(replicated{router, n}, guard, appconfig.DefaultLimits(), problem.NewReporter(log), nil)
 	records.Listen(store.Changed)
-	t.Cleanup(func() { require.NoError(t, store.Close()) })
+	runtest.Start(t, store.Run)
 	n.nodes = fanout.New(name, n)
 	self := confirm.Undisturbed(name)
 	self.Resumed = func() time.Time { return n.resumedAt }

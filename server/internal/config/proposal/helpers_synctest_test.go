@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"rollcall/internal/testing/runtest"
+
 	"rollcall/internal/problem"
 
 	"rollcall/internal/account"
@@ -96,9 +98,7 @@ func bubble(t *testing.T, run func(t *testing.T, n *node)) {
 		listeners := delivery.New(fanout.New("n1", nil), configs, r.Router, confirm.NewTransit(confirm.Undisturbed("n1")))
 		n := &node{New(r, configs, listeners, guard, log), r, guard, status}
 		go n.Run(t.Context())
-		t.Cleanup(func() {
-			require.NoError(t, configs.Close())
-		})
+		runtest.Start(t, configs.Run)
 		require.NoError(t, guard.AddUser(t.Context(), "dev", "", account.RoleWriter))
 		require.NoError(t, guard.AddRule(t.Context(), "ops", "prod:*:*", "rw"))
 		require.NoError(t, guard.AddUser(t.Context(), "lead", "", "ops"))

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -51,11 +49,7 @@ func (s *Store) Configure(ctx context.Context, namespace string, c api.Namespace
 		if !u.Delete {
 			u.Value, _ = json.Marshal(after) // strings have no error
 		}
-		err = s.records.Update(ctx, u)
-		if errors.Is(err, consistency.ErrNotReady) && before.Version == 0 {
-			return fmt.Errorf("approval needs release 0.5.0 or later on all nodes: %w", err)
-		}
-		return err
+		return s.records.Update(ctx, u)
 	})
 }
 

@@ -16,18 +16,18 @@ import (
 	"rollcall/server/internal/frontend/web"
 )
 
-func legacyConfigRoutes() []route {
+func formConfigRoutes() []route {
 	return []route{
-		legacy(inQuery, "GET", prefix+"appconfig", access.ReadConfig, "Configurations of applications, without their contents", listConfigs),
-		legacy(inQuery, "DELETE", prefix+"appconfig", access.WriteConfig, "Remove a configuration, or fail if there is none", dropConfig),
-		legacy(inQuery, "GET", prefix+"appconfig/versions", access.ReadConfig, "Previous versions of a configuration", configVersions),
-		legacy(inForm, "POST", prefix+"appconfig/restore", access.WriteConfig,
+		formStyle(inQuery, "GET", prefix+"appconfig", access.ReadConfig, "Configurations of applications, without their contents", listConfigs),
+		formStyle(inQuery, "DELETE", prefix+"appconfig", access.WriteConfig, "Remove a configuration, or fail if there is none", dropConfig),
+		formStyle(inQuery, "GET", prefix+"appconfig/versions", access.ReadConfig, "Previous versions of a configuration", configVersions),
+		formStyle(inForm, "POST", prefix+"appconfig/restore", access.WriteConfig,
 			"Publish a previous version of a configuration again; 1 is the newest", restoreConfig),
 	}
 }
 
-// legacyConfigName identifies a configuration in a legacy route.
-type legacyConfigName struct {
+// formConfigName identifies a configuration in a form-style route.
+type formConfigName struct {
 	DataID    string `query:"dataId,required"`
 	Group     string `query:"group,required"`
 	Namespace string `query:"namespaceId"`
@@ -35,8 +35,8 @@ type legacyConfigName struct {
 	Tenant    string `query:"tenant"`    // overrides Namespace
 }
 
-// legacyConfigKey returns the key of a configuration, and checks the caller's permission for it.
-func (q *request) legacyConfigKey(n legacyConfigName) (naming.ServiceKey, error) {
+// formConfigKey returns the key of a configuration, and checks the caller's permission for it.
+func (q *request) formConfigKey(n formConfigName) (naming.ServiceKey, error) {
 	k := naming.ServiceKey{Namespace: cmp.Or(n.Tenant, n.Namespace, naming.DefaultNamespace), Group: cmp.Or(n.GroupName, n.Group), Name: n.DataID}
 	if err := appconfig.CheckKey(k); err != nil {
 		return k, err
@@ -50,19 +50,19 @@ func (q *request) author() appconfig.Write {
 	return appconfig.Write{User: q.Caller().Name, From: ip}
 }
 
-// legacyVersions is the number of versions that appconfig/versions returns, each with its content.
-const legacyVersions = 5
+// formVersions is the number of versions that appconfig/versions returns, each with its content.
+const formVersions = 5
 
 // configVersions returns the former versions of a configuration, the newest first.
-func configVersions(q *request, name legacyConfigName) (api.Configs, error) {
-	k, err := q.legacyConfigKey(name)
+func configVersions(q *request, name formConfigName) (api.Configs, error) {
+	k, err := q.formConfigKey(name)
 	if err != nil {
 		return api.Configs{}, err
 	}
 	out := api.Configs{Configs: []api.ConfigState{}}
 	history, err := q.Backend.Configs.History(k)
 	former := appconfig.Restorable(history)
-	for n, v := range former[:min(len(former), legacyVersions)] {
+	for n, v := range former[:min(len(former), formVersions)] {
 		c, err := q.Backend.Configs.Version(q.Context(), k, v.Number)
 		if c == nil {
 			return out, err
@@ -74,12 +74,12 @@ func configVersions(q *request, name legacyConfigName) (api.Configs, error) {
 	return out, err
 }
 
-type legacyNamespace struct {
+type formNamespace struct {
 	Namespace string `query:"namespaceId"`
 }
 
 // listConfigs returns the configurations of a namespace, without their contents.
-func listConfigs(q *request, query legacyNamespace) (api.Configs, error) {
+func listConfigs(q *request, query formNamespace) (api.Configs, error) {
 	namespace := orDefault(query.Namespace, naming.DefaultNamespace)
 	out := api.Configs{Configs: []api.ConfigState{}}
 	lists := q.Backend.Accounts.ListedConfigs(q.Caller(), namespace)
@@ -91,8 +91,8 @@ func listConfigs(q *request, query legacyNamespace) (api.Configs, error) {
 }
 
 // dropConfig removes a configuration. Unlike Nacos's calls, it fails if there is none.
-func dropConfig(q *request, name legacyConfigName) (plainText, error) {
-	k, err := q.legacyConfigKey(name)
+func dropConfig(q *request, name formConfigName) (plainText, error) {
+	k, err := q.formConfigKey(name)
 	if err != nil {
 		return "", err
 	}
@@ -100,14 +100,14 @@ func dropConfig(q *request, name legacyConfigName) (plainText, error) {
 	return configChanged(k, err)
 }
 
-type legacyConfigVersion struct {
-	legacyConfigName
+type formConfigVersion struct {
+	formConfigName
 	Version decimal `query:"version,required"`
 }
 
 // restoreConfig publishes a former version again.
-func restoreConfig(q *request, query legacyConfigVersion) (plainText, error) {
-	k, err := q.legacyConfigKey(query.legacyConfigName)
+func restoreConfig(q *request, query formConfigVersion) (plainText, error) {
+	k, err := q.formConfigKey(query.formConfigName)
 	if err != nil {
 		return "", err
 	}
@@ -125,7 +125,7 @@ func configChanged(k naming.ServiceKey, err error) (plainText, error) {
 	if errors.Is(err, appconfig.ErrMissing) {
 		text := fmt.Sprintf("there is no configuration %s in group %s of namespace %s", k.Name, k.Group, k.Namespace)
 		body := fmt.Appendf(nil, `{"code":%d,"message":%s}`, wire.CodeNotFound, wire.AppendString(nil, text))
-		return "", &legacyError{&api.Error{Code: api.CodeNotFound, Text: text}, http.StatusNotFound, web.JSON, body}
+		return "", &formError{&api.Error{Code: api.CodeNotFound, Text: text}, http.StatusNotFound, web.JSON, body}
 	}
 	return done, err
 }

@@ -179,7 +179,7 @@ func TestConfig_History_HasNumbersAndPositions(t *testing.T) {
 	got := c.read("a")
 	require.Equal(t, []string{"v2", "eu", ""}, []string{got.Content, got.Releases[0].Rule.Tag, got.Releases[0].Content})
 	earlier := askConfigs[api.Configs](c, "GET appconfig/versions?dataId=a&group=DEFAULT_GROUP", "").Configs
-	require.Len(t, earlier, legacyVersions)
+	require.Len(t, earlier, formVersions)
 	require.Equal(t, []any{"v8", int64(8)}, []any{earlier[0].Content, earlier[0].Number})
 }
 

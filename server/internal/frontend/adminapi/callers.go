@@ -58,7 +58,7 @@ func listSubscribers(q *request, query api.SubscribersQuery, _ none) (list api.L
 }
 
 func listHolders(q *request, query api.HoldersQuery, _ none) (api.Holders, error) {
-	return q.holders(query, &drain.Wait{Once: true}, 0)
+	return q.holders(query, new(drain.Wait), 0)
 }
 
 // holders continues a wait for the subscribers of some instances.

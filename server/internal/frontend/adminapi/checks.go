@@ -12,7 +12,7 @@ import (
 
 func checkStateRoutes() []route {
 	return []route{
-		legacy(inQuery, "GET", prefix+"checks", access.ReadService, "Health checks of persistent instances", listChecks),
+		formStyle(inQuery, "GET", prefix+"checks", access.ReadService, "Health checks of persistent instances", listChecks),
 	}
 }
 
@@ -28,7 +28,7 @@ func listChecks(q *request, query checksQuery) (api.Checks, error) {
 	svc := naming.ServiceKey{Namespace: orDefault(query.Namespace, "")}
 	if orDefault(query.Service, "") != "" {
 		var err error
-		if svc, err = q.legacyService(query.Namespace, query.Group, query.Service); err != nil {
+		if svc, err = q.formService(query.Namespace, query.Group, query.Service); err != nil {
 			return api.Checks{}, err
 		}
 	}

@@ -10,10 +10,10 @@
 // It checks the permission for a single service with Allow, and filters a list with Visible. A
 // stream sets request.begun, extends its write deadline, and ends on [web.Closing].
 //
-// # Legacy routes
+// # Form-style routes
 //
 // Routes that were released before this dialect read forms, and answer errors with a line of text and
-// a code in a header. They keep their statuses and bodies, and no route is added to them: see [legacy].
+// a code in a header. They keep their statuses and bodies, and no route is added to them: see [formStyle].
 //
 // Handlers reach the node only through the gate.
 //

@@ -129,24 +129,22 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 		Address: "10.0.1.1:8848", BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second,
 		EmptyServiceExpiry: time.Hour, OverrideExpiry: time.Hour, MetadataLimit: naming.DefaultMetadataLimit,
 	}, router, tracker, wheel, state, engine, registry.Standalone{Clock: ephemeral}, log, metrics)
-	require.NoError(t, engine.Start(reg))
+	engine.Connect(reg)
+	runtest.Start(t, engine.Run)
 	runtest.Start(t, wheel.Run)
 	require.NoError(t, ephemeral.Start(tracker))
-	require.NoError(t, reg.Start(noConnections{}))
-	t.Cleanup(func() {
-		require.NoError(t, reg.Close())
-		require.NoError(t, ephemeral.Close())
-		require.NoError(t, engine.Close())
-	})
+	t.Cleanup(func() { require.NoError(t, ephemeral.Close()) })
+	reg.Connect(noConnections{})
+	runtest.Start(t, reg.Run)
 	guard := access.New(cfg, router, peernet.New("", log), log, nil)
 	configs := appconfig.New(router, guard, appconfig.DefaultLimits(), log, nil)
 	router.Listen(configs.Changed)
-	t.Cleanup(func() { require.NoError(t, configs.Close()) })
+	runtest.Start(t, configs.Run)
 	transit := confirm.NewTransit(confirm.Undisturbed("n1"))
 	n.backend = &Backend{Registry: reg, Configs: configs, Listeners: delivery.New(fanout.New("n1", nil), configs, router, transit), Accounts: guard, Operator: o, Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: "1.2.3", Log: log}
 	n.backend.Proposals = proposal.New(router, configs, n.backend.Listeners, guard, log)
 	checker := checks.New(checks.Config{Node: "n1", Rate: 100, InFlight: 10, Loopback: true}, n.persistent, checks.Alone{}, wheel, reg.Switches, guard.Last, log, metrics)
-	t.Cleanup(func() { require.NoError(t, checker.Close()) })
+	runtest.Start(t, checker.Run)
 	n.backend.Instances = instances.New(reg, router, tracker, checker, nil, fanout.New("n1", nil))
 	n.backend.Overview = overview.New(overview.Sources{}, fanout.New("n1", nil), log.Logger)
 	n.backend.Viewers = new(live.Hub)
@@ -161,8 +159,7 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	require.NoError(t, err)
 	n.address = l.Addr().String()
 	port := web.New(web.Config{ShutdownTimeout: wait}, l, log, f)
-	require.NoError(t, port.Start())
-	t.Cleanup(func() { require.NoError(t, port.Close()) })
+	runtest.Serve(t, func(ctx context.Context) error { return port.Run(ctx, time.Now) })
 	return n
 }
 

@@ -16,9 +16,9 @@ import (
 
 func identityRoutes() []route {
 	return []route{
-		legacy(inQuery, "GET", prefix+"ca", access.Open, "The CA of the cluster, which clients with TLS have to trust", certificateAuthority),
+		formStyle(inQuery, "GET", prefix+"ca", access.Open, "The CA of the cluster, which clients with TLS have to trust", certificateAuthority),
 		call("POST", "ca/rotation", access.Admin, "Rotate the CA; step is prepare, switch, drop, abort or now", rotateCA),
-		legacy(inQuery, "GET", prefix+"proof", access.Open, "Proof that this is a node of the cluster, before a token is sent", prove),
+		formStyle(inQuery, "GET", prefix+"proof", access.Open, "Proof that this is a node of the cluster, before a token is sent", prove),
 	}
 }
 

@@ -20,7 +20,7 @@ func instanceRoutes() []route {
 		call("DELETE", "instances", access.WriteService, "Deregister instances of any kind; a living client may register them again", deregisterInstances),
 		call("GET", "overrides", access.ReadService, "The overrides of a service, those of absent instances included", listOverrides),
 		call("PUT", "overrides", access.WriteService, "Replace or remove the override of an address, also before its instance registers", replaceOverride),
-		legacy(inQuery, "DELETE", prefix+"instance", access.WriteService, "Deregister an instance, or fail if that has no effect", removeInstance),
+		formStyle(inQuery, "DELETE", prefix+"instance", access.WriteService, "Deregister an instance, or fail if that has no effect", removeInstance),
 	}
 }
 
@@ -102,7 +102,7 @@ type instanceQuery struct {
 
 // removeInstance deregisters an instance, in any spelling of its address.
 func removeInstance(q *request, query instanceQuery) (plainText, error) {
-	svc, err := q.legacyService(query.Namespace, query.Group, query.Service)
+	svc, err := q.formService(query.Namespace, query.Group, query.Service)
 	if err != nil {
 		return "", err
 	}

@@ -11,10 +11,10 @@ import (
 
 func monitorRoutes() []route {
 	return []route{
-		legacy(inQuery, "GET", "/livez", access.Open, "Whether the process runs", livez),
-		legacy(inQuery, "GET", "/readyz", access.Open, "Whether the node serves", readyz),
-		legacy(inQuery, "GET", "/metrics", access.ReadOperator, "Metrics for Prometheus", metrics),
-		legacy(inQuery, "GET", "/openapi.yaml", access.Open, "This description", openAPI),
+		formStyle(inQuery, "GET", "/livez", access.Open, "Whether the process runs", livez),
+		formStyle(inQuery, "GET", "/readyz", access.Open, "Whether the node serves", readyz),
+		formStyle(inQuery, "GET", "/metrics", access.ReadOperator, "Metrics for Prometheus", metrics),
+		formStyle(inQuery, "GET", "/openapi.yaml", access.Open, "This description", openAPI),
 	}
 }
 

@@ -14,14 +14,13 @@ import (
 
 func nodeRoutes() []route {
 	return []route{
-		legacy(inQuery, "GET", prefix+"nodes", access.ReadOperator, "State of all nodes", nodes),
-		legacy(inQuery, "DELETE", prefix+"nodes/{node}", access.Admin, "Remove a dead node from Raft", removeNode),
-		legacy(inQuery, "POST", prefix+"drain", access.Admin, "Move all clients to other nodes", setDrain),
-		legacy(inQuery, "DELETE", prefix+"drain", access.Admin, "Accept clients again", setDrain),
-		// A legacy node would ignore a parameter of the routes above, and drain itself.
+		formStyle(inQuery, "GET", prefix+"nodes", access.ReadOperator, "State of all nodes", nodes),
+		formStyle(inQuery, "DELETE", prefix+"nodes/{node}", access.Admin, "Remove a dead node from Raft", removeNode),
+		formStyle(inQuery, "POST", prefix+"drain", access.Admin, "Move all clients to other nodes", setDrain),
+		formStyle(inQuery, "DELETE", prefix+"drain", access.Admin, "Accept clients again", setDrain),
 		call("POST", "node/drain", access.Admin, "Move all clients of any node to the other nodes", setNodeDrain, anytime),
 		call("DELETE", "node/drain", access.Admin, "Let any node accept clients again", setNodeDrain, anytime),
-		legacy(inQuery, "POST", prefix+"leave", access.Admin, "Remove this node from the cluster permanently", leave),
+		formStyle(inQuery, "POST", prefix+"leave", access.Admin, "Remove this node from the cluster permanently", leave),
 	}
 }
 

@@ -83,7 +83,7 @@ type Operator interface {
 
 type gate = access.Gate[*Backend]
 
-// route is an entry of the table, which [call] and [legacy] make.
+// route is an entry of the table, which [call] and [formStyle] make.
 type route func(*gate) web.Route
 
 // New returns the front end.

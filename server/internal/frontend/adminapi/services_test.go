@@ -33,7 +33,6 @@ func stockCatalog(t *testing.T, n *node) {
 		i.Healthy, i.Ephemeral, i.Metadata = s.healthy, false, map[string]string{"of": s.name}
 		require.NoError(t, n.backend.Registry.RegisterAddress(t.Context(), naming.ServiceKey{Namespace: s.namespace, Group: s.group, Name: s.name}, &i))
 	}
-	require.NoError(t, n.backend.Configs.Start())
 	_, err := n.backend.Configs.Set(t.Context(), naming.ServiceKey{Namespace: "settings", Group: "g", Name: "app"}, appconfig.Config{Content: "a"}, appconfig.Write{})
 	require.NoError(t, err)
 	n.backend.Configs.Reload()

@@ -23,8 +23,8 @@ const (
 
 func snapshotRoutes() []route {
 	return []route{
-		legacy(inQuery, "GET", prefix+"snapshot", access.Admin, "Save all persistent data", saveSnapshot),
-		legacy(withBackup, "POST", prefix+"snapshot", access.Admin,
+		formStyle(inQuery, "GET", prefix+"snapshot", access.Admin, "Save all persistent data", saveSnapshot),
+		formStyle(withBackup, "POST", prefix+"snapshot", access.Admin,
 			"Replace all persistent data; the header "+api.BackupSecretHeader+" has the secret of the backup", restoreSnapshot),
 	}
 }

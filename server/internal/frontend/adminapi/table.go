@@ -11,7 +11,7 @@ func table() []route {
 		snapshotRoutes(),
 		accountRoutes(),
 		checkStateRoutes(),
-		legacyConfigRoutes(),
+		formConfigRoutes(),
 		sessionRoutes(),
 		providerRoutes(),
 		consoleRoutes(),

@@ -58,7 +58,7 @@ func TestTable_ParametersHaveNamesAndSimpleTypes(t *testing.T) {
 // Otherwise /openapi.yaml and the types of the console would not cover a route.
 func TestTable_EveryRouteIsTyped(t *testing.T) {
 	t.Parallel()
-	legacyRoutes := 0
+	formRoutes := 0
 	for _, r := range New(nil).Routes {
 		name := r.Method + " " + r.Path
 		require.NotNil(t, r.Error, name)
@@ -72,8 +72,8 @@ func TestTable_EveryRouteIsTyped(t *testing.T) {
 		inPath := slices.DeleteFunc(slices.Clone(r.Parameters), func(p web.Parameter) bool { return p.In != "path" })
 		require.ElementsMatch(t, web.ParametersOf(r.Path, ""), inPath, name)
 		if r.Error != reflect.TypeFor[api.Error]() {
-			legacyRoutes++
+			formRoutes++
 		}
 	}
-	require.Equal(t, 33, legacyRoutes, "a new route is a call")
+	require.Equal(t, 33, formRoutes, "a new route is a call")
 }

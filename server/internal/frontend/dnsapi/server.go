@@ -83,8 +83,8 @@ func (s *Server) Addr() string { return s.tcp.Addr().String() }
 // Changed is a listener of the registry.
 func (s *Server) Changed(svc naming.ServiceKey) { s.index.update(svc) }
 
-// Start begins to answer as soon as the registry is ready.
-func (s *Server) Start() error {
+// Run answers from the time when the registry is ready until ctx ends, and then closes the server.
+func (s *Server) Run(ctx context.Context) error {
 	for _, namespace := range s.index.namespaces {
 		for _, k := range s.registry.Search(naming.Search{Namespace: namespace}) {
 			s.index.update(k)
@@ -97,7 +97,8 @@ func (s *Server) Start() error {
 			s.index.expire()
 		}
 	})
-	return nil
+	<-ctx.Done()
+	return s.Close()
 }
 
 // Close sends the answers that are in progress, and closes ports and connections.

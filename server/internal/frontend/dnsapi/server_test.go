@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/testing/runtest"
+
 	"github.com/miekg/dns"
 	"github.com/stretchr/testify/require"
 
@@ -40,7 +42,7 @@ func connect(t *testing.T, f *fixture) *dns.Conn {
 func TestServer_LimitsConnections(t *testing.T) {
 	f := newFixture(t)
 	f.slots = make(chan struct{}, 2)
-	require.NoError(t, f.Start())
+	runtest.Serve(t, f.Run)
 	connect(t, f)
 	second := connect(t, f)
 	require.Error(t, exchange("tcp", f.Addr()))
@@ -52,7 +54,7 @@ func TestServer_LimitsConnections(t *testing.T) {
 func TestServer_UntilReady_GivesNoAnswer(t *testing.T) {
 	f := newFixture(t)
 	f.setReadiness(consistency.ErrNotReady, nil)
-	require.NoError(t, f.Start())
+	runtest.Serve(t, f.Run)
 	for range 2 {
 		require.ErrorIs(t, exchange("udp", f.Addr()), syscall.ECONNREFUSED)
 		require.Error(t, exchange("tcp", f.Addr()))
@@ -67,7 +69,7 @@ func TestServer_PortTakenWhileStarting_IsOpenedLater(t *testing.T) {
 	f := newFixture(t)
 	taken, err := listenUDP(f.tcp)
 	require.NoError(t, err)
-	require.NoError(t, f.Start())
+	runtest.Serve(t, f.Run)
 	problemtest.Await(t, f.status, "port-closed")
 	require.NoError(t, taken.Close())
 	problemtest.AwaitEnd(t, f.status, "port-closed")
@@ -76,9 +78,9 @@ func TestServer_PortTakenWhileStarting_IsOpenedLater(t *testing.T) {
 
 func TestServer_Close_EndsIdleConnections(t *testing.T) {
 	f := newFixture(t)
-	require.NoError(t, f.Start())
+	stop := runtest.Serve(t, f.Run)
 	conn := connect(t, f)
-	require.NoError(t, f.Close())
+	stop()
 	_, err := conn.ReadMsg()
 	require.ErrorIs(t, err, io.EOF)
 }

@@ -496,13 +496,10 @@ func (c *conn) handleSetup(p *wire.Payload) {
 	c.register(&setup, push.Client{ID: c.id, IP: ip, Agent: string(setup.ClientVersion), App: string(setup.Labels["AppName"])})
 	if setup.AbilityTable != nil {
 		var further []string
-		for _, name := range []string{naming.MetaStart, applied.Name, copies.ReportAbility, clienthook.TokenRequest} {
+		for _, name := range []string{naming.MetaStart, applied.Name, copies.ReportAbility, clienthook.TokenRequest, copies.Ability} {
 			if setup.AbilityTable[name].Value {
 				further = append(further, name)
 			}
-		}
-		if support := c.server.cfg.Copies; setup.AbilityTable[copies.Ability].Value && support != nil && support.Supported() {
-			further = append(further, copies.Ability)
 		}
 		c.mu.Lock()
 		_, fuzzyWatch := setup.AbilityTable["fuzzyWatch"]

@@ -150,18 +150,14 @@ func TestConn_SetupAckOnlyForClientsWithAbilities(t *testing.T) {
 	}
 }
 
-type copySupport bool
-
-func (s copySupport) Supported() bool { return bool(s) }
-
-func TestConn_AnnouncesCopiesOnRequestIfAllNodesSupportThem(t *testing.T) {
-	for _, c := range []struct{ asked, supported bool }{{true, true}, {true, false}, {false, true}} {
+func TestConn_AnnouncesCopiesOnRequest(t *testing.T) {
+	for _, asked := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
-			link := start(t, func(cfg *Config) { cfg.Copies = copySupport(c.supported) }).dial(t)
+			link := start(t).dial(t)
 			link.open(t)
-			link.say(t, "ConnectionSetupRequest", fmt.Sprintf(`{"abilityTable":{"rollcall.copies":%t}}`, c.asked))
+			link.say(t, "ConnectionSetupRequest", fmt.Sprintf(`{"abilityTable":{"rollcall.copies":%t}}`, asked))
 			pass(0)
-			require.Equal(t, c.asked && c.supported, strings.Contains(string(link.messages()[0].JSON()), `"rollcall.copies":true`), "%+v", c)
+			require.Equal(t, asked, strings.Contains(string(link.messages()[0].JSON()), `"rollcall.copies":true`))
 		})
 	}
 }

@@ -2,7 +2,6 @@ package grpcapi
 
 import (
 	"context"
-	"io"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -148,18 +147,16 @@ func serve(t *testing.T, cfg Config, l net.Listener) *node {
 	guard := access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", log), log, nil)
 	n.configs = appconfig.New(router, guard, appconfig.DefaultLimits(), log, nil)
 	n.persistent.Listen(n.configs.Changed)
-	t.Cleanup(func() { require.NoError(t, n.configs.Close()) })
+	runtest.Start(t, n.configs.Run)
 	n.Server = New(cfg, l, access.NewGate(guard, n.registry, Backend{n.registry, n.configs}), n.registry, n.engine, guard, log, n.metrics)
 	runtest.Start(t, wheel.Run)
 	require.NoError(t, ephemeral.Start(tracker))
-	require.NoError(t, n.engine.Start(n.registry))
-	require.NoError(t, n.registry.Start(n.Server))
-	require.NoError(t, n.Start())
-	t.Cleanup(func() {
-		for _, c := range []io.Closer{n.Server, n.registry, n.engine, ephemeral} {
-			require.NoError(t, c.Close())
-		}
-	})
+	t.Cleanup(func() { require.NoError(t, ephemeral.Close()) })
+	n.engine.Connect(n.registry)
+	runtest.Start(t, n.engine.Run)
+	n.registry.Connect(n.Server)
+	runtest.Start(t, n.registry.Run)
+	runtest.Serve(t, n.Run)
 	return n
 }
 

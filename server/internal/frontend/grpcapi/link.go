@@ -61,11 +61,10 @@ func (c *conn) keepReport(r copies.Report) error {
 
 // reporterLocked returns nil for the connection of a link that reports on another one.
 func (c *conn) reporterLocked() *copies.Reporter {
-	reports, announced := c.setup.AbilityTable[copies.ReportAbility]
-	if announced && !reports.Value {
+	if !c.setup.AbilityTable[copies.ReportAbility].Value {
 		return nil
 	}
-	return &copies.Reporter{Legacy: !announced, Reports: slices.Collect(maps.Values(c.reports))}
+	return &copies.Reporter{Reports: slices.Collect(maps.Values(c.reports))}
 }
 
 // linkCoverage stores the coverage of a link, and responds with that of the other links.
@@ -93,11 +92,6 @@ func (s *Server) linkCoverage(ctx context.Context, c *call, body []byte) *wire.P
 	return &wire.Payload{Type: c.answer, Body: [][]byte{encoded}}
 }
 
-// superseder is an optional method of [Copies].
-type superseder interface {
-	Supersede(ctx context.Context, svc naming.ServiceKey, moved []*naming.Instance) error
-}
-
 // linkArrivals ends the grace period of clients that have moved to the other registry of a link. The request is a
 // [copies.Arrivals], which has the fields of a batch.
 func (s *Server) linkArrivals(ctx context.Context, c *call, body []byte) *wire.Payload {
@@ -112,10 +106,7 @@ func (s *Server) linkArrivals(ctx context.Context, c *call, body []byte) *wire.P
 	for n, i := range *q.Instances {
 		moved[n] = i.Naming(true)
 	}
-	c.outcome = nil
-	if store, ok := s.cfg.Copies.(superseder); ok {
-		c.outcome = store.Supersede(ctx, q.Key(), moved)
-	}
+	c.outcome = c.registry.Supersede(ctx, q.Key(), moved)
 	if c.outcome != nil {
 		return s.refuseOwn(c, c.answer, c.outcome)
 	}

@@ -12,8 +12,8 @@ func (c *call) noteReturn(svc naming.ServiceKey, instances ...*naming.Instance) 
 	if !c.queuesSwitches.Load() || c.returned.Load() || c.age() >= replacementTime || len(instances) == 0 {
 		return
 	}
-	if addresses, ok := c.registry.(naming.Addresses); ok && !c.server.clients.Publishes(c.id, svc) {
-		listed := addresses.InstancesAt(svc, instances[0].IP, instances[0].Port)
+	if !c.server.clients.Publishes(c.id, svc) {
+		listed := c.registry.InstancesAt(svc, instances[0].IP, instances[0].Port)
 		if slices.ContainsFunc(listed, func(i *naming.Instance) bool { return i.Ephemeral }) {
 			c.returned.Store(true)
 		}

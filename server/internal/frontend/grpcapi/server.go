@@ -30,7 +30,8 @@ import (
 
 // Registry is the part of the registry that the front end calls.
 type Registry interface {
-	naming.Services
+	Supersede(ctx context.Context, svc naming.ServiceKey, moved []*naming.Instance) error
+	naming.Addresses
 	Register(ctx context.Context, svc naming.ServiceKey, connection string, i *naming.Instance) error
 	RegisterBatch(ctx context.Context, svc naming.ServiceKey, connection string, instances []*naming.Instance) error
 	RegisterAddress(ctx context.Context, svc naming.ServiceKey, i *naming.Instance) error
@@ -52,12 +53,6 @@ type Clients interface {
 	ConnectionLost(publisher string, services []naming.ServiceKey, moved bool)
 }
 
-// Copies says whether a link may register copies of the instances of another registry.
-type Copies interface {
-	// Supported reports whether all nodes prefer an own registration to a copy. It must not block.
-	Supported() bool
-}
-
 // Config configures the front end.
 type Config struct {
 	IP        string         // address of this server in messages to clients
@@ -68,7 +63,6 @@ type Config struct {
 	Workers   uint32         // goroutines that serve calls; 0: one for each call
 	TLS       *access.TLS    // nil: plain text only
 	Proxies   access.Proxies // may name the client of a connection
-	Copies    Copies         // nil: they are not supported
 	Links     *links.Board   // nil: links do not learn of each other
 
 	Admission *admission.Queue  // nil: nothing waits
@@ -189,14 +183,15 @@ func unknownMethod(_ any, ss grpc.ServerStream) error {
 	return status.Errorf(codes.Unimplemented, "Method not found: %s", strings.TrimPrefix(name, "/"))
 }
 
-// Start starts serving.
-func (s *Server) Start() error {
+// Run serves until ctx ends, and then closes the server.
+func (s *Server) Run(ctx context.Context) error {
 	if s.cfg.Restarted {
 		s.noteOutage()
 	}
 	s.wg.Go(s.reviewAccess)
 	s.wg.Go(func() { s.serve(s.listener) })
-	return nil
+	<-ctx.Done()
+	return s.Close()
 }
 
 func (s *Server) serve(l net.Listener) {

@@ -15,8 +15,7 @@ func TestAdmission_SparesHeartbeatsOperatorsAndDeregistrations(t *testing.T) {
 	const instance = "?serviceName=s&ip=10.0.0.1&port=80"
 	q := admission.NewPaced(func() { <-t.Context().Done() })
 	n := open(t, Config{Admission: q}, operator{})
-	require.NoError(t, n.Start())
-	t.Cleanup(func() { require.NoError(t, n.Close()) })
+	n.run(t)
 	n.ok(t, "POST /nacos/v1/ns/instance"+instance)
 	q.Pushes() // spends the only round
 

@@ -66,13 +66,13 @@ func TestPublish_AuditHasRefusalsWithoutContents(t *testing.T) {
 	var audit bytes.Buffer
 	n := open(t, Config{}, operator{})
 	n.useGuard(access.New(access.Config{Observe: true, Audit: slog.New(slog.NewTextHandler(&audit, nil))}, n.router, peernet.New("", nil), problem.NewReporter(slog.New(slog.DiscardHandler)), nil))
-	require.NoError(t, n.Start())
+	stop := n.run(t)
 	n.publishConfigs(t, "a")
 	require.NoError(t, n.backend.Configs.SetSyntaxMode(t.Context(), "public", appconfig.SyntaxRefuse))
 	const publish = "POST /nacos/v2/cs/config" + keyA
 	require.Contains(t, n.do(t, publish, nil, url.Values{"type": {"xml"}, "content": {"<s3cret></b>"}}).body, "s3cret")
 	require.Equal(t, http.StatusConflict, n.do(t, publish+"&content=2&casMd5=0", nil, nil).status)
-	require.NoError(t, n.Close())
+	stop()
 	require.Regexp(t, `(?s)result="content is not valid xml, line 1.*result="Cas publish fail`, audit.String())
 	require.NotContains(t, audit.String(), "s3cret")
 }

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"bytes"
 	"context"
-	"errors"
 	"io"
 	"log/slog"
 	"maps"
@@ -85,8 +84,7 @@ func start(t *testing.T, adjust ...func(*push.Config)) *node {
 func serve(t *testing.T, o Operator, adjust ...func(*push.Config)) *node {
 	t.Helper()
 	n := open(t, Config{Version: "1.2.3"}, o, adjust...)
-	require.NoError(t, n.Start())
-	t.Cleanup(func() { require.NoError(t, n.Close()) })
+	n.run(t)
 	return n
 }
 
@@ -125,17 +123,15 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 		Address: "10.0.1.1:8848", BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second,
 		EmptyServiceExpiry: time.Hour, OverrideExpiry: time.Hour, MetadataLimit: naming.DefaultMetadataLimit,
 	}, router, tracker, wheel, state, n.engine, registry.Standalone{Clock: ephemeral}, log, n.metrics)
-	require.NoError(t, n.engine.Start(n.registry))
+	n.engine.Connect(n.registry)
+	runtest.Start(t, n.engine.Run)
 	runtest.Start(t, wheel.Run)
 	require.NoError(t, ephemeral.Start(tracker))
-	require.NoError(t, n.registry.Start(connections{
+	t.Cleanup(func() { require.NoError(t, ephemeral.Close()) })
+	n.registry.Connect(connections{
 		{ID: "1_10.0.0.7_5", Ephemeral: true, Connection: true, App: "shop", Agent: "Nacos-Java-Client:v2.2.0", IP: "10.0.9.9", Port: 5},
-	}))
-	t.Cleanup(func() {
-		require.NoError(t, n.registry.Close())
-		require.NoError(t, ephemeral.Close())
-		require.NoError(t, n.engine.Close())
 	})
+	runtest.Start(t, n.registry.Run)
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	socket, err := new(net.ListenConfig).ListenPacket(t.Context(), "udp", "127.0.0.1:0")
@@ -144,7 +140,7 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 	n.guard = access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", log), log, nil)
 	configs := appconfig.New(router, n.guard, appconfig.DefaultLimits(), log, nil)
 	n.persistent.Listen(configs.Changed)
-	t.Cleanup(func() { require.NoError(t, configs.Close()) })
+	runtest.Start(t, configs.Run)
 	transit := confirm.NewTransit(confirm.Undisturbed("n1"))
 	n.backend = Backend{n.registry, o, configs, delivery.New(fanout.New("n1", nil), configs, router, transit)}
 	n.listener, cfg.Port = l, l.Addr().(*net.TCPAddr).Port
@@ -153,9 +149,16 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 	return n
 }
 
-func (n *node) Start() error { return errors.Join(n.Server.Start(), n.port.Start()) }
-
-func (n *node) Close() error { return errors.Join(n.port.Close(), n.Server.Close()) }
+// run serves until the result is called, or the test ends.
+func (n *node) run(t *testing.T) (stop func()) {
+	t.Helper()
+	stopUDP := runtest.Serve(t, n.Run)
+	stopHTTP := runtest.Serve(t, func(ctx context.Context) error { return n.port.Run(ctx, time.Now) })
+	return func() {
+		stopHTTP()
+		stopUDP()
+	}
+}
 
 // paths returns the routes by path and method.
 func (n *node) paths() map[string]map[string]web.Route {

@@ -31,8 +31,7 @@ func guarded(t *testing.T) (n *node, token func(name string) http.Header) {
 	n.useGuard(access.New(access.Config{
 		Anonymous: access.AnonymousAuto, AnonymousFrom: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, TokenTTL: time.Hour,
 	}, n.router, peernet.New("", nil), problem.NewReporter(slog.New(slog.DiscardHandler)), nil))
-	require.NoError(t, n.Start())
-	t.Cleanup(func() { require.NoError(t, n.Close()) })
+	n.run(t)
 	ctx := t.Context()
 	require.NoError(t, n.guard.AddRule(ctx, "shop", "shop:*:*", "rw"))
 	for name, roles := range map[string][]string{"nobody": nil, "reader": {account.RoleReader}, "shop": {"shop"}, "admin": {account.RoleAdmin}} {
@@ -85,8 +84,7 @@ func TestRoutes_FirstStart(t *testing.T) {
 	n.useGuard(access.New(access.Config{
 		Anonymous: access.AnonymousAuto, AnonymousFrom: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, TokenTTL: time.Hour,
 	}, n.router, peernet.New("", nil), problem.NewReporter(slog.New(slog.DiscardHandler)), nil))
-	require.NoError(t, n.Start())
-	t.Cleanup(func() { require.NoError(t, n.Close()) })
+	n.run(t)
 	for path, entries := range n.paths() {
 		for method, e := range entries {
 			if request := method + " " + strings.NewReplacer("{", "", "}", "").Replace(path); e.Permission == access.Admin || e.Permission == access.WriteOperator {
@@ -177,8 +175,7 @@ func TestRoutes_RelayedRequestsNeedALogin(t *testing.T) {
 	n.useGuard(access.New(access.Config{
 		Anonymous: access.AnonymousAuto, AnonymousFrom: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, TokenTTL: time.Hour,
 	}, n.router, peernet.New("", nil), problem.NewReporter(slog.New(slog.DiscardHandler)), nil))
-	require.NoError(t, n.Start())
-	t.Cleanup(func() { require.NoError(t, n.Close()) })
+	n.run(t)
 	const list = "GET /nacos/v1/ns/instance/list?serviceName=s"
 	require.Equal(t, 200, n.do(t, list, nil, nil).status)
 	for name, value := range map[string]string{"X-Forwarded-For": "10.0.0.1", "Via": "1.1 x", "Origin": "http://evil.example", "Sec-Fetch-Site": "cross-site"} {
@@ -199,13 +196,13 @@ func TestAccounts_FirstAdminAndOwnPasswordAreAudited(t *testing.T) {
 	var audit bytes.Buffer
 	n := open(t, Config{}, operator{})
 	n.useGuard(access.New(access.Config{Observe: true, Audit: slog.New(slog.NewTextHandler(&audit, nil))}, n.router, peernet.New("", nil), problem.NewReporter(slog.New(slog.DiscardHandler)), nil))
-	require.NoError(t, n.Start())
+	stop := n.run(t)
 	for _, request := range []string{"POST /nacos/v1/auth/users/admin", "PUT /nacos/v1/auth/users", "PUT /nacos/v3/auth/user"} {
 		form := url.Values{"username": {"nacos"}, "password": {"first-s3cret"}, "newPassword": {"other-s3cret"}}
 		r := n.do(t, request, nil, form)
 		require.Equal(t, http.StatusOK, r.status, r.body)
 	}
-	require.NoError(t, n.Close())
+	stop()
 	require.Regexp(t, `(?s)POST /nacos/v1/auth/users/admin.*PUT /nacos/v1/auth/users.*PUT /nacos/v3/auth/user`, audit.String())
 	require.NotContains(t, audit.String(), "s3cret")
 }
@@ -219,8 +216,7 @@ func (incomplete) ListsReady() error { return consistency.ErrNotReady }
 func TestClients_AreNotListedWhileListsAreIncomplete(t *testing.T) {
 	n := open(t, Config{}, operator{})
 	n.gate = access.NewGate(n.guard, incomplete{}, n.backend)
-	require.NoError(t, n.Start())
-	t.Cleanup(func() { require.NoError(t, n.Close()) })
+	n.run(t)
 	for _, prefix := range []string{"GET /nacos/v2/ns/client/", "GET /nacos/v3/admin/ns/client/"} {
 		for _, path := range []string{"list", "publish/list?clientId=a", "service/publisher/list?serviceName=a"} {
 			require.Equal(t, http.StatusServiceUnavailable, n.do(t, prefix+path, nil, nil).status, prefix+path)

@@ -24,6 +24,7 @@ import (
 
 // Registry is the part of registry.Registry that the front end calls.
 type Registry interface {
+	naming.Addresses
 	RegisterAddress(ctx context.Context, svc naming.ServiceKey, i *naming.Instance) error
 	DeregisterAddress(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey) error
 	ChangeInstance(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, c naming.Change) error
@@ -121,10 +122,11 @@ func New(cfg Config, socket net.PacketConn, gate *access.Gate[Backend], node Nod
 	return s
 }
 
-// Start begins to send UDP pushes.
-func (s *Server) Start() error {
+// Run sends UDP pushes until ctx ends, and then closes the server.
+func (s *Server) Run(ctx context.Context) error {
 	s.udp.start()
-	return nil
+	<-ctx.Done()
+	return s.Close()
 }
 
 // Close ends the UDP pushes. Close the HTTP port first.

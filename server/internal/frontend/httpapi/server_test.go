@@ -20,9 +20,9 @@ import (
 )
 
 func TestServer_CloseTwiceAndWithoutStart(t *testing.T) {
-	n := start(t)
+	n := open(t, Config{}, operator{})
 	address := n.listener.Addr().String()
-	require.NoError(t, n.Close())
+	n.run(t)()
 	require.NoError(t, n.Close())
 	_, err := new(net.Dialer).DialContext(t.Context(), "tcp", address)
 	require.Error(t, err)
@@ -144,10 +144,10 @@ func TestServer_APanicIsAnErrorInTheLog(t *testing.T) {
 	var log bytes.Buffer
 	n := open(t, Config{}, operator{}) // which cannot set a log level
 	n.useGuard(access.New(access.Config{Observe: true}, n.router, nil, problem.NewReporter(slog.New(slog.NewTextHandler(&log, nil))), nil))
-	require.NoError(t, n.Start())
+	stop := n.run(t)
 	a := n.do(t, "PUT /nacos/v1/ns/operator/log?logName=a&logLevel=b", nil, nil)
 	require.Equal(t, http.StatusInternalServerError, a.status, a.body)
-	require.NoError(t, n.Close())
+	stop()
 	require.Regexp(t, `level=ERROR .*request="PUT /nacos/v1/ns/operator/log" .*stack=.*SetLogLevel`, log.String())
 }
 

@@ -7,7 +7,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/appconfig"
-	"rollcall/server/internal/request/nacostext"
+	"rollcall/server/internal/frontend/nacostext"
 )
 
 const changed = "Cas publish fail, server md5 may have changed."

@@ -19,7 +19,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/appconfig"
-	"rollcall/server/internal/request/nacostext"
+	"rollcall/server/internal/frontend/nacostext"
 )
 
 func TestText(t *testing.T) {

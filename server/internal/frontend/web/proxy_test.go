@@ -1,6 +1,7 @@
 package web
 
 import (
+	"context"
 	"io"
 	"net"
 	"net/http"
@@ -8,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"rollcall/internal/testing/runtest"
 
 	"github.com/stretchr/testify/require"
 
@@ -46,9 +49,9 @@ func TestServer_SidecarIsNotLocal(t *testing.T) {
 			seen <- []bool{Credentials(r, nil, false).Proxied, lacksTLS(r)}
 		}}
 		s := New(Config{ShutdownTimeout: wait, TLS: tls}, l, log, FrontEnd{Routes: []Route{route}})
-		require.NoError(t, s.Start())
+		stop := serve(t, s)
 		require.NoError(t, get(s))
-		require.NoError(t, s.Close())
+		stop()
 		require.Equal(t, []bool{sidecar, sidecar}, <-seen)
 	}
 }
@@ -62,8 +65,7 @@ func TestServer_ProxyProtocol_ConnectionsCountForTheClient(t *testing.T) {
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	s := New(Config{ShutdownTimeout: wait, Proxies: access.Proxies{netip.MustParsePrefix("127.0.0.1/32")}}, l, problem.NewReporter(nil))
-	require.NoError(t, s.Start())
-	t.Cleanup(func() { require.NoError(t, s.Close()) })
+	serve(t, s)
 	served := func() bool {
 		c, err := new(net.Dialer).DialContext(t.Context(), "tcp", l.Addr().String())
 		require.NoError(t, err)
@@ -80,4 +82,9 @@ func TestServer_ProxyProtocol_ConnectionsCountForTheClient(t *testing.T) {
 	s.callers.Remove(client)
 	require.True(t, served())
 	require.Eventually(t, func() bool { return s.callers.Add(client) }, wait, time.Millisecond, "a closed connection counts no longer")
+}
+
+func serve(t *testing.T, s *Server) (stop func()) {
+	t.Helper()
+	return runtest.Serve(t, func(ctx context.Context) error { return s.Run(ctx, time.Now) })
 }

@@ -36,8 +36,6 @@ type Server struct {
 	callers   *access.Addresses
 	refused   sync.Map // connections that callers did not count
 	wg        sync.WaitGroup
-	once      sync.Once
-	closeErr  error
 }
 
 // Keys of the server and the connection in the context of a request.
@@ -104,41 +102,35 @@ func (s *Server) track(c net.Conn, state http.ConnState) {
 	}
 }
 
-// Start begins to serve.
-func (s *Server) Start() error {
+// Run serves until ctx ends. It then waits for running requests until the shutdown timeout, which counts from the time
+// that shutdownBegan returns; the newest requests still get a fifth of it. After that it ends their contexts, for
+// example while they wait for another node, and closes their connections.
+func (s *Server) Run(ctx context.Context, shutdownBegan func() time.Time) error {
 	s.wg.Go(func() {
 		if err := s.http.Serve(s.listener); err != nil && !errors.Is(err, http.ErrServerClosed) {
 			problem.HTTPEnded.Set(s.log, problem.Named(s.listener.Addr().String()), err)
 		}
 	})
-	return nil
+	<-ctx.Done()
+	return s.close(shutdownBegan())
 }
 
 // abortTime is how long requests may take to return after their contexts have ended.
 const abortTime = time.Second
 
-// Close waits for running requests until the shutdown timeout. Then it ends their contexts, for
-// example while they wait for another node, and closes their connections.
-func (s *Server) Close() error { return s.CloseSince(time.Now()) }
-
-// CloseSince is [Server.Close] with a timeout that counts from an earlier time. The newest requests
-// still get a fifth of it.
-func (s *Server) CloseSince(began time.Time) error {
-	s.once.Do(func() {
-		close(s.closingCh)
-		err := s.shutdown(max(s.cfg.ShutdownTimeout-time.Since(began), s.cfg.ShutdownTimeout/5))
-		s.abort()
-		if err != nil {
-			err = s.shutdown(abortTime)
-		}
-		if err != nil {
-			problem.Passing(s.log, "connections with running requests were closed", "err", err)
-			s.closeErr = s.http.Close()
-		}
-		_ = s.listener.Close()
-		s.wg.Wait()
-	})
-	return s.closeErr
+func (s *Server) close(began time.Time) error {
+	defer s.wg.Wait()
+	close(s.closingCh)
+	err := s.shutdown(max(s.cfg.ShutdownTimeout-time.Since(began), s.cfg.ShutdownTimeout/5))
+	s.abort()
+	if err != nil {
+		err = s.shutdown(abortTime)
+	}
+	if err != nil {
+		problem.Passing(s.log, "connections with running requests were closed", "err", err)
+		return s.http.Close()
+	}
+	return nil
 }
 
 func (s *Server) shutdown(within time.Duration) error {

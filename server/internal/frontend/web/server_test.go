@@ -63,12 +63,13 @@ func TestServer_CloseLetsRequestsFinishForABoundedTime(t *testing.T) {
 				}
 				_, _ = io.WriteString(w, "late")
 			}})
-			require.NoError(t, s.Start())
+			ctx, stop := context.WithCancel(t.Context())
+			closed := make(chan error, 1)
+			go func() { closed <- s.Run(ctx, time.Now) }()
 			answered := make(chan error, 1)
 			go func() { answered <- get(s) }()
 			<-began
-			closed := make(chan error, 1)
-			go func() { closed <- s.Close() }()
+			stop()
 			if !c.ends {
 				require.NoError(t, <-closed)
 				err := <-answered

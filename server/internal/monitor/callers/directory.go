@@ -2,7 +2,6 @@ package callers
 
 import (
 	"context"
-	"fmt"
 	"iter"
 	"slices"
 	"strings"
@@ -99,19 +98,13 @@ type clientsQuestion struct {
 	Text, Node, Agent string
 	After             []byte // a ClientKey
 	Size              int
-	IP                string // release 8d5923b ignores it
+	IP                string
 }
 
 type clientsAnswer struct {
 	api.List[api.Client]
-	FiltersIP bool // false in release 8d5923b
+	FiltersIP bool // always set; without it, a node of 0.6.0 asks again
 }
-
-// maxUnfiltered is the number of clients that a node without the filter by IP address is asked for.
-const maxUnfiltered = 2000
-
-// maxOfNode keeps the answer for [Directory.OfNode] within the size of a message between nodes.
-const maxOfNode = 100_000
 
 func (q clientsQuestion) hasIP(ip string) bool { return q.IP == "" || naming.SameHost(q.IP, ip) }
 
@@ -125,13 +118,6 @@ func (d *Directory) Clients(ctx context.Context, q api.ClientsQuery, after strin
 	answers, missing := d.askClients.AskAll(ctx, fanout.Timeout, question)
 	list.Items, list.Missing = []api.Client{}, slices.DeleteFunc(missing, func(name string) bool { return q.Node != "" && name != q.Node })
 	for _, a := range answers {
-		if q.IP != "" && !a.Value.FiltersIP {
-			var complete bool
-			a.Value.List, complete = d.filterClientsOf(ctx, a.Node, question)
-			if !complete {
-				list.Missing = append(list.Missing, a.Node)
-			}
-		}
 		list.Items, list.Total = append(list.Items, a.Value.Items...), list.Total+a.Value.Total
 	}
 	slices.SortFunc(list.Items, func(a, b api.Client) int { return strings.Compare(ClientKey(a.Caller), ClientKey(b.Caller)) })
@@ -139,34 +125,6 @@ func (d *Directory) Clients(ctx context.Context, q api.ClientsQuery, after strin
 		list.Items = list.Items[:size]
 	}
 	return list, more
-}
-
-// OfNode returns the clients of one node, and fails if it has more than maxOfNode. The error is for users, and names the node.
-func (d *Directory) OfNode(ctx context.Context, node string) ([]api.Client, error) {
-	all, err := d.askClients.Ask(ctx, 2*fanout.Timeout, node, clientsQuestion{Size: maxOfNode})
-	if err == nil && all.Total > maxOfNode {
-		err = fmt.Errorf("node %s has %d clients, and lists only %d: upgrade it", node, all.Total, maxOfNode)
-	}
-	return all.Items, err
-}
-
-// filterClientsOf answers a question with an IP address for a node that can only search for a text.
-func (d *Directory) filterClientsOf(ctx context.Context, node string, q clientsQuestion) (list api.List[api.Client], complete bool) {
-	wider := clientsQuestion{Text: q.Text, Node: q.Node, Agent: q.Agent, Size: maxUnfiltered}
-	if q.Text == "" && !strings.Contains(q.IP, ":") { // an IPv6 address has several spellings
-		wider.Text = naming.CanonicalHost(q.IP)
-	}
-	all, err := d.askClients.Ask(ctx, fanout.Timeout, node, wider)
-	for _, c := range all.Items {
-		if !q.hasIP(c.IP) {
-			continue
-		}
-		list.Total++
-		if ClientKey(c.Caller) > string(q.After) {
-			list.Items = append(list.Items, c)
-		}
-	}
-	return list, err == nil && len(all.Items) == all.Total
 }
 
 func (d *Directory) localClients(_ context.Context, q clientsQuestion) (list clientsAnswer, _ error) {

@@ -68,8 +68,7 @@ func (l *Log) query(ctx context.Context, q api.EventQuery, services, configs fun
 	return out, nil
 }
 
-// withWords narrows a selection to the names that contain all words of a text. The other nodes get the resulting
-// names, so those of earlier releases can answer too.
+// withWords narrows a selection to the names that contain all words of a text. The other nodes get those names.
 func withWords(visible func(naming.ServiceKey) bool, text string) func(naming.ServiceKey) bool {
 	words := strings.Fields(strings.ToLower(text))
 	if len(words) == 0 {

@@ -28,7 +28,7 @@ type gathering struct {
 type viewQuestion struct {
 	Service   naming.ServiceKey
 	Addresses []selection.Address
-	Refused   bool // it asks only for refused registrations, of which release 0.4.0 has none
+	Refused   bool // it asks only for refused registrations
 }
 
 // nodeView is the answer of a node, by instanceKey.

@@ -39,8 +39,7 @@ type Outage struct {
 type Report struct {
 	Downtime downtime `json:"Loss"`
 	Stored   bool
-	Cause    string       // only between a node and one of release 0.4.0 or older
-	Message  *api.Message // of the cause; nil from an older node
+	Message  *api.Message // of the cause
 	Callers  []uint64     // hashes, because a client over HTTP calls several nodes
 	Awaited  bool         // the service had callers before this node started, and they may still return
 }
@@ -169,11 +168,7 @@ func Merge(reports []Report) (out []Outage) {
 		isNeeded := len(callers) > 0 || awaited
 		if isNeeded && !dismissed {
 			first := slices.MinFunc(all, Report.compare)
-			why := first.Message
-			if why == nil {
-				why = message.Plain(first.Cause)
-			}
-			out = append(out, Outage{k, first.Downtime.Since.UTC(), why, len(slices.Compact(callers))})
+			out = append(out, Outage{k, first.Downtime.Since.UTC(), first.Message, len(slices.Compact(callers))})
 		}
 	}
 	slices.SortFunc(out, func(a, b Outage) int { return cmp.Or(cmp.Compare(b.Callers, a.Callers), a.Service.Compare(b.Service)) })

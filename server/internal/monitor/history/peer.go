@@ -67,7 +67,7 @@ func (t *Tracker) copyPeer(ctx context.Context, before time.Time) *page {
 // until they have agreed about each service, or until the deadline.
 func (t *Tracker) copyPage(ctx context.Context, peer string, after naming.ServiceKey, deadline time.Time) (*page, error) {
 	p, err := t.askForPage(ctx, peer, after)
-	if err != nil || p.Listed == nil {
+	if err != nil {
 		return p, err
 	}
 	for latest := p; !t.takeAgreed(p, latest) && time.Now().Before(deadline); {

@@ -37,7 +37,7 @@ type page struct {
 	Publications []*publication
 
 	Services map[naming.ServiceKey]*service
-	Listed   map[naming.ServiceKey]uint64 // see [Tracker.listed]; nil: the page is of a file, or of release 0.5.0
+	Listed   map[naming.ServiceKey]uint64 // see [Tracker.listed]; nil: the page is of a file
 	Next     naming.ServiceKey            // the last service; zero: this is the last page
 
 	agreed map[naming.ServiceKey]time.Time // when a service had the same instances at this node and at the peer

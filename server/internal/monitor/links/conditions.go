@@ -34,16 +34,13 @@ func Conditions(log *problem.Reporter, sessions iter.Seq[callers.Session]) (out 
 			kind, since = problem.LinkSilent, reports[0].Accepted
 			out = append(out, reported(reports, address)...)
 		}
-		if s.Reporter.Legacy {
-			kind = problem.LinkLegacy
-		}
 		if time.Since(since) >= silence {
 			silent[s.ID] = kind
 			kind.Set(log, problem.Subject{Name: address, Source: s.ID}, errNoReport,
 				"link", address, "from", s.CopiesFrom, "since", since.UTC().Format(time.RFC3339))
 		}
 	}
-	for _, kind := range []*problem.Kind{problem.LinkSilent, problem.LinkUnproven, problem.LinkLegacy} {
+	for _, kind := range []*problem.Kind{problem.LinkSilent, problem.LinkUnproven} {
 		kind.EndIf(log, func(about problem.Subject) bool { return silent[about.Source] != kind })
 	}
 	return out

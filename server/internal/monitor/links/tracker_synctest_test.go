@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/testing/runtest"
+
 	"rollcall/internal/problem"
 
 	"github.com/stretchr/testify/require"
@@ -141,8 +143,8 @@ func run(t *testing.T, test func(t *testing.T, f *fixture)) {
 		engine, err := push.New(push.DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
 		require.NoError(t, err)
 		f := &fixture{t: t, store: storetest.NewFake(), engine: engine, nodes: make(map[string]*fanout.Nodes)}
-		require.NoError(t, engine.Start(f))
-		t.Cleanup(func() { require.NoError(t, engine.Close()) })
+		engine.Connect(f)
+		runtest.Start(t, engine.Run)
 		f.router = consistency.NewRouter(f.store, storetest.NewFake())
 		f.n1, f.n2 = f.start("n1", "n2"), f.start("n2", "n1")
 		f.connect("link", "nacos", "orders")

@@ -33,20 +33,6 @@ func (r Reader) sees(about problem.Subject) bool {
 	return about.Other.Name == "" || visible(about.Other)
 }
 
-// legacyProblems returns the conditions that can be sent to a node of release 0.4.0. Such a node shows all that it gets
-// as problems, to every reader. So this leaves out notices, conditions within a namespace, and those that another
-// problem may explain.
-func legacyProblems(conditions []problemapi.Condition, node string) (out []api.Problem) {
-	for _, c := range conditions {
-		k := problem.KindOf(c.Kind)
-		judged := k != nil && len(k.Unless) > 0
-		if !judged && c.More == 0 && c.Severity != api.SeverityNotice && c.Subject.Key.Namespace == "" {
-			out = append(out, message.Condition(c, node))
-		}
-	}
-	return out
-}
-
 // row is a condition with the nodes that report it.
 type row struct {
 	problemapi.Condition
@@ -90,7 +76,7 @@ func joinConditions(shares []fanout.Answer[share], judged []finding, reader Read
 	var rows []*row
 	byKey := make(map[key]*row)
 	for _, s := range shares {
-		for _, c := range slices.Concat(s.Value.Conditions, s.Value.DNS.conditions()) {
+		for _, c := range s.Value.Conditions {
 			if !reader.sees(c.Subject) || explained(c, cmp.Or(c.Subject.Node, s.Node)) {
 				continue
 			}

@@ -64,10 +64,4 @@ func TestConditions_TravelBetweenReleases(t *testing.T) {
 	rows := onTwoNodes(Reader{}, nil, later)
 	require.Equal(t, "a newer version reports later at n1, n2: why", rows[0].Text)
 	require.Equal(t, api.SeverityDegraded, rows[0].Severity)
-
-	private := later
-	private.Subject.Key.Namespace = "prod"
-	require.Len(t, legacyProblems([]problemapi.Condition{
-		later, private, condition(problem.RepeatedWarning, problem.Self()), condition(problem.NoLeader, problem.Self()),
-	}, "n1"), 1)
 }

@@ -69,20 +69,3 @@ func incidentProblem(t history.Incident) api.Problem {
 	p.Since = since
 	return p
 }
-
-// unjudgedProblems names the nodes that have subscribers, and are too old to report lost instances. It is a notice,
-// because mixed-versions already warns.
-func unjudgedProblems(shares []fanout.Answer[share]) []api.Problem {
-	var nodes []string
-	for _, s := range shares {
-		if s.Value.TracksOutages && !s.Value.KeepsHistory && s.Value.Subscriptions > 0 {
-			nodes = append(nodes, s.Node)
-		}
-	}
-	if len(nodes) == 0 {
-		return nil
-	}
-	p := message.Problem(api.ProblemIncomplete, message.New("cluster.no-history", "nodes", nodes), message.New("fix.finish-upgrade"))
-	p.Count, p.Severity = len(nodes), api.SeverityNotice
-	return []api.Problem{p}
-}

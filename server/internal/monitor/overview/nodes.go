@@ -34,22 +34,6 @@ func twoVoters(nodes []api.NodeState) []api.Problem {
 	return []api.Problem{message.Problem("two-voters", message.New("cluster.two-voters"), message.New("fix.add-third-node"))}
 }
 
-// markOlder adds the nodes that are known to be older to the problem of mixed versions. Versions such as "devel" have no order.
-func markOlder(problems []api.Problem, shares []fanout.Answer[share]) {
-	var older []string
-	for _, s := range shares {
-		if !s.Value.TracksOutages {
-			older = append(older, s.Node)
-		}
-	}
-	for k, p := range problems {
-		if p.Code == api.ProblemMixedVersions && len(older) > 0 {
-			text := message.New("cluster.older", "nodes", older, "problem", p.TextMessage.Decode())
-			problems[k] = message.Problem(p.Code, text, p.RemedyMessage.Decode())
-		}
-	}
-}
-
 // Unreached returns the names of the nodes that do not answer.
 func Unreached(nodes []api.NodeState) (names []string) {
 	for _, n := range nodes {
@@ -127,7 +111,7 @@ func observing(shares []fanout.Answer[share]) (notices []api.Problem, settings [
 	for _, mode := range []string{"observe", "observe-clients"} {
 		var observing []string
 		for _, s := range shares {
-			if s.Value.Auth == mode || s.Value.Observes && mode == "observe" {
+			if s.Value.Auth == mode {
 				observing = append(observing, s.Node)
 			}
 		}

@@ -66,19 +66,3 @@ func outageProblem(o history.Outage) api.Problem {
 	p.Since = o.Since
 	return p
 }
-
-// untrackedProblems warns of the nodes that have subscribers, and are too old to report their outages.
-func untrackedProblems(shares []fanout.Answer[share]) []api.Problem {
-	var nodes []string
-	for _, s := range shares {
-		if !s.Value.TracksOutages && s.Value.Subscriptions > 0 {
-			nodes = append(nodes, s.Node)
-		}
-	}
-	if len(nodes) == 0 {
-		return nil
-	}
-	p := message.Problem(api.ProblemIncomplete, message.New("cluster.untracked", "nodes", nodes), message.New("fix.finish-upgrade"))
-	p.Count = len(nodes)
-	return []api.Problem{p}
-}

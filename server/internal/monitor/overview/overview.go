@@ -21,7 +21,6 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/problem/message"
 	"rollcall/internal/problem/problemapi"
 	"rollcall/internal/problem/verdict"
 	"rollcall/server/internal/cluster/fanout"
@@ -70,9 +69,8 @@ type Reporter struct {
 	self     string
 }
 
-// shareRequest is empty up to release 0.4.0.
 type shareRequest struct {
-	Conditions bool // the caller reads share.Conditions
+	Conditions bool // always set; without it, a node of 0.6.0 leaves them out
 }
 
 // share has the facts that only one node knows.
@@ -81,17 +79,14 @@ type share struct {
 	Checks        []checks.Trouble
 	Recovering    bool              // it shows no lists until clients had time to register again
 	Switches      map[string]string // its local values
-	DNS           legacyDNS
 	Outages       []history.Report
-	Observes      bool          // it runs with --auth observe
-	TracksOutages bool          // false in release 8d5923b
-	Unreached     []string      // the nodes that do not answer it
-	Auth          string        // its --auth; empty in release 8d5923b
-	Files         []api.Problem // its conditions, if it or the caller runs release 0.4.0
-	TestsRaft     bool          // it can test Raft ports; false up to release 0.4.0
+	Unreached     []string // the nodes that do not answer it
+	Auth          string   // its --auth
 	Conditions    []problemapi.Condition
-	KeepsHistory  bool               // false up to release 0.4.0
 	Incidents     []history.Incident `json:"Troubles"`
+
+	// These are always set. Only nodes of 0.6.0 read them, and would otherwise take this node for an older one.
+	TracksOutages, TestsRaft, KeepsHistory bool
 }
 
 // New returns a reporter, and registers its questions. Call it before the node starts.
@@ -106,23 +101,15 @@ func New(from Sources, questions *fanout.Nodes, log *slog.Logger) *Reporter {
 	return r
 }
 
-func (r *Reporter) share(_ context.Context, asked shareRequest) (share, error) {
+func (r *Reporter) share(_ context.Context, _ shareRequest) (share, error) {
 	from := r.from
-	s := share{
+	return share{
 		Subscriptions: from.Registry.Counts().Subscriptions, Recovering: from.Registry.ListsReady() != nil,
 		Checks: from.Checker.Troubles(), Switches: localSwitches(from.Registry), Outages: from.History.Reports(),
 		Unreached: Unreached(from.Nodes.Nodes()), Conditions: from.Conditions(),
-		Auth: from.Auth, Observes: from.Auth == "observe", TracksOutages: true, TestsRaft: true,
-		KeepsHistory: true, Incidents: from.History.Incidents(),
-	}
-	if !asked.Conditions {
-		for n, o := range s.Outages {
-			s.Outages[n].Cause = message.Text(o.Message)
-		}
-		s.DNS = legacyDNSOf(s.Conditions)
-		s.Files, s.Conditions = legacyProblems(s.Conditions, r.self), nil
-	}
-	return s, nil
+		Auth: from.Auth, Incidents: from.History.Incidents(),
+		TracksOutages: true, TestsRaft: true, KeepsHistory: true,
+	}, nil
 }
 
 // Report returns the overview. It lists and counts only what the reader may see.
@@ -168,25 +155,22 @@ func (r *Reporter) gather(ctx context.Context, reader Reader, maxPortAge time.Du
 	reasons := markUnreachable(g.nodes, shares)
 	reasons = append(reasons, markRecovering(g.nodes, shares)...)
 	// After the survey, so that no node is tested before it listens.
-	ports := r.testRaftPorts(ctx, g.nodes, shares, failures, maxPortAge)
+	ports := r.testRaftPorts(ctx, g.nodes, maxPortAge)
 	gaps := ports.gaps(g.nodes)
 	reasons = append(reasons, markGaps(g.nodes, withoutNodes(gaps, exhausted...))...)
 
 	var failedChecks []checks.Trouble
-	var files []api.Problem
 	for _, s := range shares {
-		files = append(files, s.Value.Files...)
 		failedChecks = append(failedChecks, s.Value.Checks...)
 		g.subscriptions += s.Value.Subscriptions
 	}
 	v := verdict.Of(g.nodes, reasons...)
-	markOlder(v.Problems, shares)
 	notices, settings := observing(shares)
 	g.mayFail, g.settings = max(v.MayFail-lostTolerance(gaps), 0), settings
 	judged := described(slices.Concat(
-		v.Problems, twoVoters(g.nodes), incompleteProblems(g.missing, g.nodes), untrackedProblems(shares), ports.warnings(),
+		v.Problems, twoVoters(g.nodes), incompleteProblems(g.missing, g.nodes),
 		stoppingSwitches(r.from.Registry.SharedSwitches()), limitProblems(r.nearLimits()), historyProblems(r.from.Configs),
-		r.drainProblems(visible, began), files, switchProblems(shares), unjudgedProblems(shares), notices,
+		r.drainProblems(visible, began), switchProblems(shares), notices,
 	))
 	judged = slices.Concat(judged, linkProblems(gone), outageProblems(shares, visible), incidentProblems(shares, visible),
 		r.healthProblems(visible), checkProblems(failedChecks, visible))

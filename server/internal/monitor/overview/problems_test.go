@@ -71,24 +71,6 @@ func TestIncompleteProblems_ListNodesThatAreNotKnownToBeDown(t *testing.T) {
 	require.Contains(t, problems[0].Text, "no report from unlisted, up:")
 }
 
-func TestOlderNodes_AreCalledOlder(t *testing.T) {
-	shares := []fanout.Answer[share]{
-		{Node: "n1", Value: share{TracksOutages: true, Subscriptions: 1}}, {Node: "n2"}, {Node: "n3", Value: share{Subscriptions: 1}},
-	}
-	var nodes []api.NodeState
-	for name, version := range map[string]string{"n1": "0.4.0", "n2": "devel", "n3": "devel"} {
-		nodes = append(nodes, api.NodeState{Name: name, Version: version, Alive: true, Ready: true, Voter: true})
-	}
-	o := verdict.Overview(nodes, untrackedProblems(shares))
-	markOlder(o.Problems, shares)
-	texts := make(map[api.ProblemCode]string)
-	for _, p := range o.Problems {
-		texts[p.Code] = p.Text
-	}
-	require.Equal(t, "an older version runs on n3, and does not report callers that have no instance", texts[api.ProblemIncomplete])
-	require.Contains(t, texts[api.ProblemMixedVersions], "an older version runs on n2, n3; the nodes run different versions")
-}
-
 func TestMarkUnreachable_BelievesTheReadyPeers(t *testing.T) {
 	t.Parallel()
 	nodes := []api.NodeState{

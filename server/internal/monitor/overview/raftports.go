@@ -2,7 +2,6 @@ package overview
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -74,39 +73,23 @@ func portTester(nodes Nodes, handshake Handshake) func(context.Context, portTest
 	}
 }
 
-// raftPorts is the result of a test between all voters that answer.
-type raftPorts struct {
-	from  map[string]reached // by the node that has tested
-	older []string           // voters whose release has no such test
-}
+// raftPorts is the result of a test between all voters that answer, by the node that has tested.
+type raftPorts map[string]reached
 
 // testRaftPorts makes the voters connect to each other. Followers do that by themselves only in an election.
-func (r *Reporter) testRaftPorts(
-	ctx context.Context, nodes []api.NodeState, shares []fanout.Answer[share], failures []fanout.Failure,
-	maxAge time.Duration,
-) raftPorts {
-	older := make(map[string]bool)
-	for _, s := range shares {
-		older[s.Node] = !s.Value.TestsRaft
-	}
-	for _, f := range failures {
-		older[f.Node] = errors.Is(f.Err, fanout.ErrOutdated)
-	}
-	ports := raftPorts{from: make(map[string]reached)}
+func (r *Reporter) testRaftPorts(ctx context.Context, nodes []api.NodeState, maxAge time.Duration) raftPorts {
 	var voters, others []string
 	for _, n := range nodes {
-		if !votes(n) {
+		if votes(n) {
+			voters = append(voters, n.Name)
+		} else {
 			others = append(others, n.Name)
-			continue
-		}
-		voters = append(voters, n.Name)
-		if older[n.Name] {
-			ports.older = append(ports.older, n.Name)
 		}
 	}
-	answers, _ := r.ports.AskExcept(ctx, portTestTimeout, portTest{voters, maxAge}, slices.Concat(others, ports.older))
+	ports := make(raftPorts)
+	answers, _ := r.ports.AskExcept(ctx, portTestTimeout, portTest{voters, maxAge}, others)
 	for _, a := range answers {
-		ports.from[a.Node] = a.Value
+		ports[a.Node] = a.Value
 	}
 	return ports
 }
@@ -119,32 +102,21 @@ type gap struct {
 	failed   bool
 }
 
-// gaps returns the failed and untested connections. It leaves out those from older nodes, which cannot test them and
-// would block every upgrade.
+// gaps returns the failed and untested connections.
 func (p raftPorts) gaps(nodes []api.NodeState) (out []gap) {
 	for _, from := range nodes {
 		for _, to := range nodes {
-			works, tested := p.from[from.Name][to.Name]
-			if works || from.Name == to.Name || !votes(from) || !votes(to) || slices.Contains(p.older, from.Name) {
+			works, tested := p[from.Name][to.Name]
+			if works || from.Name == to.Name || !votes(from) || !votes(to) {
 				continue
 			}
 			// A node without an answer may have just stopped. Its own connections are gaps.
-			if p.from[to.Name] != nil || slices.Contains(p.older, to.Name) || !tested {
+			if p[to.Name] != nil || !tested {
 				out = append(out, gap{from, to, tested})
 			}
 		}
 	}
 	return out
-}
-
-// warnings lists the voters that could not test their connections.
-func (p raftPorts) warnings() []api.Problem {
-	if len(p.older) == 0 {
-		return nil
-	}
-	w := message.Problem(api.ProblemIncomplete, message.New("cluster.raft-untested", "nodes", p.older), message.New("fix.finish-upgrade"))
-	w.Count = len(p.older)
-	return []api.Problem{w}
 }
 
 // markGaps marks a node as unreachable if a connection to it has failed, and as not ready if one from it is untested.

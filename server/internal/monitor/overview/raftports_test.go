@@ -23,44 +23,41 @@ func (f fixedNodes) Survey(context.Context) []api.NodeState { return f }
 
 func TestRaftPorts_DecideSafetyAndTolerance(t *testing.T) {
 	t.Parallel()
-	older := func(_ fixedNodes, p *raftPorts) { p.older, p.from["3"] = []string{"3"}, nil }
 	for name, c := range map[string]struct {
 		voters   int
 		blocked  string
-		change   func(fixedNodes, *raftPorts)
+		change   func(fixedNodes, raftPorts)
 		mayFail  int
 		problems []string
 	}{
-		"open":              {3, "", nil, 1, nil},
-		"one direction":     {3, "2>3", nil, 0, []string{"node-unreachable 3"}},
-		"one pair of five":  {5, "2>3 3>2", nil, 1, []string{"node-unreachable 2", "node-unreachable 3"}},
-		"one port of five":  {5, "2>1 3>1 4>1 5>1", nil, 1, []string{"node-unreachable 1"}},
-		"three of five":     {5, "2>3 2>4 3>4", nil, 0, []string{"node-unreachable 3", "node-unreachable 4"}},
-		"older":             {3, "", older, 1, []string{"incomplete "}},
-		"older and blocked": {3, "2>3", older, 0, []string{"node-unreachable 3", "incomplete "}},
-		"untested":          {3, "", func(_ fixedNodes, p *raftPorts) { delete(p.from["2"], "3") }, 0, []string{"node-not-ready 2"}},
-		"no answers":        {3, "", func(_ fixedNodes, p *raftPorts) { clear(p.from) }, 0, []string{"node-not-ready 1", "node-not-ready 2", "node-not-ready 3"}},
-		"just stopped":      {3, "1>3 2>3", func(_ fixedNodes, p *raftPorts) { delete(p.from, "3") }, 0, []string{"node-not-ready 3"}},
-		"stopping":          {3, "1>3 3>1", func(n fixedNodes, _ *raftPorts) { n[2].Draining = true }, 0, []string{"node-not-ready 3"}},
-		"starting":          {3, "1>3 3>1", func(n fixedNodes, _ *raftPorts) { n[2].Ready = false }, 0, []string{"node-not-ready 3"}},
-		"counted once":      {5, "1>3", func(n fixedNodes, _ *raftPorts) { n[2].Stale = true }, 1, []string{"node-no-leader 3", "node-unreachable 3"}},
-		"no voter":          {6, "2>6 6>2", func(n fixedNodes, _ *raftPorts) { n[5].Voter = false }, 2, nil},
+		"open":             {3, "", nil, 1, nil},
+		"one direction":    {3, "2>3", nil, 0, []string{"node-unreachable 3"}},
+		"one pair of five": {5, "2>3 3>2", nil, 1, []string{"node-unreachable 2", "node-unreachable 3"}},
+		"one port of five": {5, "2>1 3>1 4>1 5>1", nil, 1, []string{"node-unreachable 1"}},
+		"three of five":    {5, "2>3 2>4 3>4", nil, 0, []string{"node-unreachable 3", "node-unreachable 4"}},
+		"untested":         {3, "", func(_ fixedNodes, p raftPorts) { delete(p["2"], "3") }, 0, []string{"node-not-ready 2"}},
+		"no answers":       {3, "", func(_ fixedNodes, p raftPorts) { clear(p) }, 0, []string{"node-not-ready 1", "node-not-ready 2", "node-not-ready 3"}},
+		"just stopped":     {3, "1>3 2>3", func(_ fixedNodes, p raftPorts) { delete(p, "3") }, 0, []string{"node-not-ready 3"}},
+		"stopping":         {3, "1>3 3>1", func(n fixedNodes, _ raftPorts) { n[2].Draining = true }, 0, []string{"node-not-ready 3"}},
+		"starting":         {3, "1>3 3>1", func(n fixedNodes, _ raftPorts) { n[2].Ready = false }, 0, []string{"node-not-ready 3"}},
+		"counted once":     {5, "1>3", func(n fixedNodes, _ raftPorts) { n[2].Stale = true }, 1, []string{"node-no-leader 3", "node-unreachable 3"}},
+		"no voter":         {6, "2>6 6>2", func(n fixedNodes, _ raftPorts) { n[5].Voter = false }, 2, nil},
 	} {
 		var nodes fixedNodes
-		ports := raftPorts{from: make(map[string]reached)}
+		ports := make(raftPorts)
 		names := strings.Split("123456", "")[:c.voters]
 		for _, from := range names {
 			nodes = append(nodes, api.NodeState{Name: from, Alive: true, Ready: true, Voter: true})
-			ports.from[from] = make(reached)
+			ports[from] = make(reached)
 			for _, to := range names {
-				ports.from[from][to] = !strings.Contains(c.blocked, from+">"+to)
+				ports[from][to] = !strings.Contains(c.blocked, from+">"+to)
 			}
 		}
 		if c.change != nil {
-			c.change(nodes, &ports)
+			c.change(nodes, ports)
 		}
 		gaps := ports.gaps(nodes)
-		o := verdict.Overview(nodes, ports.warnings(), markGaps(nodes, gaps)...)
+		o := verdict.Overview(nodes, nil, markGaps(nodes, gaps)...)
 		var problems []string
 		for _, p := range o.Problems {
 			problems = append(problems, fmt.Sprintf("%s %s", p.Code, p.Node))

@@ -116,20 +116,14 @@ func (l *Log) expire(now time.Time) {
 	})
 }
 
-// coversByTime reports whether a legacy request, which asks for all recent clients, includes one that was seen at a time.
-func (q addressQuestion) coversByTime(seen time.Time) bool {
-	return q.isLegacy() && time.Since(seen) <= q.Within
-}
-
 // addresses returns those of the readers and the ended publishers that a question asks for.
 func (l *Log) addresses(q addressQuestion, services map[naming.ServiceKey]bool) (out []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	wanted, sampled := setOf(q.Versions), make(map[history.Version]int)
 	for _, r := range l.readers {
-		for v, sent := range r.notes {
-			isSample := wanted[v] && sampled[v] < maxReaders
-			if isSample || q.coversByTime(sent) {
+		for v := range r.notes {
+			if wanted[v] && sampled[v] < maxReaders {
 				sampled[v]++
 				out = append(out, r.address)
 			}
@@ -145,7 +139,7 @@ func (l *Log) addresses(q addressQuestion, services map[naming.ServiceKey]bool) 
 		}
 	}
 	for _, s := range l.closed {
-		if publishers[s.ID] || q.coversByTime(s.closed) {
+		if publishers[s.ID] {
 			out = append(out, naming.CanonicalHost(s.IP))
 		}
 	}

@@ -31,8 +31,6 @@ func TestLog_KeepsTheReadersOfRecentVersions(t *testing.T) {
 		at, read := []string{"127.0.0.1"}, []history.Version{{Config: k, Number: 2}}
 		require.Equal(t, read, l.versions(setOf(at)))
 		require.Equal(t, at, l.addresses(addressQuestion{Versions: read}, nil))
-		require.Subset(t, l.addresses(addressQuestion{Within: time.Hour}, nil), at, "release 0.5.0 asks by time")
-		require.Empty(t, l.addresses(addressQuestion{Within: time.Minute}, nil))
 		l.expire(time.Now().Add(time.Second))
 		require.Empty(t, l.readers)
 		require.Empty(t, l.closed)

@@ -105,7 +105,7 @@ func (m *Matcher) matchFailing(ctx context.Context, services []naming.ServiceKey
 	if len(versions) == 0 {
 		return 0
 	}
-	readers := m.addresses(ctx, addressQuestion{Versions: versions, Within: history.Window})
+	readers := m.addresses(ctx, addressQuestion{Versions: versions})
 	found, entries := m.match(ctx, services, append(addresses, readers...))
 	m.record(found)
 	return entries
@@ -174,7 +174,7 @@ func (m *Matcher) addressesOf(ctx context.Context, services []naming.ServiceKey)
 	if len(m.history.Recent()) == 0 {
 		return nil
 	}
-	ended := m.addresses(ctx, addressQuestion{Services: services, Within: history.Window})
+	ended := m.addresses(ctx, addressQuestion{Services: services})
 	return append(ended, m.presentAddresses(ctx, math.MaxInt, services...)...)
 }
 

@@ -21,12 +21,7 @@ type addressQuestion struct {
 	Connections []string
 	Services    []naming.ServiceKey // their publishers that have ended
 	Versions    []history.Version   // a sample of their readers
-	// Within is for release 0.5.0, which knows neither Services nor Versions. Without Connections, it stands for all
-	// clients that have read a version or have ended within this time.
-	Within time.Duration
 }
-
-func (q addressQuestion) isLegacy() bool { return len(q.Services)+len(q.Versions) == 0 }
 
 func setOf[T comparable](values []T) map[T]bool {
 	set := make(map[T]bool, len(values))

@@ -26,6 +26,5 @@
 //   - Teams gets text runs, because replacing brackets does not turn off the Markdown of a text block.
 //   - DingTalk refuses some links and words. The next attempt then has the texts of problems only, and the one after it
 //     only counts, or one note would block a day's messages.
-//   - An update of an incident has the type of a start. A receiver that acts on starts then sees it get worse, and a leader
-//     of release 0.5.0 can send it.
+//   - An update of an incident has the type of a start. A receiver that acts on starts then sees it get worse.
 package webhook

@@ -260,9 +260,6 @@ func (b *bookmark) enqueue(kind, key string, d data, now time.Time) {
 // withoutDetails returns a text without the details of errors, which can quote files and responses.
 func withoutDetails(encoded api.EncodedMessage, now time.Time) string {
 	m := encoded.Decode()
-	if m == nil { // it is from an older release
-		return "see `rollcall status`"
-	}
 	removeDetails(m)
 	text := strings.NewReplacer(" ()", "", ": ;", ";").Replace(message.TextAt(m, now))
 	text = strings.TrimRight(text, ": ")

@@ -132,18 +132,15 @@ func New(cfg Config, store Store, cluster Cluster, timers Timers, switches func(
 	return c
 }
 
-// Start starts to probe once all data is there.
-func (c *Checker) Start() error {
+// Run probes from the time when all data is there until ctx ends.
+func (c *Checker) Run(ctx context.Context) {
 	c.mu.Lock()
 	c.running = true
 	c.mu.Unlock()
 	c.Moved()
 	c.after(0, c.reviewChanged)
-	return nil
-}
 
-// Close ends all probes.
-func (c *Checker) Close() error {
+	<-ctx.Done()
 	c.mu.Lock()
 	c.running = false
 	c.schedule.endIdle(1)
@@ -151,7 +148,6 @@ func (c *Checker) Close() error {
 	c.cancel()
 	c.prober.Close()
 	c.wg.Wait()
-	return nil
 }
 
 // after runs a function in a goroutine at the first tick after a delay, unless the checker is closed.

@@ -12,6 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/testing/runtest"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
@@ -62,8 +64,8 @@ func withChecker(t *testing.T, cfg Config, test func(*testing.T, *fixture)) {
 		f.checker = New(cfg, f, f, f, naming.DefaultSwitches, f.Restarted, log, nil)
 		f.checker.prober = ownProbes{f}
 		f.Listen(f.checker.Changed)
-		require.NoError(t, f.checker.Start())
-		defer func() { require.NoError(t, f.checker.Close()) }()
+		runtest.Start(t, f.checker.Run)
+		synctest.Wait()
 		test(t, f)
 	})
 }

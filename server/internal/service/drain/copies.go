@@ -5,30 +5,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"rollcall/api"
 )
-
-// linkDelay is the time allowed for a link that does not report its copies, because it or its node is of release 0.4.0.
-const linkDelay = 2 * time.Second
-
-// awaitLinks reports whether linkDelay has passed since all subscribers have acknowledged. It waits for that if it may.
-func (w *Wait) awaitLinks(ctx context.Context, mayWait bool) bool {
-	if w.Acknowledged.IsZero() {
-		w.Acknowledged = time.Now()
-	}
-	left := min(linkDelay-time.Since(w.Acknowledged), linkDelay) // the time may be that of another node
-	if left <= 0 || !mayWait {
-		return left <= 0
-	}
-	select {
-	case <-time.After(left):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
 
 // leaveOutCopies removes the copies from the plan, and returns those that the caller may know of. A drain of a copy would
 // not reach the callers at the registry of its instance. It fails if the plan has nothing but copies.

@@ -50,16 +50,15 @@ type holdersRequest struct {
 	Absent  map[string]time.Duration // see Wait.Absent
 }
 
-// holdersAnswer has all pending subscribers of a node. The answer of release 8d5923b has only Holders.
+// holdersAnswer has all pending subscribers of a node.
 type holdersAnswer struct {
 	api.Holders
 	confirm.Status
 	Connected map[confirm.Identity]int // by clientIdentity
 	Known     []confirm.Identity       // those of holdersRequest.Pending that the node had when it was asked
-	Arriving  []api.Subscriber         // were not sent the instances, but have confirmed no list; empty in release 0.4.0
-	Linked    bool                     // a link subscribes that needs linkDelay
-	Recent    []recentCaller           // empty in release 0.4.0
-	Missed    missed                   `json:",omitzero"`
+	Arriving  []api.Subscriber         // were not sent the instances, but have confirmed no list
+	Recent    []recentCaller
+	Missed    missed `json:",omitzero"`
 }
 
 // subscriptionID identifies a subscription at a node.
@@ -134,7 +133,7 @@ func (wr *Waiter) count(a *holdersAnswer, svc naming.ServiceKey, subscriptions [
 		s := callers.SubscriberOf(wr.node, p)
 		s.Disconnected = p.Dropped
 		if s.App == copies.App {
-			a.ViaLink, a.Linked = true, a.Linked || !p.Reports
+			a.ViaLink = true
 		}
 		if !p.Dropped {
 			a.Connected[clientIdentity(s)]++

@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/testing/runtest"
+
 	"rollcall/internal/problem"
 
 	"github.com/stretchr/testify/require"
@@ -43,8 +45,8 @@ func newReplica(t *testing.T, name string, peers fanout.Peers) *replica {
 	node.Moved, node.Resumed = func() time.Time { return r.movedAt }, func() time.Time { return r.resumedAt }
 	node.Connections = func(yield func(confirm.Connection) bool) { slices.Values(r.conns)(yield) }
 	r.Waiter = NewWaiter(r.nodes, engine, r, r, confirm.NewTransit(node))
-	require.NoError(t, engine.Start(r))
-	t.Cleanup(func() { require.NoError(t, engine.Close()) })
+	engine.Connect(r)
+	runtest.Start(t, engine.Run)
 	return r
 }
 

@@ -17,7 +17,7 @@ import (
 
 var errForgotten = errors.New("it no longer knows which subscribers left while it was unreachable; start a new wait")
 
-// missed is what a node adds to its answer after any node has missed a round. It is empty in release 0.5.0.
+// missed is what a node adds to its answer after any node has missed a round.
 type missed struct {
 	// Left are the subscribers that have left this node while it did not answer. No round may have seen them.
 	Left []api.Subscriber

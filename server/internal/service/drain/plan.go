@@ -128,7 +128,7 @@ func (p *Plan) await(ctx context.Context, wait, settle time.Duration) api.Holder
 	for n, i := range p.items {
 		instances[n] = Target{Service: i.service, IP: i.IP, Port: i.Port, Cluster: i.Cluster}
 	}
-	w := Wait{Once: wait+settle == 0}
+	var w Wait
 	waiter := p.drainer.waiter
 	h := waiter.Await(ctx, &w, instances, wait)
 	if settle == 0 {

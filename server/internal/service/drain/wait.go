@@ -58,26 +58,20 @@ type Wait struct {
 	Subscribers confirm.Roster[api.Subscriber]
 	// Absent has the nodes that have missed the last round, and since when they have not answered.
 	Absent map[string]time.Time `json:",omitempty"`
-	// Acknowledged is the time since which no subscriber has had the instances, if a link needs linkDelay.
-	Acknowledged time.Time `json:",omitzero"`
-	// Once is set for a single question, which no call continues. It does not wait for linkDelay.
-	Once bool `json:"-"`
 
 	recent []recentCaller // of the last round
 }
 
 // Holders returns the clients of all nodes that have one of the instances now.
 func (wr *Waiter) Holders(ctx context.Context, instances ...Target) api.Holders {
-	return wr.Await(ctx, &Wait{Once: true}, instances, 0)
+	return wr.Await(ctx, new(Wait), instances, 0)
 }
 
 // Await waits until no node lists the instances and every subscriber has acknowledged a list without them; see
 // package confirm. After the timeout it returns those that have not, and another call continues w. Each node first
 // applies the persistent changes that this node has applied. Await does not wait for polling clients.
-// If a link of release 0.4.0 subscribes, the wait is complete only linkDelay later, which may exceed the timeout.
 func (wr *Waiter) Await(ctx context.Context, w *Wait, instances []Target, timeout time.Duration) api.Holders {
 	h, index, first := merge(nil), wr.log.AppliedIndex(), true
-	linked := false
 	confirm.Run(ctx, timeout, func(left time.Duration) bool {
 		// Short rounds keep the roster up to date, in case a node restarts.
 		q := holdersRequest{Targets: instances, Index: index, Wait: min(left, fanout.Timeout)}
@@ -87,20 +81,12 @@ func (wr *Waiter) Await(ctx context.Context, w *Wait, instances []Target, timeou
 		q.Pending, q.Absent = w.pendingIDs(), w.absences()
 		began := time.Now()
 		answers, failures := wr.askHolders.Gather(ctx, q.Wait+fanout.Timeout, q)
-		unlisted := confirm.AddNewcomers(ctx, wr.transit, confirm.Subscribers, answers, func(a *holdersAnswer) *confirm.Status { return &a.Status })
 		if ctx.Err() == nil { // otherwise the failures are no fault of the nodes
-			h = w.observe(answers, slices.Concat(failures, unlisted))
+			h = w.observe(answers, failures)
 			w.noteAbsent(failures, began)
-			linked = slices.ContainsFunc(answers, func(a fanout.Answer[holdersAnswer]) bool { return a.Value.Linked })
 		}
 		return h.Complete
 	})
-	switch {
-	case !h.Complete:
-		w.Acknowledged = time.Time{}
-	case linked && !w.Once:
-		h.Complete = w.awaitLinks(ctx, timeout > 0)
-	}
 	if ctx.Err() != nil && !h.Complete {
 		h.UnknownNodes = append(h.UnknownNodes, confirm.Interrupted(wr.node))
 	}
@@ -152,7 +138,7 @@ func (w *Wait) observe(answers []fanout.Answer[holdersAnswer], failures []fanout
 	round, isKnown := w.Nodes.Observe(statuses, failures), setOf(known)
 	w.Subscribers.Update(round, pending, connected, func(s api.Subscriber) bool {
 		_, left := disconnected[subscriptionID(s)]
-		return left || !statuses[s.Node].Legacy() && !isKnown[subscriptionID(s)]
+		return left || !isKnown[subscriptionID(s)]
 	})
 
 	h := merge(answers)
@@ -198,7 +184,7 @@ func merge(answers []fanout.Answer[holdersAnswer]) api.Holders {
 		h.Acknowledged += part.Acknowledged
 		h.Holding += part.Holding
 		h.Polling += part.Polling
-		h.ViaLink = h.ViaLink || part.ViaLink || part.Linked
+		h.ViaLink = h.ViaLink || part.ViaLink
 		h.PollingMore = h.PollingMore || part.PollingMore
 		h.Pollers = appendHolders(h.Pollers, part.Pollers...)
 		h.ListingNodes = append(h.ListingNodes, part.ListingNodes...)

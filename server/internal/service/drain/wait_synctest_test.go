@@ -297,14 +297,6 @@ func TestAwait_WaitsForASlowSDKThatHasReconnected(t *testing.T) {
 	})
 }
 
-func TestAwait_ALegacyNodeThatWasSilentMayHaveRestarted(t *testing.T) {
-	var w Wait
-	pending := holdersAnswer{Holders: api.Holders{Holding: 1, Pending: []api.Subscriber{{Caller: api.Caller{Node: "old"}}}}}
-	w.observe([]fanout.Answer[holdersAnswer]{{Node: "old", Value: pending}}, nil)
-	w.observe(nil, []fanout.Failure{{Node: "old", Err: context.DeadlineExceeded}})
-	require.Equal(t, 1, w.observe([]fanout.Answer[holdersAnswer]{{Node: "old"}}, nil).Holding)
-}
-
 func TestAwait_AShutdownBlamesNoOtherNode(t *testing.T) {
 	withDuo(t, func(t *testing.T, d *duo) {
 		d.subscribe(d.n2)
@@ -326,30 +318,18 @@ func TestTargets_Match(t *testing.T) {
 	}
 }
 
-func TestAwait_WaitsLongerForALinkWithoutReports(t *testing.T) {
+func TestAwait_EndsWithTheReportOfALink(t *testing.T) {
 	withDuo(t, func(t *testing.T, d *duo) {
 		link := d.n2.engine.NewSubscriber(push.Client{ID: "link", App: copies.App}, d.n2.engine.GRPC(), func() {})
 		link.Subscribe(db(), naming.Filter{})
-		d.confirm(link)
-		require.True(t, d.n1.Holders(t.Context(), Target{Service: db(), IP: "::1"}).Complete, "a single question")
-
-		began := time.Now()
-		require.True(t, d.await(time.Second).Complete)
-		require.Equal(t, linkDelay, time.Since(began))
-
-		d.state = ""
-		require.False(t, d.await(0).Complete)
-		time.Sleep(linkDelay)
-		require.True(t, d.await(0).Complete, "the console asks again and again")
-
-		d.state, began = "", time.Now()
 		link.ExpectReports(true)
 		d.confirm(link)
 		link.Report(applied.Report{Service: db(), ListMs: math.MaxInt64}.Encode(applied.StreamBytes))
+		began := time.Now()
 		h := d.await(time.Second)
 		require.True(t, h.Complete)
 		require.True(t, h.ViaLink)
-		require.Less(t, time.Since(began), linkDelay)
+		require.Zero(t, time.Since(began))
 	})
 }
 

@@ -181,16 +181,16 @@ func (r *Registry) later(write func(context.Context)) {
 // cleanTimeout bounds one write of clean.
 const cleanTimeout = 5 * time.Second
 
-// clean makes the writes that later has queued, until Close.
-func (r *Registry) clean() {
+// Run removes expired services and overrides until ctx ends, by making the writes that later has queued.
+func (r *Registry) Run(ctx context.Context) {
 	for {
 		select {
-		case <-r.ctx.Done():
+		case <-ctx.Done():
 			return
 		case write := <-r.cleanCh:
-			ctx, cancel := context.WithTimeout(r.ctx, cleanTimeout)
-			if ctx.Err() == nil {
-				write(ctx)
+			limited, cancel := context.WithTimeout(ctx, cleanTimeout)
+			if limited.Err() == nil {
+				write(limited)
 			}
 			cancel()
 		}

@@ -160,7 +160,7 @@ func TestRegistry_CloseWhileTheCleanerHasWork(t *testing.T) {
 		f.later(func(context.Context) { t.Error("not begun after the close") })
 		pass(time.Second)
 		start := time.Now()
-		require.NoError(t, f.Close())
+		f.stop()
 		require.True(t, ended)
 		require.Zero(t, time.Since(start))
 	})

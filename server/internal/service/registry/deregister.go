@@ -170,3 +170,9 @@ func (r *Registry) dropOverrides(ctx context.Context, svc naming.ServiceKey, gon
 func (r *Registry) ConnectionLost(publisher string, services []naming.ServiceKey, moved bool) {
 	r.clients.ConnectionLost(publisher, services, moved)
 }
+
+// Supersede ends the registrations of lost connections whose clients have registered in another registry.
+func (r *Registry) Supersede(ctx context.Context, svc naming.ServiceKey, moved []*naming.Instance) error {
+	ended := consistency.Publication{Service: svc, Gone: moved, Cause: consistency.CauseRegisteredElsewhere}
+	return r.router.Store(true).Publish(ctx, ended)
+}

@@ -62,6 +62,7 @@ func beatTimes(unhealthy, deleted string) func(*naming.Instance) {
 // fixture is a registry over the ephemeral store of a standalone node, a fake store of
 // persistent data and a fake push engine.
 type fixture struct {
+	stop func() // ends Run
 	*Registry
 	*pushes
 	connections *connections
@@ -212,10 +213,8 @@ func (f *fixture) reopen(t *testing.T, adjust ...func(*config)) *fixture {
 func (f *fixture) begin(t *testing.T) {
 	t.Helper()
 	runtest.Start(t, f.timers.Run)
-	require.NoError(t, f.Start(f.connections))
-	t.Cleanup(func() {
-		require.NoError(t, f.Close())
-	})
+	f.Connect(f.connections)
+	f.stop = runtest.Start(t, f.Run)
 }
 
 // hosts returns what a client sees of a service, as words: "10.0.0.1" for a

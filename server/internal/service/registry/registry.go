@@ -2,7 +2,6 @@ package registry
 
 import (
 	"context"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -78,9 +77,6 @@ type Registry struct {
 	ids         atomic.Uint64 // of the snowflake generator
 
 	cleanCh chan func(context.Context)
-	ctx     context.Context // ends with Close
-	cancel  context.CancelFunc
-	wg      sync.WaitGroup
 }
 
 // New returns a registry that is not started. It registers its metrics with reg.
@@ -91,7 +87,6 @@ func New(cfg Config, router *consistency.Router, clients *presence.Tracker, whee
 		cfg: cfg, router: router, clients: clients, timers: wheel, drain: state, engine: engine, cluster: cluster,
 		log: log.With("component", "registry"), started: time.Now(), cleanCh: make(chan func(context.Context), cleanQueue),
 	}
-	r.ctx, r.cancel = context.WithCancel(context.Background())
 	r.ids.Store(uint64(time.Now().UnixMilli()) << 12)
 	r.local.values = make(map[string]string)
 	r.empty = newAbsences(cfg.EmptyServiceExpiry, consistency.CauseServiceExpired)
@@ -115,20 +110,11 @@ func New(cfg Config, router *consistency.Router, clients *presence.Tracker, whee
 	return r
 }
 
-// Start starts the removal of expired services and overrides. The connections are those of
-// the gRPC front end, which needs the registry before it exists.
-func (r *Registry) Start(connections Connections) error {
+// Connect gives the registry the connections of the gRPC front end, which needs the registry before it exists. Call it
+// after the stores have started and before the first request, because it decides whether lists are complete.
+func (r *Registry) Connect(connections Connections) {
 	r.connections = connections
 	r.awaitClients(time.Now())
-	r.wg.Go(r.clean)
-	return nil
-}
-
-// Close returns when the goroutine of the registry has ended.
-func (r *Registry) Close() error {
-	r.cancel()
-	r.wg.Wait()
-	return nil
 }
 
 // AwaitConsistent waits until this node shows every persistent write that any node has

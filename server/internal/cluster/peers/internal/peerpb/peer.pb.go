@@ -1525,10 +1525,7 @@ func (x *Fault) GetInvalid() *Invalid {
 // Invalid is the detail of an error that the request has caused: naming.InvalidError.
 type Invalid struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Fault         int32                  `protobuf:"varint,1,opt,name=fault,proto3" json:"fault,omitempty"`
-	Field         string                 `protobuf:"bytes,2,opt,name=field,proto3" json:"field,omitempty"`
-	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"` // the sentence for clients of Nacos: older nodes pass it on unchanged
-	Json          []byte                 `protobuf:"bytes,4,opt,name=json,proto3" json:"json,omitempty"` // the whole error; older nodes do not send it
+	Json          []byte                 `protobuf:"bytes,4,opt,name=json,proto3" json:"json,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1561,27 +1558,6 @@ func (x *Invalid) ProtoReflect() protoreflect.Message {
 // Deprecated: Use Invalid.ProtoReflect.Descriptor instead.
 func (*Invalid) Descriptor() ([]byte, []int) {
 	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{25}
-}
-
-func (x *Invalid) GetFault() int32 {
-	if x != nil {
-		return x.Fault
-	}
-	return 0
-}
-
-func (x *Invalid) GetField() string {
-	if x != nil {
-		return x.Field
-	}
-	return ""
-}
-
-func (x *Invalid) GetText() string {
-	if x != nil {
-		return x.Text
-	}
-	return ""
 }
 
 func (x *Invalid) GetJson() []byte {
@@ -2310,12 +2286,9 @@ const file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDesc = ""
 	"\x05Fault\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\x05R\x04code\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x123\n" +
-	"\ainvalid\x18\x03 \x01(\v2\x19.rollcall.peer.v1.InvalidR\ainvalid\"]\n" +
-	"\aInvalid\x12\x14\n" +
-	"\x05fault\x18\x01 \x01(\x05R\x05fault\x12\x14\n" +
-	"\x05field\x18\x02 \x01(\tR\x05field\x12\x12\n" +
-	"\x04text\x18\x03 \x01(\tR\x04text\x12\x12\n" +
-	"\x04json\x18\x04 \x01(\fR\x04json\"\x93\x01\n" +
+	"\ainvalid\x18\x03 \x01(\v2\x19.rollcall.peer.v1.InvalidR\ainvalid\"#\n" +
+	"\aInvalid\x12\x12\n" +
+	"\x04json\x18\x04 \x01(\fR\x04jsonJ\x04\b\x01\x10\x04\"\x93\x01\n" +
 	"\aHolding\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04boot\x18\x02 \x01(\x04R\x04boot\x12\x1c\n" +

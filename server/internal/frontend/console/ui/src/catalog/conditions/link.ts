@@ -29,6 +29,4 @@ export const link: Record<string, string> = {
   'fix.condition.link-silent': '若同步进程已卡住，请重启它，否则更新其凭据；它的副本可能已过时',
   'condition.link-unproven': '位于 {subject} 的同步进程[（来源 {from}）]连接后从未有效上报',
   'fix.condition.link-unproven': '查看同步进程的输出，并检查其凭据',
-  'condition.link-legacy': '位于 {subject} 的同步进程[（来源 {from}）]版本较旧，不会上报问题',
-  'fix.condition.link-legacy': '升级同步进程；在此之前请留意其输出',
 }

@@ -91,7 +91,7 @@ func TestChecks_ShowOnlyWhatIsAllowed(t *testing.T) {
 	require.JSONEq(t, `{"checks":[]}`, n.do(t, "GET /rollcall/v1/checks", n.login(t, "shop"), nil).body)
 }
 
-func TestLegacyRoutes_RefuseAChangeThatWouldIgnoreItsLimits(t *testing.T) {
+func TestFormRoutes_RefuseAChangeThatWouldIgnoreItsLimits(t *testing.T) {
 	c := startConfigs(t)
 	c.patch("a", `{"content":"1"}`)
 	for _, r := range New(nil).Routes {
@@ -112,7 +112,7 @@ func TestLegacyRoutes_RefuseAChangeThatWouldIgnoreItsLimits(t *testing.T) {
 	require.Equal(t, http.StatusOK, c.do(t, "GET /rollcall/v1/appconfig?dryRun=true", c.login, nil).status)
 }
 
-func TestLegacyRoutes_ReportCodeAndParametersInAHeader(t *testing.T) {
+func TestFormRoutes_ReportCodeAndParametersInAHeader(t *testing.T) {
 	t.Parallel()
 	n := guarded(t)
 	admin, long := n.login(t, "admin"), strings.Repeat("g", 129)

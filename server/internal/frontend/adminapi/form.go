@@ -14,7 +14,7 @@ import (
 	"rollcall/server/internal/frontend/web"
 )
 
-// input is the way in which a legacy route reads a request.
+// input is the way in which a form-style route reads a request.
 type input int
 
 const (
@@ -38,17 +38,17 @@ func (d decimal) parse(name string) (int64, error) {
 	return web.Params{name: string(d)}.Integer(name, 0)
 }
 
-// legacy returns a route that was released before the JSON dialect, and also serves while the node starts. Add none:
+// formStyle returns a route that was released before the JSON dialect, and also serves while the node starts. Add none:
 // a new route is a [call].
 //
 // Each field of the struct P is a parameter, with a tag `query:"name"`, `query:"name,required"` or `path:"name"`. It
 // is a string as it was sent, a [decimal], a boolean, or a pointer to one. R is encoded as JSON, unless it is a
 // string type that implements [web.Media].
-func legacy[P, R any](in input, method, path string, permission access.Permission, summary string, handler func(*request, P) (R, error)) route {
+func formStyle[P, R any](in input, method, path string, permission access.Permission, summary string, handler func(*request, P) (R, error)) route {
 	return func(g *gate) web.Route {
 		r := web.Route{
 			Method: method, Path: path, Permission: permission, Summary: summary, Parameters: parametersOf(reflect.TypeFor[P]()),
-			Result: reflect.TypeFor[R](), Error: reflect.TypeFor[legacyBody](), ErrorHeader: api.ErrorHeader,
+			Result: reflect.TypeFor[R](), Error: reflect.TypeFor[formBody](), ErrorHeader: api.ErrorHeader,
 		}
 		if in == withBackup {
 			r.Body = reflect.TypeFor[backupFile]()
@@ -67,18 +67,18 @@ func legacy[P, R any](in input, method, path string, permission access.Permissio
 				})
 			}
 			if err == nil && !q.begun {
-				err = writeLegacyResult(w, result)
+				err = writeFormResult(w, result)
 			}
 			if err != nil {
-				writeLegacyError(w, sent.URL.Path, err)
+				writeFormError(w, sent.URL.Path, err)
 			}
 		}
 		return r
 	}
 }
 
-// writeLegacyResult writes nothing if it returns an error.
-func writeLegacyResult(w http.ResponseWriter, result any) error {
+// writeFormResult writes nothing if it returns an error.
+func writeFormResult(w http.ResponseWriter, result any) error {
 	if media, ok := result.(web.Media); ok {
 		web.Write(w, http.StatusOK, media.MediaType(), []byte(reflect.ValueOf(result).String()))
 		return nil
@@ -180,8 +180,8 @@ func (q *request) serviceKey() naming.ServiceKey {
 	return serviceKeyOf(q.Params["namespaceId"], q.Params["groupName"], q.Params["serviceName"])
 }
 
-// legacyService is [serviceKeyOf] that checks the key, and the caller's permission for it.
-func (q *request) legacyService(namespace, group, service string) (naming.ServiceKey, error) {
+// formService is [serviceKeyOf] that checks the key, and the caller's permission for it.
+func (q *request) formService(namespace, group, service string) (naming.ServiceKey, error) {
 	k := serviceKeyOf(namespace, group, service)
 	if err := naming.CheckKey(k); err != nil {
 		return k, err

@@ -15,28 +15,28 @@ import (
 	"rollcall/server/internal/frontend/web"
 )
 
-// legacyBody describes the body of an error of a legacy route: a line of text, or the JSON of Nacos.
-type legacyBody string
+// formBody describes the body of an error of a form-style route: a line of text, or the JSON of Nacos.
+type formBody string
 
-func (legacyBody) MediaType() string { return "*/*" }
+func (formBody) MediaType() string { return "*/*" }
 
-// legacyError is an error with its response.
-type legacyError struct {
+// formError is an error with its response.
+type formError struct {
 	cause       *api.Error // for the header api.ErrorHeader and the audit log
 	status      int
 	contentType string // empty: none
 	body        []byte
 }
 
-func (e *legacyError) Error() string { return e.cause.Text }
+func (e *formError) Error() string { return e.cause.Text }
 
 // released returns an error that is answered with the status of its code and a line of text.
-func released(cause *api.Error) *legacyError {
+func released(cause *api.Error) *formError {
 	return errorLine(cause, cause.Code.Status(), cause.Text)
 }
 
-func errorLine(cause *api.Error, status int, text string) *legacyError {
-	return &legacyError{cause, status, web.PlainText, []byte(text + "\n")}
+func errorLine(cause *api.Error, status int, text string) *formError {
+	return &formError{cause, status, web.PlainText, []byte(text + "\n")}
 }
 
 // asAnswered gives an invalid request the sentence of the response, for the audit log. Errors about
@@ -54,9 +54,9 @@ func asAnswered(err error) error {
 	return errorLine(&cause, r.Status, cause.Text)
 }
 
-// legacyErrorOf returns the response to an error of a request for a path.
-func legacyErrorOf(err error, path string) *legacyError {
-	if e, ok := errors.AsType[*legacyError](err); ok {
+// formErrorOf returns the response to an error of a request for a path.
+func formErrorOf(err error, path string) *formError {
+	if e, ok := errors.AsType[*formError](err); ok {
 		return e
 	}
 	cause := translate(err)
@@ -66,19 +66,19 @@ func legacyErrorOf(err error, path string) *legacyError {
 	}
 	switch whole, ok := errors.AsType[*web.Error](err); {
 	case ok:
-		return &legacyError{cause, whole.Status, web.JSON, whole.Body(path)}
+		return &formError{cause, whole.Status, web.JSON, whole.Body(path)}
 	case refused:
 		return errorLine(cause, http.StatusForbidden, nacos.Text(why))
 	case errors.Is(err, access.ErrStarting):
-		return &legacyError{cause, http.StatusServiceUnavailable, "", []byte("server is STARTINGnow, please try again later!")}
+		return &formError{cause, http.StatusServiceUnavailable, "", []byte("server is STARTINGnow, please try again later!")}
 	}
 	r := nacos.Refusal(err)
 	return errorLine(cause, r.Status, r.Text)
 }
 
-// writeLegacyError answers with the released status and body, and with the code and the parameters in a header.
-func writeLegacyError(w http.ResponseWriter, path string, err error) {
-	e := legacyErrorOf(err, path)
+// writeFormError answers with the released status and body, and with the code and the parameters in a header.
+func writeFormError(w http.ResponseWriter, path string, err error) {
+	e := formErrorOf(err, path)
 	fields := url.Values{"code": {string(e.cause.Code)}, "reason": {e.cause.Reason}, "field": {e.cause.Field}, "value": {e.cause.Value}}
 	maps.DeleteFunc(fields, func(_ string, values []string) bool { return values[0] == "" })
 	if e.cause.Limit != 0 {

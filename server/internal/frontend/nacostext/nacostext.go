@@ -1,5 +1,4 @@
 // Package nacostext words an invalid request as Nacos does. The front ends answer clients with these sentences.
-// Package peers sends them to legacy nodes, which pass them on unchanged.
 package nacostext
 
 import (

@@ -1,0 +1,39 @@
+package appconfig
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/consistency"
+	"rollcall/internal/config/contents"
+	"rollcall/naming"
+	"rollcall/server/internal/config/gray"
+)
+
+// storeLegacy writes the record that release 0.2.0 has after some changes by anna. An empty content is a removal.
+func (s *Store) storeLegacy(t *testing.T, k naming.ServiceKey, changes ...string) {
+	t.Helper()
+	var value legacyValue
+	for _, content := range changes {
+		if value.Content != "" {
+			value.History = append([]Config{value.Config}, value.History...)
+		}
+		value.Config = Config{Content: content, Type: "text", User: "anna", ModifiedMs: time.Now().UnixMilli()}
+	}
+	var checksum gray.Sum
+	if value.Content != "" {
+		checksum = gray.SumOf(value.Content)
+	}
+	text, err := json.Marshal(value)
+	require.NoError(t, err)
+	c, _, err := s.legacyCipher()
+	require.NoError(t, err)
+	key := recordKey(k)
+	sealed := c.Seal(nil, nil, binary.BigEndian.AppendUint64(checksum[:], uint64(value.ModifiedMs)), []byte(key.Name))
+	sealed = c.Seal(sealed, nil, contents.Compress(text), []byte(key.Name))
+	require.NoError(t, s.records.Update(t.Context(), consistency.Update{RecordKey: key, Value: sealed}))
+}
