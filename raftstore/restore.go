@@ -68,7 +68,6 @@ func (s *Store) checkRestore(i *image, size int64) error {
 	if err := s.fsm.failure(); err != nil {
 		return fmt.Errorf("%w: %w", consistency.ErrNotReady, err)
 	}
-	// Also on a follower: a leader of release 7ef36c7 would restore without the log.
 	if err := s.checkMembers(max(restoreFormat, i.format)); err != nil {
 		return err
 	}

@@ -9,6 +9,9 @@ import (
 	"slices"
 	"testing"
 
+	"rollcall/raftstore"
+	"rollcall/server/internal/access"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
@@ -154,9 +157,13 @@ func TestRestore_VersionsAndReleases_NeedTheSecretOfTheBackup(t *testing.T) {
 func dataKeyOf(t *testing.T, n *Node) []byte {
 	t.Helper()
 	backup, _ := backupOf(t, n)
-	file, err := readBackup(bytes.NewReader(backup))
+	file, err := raftstore.ReadBackup(bytes.NewReader(backup))
 	require.NoError(t, err)
-	keys, err := openBackup(file, peernet.New("", nil), readAll(t, filepath.Join(n.cfg.DataDir, "secret")))
+	secrets, err := peernet.ParseSecrets(readAll(t, filepath.Join(n.cfg.DataDir, "secret")))
+	require.NoError(t, err)
+	own := peernet.New("", nil)
+	require.NoError(t, own.Use(secrets))
+	keys, err := access.OpenKeys(file.Content(), peernet.New("", nil), own)
 	require.NoError(t, err)
 	require.NotEmpty(t, keys.DataKey())
 	return keys.DataKey()

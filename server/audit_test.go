@@ -1,7 +1,6 @@
 package server
 
 import (
-	"errors"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -10,9 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/api"
 	"rollcall/internal/problem"
-	"rollcall/internal/problem/problemtest"
 )
 
 func textOfFile(t *testing.T, path string) string {
@@ -20,29 +17,6 @@ func textOfFile(t *testing.T, path string) string {
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)
 	return string(text)
-}
-
-func TestAuditFile_ReportsLostEntriesOnce(t *testing.T) {
-	t.Parallel()
-	var log strings.Builder
-	reader, writer, err := os.Pipe()
-	require.NoError(t, err)
-	require.NoError(t, reader.Close())
-	part, status := problemtest.Part()
-	f := &auditFile{log: part.Table.Reporter(slog.NewTextHandler(&log, nil)), file: writer}
-	for range 2 {
-		_, err = f.Write([]byte("a"))
-		require.Error(t, err)
-	}
-	require.NoError(t, f.close())
-	require.Equal(t, 1, strings.Count(log.String(), "entries of the audit log are lost"))
-	problemtest.Await(t, status, api.ProblemAuditLog)
-
-	f.file, err = openToAppend(os.DevNull) // it has space
-	require.NoError(t, err)
-	_, err = f.Write([]byte("a"))
-	require.NoError(t, errors.Join(err, f.close()))
-	problemtest.AwaitEnd(t, status, api.ProblemAuditLog)
 }
 
 func TestAuditFile_FollowsItsPath(t *testing.T) {

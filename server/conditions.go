@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 
+	"rollcall/server/internal/monitor/process"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"rollcall/api"
@@ -12,7 +14,7 @@ import (
 
 // watchState reports the conditions that follow from the state of the node.
 func (n *Node) watchState(state func() api.NodeState) {
-	n.log.Table.Watch(n.openFilesProbe())
+	n.log.Table.Watch(process.OpenFilesProbe(n.log))
 	n.log.Table.Watch(func() {
 		s := state()
 		problem.NoLeader.Set(n.log, problem.Self(), errorOf(s.NoLeader))

@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"time"
 
+	"rollcall/server/internal/cluster/secret"
+
 	"rollcall/internal/text/address"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -185,4 +187,8 @@ func (c Config) grpc(tls *access.TLS) grpcapi.Config {
 		FuzzyPatterns: c.FuzzyPatterns, FuzzyMatches: c.FuzzyMatches,
 		IdleTestedOnly: !c.IdleSet && c.Idle == DefaultConfig().Idle,
 	}
+}
+
+func (c Config) secrets(network *peernet.Network, log *slog.Logger) *secret.Files {
+	return secret.New(c.SecretFile, c.DataDir, !c.clustered(), network, log)
 }

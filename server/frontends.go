@@ -4,6 +4,8 @@ import (
 	"net"
 	"time"
 
+	"rollcall/server/internal/monitor/process"
+
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"rollcall/server/internal/access"
@@ -38,7 +40,7 @@ type nacosFrontEnds struct {
 	clients   *callers.Directory
 }
 
-func (n *Node) newNacosFrontEnds(u *useCases, levels *logLevels) *nacosFrontEnds {
+func (n *Node) newNacosFrontEnds(u *useCases, levels *process.LogLevels) *nacosFrontEnds {
 	f := &nacosFrontEnds{grpc: n.newGRPC(u), callers: callers.New(u.fanout, u.push)}
 	f.transit = n.newTransit(u.stores, f, u.timers)
 	f.operator = n.newOperator(u, f.grpc, levels)
@@ -134,3 +136,9 @@ func (n *Node) newWebServers(tls *access.TLS, nacosAPI web.FrontEnd, backend *ad
 	}
 	return mainPort, consolePort
 }
+
+// grpcClients is the gRPC server as the registry counts it: without the connections that no client has set up, such as
+// those with which peers and load balancers test the port.
+type grpcClients struct{ *grpcapi.Server }
+
+func (c grpcClients) Connections() int { return c.Present() }

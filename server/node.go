@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"rollcall/server/internal/monitor/process"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"rollcall/consistency"
@@ -70,8 +72,8 @@ func New(cfg Config, version string, log *problem.Reporter) (n *Node, err error)
 			return nil, fmt.Errorf("node is empty and the host has no name: %w", err)
 		}
 	}
-	levels := new(logLevels)
-	log = log.Table.Reporter(levels.handler(log.Handler())).With("node", cfg.Node)
+	levels := new(process.LogLevels)
+	log = log.Table.Reporter(levels.Handler(log.Handler())).With("node", cfg.Node)
 	n = &Node{cfg: cfg, version: version, metrics: newMetrics(), log: log}
 	defer func() {
 		if err != nil {
@@ -86,7 +88,7 @@ func New(cfg Config, version string, log *problem.Reporter) (n *Node, err error)
 // need it. Where two parts need each other, the first gets the second in a call of Connect or Run.
 //
 // Ports, files and stores are added as they are opened, so that a failure of a later step closes them.
-func (n *Node) build(levels *logLevels) error {
+func (n *Node) build(levels *process.LogLevels) error {
 	if err := convertFolder(n.cfg, n.log.Logger); err != nil {
 		return err
 	}
@@ -166,7 +168,7 @@ func (n *Node) addUseCases(u *useCases, f *nacosFrontEnds) {
 		n.run("ephemeral probes", func(ctx context.Context) { n.probeEphemeral(ctx, u.stores) })
 	}
 	n.run("configurations", n.configs.Run)
-	n.run("secrets", func(ctx context.Context) { u.secrets.watch(ctx, n.guard, n.configs) })
+	n.run("secrets", func(ctx context.Context) { u.secrets.Watch(ctx, n.guard, n.configs) })
 	n.run("seed", func(ctx context.Context) { n.seed.Run(ctx, n.configs, n.router) })
 }
 
@@ -175,9 +177,9 @@ func (n *Node) addUpkeep(op operator) {
 	n.watchFailures(n.persistent.Failed(), n.seed.Failed())
 	n.run("files", n.watchFiles)
 	n.run("conditions", n.log.Table.Run)
-	n.run("gRPC ports", func(ctx context.Context) { watchGRPCPorts(ctx, n.log, op.Nodes) })
+	n.run("gRPC ports", func(ctx context.Context) { peers.WatchGRPCPorts(ctx, n.log, op.Nodes) })
 	if n.cfg.BackupDir != "" {
-		n.run("backups", backup.New(n.cfg.Node, n.cfg.BackupDir, backupSource{op.backups}, n.metrics, n.log).Run)
+		n.run("backups", backup.New(n.cfg.Node, n.cfg.BackupDir, op.Source(), n.metrics, n.log).Run)
 	}
 }
 

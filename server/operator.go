@@ -3,6 +3,9 @@ package server
 import (
 	"context"
 
+	"rollcall/server/internal/cluster/backup"
+	"rollcall/server/internal/monitor/process"
+
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/cluster/peers"
@@ -12,9 +15,9 @@ import (
 // operator joins the parts of a node that serve the operator calls of the HTTP front ends.
 type operator struct {
 	*peers.Operator
-	*backups
+	*backup.Data
 	*peers.Lifecycle
-	*logLevels
+	*process.LogLevels
 	*grpcapi.Server
 	drains   fanout.Question[bool, bool]
 	forPeers peers.Handlers // zero on a standalone node
@@ -38,11 +41,11 @@ type certificate struct {
 func (c certificate) Name() string { return c.tls.CertificateName(c.node, c.ip) }
 
 // newOperator returns the operator calls. A clustered node also serves them to its peers.
-func (n *Node) newOperator(u *useCases, clients *grpcapi.Server, levels *logLevels) operator {
+func (n *Node) newOperator(u *useCases, clients *grpcapi.Server, levels *process.LogLevels) operator {
 	nodes := &peers.Operator{
 		Version: n.version, Address: n.cfg.address(), GRPCAddress: n.cfg.grpcAddress(),
 		Persistent: n.persistent, Ephemeral: u.ephemeral, Cluster: u.cluster, DrainState: &n.drain,
-		Registry: n.registry, Clients: clients, Checker: u.checker, Secrets: sealing{u.secrets, n.guard, n.configs}, Providers: u.providers,
+		Registry: n.registry, Clients: clients, Checker: u.checker, Secrets: u.secrets.Status(n.guard, n.configs), Providers: u.providers,
 		Certificate: n.certificate,
 	}
 	var forPeers peers.Handlers
@@ -60,6 +63,6 @@ func (n *Node) newOperator(u *useCases, clients *grpcapi.Server, levels *logLeve
 		changed := n.drain.Draining() != on
 		return changed, n.lifecycle.Drain(on)
 	})
-	saved := &backups{peers.NewBackups(n.persistent, u.cluster), n.persistent, u.network, n.guard, n.cfg.Node}
+	saved := backup.NewData(n.cfg.Node, peers.NewBackups(n.persistent, u.cluster), n.persistent, u.network, n.guard)
 	return operator{nodes, saved, n.lifecycle, levels, clients, drains, forPeers}
 }

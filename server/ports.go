@@ -6,6 +6,8 @@ import (
 	"net"
 	"strconv"
 
+	"rollcall/server/internal/monitor/process"
+
 	"rollcall/internal/system/socket"
 )
 
@@ -22,11 +24,11 @@ func (n *Node) openPorts() (err error) {
 		return err
 	}
 	if n.cfg.Pprof != "" {
-		p, err := newProfiles(n.cfg.Pprof)
+		p, err := process.ListenForProfiles(n.cfg.Pprof)
 		if err != nil {
 			return err
 		}
-		n.add("profiles", p.start, p.close)
+		n.serve("profiles", p.Run, p.Close)
 	}
 	return nil
 }

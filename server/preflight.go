@@ -36,8 +36,8 @@ func (c Config) Preflight() error {
 	if err := canCreateIn(c.DataDir); err != nil {
 		errs = append(errs, fmt.Errorf("data-dir is %q: %w; name a directory that this user can write", c.DataDir, err))
 	} else {
-		secrets := newSecrets(c, peernet.New(c.Cluster, nil), slog.New(slog.DiscardHandler))
-		_, err := secrets.read()
+		secrets := c.secrets(peernet.New(c.Cluster, nil), slog.New(slog.DiscardHandler))
+		_, err := secrets.Read()
 		errs = append(errs, err)
 	}
 	if c.clustered() {

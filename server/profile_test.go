@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
 	"testing"
 
@@ -15,10 +16,10 @@ import (
 
 // Profiles cover the whole process. Beside the parallel tests, they would have the stacks of hundreds of nodes.
 func TestNode_ServesProfilesWhereAsked(t *testing.T) {
-	p, err := newProfiles("127.0.0.1:0")
+	other, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	taken := DefaultConfig()
-	taken.DataDir, taken.Bind, taken.Pprof = t.TempDir(), "127.0.0.1", p.listener.Addr().String()
+	taken.DataDir, taken.Bind, taken.Pprof = t.TempDir(), "127.0.0.1", other.Addr().String()
 	taken.Port = 0
 	n, err := New(taken, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
 	require.ErrorContains(t, err, "listen for profiles")
@@ -37,19 +38,13 @@ func TestNode_ServesProfilesWhereAsked(t *testing.T) {
 		b, err := io.ReadAll(r.Body)
 		return string(b), errors.Join(err, r.Body.Close())
 	}
-	require.NoError(t, p.start())
+	require.NoError(t, other.Close())
+	n = runNode(t, taken)
 	for profile, holds := range map[string]string{"heap": "heap profile", "mutex": "sampling period=100"} {
 		body, err := get(profile + "?debug=1")
 		require.NoError(t, err)
 		require.Contains(t, body, holds)
 	}
-	require.NoError(t, p.close())
-	_, err = get("")
-	require.Error(t, err, "it is closed")
-
-	n = runNode(t, taken)
-	_, err = get("")
-	require.NoError(t, err)
 	require.NoError(t, n.Close())
 	_, err = get("")
 	require.Error(t, err, "it is closed with the node")

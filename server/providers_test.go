@@ -171,8 +171,8 @@ func TestProviders_WorkloadAndLocalUser_WorkAfterARestartWithoutTheIssuer(t *tes
 	n := runNode(t, cfg)
 	administer(t, n, "PUT binding?role=writer&provider=ci&subject=job", "^204")
 	require.NoError(t, n.guard.AddUser(t.Context(), "ben", "password of ben", account.RoleWriter))
-	keys := providerKeys(cfg.DataDir + "/provider-keys")
-	wait(t, func() bool { return exists(keys.path("ci")) && exists(keys.path("shadowed")) })
+	keys := cfg.DataDir + "/provider-keys/"
+	wait(t, func() bool { return exists(keys+"ci.json") && exists(keys+"shadowed.json") })
 	issuer.Close()
 	require.NoError(t, n.Close())
 

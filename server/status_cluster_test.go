@@ -5,6 +5,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"rollcall/server/internal/cluster/peers"
+
 	"rollcall/internal/problem"
 
 	"github.com/stretchr/testify/require"
@@ -43,7 +45,7 @@ func TestOverview_NamesAGRPCPort_OnlyIfTheHTTPPortAnswers(t *testing.T) {
 		const closed = "127.0.0.1:1"
 		log, status := problemtest.Part()
 		var stopping atomic.Bool
-		go watchGRPCPorts(t.Context(), log, func() []api.NodeState {
+		go peers.WatchGRPCPorts(t.Context(), log, func() []api.NodeState {
 			return []api.NodeState{
 				{Name: "sound", Ready: true, Address: open, GRPCAddress: open},
 				{Name: "hidden", Ready: true, Address: closed, GRPCAddress: closed},

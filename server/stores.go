@@ -6,6 +6,8 @@ import (
 	"net"
 	"os"
 
+	"rollcall/server/internal/cluster/secret"
+
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
 	"rollcall/distro"
@@ -17,7 +19,7 @@ import (
 // stores are the two stores of a node, and its connections to its peers.
 type stores struct {
 	network   *peernet.Network
-	secrets   *secrets
+	secrets   *secret.Files
 	boot      uint64 // identifies this run of the node
 	ranBefore bool   // with this data directory
 
@@ -36,14 +38,14 @@ type stores struct {
 func (n *Node) openStores() (_ *stores, err error) {
 	cfg := n.cfg
 	s := &stores{network: peernet.New(cfg.Cluster, n.log)}
-	s.secrets = newSecrets(cfg, s.network, n.log.Logger)
-	if _, err := s.secrets.read(); err != nil {
+	s.secrets = cfg.secrets(s.network, n.log.Logger)
+	if _, err := s.secrets.Read(); err != nil {
 		return nil, err
 	}
 	if err := n.openRaft(s); err != nil {
 		return nil, err
 	}
-	n.add("secret", func() error { return s.secrets.create(n.persistent) }, nil)
+	n.add("secret", func() error { return s.secrets.Create(n.persistent) }, nil)
 
 	_, err = os.Stat(cfg.bootFile())
 	s.ranBefore = err == nil

@@ -11,8 +11,8 @@
 // The codes are in catalog_codes.go. The other catalog files have the kinds, by the parts that report them.
 // Conditions are kept in memory, so they need no disk or quorum. Parts find them again after a restart.
 //
-// Problems that only a view of the whole cluster shows, such as a lost quorum, have a code but no kind. Packages verdict
-// and overview compute them when somebody asks.
+// Problems that only a view of the whole cluster shows, such as a lost quorum, have a code but no kind. The server
+// computes them in package overview when somebody asks.
 //
 // # Decisions
 //

@@ -1,5 +1,23 @@
 package message
 
+import (
+	"maps"
+	"sync"
+
+	"rollcall/internal/problem"
+)
+
+// templates returns all templates by code: those of the catalog, and those that stand beside a [problem.Kind].
+//
+//nolint:gochecknoglobals // it is immutable
+var templates = sync.OnceValue(func() map[string]string {
+	all := maps.Clone(catalog)
+	for _, k := range problem.Kinds() {
+		all[k.TextCode], all[k.FixCode] = k.Text, k.Fix
+	}
+	return all
+})
+
 // recovery is the section of the manual for a cluster that cannot regain its quorum.
 const recovery = "docs/operate/backup.md#recover-from-a-lost-majority"
 

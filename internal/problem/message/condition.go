@@ -11,22 +11,6 @@ import (
 	"rollcall/naming"
 )
 
-// templateOf returns the template of a code; it is empty for one of a later release.
-func templateOf(code string) string {
-	if template, ok := catalog[code]; ok {
-		return template
-	}
-	for _, k := range problem.Kinds() {
-		switch code {
-		case k.TextCode:
-			return k.Text
-		case k.FixCode:
-			return k.Fix
-		}
-	}
-	return ""
-}
-
 // Condition returns the problem of a condition that some nodes report.
 func Condition(c problemapi.Condition, nodes ...string) api.Problem {
 	about := c.Subject
@@ -59,7 +43,7 @@ func Condition(c problemapi.Condition, nodes ...string) api.Problem {
 
 // withParams returns a message with the parameters that its template uses.
 func withParams(code string, params map[string]string) *api.Message {
-	template, used := templateOf(code), maps.Clone(params)
+	template, used := templates()[code], maps.Clone(params)
 	maps.DeleteFunc(used, func(name, value string) bool { return value == "" || !problem.Uses(template, name) })
 	return &api.Message{Code: code, Params: used}
 }

@@ -108,7 +108,7 @@ func TextAt(m *api.Message, now time.Time) string {
 	if m == nil {
 		return ""
 	}
-	template := templateOf(m.Code)
+	template := templates()[m.Code]
 	if template == "" {
 		return m.Code
 	}

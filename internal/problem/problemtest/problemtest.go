@@ -11,7 +11,6 @@ import (
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/message"
 	"rollcall/internal/problem/problemapi"
-	"rollcall/internal/problem/verdict"
 )
 
 const (
@@ -33,11 +32,15 @@ func Part() (*problem.Reporter, Status) {
 func StatusOf(log *problem.Reporter) Status {
 	return func() api.Overview {
 		log.Table.Refresh()
-		var all []api.Problem
+		o := api.Overview{Summary: "the conditions of one part"}
 		for _, c := range problemapi.Conditions(log.Table.List()) {
-			all = append(all, message.Condition(c, "n1"))
+			if p := message.Condition(c, "n1"); p.Severity == api.SeverityNotice {
+				o.Notices = append(o.Notices, p)
+			} else {
+				o.Problems = append(o.Problems, p)
+			}
 		}
-		return verdict.Summarize(nil, 0, all)
+		return o
 	}
 }
 

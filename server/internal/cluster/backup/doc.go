@@ -1,4 +1,5 @@
-// Package backup keeps snapshots of the cluster in a directory.
+// Package backup saves, inspects and restores the persistent data of a cluster ([Data]), and keeps snapshots of it
+// in a directory.
 //
 // The directory has one file for each day in UTC, whose name has the ID of the cluster and the date. A node compares
 // the [State] in the file of the present day with that of the cluster. It replaces the file at once after a restore or

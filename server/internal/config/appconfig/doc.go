@@ -12,8 +12,7 @@
 // deletions of old versions in one atomic update, on the condition that head and data key are unchanged.
 //
 // Up to format 5, one record has the present version and five former ones; see legacy.go. The store
-// reads such records, and writes them while a member of the cluster cannot read format 6. The first
-// write in format 6 makes the data key, and starts the conversion of all others.
+// reads such records. The first write makes the data key, and starts the conversion of all of them.
 //
 // # Invariants
 //

@@ -5,9 +5,10 @@ import (
 	"net/http"
 	"slices"
 
+	"rollcall/server/internal/monitor/overview"
+
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/problem/verdict"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/cluster/fanout"
 )
@@ -29,7 +30,7 @@ func nodes(q *request, _ none) (api.Nodes, error) {
 	nodes := q.Backend.Operator.Nodes()
 	q.Backend.Operator.CompareNodes(nodes)
 	// These states have different ages, so after a burst of writes their logs differ without a fault.
-	if verdict.LogsDiffer(nodes) {
+	if overview.LogsDiffer(nodes) {
 		nodes = q.Backend.Operator.Survey(q.Context())
 	}
 	return api.Nodes{Nodes: nodes}, nil

@@ -227,3 +227,5 @@ func TestTracker_ReportsNoLinkThatIsNotNeeded(t *testing.T) {
 		})
 	}
 }
+
+func (*fixture) Withholds(*naming.ServiceInfo) bool { return false }

@@ -11,7 +11,6 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem"
-	"rollcall/internal/problem/verdict"
 	"rollcall/naming"
 	"rollcall/server/internal/request/panics"
 )
@@ -83,7 +82,7 @@ func (l *Latest) list(reader Reader, selects func(problem.Subject) bool) []api.P
 			found = append(found, f)
 		}
 	}
-	o := verdict.Summarize(nil, 0, l.reporter.addChanges(shorten(found), reader))
+	o := summarize(nil, 0, l.reporter.addChanges(shorten(found), reader))
 	return append(o.Problems, o.Notices...)
 }
 

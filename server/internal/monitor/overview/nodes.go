@@ -8,7 +8,6 @@ import (
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/message"
 	"rollcall/internal/problem/problemapi"
-	"rollcall/internal/problem/verdict"
 	"rollcall/server/internal/cluster/fanout"
 )
 
@@ -45,24 +44,21 @@ func Unreached(nodes []api.NodeState) (names []string) {
 }
 
 // markUnreachable notes the nodes that answer this node, but not all others. Connections can fail in one direction.
-func markUnreachable(nodes []api.NodeState, shares []fanout.Answer[share]) (reasons []verdict.Reason) {
+func markUnreachable(nodes []*member, shares []fanout.Answer[share]) {
 	callers := make(map[string][]string)
 	for _, s := range shares {
 		// A node that is starting has not called the others yet.
-		if slices.ContainsFunc(nodes, func(n api.NodeState) bool { return n.Name == s.Node && n.Ready }) {
+		if slices.ContainsFunc(nodes, func(n *member) bool { return n.Name == s.Node && n.Ready }) {
 			for _, name := range s.Value.Unreached {
 				callers[name] = append(callers[name], s.Node)
 			}
 		}
 	}
-	for k, n := range nodes {
+	for _, n := range nodes {
 		if from := callers[n.Name]; len(from) > 0 && n.Answers() && n.Unreachable == "" {
-			why := message.New("node.some-peers", "peers", from)
-			nodes[k].Unreachable = message.Text(why)
-			reasons = append(reasons, verdict.Reason{Node: n.Name, Code: api.ProblemNodeUnreachable, Message: why})
+			n.markUnreachable(message.New("node.some-peers", "peers", from))
 		}
 	}
-	return reasons
 }
 
 // outOfFiles returns the nodes that have reached their limit of open files.
@@ -95,15 +91,12 @@ func ignoreLackOfFiles(nodes []api.NodeState, shares []fanout.Answer[share], nam
 }
 
 // markRecovering marks the nodes as not ready that show no lists yet.
-func markRecovering(nodes []api.NodeState, shares []fanout.Answer[share]) (reasons []verdict.Reason) {
+func markRecovering(nodes []*member, shares []fanout.Answer[share]) {
 	for _, s := range shares {
-		if k := slices.IndexFunc(nodes, func(n api.NodeState) bool { return n.Name == s.Node && n.Ready }); k >= 0 && s.Value.Recovering {
-			why := message.New("node.recovering")
-			nodes[k].Ready, nodes[k].NotReady = false, message.Text(why)
-			reasons = append(reasons, verdict.Reason{Node: s.Node, Code: api.ProblemNodeNotReady, Message: why})
+		if k := slices.IndexFunc(nodes, func(n *member) bool { return n.Name == s.Node && n.Ready }); k >= 0 && s.Value.Recovering {
+			nodes[k].markNotReady(message.New("node.recovering"))
 		}
 	}
-	return reasons
 }
 
 // observing returns the notices about nodes that do not enforce permissions, and the settings of these nodes.
@@ -128,17 +121,4 @@ func observing(shares []fanout.Answer[share]) (notices []api.Problem, settings [
 		settings, notices = append(settings, setting), append(notices, p)
 	}
 	return notices, settings
-}
-
-// mentionSettings adds settings to the summary of an overview.
-func mentionSettings(o *api.Overview, settings []*api.Message) {
-	switch {
-	case len(settings) == 0:
-		return
-	case len(o.Problems) == 0:
-		o.SummaryMessage = message.New("summary.only-notices", "notices", settings)
-	default:
-		o.SummaryMessage = message.New("summary.with-notices", "summary", o.SummaryMessage, "notices", settings)
-	}
-	o.Summary = message.Text(o.SummaryMessage)
 }

@@ -1,8 +1,7 @@
 // Package overview reports the problems of a cluster and its services, its counts, and its largest users.
 //
-// A report needs no quorum: it reads this node's replicas, and asks the other nodes directly. Package
-// verdict judges the nodes. This package adds the problems of applications, and the conditions that the parts
-// of all nodes have reported to package problem.
+// A report needs no quorum: it reads this node's replicas, and asks the other nodes directly. It judges the
+// states of the nodes and the services, and adds the conditions that the parts of all nodes have reported to package problem.
 // For each requested report the voters test each other's Raft ports. Periodic reports reuse a recent success.
 //
 // The package stores only mutes. Package history remembers the instances that services have lost. A mute
@@ -22,7 +21,6 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/internal/problem/problemapi"
-	"rollcall/internal/problem/verdict"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/monitor/history"
@@ -115,7 +113,7 @@ func (r *Reporter) share(_ context.Context, _ shareRequest) (share, error) {
 // Report returns the overview. It lists and counts only what the reader may see.
 func (r *Reporter) Report(ctx context.Context, reader Reader) api.Overview {
 	g := r.gather(ctx, reader, 0)
-	o := verdict.Summarize(g.nodes, g.mayFail, r.addChanges(shorten(g.findings), reader))
+	o := summarize(g.nodes, g.mayFail, r.addChanges(shorten(g.findings), reader))
 	mentionSettings(&o, g.settings)
 	o.Counts.Subscriptions, o.Missing = g.subscriptions, g.missing
 	namespaces := r.from.Registry.LargestNamespaces(math.MaxInt, reader.Services)
@@ -152,23 +150,24 @@ func (r *Reporter) gather(ctx context.Context, reader Reader, maxPortAge time.Du
 	survey.Wait()
 	exhausted := outOfFiles(shares)
 	ignoreLackOfFiles(g.nodes, shares, exhausted)
-	reasons := markUnreachable(g.nodes, shares)
-	reasons = append(reasons, markRecovering(g.nodes, shares)...)
+	members := membersOf(g.nodes)
+	markUnreachable(members, shares)
+	markRecovering(members, shares)
 	// After the survey, so that no node is tested before it listens.
 	ports := r.testRaftPorts(ctx, g.nodes, maxPortAge)
 	gaps := ports.gaps(g.nodes)
-	reasons = append(reasons, markGaps(g.nodes, withoutNodes(gaps, exhausted...))...)
+	markGaps(members, withoutNodes(gaps, exhausted...))
 
 	var failedChecks []checks.Trouble
 	for _, s := range shares {
 		failedChecks = append(failedChecks, s.Value.Checks...)
 		g.subscriptions += s.Value.Subscriptions
 	}
-	v := verdict.Of(g.nodes, reasons...)
+	ofNodes, mayFail := judge(members)
 	notices, settings := observing(shares)
-	g.mayFail, g.settings = max(v.MayFail-lostTolerance(gaps), 0), settings
+	g.mayFail, g.settings = max(mayFail-lostTolerance(gaps), 0), settings
 	judged := described(slices.Concat(
-		v.Problems, twoVoters(g.nodes), incompleteProblems(g.missing, g.nodes),
+		ofNodes, twoVoters(g.nodes), incompleteProblems(g.missing, g.nodes),
 		stoppingSwitches(r.from.Registry.SharedSwitches()), limitProblems(r.nearLimits()), historyProblems(r.from.Configs),
 		r.drainProblems(visible, began), switchProblems(shares), notices,
 	))

@@ -9,7 +9,6 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem/message"
-	"rollcall/internal/problem/verdict"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/monitor/history"
@@ -76,7 +75,7 @@ func TestMarkUnreachable_BelievesTheReadyPeers(t *testing.T) {
 	nodes := []api.NodeState{
 		{Name: "n1", Alive: true, Ready: true}, {Name: "n2", Alive: true, Ready: true}, {Name: "starting", Alive: true}, {Name: "down"},
 	}
-	markUnreachable(nodes, []fanout.Answer[share]{
+	markUnreachable(membersOf(nodes), []fanout.Answer[share]{
 		{Node: "n2", Value: share{Unreached: []string{"n1", "down"}}}, {Node: "starting", Value: share{Unreached: []string{"n1", "n2"}}},
 	})
 	require.Contains(t, nodes[0].Unreachable, "does not answer n2 at")
@@ -87,8 +86,11 @@ func TestMarkedNodes_HaveCodedReasons(t *testing.T) {
 	t.Parallel()
 	nodes := []api.NodeState{{Name: "n1", Alive: true, Ready: true, Voter: true}, {Name: "n2", Alive: true, Ready: true, Voter: true}}
 	shares := []fanout.Answer[share]{{Node: "n2", Value: share{Unreached: []string{"n1"}, Recovering: true, Auth: "observe"}}}
-	reasons := markUnreachable(nodes, shares)
-	o := verdict.Overview(nodes, nil, append(reasons, markRecovering(nodes, shares)...)...)
+	members := membersOf(nodes)
+	markUnreachable(members, shares)
+	markRecovering(members, shares)
+	problems, mayFail := judge(members)
+	o := summarize(nodes, mayFail, problems)
 	_, settings := observing(shares)
 	mentionSettings(&o, settings)
 	require.Len(t, o.Problems, 2)

@@ -10,7 +10,6 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem/message"
-	"rollcall/internal/problem/verdict"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/request/panics"
 )
@@ -121,7 +120,7 @@ func (p raftPorts) gaps(nodes []api.NodeState) (out []gap) {
 
 // markGaps marks a node as unreachable if a connection to it has failed, and as not ready if one from it is untested.
 // It skips nodes that are starting or stopping: the cluster is not safe then anyway.
-func markGaps(nodes []api.NodeState, gaps []gap) (reasons []verdict.Reason) {
+func markGaps(nodes []*member, gaps []gap) {
 	callers, untested := make(map[string][]string), make(map[string][]string)
 	for _, g := range gaps {
 		switch {
@@ -132,25 +131,20 @@ func markGaps(nodes []api.NodeState, gaps []gap) (reasons []verdict.Reason) {
 			untested[g.from.Name] = append(untested[g.from.Name], g.to.Name)
 		}
 	}
-	for k, n := range nodes {
+	for _, n := range nodes {
 		if from := callers[n.Name]; len(from) > 0 && n.Unreachable == "" {
-			why := message.New("node.raft-port", "peers", from, "address", n.RaftAddress)
-			nodes[k].Unreachable = message.Text(why)
-			reasons = append(reasons, verdict.Reason{Node: n.Name, Code: api.ProblemNodeUnreachable, Message: why})
+			n.markUnreachable(message.New("node.raft-port", "peers", from, "address", n.RaftAddress))
 		}
 		if to := untested[n.Name]; len(to) > 0 {
-			why := message.New("node.untested", "peers", to)
-			nodes[k].Ready, nodes[k].NotReady = false, message.Text(why)
-			reasons = append(reasons, verdict.Reason{Node: n.Name, Code: api.ProblemNodeNotReady, Message: why})
+			n.markNotReady(message.New("node.untested", "peers", to))
 		}
 	}
-	return reasons
 }
 
 // lostTolerance returns the smallest number of working voters that must be left out so that the rest have no gap. A gap
 // in one direction can prevent an election, because the node that cannot connect may have the longest log.
 func lostTolerance(gaps []gap) int {
-	k := slices.IndexFunc(gaps, func(g gap) bool { return verdict.Follows(g.from) && verdict.Follows(g.to) })
+	k := slices.IndexFunc(gaps, func(g gap) bool { return follows(g.from) && follows(g.to) })
 	if k < 0 {
 		return 0
 	}

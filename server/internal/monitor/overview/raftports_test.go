@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/internal/problem/verdict"
 )
 
 type fixedNodes []api.NodeState
@@ -57,7 +56,8 @@ func TestRaftPorts_DecideSafetyAndTolerance(t *testing.T) {
 			c.change(nodes, ports)
 		}
 		gaps := ports.gaps(nodes)
-		o := verdict.Overview(nodes, nil, markGaps(nodes, gaps)...)
+		markGaps(membersOf(nodes), gaps)
+		o := overviewOf(nodes)
 		var problems []string
 		for _, p := range o.Problems {
 			problems = append(problems, fmt.Sprintf("%s %s", p.Code, p.Node))

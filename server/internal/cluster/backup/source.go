@@ -1,4 +1,4 @@
-package server
+package backup
 
 import (
 	"context"
@@ -12,63 +12,65 @@ import (
 	"rollcall/naming"
 	"rollcall/raftstore"
 	"rollcall/server/internal/access"
-	"rollcall/server/internal/cluster/backup"
 )
 
-// backupSource implements [backup.Source].
-type backupSource struct{ *backups }
+// source implements [Source].
+type source struct{ *Data }
 
-func (b backupSource) IDs() (cluster, node string) {
+// Source returns what a schedule saves.
+func (b *Data) Source() Source { return source{b} }
+
+func (b source) IDs() (cluster, node string) {
 	s := b.persistent.State()
 	cluster, _, _ = strings.Cut(s.Cluster, "-") // 32 random bits keep the names of files short
 	return cluster, s.ID
 }
 
-func (b backupSource) DataLost() bool { return b.persistent.DataLost() }
+func (b source) DataLost() bool { return b.persistent.DataLost() }
 
-func (b backupSource) Save(ctx context.Context, w io.Writer) error {
-	err := b.backups.Save(ctx, w, false)
+func (b source) Save(ctx context.Context, w io.Writer) error {
+	err := b.Data.Save(ctx, w, false)
 	if errors.Is(err, consistency.ErrNoLeader) {
 		return consistency.ErrNoLeader // without the advice for callers of the API
 	}
 	return err
 }
 
-func (b backupSource) State() backup.State {
+func (b source) State() State {
 	store, global := b.persistent, naming.ServiceKey{}
 	index := store.AppliedIndex()
 	keys := slices.Concat(store.Records(global, access.CollectionKeys), store.Records(global, consistency.CollectionDataKey))
-	return backupState(index, keys, store.Audit())
+	return stateOf(index, keys, store.Audit())
 }
 
-func (backupSource) Inspect(r io.Reader) (backup.State, error) {
-	file, err := readBackup(r)
+func (source) Inspect(r io.Reader) (State, error) {
+	file, err := read(r)
 	if err != nil {
-		return backup.State{}, err
+		return State{}, err
 	}
-	return backupState(file.Index, file.Content(), file.Audit()), nil
+	return stateOf(file.Index, file.Content(), file.Audit()), nil
 }
 
-func (b backupSource) Verify(r io.Reader) (backup.State, error) {
-	file, err := readBackup(r)
+func (b source) Verify(r io.Reader) (State, error) {
+	file, err := read(r)
 	if err != nil {
-		return backup.State{}, err
+		return State{}, err
 	}
 	if file.Cluster == "" || !hasData(file.Backup) { // a new leader records a loss of data first, and then the ID
-		return backup.State{}, backup.ErrEmpty
+		return State{}, ErrEmpty
 	}
 	keys, err := openBackup(file, b.network, nil)
 	if err != nil {
-		return backup.State{}, err
+		return State{}, err
 	}
 	if lost := nameSealed(keys.Sealed); lost != "" {
-		return backup.State{}, errors.New(whySealed(keys, lost))
+		return State{}, errors.New(whySealed(keys, lost))
 	}
-	return backupState(file.Index, file.Content(), file.Audit()), nil
+	return stateOf(file.Index, file.Content(), file.Audit()), nil
 }
 
-// backupState returns the state of some records, which must include the keys.
-func backupState(index uint64, records []consistency.Record, audit []*raftstore.AuditLine) backup.State {
+// stateOf returns the state of some records, which must include the keys.
+func stateOf(index uint64, records []consistency.Record, audit []*raftstore.AuditLine) State {
 	var versions []uint64
 	for _, r := range records {
 		if r.Collection == access.CollectionKeys || r.Collection == consistency.CollectionDataKey {
@@ -76,7 +78,7 @@ func backupState(index uint64, records []consistency.Record, audit []*raftstore.
 		}
 	}
 	slices.Sort(versions)
-	s := backup.State{Index: index, Keys: fmt.Sprint(versions)}
+	s := State{Index: index, Keys: fmt.Sprint(versions)}
 	for _, line := range audit {
 		if line.GetCollection() == consistency.CollectionBackups {
 			s.Restore = line.GetId()

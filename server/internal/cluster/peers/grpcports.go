@@ -1,4 +1,4 @@
-package server
+package peers
 
 import (
 	"context"
@@ -7,15 +7,14 @@ import (
 	"rollcall/api"
 	"rollcall/internal/problem"
 	"rollcall/internal/system/socket"
-	"rollcall/server/internal/frontend/grpcapi"
 )
 
 // portsInterval is the time between two tests of the gRPC ports of the peers.
 const portsInterval = 10 * time.Second
 
-// watchGRPCPorts reports the peers whose HTTP port answers this node, while their gRPC port does not. A firewall may
+// WatchGRPCPorts reports the peers whose HTTP port answers this node, while their gRPC port does not. A firewall may
 // close both to other nodes, but clients that reach one also need the other.
-func watchGRPCPorts(ctx context.Context, log *problem.Reporter, nodes func() []api.NodeState) {
+func WatchGRPCPorts(ctx context.Context, log *problem.Reporter, nodes func() []api.NodeState) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -41,9 +40,3 @@ func accepts(ctx context.Context, address string) bool {
 	conn, err := socket.DialTCP(ctx, address)
 	return err == nil && conn.Close() == nil
 }
-
-// grpcClients is the gRPC server as the registry counts it: without the connections that no client has set up, such as
-// those with which peers and load balancers test the port.
-type grpcClients struct{ *grpcapi.Server }
-
-func (c grpcClients) Connections() int { return c.Present() }

@@ -1,4 +1,4 @@
-package server
+package process
 
 import (
 	"log/slog"
@@ -12,8 +12,8 @@ import (
 
 func TestLogLevels(t *testing.T) {
 	var out strings.Builder
-	levels := new(logLevels)
-	log := slog.New(levels.handler(slog.NewTextHandler(&out, nil))).With("node", "n")
+	levels := new(LogLevels)
+	log := slog.New(levels.Handler(slog.NewTextHandler(&out, nil))).With("node", "n")
 	http := log.With("component", "http")
 	says := func() string {
 		out.Reset()

@@ -1,4 +1,4 @@
-package server
+package process
 
 import (
 	"context"
@@ -10,9 +10,9 @@ import (
 	"rollcall/naming"
 )
 
-// logLevels are the levels that operators have set on this node, by component; "" stands for
+// LogLevels are the levels that operators have set on this node, by component; "" stands for
 // all other components. Without one, the next handler decides.
-type logLevels struct {
+type LogLevels struct {
 	mu     sync.RWMutex
 	levels map[string]slog.Level
 }
@@ -42,7 +42,7 @@ func logComponent(name string) (component string, ok bool) {
 }
 
 // SetLogLevel sets the level of a component by name.
-func (l *logLevels) SetLogLevel(name, level string) error {
+func (l *LogLevels) SetLogLevel(name, level string) error {
 	component, ok := logComponent(name)
 	if !ok {
 		return &naming.InvalidError{
@@ -78,7 +78,7 @@ func (l *logLevels) SetLogLevel(name, level string) error {
 }
 
 // get returns the level of a component; ok is false if none was set.
-func (l *logLevels) get(component string) (level slog.Level, ok bool) {
+func (l *LogLevels) get(component string) (level slog.Level, ok bool) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	if level, ok = l.levels[component]; !ok {
@@ -87,13 +87,14 @@ func (l *logLevels) get(component string) (level slog.Level, ok bool) {
 	return level, ok
 }
 
-func (l *logLevels) handler(below slog.Handler) slog.Handler {
+// Handler returns a handler that applies the levels.
+func (l *LogLevels) Handler(below slog.Handler) slog.Handler {
 	return &levelHandler{levels: l, below: below}
 }
 
 // levelHandler drops log lines below the level of their component.
 type levelHandler struct {
-	levels    *logLevels
+	levels    *LogLevels
 	below     slog.Handler
 	component string
 }

@@ -1,4 +1,5 @@
-package server
+// Package secret reads the secrets of the cluster from their file, and gives them to the parts that encrypt.
+package secret
 
 import (
 	"bytes"
@@ -22,14 +23,14 @@ import (
 	"rollcall/server/internal/config/appconfig"
 )
 
-// secretInterval is the time between two reads of the secret file. File notifications miss
+// interval is the time between two reads of the secret file. File notifications miss
 // changes of mounted files.
-const secretInterval = 5 * time.Second
+const interval = 5 * time.Second
 
-// secrets gives the secrets of the cluster to the network, again after each change of their file. A
+// Files gives the secrets of the cluster to the network, again after each change of their file. A
 // standalone node makes its own one, which it also needs to read what it stored before it became a
 // member of a cluster.
-type secrets struct {
+type Files struct {
 	file, own  string // paths; file may be empty
 	standalone bool
 	network    *peernet.Network
@@ -40,12 +41,13 @@ type secrets struct {
 	fault error // of the last read of the files
 }
 
-func newSecrets(cfg Config, network *peernet.Network, log *slog.Logger) *secrets {
-	return &secrets{file: cfg.SecretFile, own: filepath.Join(cfg.DataDir, "secret"), standalone: !cfg.clustered(), network: network, log: log}
+// New returns the secrets of a node, which Read has yet to read. file is the setting secret-file, and may be empty.
+func New(file, dataDir string, standalone bool, network *peernet.Network, log *slog.Logger) *Files {
+	return &Files{file: file, own: filepath.Join(dataDir, "secret"), standalone: standalone, network: network, log: log}
 }
 
-// read uses what the files have, if that is new. After an error the secrets stay as they were.
-func (s *secrets) read() (changed bool, err error) {
+// Read uses what the files have, if that is new. After an error the secrets stay as they were.
+func (s *Files) Read() (changed bool, err error) {
 	own, err := readSecrets(s.own)
 	path, content := s.own, own
 	switch missing := errors.Is(err, fs.ErrNotExist); {
@@ -56,7 +58,7 @@ func (s *secrets) read() (changed bool, err error) {
 	case !s.standalone:
 		content, err = []byte("insecure"), nil
 	case missing && s.content == nil:
-		return false, nil // see create
+		return false, nil // see Create
 	}
 	var present []peernet.Secret
 	if err == nil {
@@ -79,7 +81,7 @@ func readSecrets(path string) ([]byte, error) {
 }
 
 // unusable names a faulty secret file and the next step.
-func (s *secrets) unusable(path string, err error) error {
+func (s *Files) unusable(path string, err error) error {
 	if ofPath, ok := errors.AsType[*fs.PathError](err); ok {
 		err = ofPath.Err
 	}
@@ -97,8 +99,8 @@ type storedRecords interface {
 	Records(svc naming.ServiceKey, collection string) []consistency.Record
 }
 
-// create makes the secret of a standalone node that has none, unless a secret has sealed its data.
-func (s *secrets) create(store storedRecords) error {
+// Create makes the secret of a standalone node that has none, unless a secret has sealed its data.
+func (s *Files) Create(store storedRecords) error {
 	if s.content != nil {
 		return nil
 	}
@@ -113,16 +115,16 @@ func (s *secrets) create(store storedRecords) error {
 	if err := durable.WriteFile(s.own, []byte(peernet.NewSecret()+"\n")); err != nil {
 		return fmt.Errorf("data-dir: %w", err)
 	}
-	if _, err := s.read(); err != nil {
+	if _, err := s.Read(); err != nil {
 		return err
 	}
 	s.log.Info("secret created: keep a copy, backups need it", "file", s.own, "fingerprint", s.network.Fingerprints()[0])
 	return nil
 }
 
-// watch reads the files until ctx ends, and tells the parts that decrypt stored data of new secrets.
-func (s *secrets) watch(ctx context.Context, guard *access.Guard, configs *appconfig.Store) {
-	ticker := time.NewTicker(secretInterval)
+// Watch reads the files until ctx ends, and tells the parts that decrypt stored data of new secrets.
+func (s *Files) Watch(ctx context.Context, guard *access.Guard, configs *appconfig.Store) {
+	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
 	for {
 		select {
@@ -130,7 +132,7 @@ func (s *secrets) watch(ctx context.Context, guard *access.Guard, configs *appco
 			return
 		case <-ticker.C:
 		}
-		changed, err := s.read()
+		changed, err := s.Read()
 		s.mu.Lock()
 		s.fault = err
 		s.mu.Unlock()
@@ -143,20 +145,28 @@ func (s *secrets) watch(ctx context.Context, guard *access.Guard, configs *appco
 	}
 }
 
-// sealing implements peers.Secrets.
-type sealing struct {
-	secrets *secrets
+// Status implements peers.Secrets.
+type Status struct {
+	secrets *Files
 	guard   *access.Guard
 	configs *appconfig.Store
 }
 
-func (s sealing) Fingerprints() []string { return s.secrets.network.Fingerprints() }
+// Status returns what the node reports about its secrets.
+func (s *Files) Status(guard *access.Guard, configs *appconfig.Store) Status {
+	return Status{s, guard, configs}
+}
 
-func (s sealing) Undecryptable() error {
+// Fingerprints identifies the secrets in use.
+func (s Status) Fingerprints() []string { return s.secrets.network.Fingerprints() }
+
+// Undecryptable returns an error if the secrets do not decrypt all stored data.
+func (s Status) Undecryptable() error {
 	return cmp.Or(s.guard.Undecryptable(), s.configs.Undecryptable())
 }
 
-func (s sealing) Warnings() (out []string) {
+// Warnings returns the faults with which the node still serves.
+func (s Status) Warnings() (out []string) {
 	if err := s.guard.UndecryptableLogins(); err != nil {
 		out = append(out, err.Error())
 	}

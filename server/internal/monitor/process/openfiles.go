@@ -1,4 +1,4 @@
-package server
+package process
 
 import (
 	"errors"
@@ -17,35 +17,36 @@ const spareFiles = 8
 // filesRecovery is the time in which the other parts repeat what has failed for lack of files.
 const filesRecovery = 15 * time.Second
 
-// openFilesProbe returns reportOpenFiles with a limit of 1% of a CPU. Before Linux 6.2, counting lists all files.
-func (n *Node) openFilesProbe() func() {
+// OpenFilesProbe returns a function that reports a lack of file descriptors. It uses at most 1% of a CPU, because
+// before Linux 6.2 counting lists all files.
+func OpenFilesProbe(log *problem.Reporter) func() {
 	var next, lastExhausted time.Time
 	return func() {
 		if began := time.Now(); !began.Before(next) {
-			exhausted := n.reportOpenFiles()
+			exhausted := reportOpenFiles(log)
 			next = began.Add(min(100*time.Since(began), 10*time.Second))
 			if exhausted {
 				lastExhausted = began
 			} else if began.Sub(lastExhausted) >= filesRecovery {
-				problem.FilesExhausted.Set(n.log, problem.Self(), nil)
+				problem.FilesExhausted.Set(log, problem.Self(), nil)
 			}
 		}
 	}
 }
 
 // reportOpenFiles reports that the process is near its limit of open files, or has reached it.
-func (n *Node) reportOpenFiles() (exhausted bool) {
+func reportOpenFiles(log *problem.Reporter) (exhausted bool) {
 	limit := access.MaxFiles()
 	open, err := countOpenFiles()
 	var near error
 	switch {
 	case errors.Is(err, syscall.EMFILE), err == nil && open+spareFiles > limit:
 		exhausted = true
-		problem.FilesExhausted.Raise(n.log, problem.Self(), "limit", limit)
+		problem.FilesExhausted.Raise(log, problem.Self(), "limit", limit)
 	case err == nil && open >= limit/5*4:
 		near = syscall.EMFILE
 	}
-	problem.FilesScarce.Set(n.log, problem.Self(), near, "open", open, "limit", limit)
+	problem.FilesScarce.Set(log, problem.Self(), near, "open", open, "limit", limit)
 	return exhausted
 }
 

@@ -1,4 +1,4 @@
-package server
+package backup
 
 import (
 	"cmp"
@@ -18,7 +18,7 @@ import (
 )
 
 // preview lists what the restore of a file would change. It first waits until this node has all acknowledged writes.
-func (b *backups) preview(ctx context.Context, f *raftstore.BackupFile, keys openedBackup) ([]api.BackupDifference, error) {
+func (b *Data) preview(ctx context.Context, f *raftstore.BackupFile, keys openedBackup) ([]api.BackupDifference, error) {
 	if err := b.persistent.WaitConsistent(ctx); err != nil {
 		return nil, err
 	}

@@ -1,0 +1,80 @@
+package backup
+
+import (
+	"context"
+	"crypto/rand"
+	"io"
+
+	"rollcall/api"
+	"rollcall/consistency"
+	"rollcall/consistency/peernet"
+	"rollcall/naming"
+	"rollcall/raftstore"
+	"rollcall/server/internal/access"
+	"rollcall/server/internal/cluster/peers"
+)
+
+// Data saves and restores persistent data, and makes sure that the cluster can decrypt what it restores.
+type Data struct {
+	store      *peers.Backups
+	persistent *raftstore.Store
+	network    *peernet.Network
+	guard      *access.Guard
+	node       string
+}
+
+// NewData returns the Data of a node.
+func NewData(node string, store *peers.Backups, persistent *raftstore.Store, network *peernet.Network, guard *access.Guard) *Data {
+	return &Data{store, persistent, network, guard, node}
+}
+
+// Save is [peers.Backups.Save]. Unless it is stale, the backup needs only the present secret.
+func (b *Data) Save(ctx context.Context, w io.Writer, stale bool) error {
+	if !stale {
+		b.guard.Reseal(ctx)
+	}
+	return b.store.Save(ctx, w, stale)
+}
+
+// Restore is [peers.Backups.Restore] of the backup with its keys sealed for this cluster. If the
+// secrets do not open everything, nothing changes and the error is a *naming.InvalidError.
+func (b *Data) Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (api.Restored, error) {
+	file, err := read(r)
+	if err != nil {
+		return api.Restored{}, err
+	}
+	described := describe(file)
+	keys, err := openBackup(file, b.network, o.SecretFile)
+	if err != nil {
+		return api.Restored{}, err
+	}
+	if lost := nameSealed(keys.Sealed); lost != "" && !o.WithoutSealed {
+		text := "nothing was restored: " + whySealed(keys, lost) + "; this cluster has " + access.NameSecrets(b.network.Fingerprints())
+		if keys.given != nil {
+			text += ", and the given file has " + access.NameSecrets(keys.given)
+		}
+		text += ". Name the file with the secret of the backup with --secret-file (`rollcall secret fingerprint FILE` shows what a file has), " +
+			"or restore everything else with --without-sealed"
+		return api.Restored{}, &naming.InvalidError{Fault: naming.FaultValue, Field: "snapshot", Rule: naming.RuleRequired, Text: text}
+	}
+	file.SetContent(keys.Records)
+	if author := consistency.AuthorOf(ctx); author.Auditor != nil {
+		file.Note(author, b.node, consistency.Note{
+			Key: consistency.RecordKey{Collection: consistency.CollectionBackups}, Action: "restored", ID: rand.Text(),
+			After: map[string]any{"cluster": described.Cluster, "index": described.Index, "time": described.Time, "services": described.Services, "instances": described.Instances},
+		})
+	}
+	restored := api.Restored{DryRun: o.DryRun, Snapshot: described, LeftOut: keys.Sealed}
+	if keys.Opened > 0 {
+		restored.Secret = b.network.Fingerprints()[0]
+	}
+	if restored.Differences, err = b.preview(ctx, file, keys); err != nil {
+		return api.Restored{}, err
+	}
+	encoded, write := io.Pipe()
+	defer func() { _ = encoded.Close() }()
+	go func() { _ = write.CloseWithError(file.Encode(write)) }() // ends when all is read, or with Close
+	done, err := b.store.Restore(ctx, encoded, o.DryRun)
+	restored.Change = done.Change
+	return restored, err
+}
