@@ -1,7 +1,6 @@
 package client_test
 
 import (
-	"log/slog"
 	"net"
 	"os"
 	"strconv"
@@ -20,7 +19,7 @@ func exampleServer() (addr string, stop func()) {
 	cfg.Node, cfg.Bind, cfg.DataDir = "example", "127.0.0.1", dir
 	var node *server.Node
 	for cfg.Port = 12000 + os.Getpid()%900; node == nil; cfg.Port++ { // clients expect gRPC at the port + 1000
-		if node, err = server.New(cfg, "example", problem.NewReporter(slog.New(slog.DiscardHandler))); cfg.Port >= 13000 {
+		if node, err = server.New(cfg, "example", problem.NewReporter(nil)); cfg.Port >= 13000 {
 			must(err)
 		}
 		addr = net.JoinHostPort(cfg.Bind, strconv.Itoa(cfg.Port))

@@ -4,7 +4,6 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -104,7 +103,7 @@ func startPair(t *testing.T) (nodes []*server.Node) {
 		cfg.BootstrapExpect, cfg.Join, cfg.ShutdownTimeout = 2, network+"1:17847,"+network+"2:17847", time.Second
 		cfg.Auth, cfg.TLSCert, cfg.TLSKey = "observe", certificate, certificate
 		cfg.Limit.Services, cfg.Push.UDPAck = 1, 100*time.Millisecond
-		n, err := server.New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
+		n, err := server.New(cfg, "test", problem.NewReporter(nil))
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, n.Close()) })
 		require.NoError(t, n.Start())

@@ -236,7 +236,7 @@ func TestMembers_JoinsByHostName(t *testing.T) {
 func of(cluster, name string, boot uint64, join ...string) MembersConfig {
 	cfg := fast(name, boot)
 	cfg.Join = join
-	cfg.Network = peernet.New("rollcall", nil)
+	cfg.Network = peernet.New("rollcall", problem.NewReporter(nil))
 	cfg.Network.Identify(cfg.Self.ID, cluster, nil)
 	return cfg
 }
@@ -323,7 +323,7 @@ func networkWith(t *testing.T, secrets ...string) *peernet.Network {
 	t.Helper()
 	parsed, err := peernet.ParseSecrets([]byte(strings.Join(secrets, "\n")))
 	require.NoError(t, err)
-	n := peernet.New("", nil)
+	n := peernet.New("", problem.NewReporter(nil))
 	require.NoError(t, n.Use(parsed))
 	return n
 }

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/yamux"
 	"github.com/stretchr/testify/require"
@@ -41,7 +43,7 @@ func stuck(t *testing.T, name string, reads bool) Member {
 			if reads {
 				settings := yamux.DefaultConfig()
 				settings.LogOutput = io.Discard
-				session, err := yamux.Server(peernet.New("", nil).Accept(conn), settings)
+				session, err := yamux.Server(peernet.New("", problem.NewReporter(nil)).Accept(conn), settings)
 				if err != nil {
 					return
 				}
@@ -59,7 +61,7 @@ func stuck(t *testing.T, name string, reads bool) Member {
 
 func listening(t *testing.T) *streams {
 	t.Helper()
-	s, err := listenStreams(peernet.New("", nil), "127.0.0.1", 0, soon, log.New(io.Discard, "", 0))
+	s, err := listenStreams(peernet.New("", problem.NewReporter(nil)), "127.0.0.1", 0, soon, log.New(io.Discard, "", 0))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.Shutdown()) })
 	return s
@@ -170,6 +172,6 @@ func TestStreams_ShutdownEndsWhatWaits(t *testing.T) {
 func TestListenStreams_PortTaken(t *testing.T) {
 	t.Parallel()
 	a := listening(t)
-	_, err := listenStreams(peernet.New("", nil), "127.0.0.1", a.port(), time.Second, log.New(io.Discard, "", 0))
+	_, err := listenStreams(peernet.New("", problem.NewReporter(nil)), "127.0.0.1", a.port(), time.Second, log.New(io.Discard, "", 0))
 	require.ErrorContains(t, err, "address already in use")
 }

@@ -1,7 +1,6 @@
 package push
 
 import (
-	"log/slog"
 	"maps"
 	"slices"
 	"sync/atomic"
@@ -608,7 +607,7 @@ func TestEngine_SequenceNumbers(t *testing.T) {
 func TestEngine_EndDropsWhatIsNotFlushed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRegistry()
-		e, err := New(DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
+		e, err := New(DefaultConfig(), problem.NewReporter(nil), nil)
 		require.NoError(t, err)
 		e.Connect(r)
 		stop := runtest.Start(t, e.Run)

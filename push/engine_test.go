@@ -1,7 +1,6 @@
 package push
 
 import (
-	"log/slog"
 	"sync"
 	"testing"
 
@@ -31,7 +30,7 @@ func TestConfig_Validate(t *testing.T) {
 			cfg := DefaultConfig()
 			c.change(&cfg)
 			require.ErrorContains(t, cfg.Validate(), c.says)
-			_, err := New(cfg, problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
+			_, err := New(cfg, problem.NewReporter(nil), nil)
 			require.ErrorContains(t, err, c.says)
 		})
 	}
@@ -39,7 +38,7 @@ func TestConfig_Validate(t *testing.T) {
 
 func TestNew_MetricsGoToTheGivenRegisterer(t *testing.T) {
 	for range 2 { // two engines in one process
-		_, err := New(DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), prometheus.NewRegistry())
+		_, err := New(DefaultConfig(), problem.NewReporter(nil), prometheus.NewRegistry())
 		require.NoError(t, err)
 	}
 }

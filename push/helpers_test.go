@@ -1,7 +1,6 @@
 package push
 
 import (
-	"log/slog"
 	"slices"
 	"sync"
 	"testing"
@@ -156,7 +155,7 @@ func weight(p Push) int {
 func start(t *testing.T, source Source) (*Engine, *prometheus.Registry) {
 	t.Helper()
 	reg := prometheus.NewRegistry()
-	e, err := New(DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), reg)
+	e, err := New(DefaultConfig(), problem.NewReporter(nil), reg)
 	require.NoError(t, err)
 	e.cores = 1 // on every machine
 	e.Connect(source)

@@ -2,7 +2,6 @@ package push
 
 import (
 	"context"
-	"log/slog"
 	"strconv"
 	"sync/atomic"
 	"testing"
@@ -174,7 +173,7 @@ func TestPolls_AreCountedOnceExpireAndAreBounded(t *testing.T) {
 }
 
 func BenchmarkPolled(b *testing.B) {
-	e, err := New(DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
+	e, err := New(DefaultConfig(), problem.NewReporter(nil), nil)
 	require.NoError(b, err)
 	list, client := &naming.ServiceInfo{Key: service("s"), CacheMs: 10_000}, Client{IP: "10.0.0.9", Agent: "Nacos-Java-Client:v1.4.6"}
 	b.ReportAllocs()

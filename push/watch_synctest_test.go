@@ -3,7 +3,6 @@ package push
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -157,7 +156,7 @@ func TestEngine_Patterns(t *testing.T) {
 func ExampleEngine_Watch() {
 	registry := newRegistry()
 	registry.register(true, service("orders"), service("users"))
-	engine, _ := New(DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
+	engine, _ := New(DefaultConfig(), problem.NewReporter(nil), nil)
 	engine.Connect(registry)
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"testing"
 
+	"rollcall/internal/problem"
+
 	"rollcall/raftstore"
 	"rollcall/server/internal/access"
 
@@ -161,9 +163,9 @@ func dataKeyOf(t *testing.T, n *Node) []byte {
 	require.NoError(t, err)
 	secrets, err := peernet.ParseSecrets(readAll(t, filepath.Join(n.cfg.DataDir, "secret")))
 	require.NoError(t, err)
-	own := peernet.New("", nil)
+	own := peernet.New("", problem.NewReporter(nil))
 	require.NoError(t, own.Use(secrets))
-	keys, err := access.OpenKeys(file.Content(), peernet.New("", nil), own)
+	keys, err := access.OpenKeys(file.Content(), peernet.New("", problem.NewReporter(nil)), own)
 	require.NoError(t, err)
 	require.NotEmpty(t, keys.DataKey())
 	return keys.DataKey()

@@ -2,7 +2,6 @@ package server
 
 import (
 	"fmt"
-	"log/slog"
 	"math/rand/v2"
 	"runtime"
 	"strconv"
@@ -34,7 +33,7 @@ func growingNode(b *testing.B) *registry.Registry {
 	cfg := DefaultConfig()
 	cfg.Auth = "observe" // tests of logins change it
 	cfg.DataDir, cfg.Bind, cfg.Port = b.TempDir(), "127.0.0.1", 0
-	n, err := New(cfg, "bench", problem.NewReporter(slog.New(slog.DiscardHandler)))
+	n, err := New(cfg, "bench", problem.NewReporter(nil))
 	require.NoError(b, err)
 	b.Cleanup(func() { require.NoError(b, n.Close()) })
 	require.NoError(b, n.Start())

@@ -5,7 +5,6 @@ package server_test
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -42,7 +41,7 @@ func startNode(tb testing.TB, adjust func(*server.Config)) *server.Node {
 	if adjust != nil {
 		adjust(&cfg)
 	}
-	n, err := server.New(cfg, "bench", problem.NewReporter(slog.New(slog.DiscardHandler)))
+	n, err := server.New(cfg, "bench", problem.NewReporter(nil))
 	require.NoError(tb, err)
 	tb.Cleanup(func() { require.NoError(tb, n.Close()) })
 	require.NoError(tb, n.Start())

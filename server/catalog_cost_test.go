@@ -3,7 +3,6 @@ package server
 import (
 	"fmt"
 	"io"
-	"log/slog"
 	"maps"
 	"net/http"
 	"runtime"
@@ -31,7 +30,7 @@ func newCrowdedNode(tb testing.TB) *crowdedNode {
 	cfg := DefaultConfig()
 	cfg.Auth, cfg.DataDir, cfg.Bind, cfg.Port = "observe", tb.TempDir(), "127.0.0.1", 0
 	cfg.Limit = Limits{}
-	n, err := New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
+	n, err := New(cfg, "test", problem.NewReporter(nil))
 	require.NoError(tb, err)
 	tb.Cleanup(func() { require.NoError(tb, n.Close()) })
 	require.NoError(tb, n.Start())

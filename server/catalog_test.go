@@ -2,7 +2,6 @@ package server
 
 import (
 	"fmt"
-	"log/slog"
 	"net"
 	"net/http"
 	"testing"
@@ -21,7 +20,7 @@ func TestCatalog_CountsSubscribersAndReportsLimits(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.Auth, cfg.DataDir, cfg.Bind, cfg.Port = "observe", t.TempDir(), "127.0.0.1", 0
 	cfg.Limit.Namespaces, cfg.Limit.Services = 1, 4
-	n, err := New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
+	n, err := New(cfg, "test", problem.NewReporter(nil))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, n.Close()) })
 	require.NoError(t, n.Start())

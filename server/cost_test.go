@@ -133,7 +133,7 @@ func (w *costWalk) walkValues(t *testing.T, e *endpoint, values map[string]strin
 func (w *costWalk) walkRPCs(t *testing.T) {
 	t.Helper()
 	inputs := map[string]string{"instance": `{"metadata":` + w.object + "}"}
-	files, err := filepath.Glob("wire/*.go")
+	files, err := filepath.Glob("../internal/wire/*.go")
 	require.NoError(t, err)
 	field := regexp.MustCompile(` \*?(\[\]|map|Metadata|json\.Raw)\S* +.json:"(\w+)`)
 	for _, file := range slices.DeleteFunc(files, func(f string) bool { return strings.HasSuffix(f, "_test.go") }) {

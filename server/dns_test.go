@@ -1,7 +1,6 @@
 package server
 
 import (
-	"log/slog"
 	"net"
 	"runtime"
 	"slices"
@@ -117,7 +116,7 @@ func TestDNS_BadSettings(t *testing.T) {
 func BenchmarkDNS_Rate(b *testing.B) {
 	cfg := DefaultConfig()
 	cfg.DataDir, cfg.Bind, cfg.Port, cfg.DNS, cfg.DNSNamespaces = b.TempDir(), "127.0.0.1", 0, ":0", "public"
-	n, err := New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
+	n, err := New(cfg, "test", problem.NewReporter(nil))
 	require.NoError(b, err)
 	b.Cleanup(func() { require.NoError(b, n.Close()) })
 	require.NoError(b, n.Start())

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/url"
@@ -38,7 +37,7 @@ func nodeConfig(t *testing.T) Config {
 }
 
 func newNode(cfg Config) (*Node, error) {
-	return New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
+	return New(cfg, "test", problem.NewReporter(nil))
 }
 
 // runNode returns a node that serves.

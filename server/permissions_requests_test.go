@@ -328,7 +328,7 @@ func (w *world) send(t *testing.T, token string, a attempt) string {
 // rpcTypes returns all types of requests that package wire names.
 func rpcTypes(t *testing.T) (types []string) {
 	t.Helper()
-	files, err := filepath.Glob("wire/*.go")
+	files, err := filepath.Glob("../internal/wire/*.go")
 	require.NoError(t, err)
 	for _, file := range files {
 		text, err := os.ReadFile(file)

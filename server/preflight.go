@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"rollcall/internal/problem"
+
 	"rollcall/consistency/peernet"
 	"rollcall/internal/system/socket"
 	"rollcall/internal/text/textfile"
@@ -36,14 +38,14 @@ func (c Config) Preflight() error {
 	if err := canCreateIn(c.DataDir); err != nil {
 		errs = append(errs, fmt.Errorf("data-dir is %q: %w; name a directory that this user can write", c.DataDir, err))
 	} else {
-		secrets := c.secrets(peernet.New(c.Cluster, nil), slog.New(slog.DiscardHandler))
+		secrets := c.secrets(peernet.New(c.Cluster, problem.NewReporter(nil)), slog.New(slog.DiscardHandler))
 		_, err := secrets.Read()
 		errs = append(errs, err)
 	}
 	if c.clustered() {
 		d := c.withDerived()
 		d.Node = cmp.Or(d.Node, "host") // stands for the name of the host
-		errs = append(errs, d.members(peernet.New(c.Cluster, nil), "id", "", 1, nil).Validate())
+		errs = append(errs, d.members(peernet.New(c.Cluster, problem.NewReporter(nil)), "id", "", 1, nil).Validate())
 	}
 	if c.TLSClientCA != "" {
 		_, err := textfile.CertPool("tls-client-ca", c.TLSClientCA)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"testing"
@@ -21,7 +20,7 @@ func TestNode_ServesProfilesWhereAsked(t *testing.T) {
 	taken := DefaultConfig()
 	taken.DataDir, taken.Bind, taken.Pprof = t.TempDir(), "127.0.0.1", other.Addr().String()
 	taken.Port = 0
-	n, err := New(taken, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
+	n, err := New(taken, "test", problem.NewReporter(nil))
 	require.ErrorContains(t, err, "listen for profiles")
 	require.ErrorContains(t, err, "--pprof")
 	require.Nil(t, n)

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"log/slog"
 	"sync/atomic"
 	"testing"
 
@@ -22,7 +21,7 @@ func TestOverview_NamesAnAddressToJoin_UntilTwoVotersHaveFormedACluster(t *testi
 			cfg := DefaultConfig()
 			cfg.Auth, cfg.Node, cfg.DataDir, cfg.BackupDir, cfg.Bind = "observe", name, t.TempDir(), t.TempDir(), ip
 			cfg.BootstrapExpect, cfg.Join = 2, "127.0.1.1:7847,127.0.1.3:7847"
-			n, err := New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
+			n, err := New(cfg, "test", problem.NewReporter(nil))
 			require.NoError(t, err)
 			t.Cleanup(func() { require.NoError(t, n.Close()) })
 			require.NoError(t, n.Start())

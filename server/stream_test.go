@@ -3,7 +3,6 @@ package server
 import (
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"maps"
 	"net/netip"
 	"net/url"
@@ -36,7 +35,7 @@ func startTrio(t *testing.T, prepare func(*Node)) []*Node {
 		cfg.ShutdownTimeout, cfg.Grace, cfg.OverrideExpiry = time.Second, time.Second, 3*time.Second
 		cfg.EmptyServiceExpiry = 3 * time.Second
 		cfg.Idle = time.Hour // the raw connections of tests answer no health check
-		n, err := New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
+		n, err := New(cfg, "test", problem.NewReporter(nil))
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, n.Close()) })
 		prepare(n)

@@ -3,7 +3,6 @@ package server_test
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"log/slog"
 	"net"
 	"net/http"
 	"strconv"
@@ -25,7 +24,7 @@ const tlsWait = 20 * time.Second
 func TestTLS_AtThePortsOfPlainText(t *testing.T) {
 	cfg := server.DefaultConfig()
 	cfg.Node, cfg.DataDir, cfg.Bind, cfg.Port = "n1", t.TempDir(), "127.0.0.1", 0
-	n, err := server.New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
+	n, err := server.New(cfg, "test", problem.NewReporter(nil))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, n.Close()) })
 	require.NoError(t, n.Start())

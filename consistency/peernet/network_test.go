@@ -23,7 +23,7 @@ const (
 
 // member returns the network of a node.
 func member(name, server, cluster string) *Network {
-	n := New(name, nil)
+	n := New(name, problem.NewReporter(nil))
 	n.Identify(server, cluster, nil)
 	return n
 }
@@ -99,7 +99,7 @@ func TestNetwork_ConnectsNodesOfOneCluster(t *testing.T) {
 
 func TestNetwork_JoinsTheClusterThatNamesTheServer(t *testing.T) {
 	var stored string
-	to := New("a", nil)
+	to := New("a", problem.NewReporter(nil))
 	to.Identify(here, "", func(cluster string) error { stored = cluster; return nil })
 	got, dialErr, readErr := exchange(t, member("a", there, ours), to, here)
 	require.NoError(t, errors.Join(dialErr, readErr))
@@ -112,7 +112,7 @@ func TestNetwork_JoinsTheClusterThatNamesTheServer(t *testing.T) {
 }
 
 func TestNetwork_JoinFailsIfTheIDCannotBeStored(t *testing.T) {
-	n := New("a", nil)
+	n := New("a", problem.NewReporter(nil))
 	n.Identify(here, "", func(string) error { return io.ErrShortWrite })
 	require.ErrorIs(t, n.Join(ours), io.ErrShortWrite)
 	require.Empty(t, n.Cluster())
@@ -192,6 +192,6 @@ func TestNetwork_DialEndsWithItsContext(t *testing.T) {
 	defer func() { require.NoError(t, l.Close()) }()
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	_, err = New("a", nil).Dial(ctx, l.Addr().String(), "")
+	_, err = New("a", problem.NewReporter(nil)).Dial(ctx, l.Addr().String(), "")
 	require.ErrorIs(t, err, context.DeadlineExceeded)
 }

@@ -3,6 +3,8 @@ package access
 import (
 	"testing"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
@@ -82,7 +84,7 @@ func TestOpenKeys_DataKey(t *testing.T) {
 	require.Equal(t, "key", string(keys.DataKey()))
 	require.Equal(t, cluster.Fingerprints(), SealedBy(keys.Records))
 
-	keys, err = OpenKeys(records, cluster, peernet.New("", nil))
+	keys, err = OpenKeys(records, cluster, peernet.New("", problem.NewReporter(nil)))
 	require.NoError(t, err)
 	require.Nil(t, keys.DataKey())
 	require.Empty(t, keys.Records)

@@ -1,7 +1,6 @@
 package access
 
 import (
-	"log/slog"
 	"net/netip"
 	"strings"
 	"testing"
@@ -29,7 +28,7 @@ const (
 // guarded returns a guard with the default settings over a store of its own.
 func guarded(t *testing.T, adjust ...func(*Config)) *Guard {
 	t.Helper()
-	return guardOf(t, consistency.NewRouter(storetest.NewFake(), storetest.NewFake()), peernet.New("", nil), adjust...)
+	return guardOf(t, consistency.NewRouter(storetest.NewFake(), storetest.NewFake()), peernet.New("", problem.NewReporter(nil)), adjust...)
 }
 
 func guardOf(t *testing.T, router *consistency.Router, sealer Sealer, adjust ...func(*Config)) *Guard {
@@ -38,7 +37,7 @@ func guardOf(t *testing.T, router *consistency.Router, sealer Sealer, adjust ...
 	for _, a := range adjust {
 		a(&cfg)
 	}
-	return New(cfg, router, sealer, problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
+	return New(cfg, router, sealer, problem.NewReporter(nil), nil)
 }
 
 func service(namespace, group, name string) naming.ServiceKey {

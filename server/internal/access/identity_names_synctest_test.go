@@ -22,7 +22,7 @@ import (
 
 func TestLogoutIdentity_AtAnotherNode_EndsTheLoginsOfAllNames(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		store, sealer, ctx := storetest.NewFake(), peernet.New("", nil), t.Context()
+		store, sealer, ctx := storetest.NewFake(), peernet.New("", problem.NewReporter(nil)), t.Context()
 		router := consistency.NewRouter(store, store)
 		directory := func(c *Config) {
 			configs := []provider.Config{{Name: "ad", Type: api.ProviderLDAP}}

@@ -3,6 +3,8 @@ package access
 import (
 	"testing"
 
+	"rollcall/internal/problem"
+
 	"rollcall/internal/account"
 
 	"github.com/stretchr/testify/require"
@@ -37,7 +39,7 @@ func TestOpenKeys_OfAClusterWithoutASecret(t *testing.T) {
 	require.NoError(t, g.MakeAuthority(t.Context()))
 	require.Empty(t, SealedBy(g.records(collectionKeys)))
 	cluster := network(t, peernet.NewSecret())
-	keys, err := OpenKeys(g.records(collectionKeys), cluster, peernet.New("", nil))
+	keys, err := OpenKeys(g.records(collectionKeys), cluster, peernet.New("", problem.NewReporter(nil)))
 	require.NoError(t, err)
 	require.Zero(t, keys.Sealed)
 	require.Equal(t, cluster.Fingerprints(), SealedBy(keys.Records))

@@ -6,6 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"rollcall/internal/testing/runtest"
 
 	"rollcall/internal/account"
@@ -21,7 +23,7 @@ import (
 // network returns the part of the network that protects stored values.
 func network(t *testing.T, secrets ...string) *peernet.Network {
 	t.Helper()
-	n := peernet.New("", nil)
+	n := peernet.New("", problem.NewReporter(nil))
 	use(t, n, secrets...)
 	return n
 }

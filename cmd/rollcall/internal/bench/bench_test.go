@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"context"
 	"fmt"
-	"log/slog"
 	"math"
 	"math/rand/v2"
 	"net/http"
@@ -47,7 +46,7 @@ func node(t *testing.T) (addr string) {
 	require.Eventually(t, func() bool {
 		cfg.Port = 12000 + rand.IntN(8000)
 		var err error
-		n, err = server.New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
+		n, err = server.New(cfg, "test", problem.NewReporter(nil))
 		return err == nil
 	}, soon, time.Millisecond)
 	t.Cleanup(func() { require.NoError(t, n.Close()) })

@@ -1,7 +1,6 @@
 package clitest
 
 import (
-	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -50,7 +49,7 @@ func StartWithoutUsers(t *testing.T, edits ...func(*server.Config)) *Node {
 	for _, edit := range edits {
 		edit(&cfg)
 	}
-	n, err := server.New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
+	n, err := server.New(cfg, "test", problem.NewReporter(nil))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, n.Close()) })
 	require.NoError(t, n.Start())

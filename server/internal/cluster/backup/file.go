@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/internal/problem"
+
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
@@ -35,7 +37,7 @@ func Verify(r io.Reader, secretFile []byte) (api.Backup, error) {
 		return api.Backup{}, err
 	}
 	described := describe(file)
-	keys, err := openBackup(file, peernet.New("", nil), secretFile)
+	keys, err := openBackup(file, peernet.New("", problem.NewReporter(nil)), secretFile)
 	if err != nil {
 		return described, err
 	}
@@ -98,7 +100,7 @@ type openedBackup struct {
 
 // openBackup tries the secrets of a cluster and those in the content of a secret file, which may be nil.
 func openBackup(file *raftstore.BackupFile, cluster access.Sealer, secretFile []byte) (out openedBackup, err error) {
-	former := peernet.New("", nil)
+	former := peernet.New("", problem.NewReporter(nil))
 	if secretFile != nil {
 		secrets, err := peernet.ParseSecrets(secretFile)
 		if err != nil {

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency/peernet"
@@ -43,7 +45,7 @@ func TestClient_DialsNoFormerAddress(t *testing.T) {
 	former, dialedFormer := refusing(t)
 	present, dialed := refusing(t)
 	members := nodes{}
-	c := newClient(members, peernet.New("c", nil))
+	c := newClient(members, peernet.New("c", problem.NewReporter(nil)))
 	t.Cleanup(func() { require.NoError(t, c.close()) })
 	call := func() {
 		require.Error(t, c.Call(t.Context(), "n2", "State", &peerpb.StateRequest{}, new(peerpb.StateReply)))

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"sync"
 	"testing"
@@ -168,7 +167,7 @@ func (j judge) Write(_ context.Context, operation []byte, _ string) (uint64, err
 
 // What became of each write is known as if it had been alone, over the wire.
 func TestOutbox_EachWriteHasItsOwnError(t *testing.T) {
-	l, err := peernet.New("", nil).Listen("127.0.0.1:0")
+	l, err := peernet.New("", problem.NewReporter(nil)).Listen("127.0.0.1:0")
 	require.NoError(t, err)
 	invalid := &naming.InvalidError{Fault: naming.FaultNamespace, Field: "namespaceId", Text: "is there \xff already"}
 	answers := map[string]error{
@@ -178,11 +177,11 @@ func TestOutbox_EachWriteHasItsOwnError(t *testing.T) {
 	for _, e := range sharedErrors() {
 		answers[e.err.Error()] = fmt.Errorf("%w: because", e.err)
 	}
-	service := NewService(l, problem.NewReporter(slog.New(slog.DiscardHandler)))
+	service := NewService(l, problem.NewReporter(nil))
 	runtest.Serve(t, func(ctx context.Context) error {
 		return service.Run(ctx, Handlers{Persistent: judge{answers: answers}})
 	})
-	p := newClient(nodes{"n2": {Name: "n2", IP: "127.0.0.1", PeerPort: l.Addr().(*net.TCPAddr).Port}}, peernet.New("", nil))
+	p := newClient(nodes{"n2": {Name: "n2", IP: "127.0.0.1", PeerPort: l.Addr().(*net.TCPAddr).Port}}, peernet.New("", problem.NewReporter(nil)))
 	defer func() { require.NoError(t, p.close()) }()
 
 	requests := []*peerpb.WriteRequest{{Operation: []byte("fine")}}

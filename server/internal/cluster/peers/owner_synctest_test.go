@@ -169,7 +169,7 @@ func (p *pair) start(t *testing.T, self string, ephemeral *distro.Store, persist
 	log, metrics := problem.NewReporter(nil), prometheus.NewRegistry()
 	s := side{ephemeral, p, self}
 	n := &node{cluster: newCluster(nodes{"n2": {Name: "n2"}}, s, leader{}, s, log)}
-	n.cluster.client = newClient(nodes{}, peernet.New("", nil))
+	n.cluster.client = newClient(nodes{}, peernet.New("", problem.NewReporter(nil)))
 	router := consistency.NewRouter(s, persistent)
 	wheel, state := timers.New(log.Logger), new(presence.DrainState)
 	n.tracker = presence.New(presence.Config{Remember: time.Minute}, router, s, wheel, state, log.Logger)

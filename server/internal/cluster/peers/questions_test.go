@@ -60,7 +60,7 @@ func TestCluster_AskNamesTheCause(t *testing.T) {
 // The service has no handlers but its questions, so its other calls panic.
 func TestService_AFaultEndsOnlyItsCall(t *testing.T) {
 	t.Parallel()
-	l, err := peernet.New("", nil).Listen("127.0.0.1:0")
+	l, err := peernet.New("", problem.NewReporter(nil)).Listen("127.0.0.1:0")
 	require.NoError(t, err)
 	var log strings.Builder
 	service, questions := NewService(l, problem.NewReporter(slog.New(slog.NewTextHandler(&log, nil)))), fanout.New("n2", nil)
@@ -75,7 +75,7 @@ func TestService_AFaultEndsOnlyItsCall(t *testing.T) {
 	})
 	stop := runtest.Serve(t, func(ctx context.Context) error { return service.Run(ctx, Handlers{Questions: questions}) })
 	members := nodes{"n2": {Name: "n2", IP: "127.0.0.1", PeerPort: l.Addr().(*net.TCPAddr).Port, Alive: true}}
-	p := newClient(members, peernet.New("", nil))
+	p := newClient(members, peernet.New("", problem.NewReporter(nil)))
 	defer func() { require.NoError(t, p.close()) }()
 	c := newCluster(members, p, leader{}, nil, problem.NewReporter(nil))
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

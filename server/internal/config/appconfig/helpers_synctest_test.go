@@ -7,7 +7,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"log/slog"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -132,7 +131,7 @@ func start(t testing.TB, r *records, limit int64) *Store {
 
 func startWith(t testing.TB, r *records, k *keys, limits Limits) *Store {
 	t.Helper()
-	s := New(r, k, limits, problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
+	s := New(r, k, limits, problem.NewReporter(nil), nil)
 	r.persistent.Listen(s.Changed)
 	runtest.Start(t, s.Run)
 	return s

@@ -3,7 +3,6 @@ package appconfig
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -127,7 +126,7 @@ func TestStore_SecretsStaySecret(t *testing.T) {
 		sum := gray.SumOf("password=" + strings.Repeat("x", 100))
 		require.NotContains(t, value, string(sum[:]))
 		r.replaceDataKey(t)
-		other := New(r, newKeys(r, "a"), DefaultLimits(), problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
+		other := New(r, newKeys(r, "a"), DefaultLimits(), problem.NewReporter(nil), nil)
 		runtest.Start(t, other.Run)
 		_, err := other.Get(t.Context(), id("a"))
 		require.ErrorContains(t, err, "another secret")

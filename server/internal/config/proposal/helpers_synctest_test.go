@@ -2,7 +2,6 @@ package proposal
 
 import (
 	"context"
-	"log/slog"
 	"strconv"
 	"sync"
 	"testing"
@@ -92,7 +91,7 @@ func bubble(t *testing.T, run func(t *testing.T, n *node)) {
 	synctest.Test(t, func(t *testing.T) {
 		log, status := problemtest.Part()
 		r := &records{Router: consistency.NewRouter(storetest.NewFake(), storetest.NewFake())}
-		guard := access.New(access.Config{}, r.Router, peernet.New("", log), problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
+		guard := access.New(access.Config{}, r.Router, peernet.New("", log), problem.NewReporter(nil), nil)
 		configs := appconfig.New(r, guard, appconfig.Limits{Bytes: quota}, log, nil)
 		r.Listen(configs.Changed)
 		listeners := delivery.New(fanout.New("n1", nil), configs, r.Router, confirm.NewTransit(confirm.Undisturbed("n1")))

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"io"
-	"log/slog"
 	"maps"
 	"net"
 	"net/http"
@@ -118,7 +117,7 @@ func (n *node) login(t *testing.T, name string) http.Header {
 func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	t.Helper()
 	n, metrics := &node{persistent: storetest.NewFake()}, prometheus.NewRegistry()
-	engine, err := push.New(push.DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), metrics)
+	engine, err := push.New(push.DefaultConfig(), problem.NewReporter(nil), metrics)
 	require.NoError(t, err)
 	ephemeral, err := distro.New(distro.Config{Node: "n1", Boot: 1}, problem.NewReporter(nil))
 	require.NoError(t, err)

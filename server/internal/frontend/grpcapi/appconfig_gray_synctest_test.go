@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency/peernet"
@@ -221,7 +223,7 @@ func TestConfigPublish_LoginOverridesNamedAuthor(t *testing.T) {
 		require.Equal(t, 400, code)
 		require.Contains(t, text, "the limit is 256")
 
-		n.useGuard(access.New(access.Config{Anonymous: access.AnonymousNone, TokenTTL: time.Hour}, n.router, peernet.New("", nil), n.log, nil))
+		n.useGuard(access.New(access.Config{Anonymous: access.AnonymousNone, TokenTTL: time.Hour}, n.router, peernet.New("", problem.NewReporter(nil)), n.log, nil))
 		require.NoError(t, n.guard.AddUser(ctx, "shop", "", "writer"))
 		secret, err := n.guard.AddSecret(ctx, "shop")
 		require.NoError(t, err)
@@ -250,7 +252,7 @@ func TestConfigPublish_SyntaxError_IsQuotedToTheAuthorOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var audit strings.Builder
 		n := start(t)
-		n.useGuard(access.New(access.Config{Observe: true, Audit: slog.New(slog.NewTextHandler(&audit, nil))}, n.router, peernet.New("", nil), n.log, nil))
+		n.useGuard(access.New(access.Config{Observe: true, Audit: slog.New(slog.NewTextHandler(&audit, nil))}, n.router, peernet.New("", problem.NewReporter(nil)), n.log, nil))
 		require.NoError(t, n.configs.SetSyntaxMode(t.Context(), "public", appconfig.SyntaxRefuse))
 		_, text := n.join(t).with(t, nil, wire.TypeConfigPublish, publication("password: *Hunter1", ""))
 		synctest.Wait()

@@ -7,6 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency/peernet"
@@ -54,7 +56,7 @@ func TestConfigListen_NotifiesOncePermitted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := start(t)
 		ctx := t.Context()
-		n.useGuard(access.New(access.Config{Anonymous: access.AnonymousNone, TokenTTL: time.Hour}, n.router, peernet.New("", nil), n.log, nil))
+		n.useGuard(access.New(access.Config{Anonymous: access.AnonymousNone, TokenTTL: time.Hour}, n.router, peernet.New("", problem.NewReporter(nil)), n.log, nil))
 		require.NoError(t, n.guard.AddRule(ctx, "team", "public:g:config/a", "r"))
 		require.NoError(t, n.guard.AddUser(ctx, "shop", "", "team"))
 		secret, err := n.guard.AddSecret(ctx, "shop")

@@ -6,6 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
@@ -30,7 +32,7 @@ func startLinkNode(t *testing.T) linkNode {
 	t.Helper()
 	n := start(t, func(cfg *Config) { cfg.Idle = time.Hour })
 	closed := access.Config{Anonymous: access.AnonymousNone, TokenTTL: time.Hour}
-	n.useGuard(access.New(closed, n.router, peernet.New("", nil), n.log, nil))
+	n.useGuard(access.New(closed, n.router, peernet.New("", problem.NewReporter(nil)), n.log, nil))
 	require.NoError(t, n.guard.AddRule(t.Context(), "shop", "shop:*:*", "rw"))
 	require.NoError(t, n.guard.AddUser(t.Context(), "link", "", "shop"))
 	token, err := n.guard.AddSecret(t.Context(), "link")

@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
@@ -60,7 +62,7 @@ func TestCalls_LocalOnlyWithoutSidecarOrProxy(t *testing.T) {
 				n.listener = l
 				n.useGuard(access.New(access.Config{
 					Anonymous: access.AnonymousWrite, AnonymousFrom: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")},
-				}, n.router, peernet.New("", nil), n.log, nil))
+				}, n.router, peernet.New("", problem.NewReporter(nil)), n.log, nil))
 				client := n.dial(t, grpc.WithUnaryInterceptor(
 					func(ctx context.Context, method string, in, out any, conn *grpc.ClientConn, call grpc.UnaryInvoker, o ...grpc.CallOption) error {
 						return call(metadata.AppendToOutgoingContext(ctx, c.header, "10.0.0.7"), method, in, out, conn, o...)

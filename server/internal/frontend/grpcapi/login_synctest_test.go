@@ -44,7 +44,7 @@ func TestCalls_NeedPermission(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := start(t)
 		ctx := t.Context()
-		n.useGuard(access.New(access.Config{Anonymous: access.AnonymousNone, TokenTTL: time.Hour}, n.router, peernet.New("", nil), n.log, nil))
+		n.useGuard(access.New(access.Config{Anonymous: access.AnonymousNone, TokenTTL: time.Hour}, n.router, peernet.New("", problem.NewReporter(nil)), n.log, nil))
 		guard := n.guard
 		require.NoError(t, guard.AddRule(ctx, "team", "public:g:naming/s", "rw"))
 		user := func(name string, roles ...string) map[string]string {
@@ -109,7 +109,7 @@ func TestCalls_ShowOnlyWhatIsAllowed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := start(t)
 		ctx := t.Context()
-		n.useGuard(access.New(access.Config{Anonymous: access.AnonymousNone, TokenTTL: time.Hour}, n.router, peernet.New("", nil), n.log, nil))
+		n.useGuard(access.New(access.Config{Anonymous: access.AnonymousNone, TokenTTL: time.Hour}, n.router, peernet.New("", problem.NewReporter(nil)), n.log, nil))
 		n.cfg.FuzzyPatterns, n.cfg.FuzzyMatches = 10, 10
 		require.NoError(t, n.guard.AddRule(ctx, "shop", "shop:*:*", "rw"))
 		require.NoError(t, n.guard.AddUser(ctx, "anna", "", "shop"))

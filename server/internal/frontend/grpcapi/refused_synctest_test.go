@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
@@ -69,7 +71,7 @@ func TestRefusedRegistration_StartsElectionsAndStrangersRaiseNoWarning(t *testin
 			c.call(t, wire.TypeInstance, named("s")+fmt.Sprintf(oneInstance, validInstance))
 			require.Len(t, n.status().Notices, notices)
 		}
-		n.useGuard(access.New(access.Config{Anonymous: access.AnonymousNone}, n.router, peernet.New("", nil), n.log, nil))
+		n.useGuard(access.New(access.Config{Anonymous: access.AnonymousNone}, n.router, peernet.New("", problem.NewReporter(nil)), n.log, nil))
 		for range 3 {
 			c.call(t, wire.TypeInstance, named("s")+fmt.Sprintf(oneInstance, "null"))
 		}

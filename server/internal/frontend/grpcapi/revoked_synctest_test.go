@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/problem"
+
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency/peernet"
@@ -17,7 +19,7 @@ import (
 func (n *node) secure(t *testing.T) string {
 	t.Helper()
 	cfg := access.Config{Anonymous: access.AnonymousNone, TokenTTL: time.Minute}
-	n.useGuard(access.New(cfg, n.router, peernet.New("", nil), n.log, nil))
+	n.useGuard(access.New(cfg, n.router, peernet.New("", problem.NewReporter(nil)), n.log, nil))
 	n.cfg.Idle = time.Hour
 	require.NoError(t, n.guard.AddRule(t.Context(), "team", "public:g:*", "r"))
 	require.NoError(t, n.guard.AddUser(t.Context(), "shop", "", "team"))

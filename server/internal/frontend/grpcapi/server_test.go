@@ -3,7 +3,6 @@ package grpcapi
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"net"
 	"testing"
 	"time"
@@ -70,7 +69,7 @@ func TestServer_OverTCP(t *testing.T) {
 func TestServer_CloseWithoutStart(t *testing.T) {
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	s := New(Config{Workers: 4}, l, nil, nil, nil, nil, problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
+	s := New(Config{Workers: 4}, l, nil, nil, nil, nil, problem.NewReporter(nil), nil)
 	require.NoError(t, s.Close())
 	require.NoError(t, s.Close())
 	_, err = l.Accept()

@@ -65,7 +65,7 @@ func TestPublish_UnknownType_IsCheckedAsTheStoredType(t *testing.T) {
 func TestPublish_AuditHasRefusalsWithoutContents(t *testing.T) {
 	var audit bytes.Buffer
 	n := open(t, Config{}, operator{})
-	n.useGuard(access.New(access.Config{Observe: true, Audit: slog.New(slog.NewTextHandler(&audit, nil))}, n.router, peernet.New("", nil), problem.NewReporter(slog.New(slog.DiscardHandler)), nil))
+	n.useGuard(access.New(access.Config{Observe: true, Audit: slog.New(slog.NewTextHandler(&audit, nil))}, n.router, peernet.New("", problem.NewReporter(nil)), problem.NewReporter(nil), nil))
 	stop := n.run(t)
 	n.publishConfigs(t, "a")
 	require.NoError(t, n.backend.Configs.SetSyntaxMode(t.Context(), "public", appconfig.SyntaxRefuse))

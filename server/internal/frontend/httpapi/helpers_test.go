@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"io"
-	"log/slog"
 	"maps"
 	"net"
 	"net/http"
@@ -110,7 +109,7 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 	}
 	n := &node{metrics: prometheus.NewRegistry(), persistent: &replica{storetest.NewFake(), func() error { return nil }}}
 	var err error
-	n.engine, err = push.New(times, problem.NewReporter(slog.New(slog.DiscardHandler)), n.metrics)
+	n.engine, err = push.New(times, problem.NewReporter(nil), n.metrics)
 	require.NoError(t, err)
 	ephemeral, err := distro.New(distro.Config{Node: "n1", Boot: 1}, problem.NewReporter(nil))
 	require.NoError(t, err)

@@ -30,7 +30,7 @@ func guarded(t *testing.T) (n *node, token func(name string) http.Header) {
 	n = open(t, Config{Version: "1.2.3"}, operator{})
 	n.useGuard(access.New(access.Config{
 		Anonymous: access.AnonymousAuto, AnonymousFrom: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, TokenTTL: time.Hour,
-	}, n.router, peernet.New("", nil), problem.NewReporter(slog.New(slog.DiscardHandler)), nil))
+	}, n.router, peernet.New("", problem.NewReporter(nil)), problem.NewReporter(nil), nil))
 	n.run(t)
 	ctx := t.Context()
 	require.NoError(t, n.guard.AddRule(ctx, "shop", "shop:*:*", "rw"))
@@ -83,7 +83,7 @@ func TestRoutes_FirstStart(t *testing.T) {
 	n := open(t, Config{}, operator{})
 	n.useGuard(access.New(access.Config{
 		Anonymous: access.AnonymousAuto, AnonymousFrom: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, TokenTTL: time.Hour,
-	}, n.router, peernet.New("", nil), problem.NewReporter(slog.New(slog.DiscardHandler)), nil))
+	}, n.router, peernet.New("", problem.NewReporter(nil)), problem.NewReporter(nil), nil))
 	n.run(t)
 	for path, entries := range n.paths() {
 		for method, e := range entries {
@@ -174,7 +174,7 @@ func TestRoutes_RelayedRequestsNeedALogin(t *testing.T) {
 	n := open(t, Config{}, operator{})
 	n.useGuard(access.New(access.Config{
 		Anonymous: access.AnonymousAuto, AnonymousFrom: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, TokenTTL: time.Hour,
-	}, n.router, peernet.New("", nil), problem.NewReporter(slog.New(slog.DiscardHandler)), nil))
+	}, n.router, peernet.New("", problem.NewReporter(nil)), problem.NewReporter(nil), nil))
 	n.run(t)
 	const list = "GET /nacos/v1/ns/instance/list?serviceName=s"
 	require.Equal(t, 200, n.do(t, list, nil, nil).status)
@@ -195,7 +195,7 @@ func TestRoutes_RelayedRequestsNeedALogin(t *testing.T) {
 func TestAccounts_FirstAdminAndOwnPasswordAreAudited(t *testing.T) {
 	var audit bytes.Buffer
 	n := open(t, Config{}, operator{})
-	n.useGuard(access.New(access.Config{Observe: true, Audit: slog.New(slog.NewTextHandler(&audit, nil))}, n.router, peernet.New("", nil), problem.NewReporter(slog.New(slog.DiscardHandler)), nil))
+	n.useGuard(access.New(access.Config{Observe: true, Audit: slog.New(slog.NewTextHandler(&audit, nil))}, n.router, peernet.New("", problem.NewReporter(nil)), problem.NewReporter(nil), nil))
 	stop := n.run(t)
 	for _, request := range []string{"POST /nacos/v1/auth/users/admin", "PUT /nacos/v1/auth/users", "PUT /nacos/v3/auth/user"} {
 		form := url.Values{"username": {"nacos"}, "password": {"first-s3cret"}, "newPassword": {"other-s3cret"}}

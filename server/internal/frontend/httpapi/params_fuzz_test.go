@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"log/slog"
 	"net/http"
 	"net/url"
 	"strings"
@@ -46,7 +45,7 @@ func FuzzReaders(f *testing.F) {
 	} {
 		f.Add(s)
 	}
-	guard := access.New(access.Config{Observe: true}, consistency.NewRouter(storetest.NewFake(), storetest.NewFake()), nil, problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
+	guard := access.New(access.Config{Observe: true}, consistency.NewRouter(storetest.NewFake(), storetest.NewFake()), nil, problem.NewReporter(nil), nil)
 	var pass *access.Pass[Backend]
 	require.NoError(f, access.NewGate(guard, nil, Backend{}).Serve(f.Context(), access.Request{Permission: access.Open, Anytime: true},
 		func(_ context.Context, p *access.Pass[Backend]) error { pass = p; return nil }))

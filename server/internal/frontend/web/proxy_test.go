@@ -35,7 +35,7 @@ func (l podListener) Accept() (net.Conn, error) {
 
 func TestServer_SidecarIsNotLocal(t *testing.T) {
 	log := problem.NewReporter(nil)
-	guard := access.New(access.Config{}, consistency.NewRouter(storetest.NewFake(), storetest.NewFake()), peernet.New("", nil), log, nil)
+	guard := access.New(access.Config{}, consistency.NewRouter(storetest.NewFake(), storetest.NewFake()), peernet.New("", problem.NewReporter(nil)), log, nil)
 	tls, err := access.NewTLS(access.TLSConfig{Mode: access.TLSRequire}, guard, nil)
 	require.NoError(t, err)
 	for _, sidecar := range []bool{false, true} {

@@ -2,7 +2,6 @@ package links
 
 import (
 	"context"
-	"log/slog"
 	"slices"
 	"sync"
 	"testing"
@@ -140,7 +139,7 @@ func pass(d time.Duration) {
 func run(t *testing.T, test func(t *testing.T, f *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		engine, err := push.New(push.DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
+		engine, err := push.New(push.DefaultConfig(), problem.NewReporter(nil), nil)
 		require.NoError(t, err)
 		f := &fixture{t: t, store: storetest.NewFake(), engine: engine, nodes: make(map[string]*fanout.Nodes)}
 		engine.Connect(f)

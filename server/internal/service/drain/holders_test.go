@@ -3,7 +3,6 @@ package drain
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -38,7 +37,7 @@ type replica struct {
 
 func newReplica(t *testing.T, name string, peers fanout.Peers) *replica {
 	t.Helper()
-	engine, err := push.New(push.DefaultConfig(), problem.NewReporter(slog.New(slog.DiscardHandler)), nil)
+	engine, err := push.New(push.DefaultConfig(), problem.NewReporter(nil), nil)
 	require.NoError(t, err)
 	r := &replica{nodes: fanout.New(name, peers)}
 	node := confirm.Undisturbed(name)

@@ -3,7 +3,6 @@ package access_test
 import (
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -32,7 +31,7 @@ func TestAuthReport_OperatorOfOneNode_SeesAllNodes(t *testing.T) {
 			cfg.Node, cfg.DataDir, cfg.Bind = fmt.Sprint("n", k+1), dir, network+fmt.Sprint(k+1)
 			cfg.BootstrapExpect, cfg.Join, cfg.ShutdownTimeout = 2, network+"1:7847,"+network+"2:7847", time.Second
 			cfg.InsecurePeers = true
-			n, err := server.New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
+			n, err := server.New(cfg, "test", problem.NewReporter(nil))
 			require.NoError(t, err)
 			t.Cleanup(func() { require.NoError(t, n.Close()) })
 			require.NoError(t, n.Start())

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"net/url"
 	"os"
@@ -41,7 +40,7 @@ func startThreeNodes(t *testing.T) (clitest.Shell, []*clitest.Node) {
 			network+fmt.Sprint(k+1), 18848
 		cfg.BootstrapExpect, cfg.ShutdownTimeout = 3, time.Second
 		cfg.Join = network + "1:17847," + network + "2:17847," + network + "3:17847"
-		n, err := server.New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
+		n, err := server.New(cfg, "test", problem.NewReporter(nil))
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, n.Close()) })
 		require.NoError(t, n.Start())

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"log/slog"
 	"strings"
 	"testing"
 
@@ -19,7 +18,7 @@ import (
 func TestFirstStart_PrintsTheLinkOnlyOnATerminal(t *testing.T) {
 	cfg := server.DefaultConfig()
 	cfg.DataDir, cfg.Bind, cfg.Port = t.TempDir(), "127.0.0.1", 0
-	n, err := server.New(cfg, "test", problem.NewReporter(slog.New(slog.DiscardHandler)))
+	n, err := server.New(cfg, "test", problem.NewReporter(nil))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, n.Close()) })
 	whenReady(n, func() { t.Error("the node has not started") })()
