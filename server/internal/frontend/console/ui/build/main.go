@@ -65,7 +65,11 @@ func writeLicenses(out, metafile string) error {
 	slices.Sort(packages)
 	var all strings.Builder
 	for _, name := range slices.Compact(packages) {
-		text, err := os.ReadFile(filepath.Join("node_modules", name, "LICENSE"))
+		files, _ := filepath.Glob(filepath.Join("node_modules", name, "LICENSE*")) // the pattern is valid
+		if len(files) != 1 {
+			return fmt.Errorf("package %s has %d license files, want one", name, len(files))
+		}
+		text, err := os.ReadFile(files[0])
 		if err != nil {
 			return err
 		}

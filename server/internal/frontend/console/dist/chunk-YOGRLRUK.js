@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-GR6EDN5M.js";import"./chunk-HNZUVWUD.js";import"./chunk-W5C3B7QZ.js";import"./chunk-U43DKANI.js";import"./chunk-NNFWVJUP.js";import"./chunk-MPHJHKJX.js";import"./chunk-WC5DYHJP.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
