@@ -62,7 +62,10 @@ const codes: Record<number, string> = {
   503: 'unavailable',
 }
 
-/** Reads an error. A legacy route has its code in a header, and its text in a line or in the JSON of Nacos. A proxy has no code. */
+/**
+ * Reads an error. A form-style route has its code in a header, and its text in a line or in the JSON of Nacos.
+ * A proxy has no code.
+ */
 async function refusal(response: Response, origin: Origin): Promise<Failure> {
   const text = (await response.text()).trim()
   const json = isJSON(response) ? JSON.parse(text) : {}
@@ -87,7 +90,7 @@ const isJSON = (response: Response) => !!response.headers.get('Content-Type')?.i
 export const writes = atom(0)
 
 interface Init extends Omit<RequestInit, 'method'> {
-  /** Sends the parameters of a legacy route in the body, because URLs end up in logs. */
+  /** Sends the parameters of a form-style route in the body, because URLs end up in logs. */
   form?: boolean
 }
 

@@ -47,7 +47,7 @@ const Unbound = lazy(() => import('./unbound').then((m) => m.Unbound))
 /** Reports whether the user is a local one, whose password this cluster has. */
 const isLocal = (s = session.get()) => !!s?.user && s.user !== operatorName && !s.identity
 
-/** A node of an older release has no list of providers, so its failure is not shown. */
+/** Offers the OpenID Connect providers. A failure to list them is not shown: a login by password does not need them. */
 function ProviderButtons() {
   const providers = useQuery('GET providers', {}).data?.items?.filter((p) => p.type === 'oidc')
   const { run, busy, failure } = useAction(logInWith)

@@ -186,7 +186,7 @@ function Edit({ of, onClose }: Closable & { of?: Namespace }) {
   const submit = async () => {
     const before = { production: !!of?.production, approvers: of?.approvers ?? '', approvalExcept: of?.approvalExcept ?? '' }
     const after = { production, approvers, approvalExcept: approvers && except.trim() }
-    // A node of an older version refuses these fields, so they are sent only if they change.
+    // Only changed fields are sent, so that saving or undoing does not revert what someone else has set meanwhile.
     const changing = (values: typeof before) =>
       Object.fromEntries(Object.entries(values).filter(([key]) => Reflect.get(before, key) !== Reflect.get(after, key)))
     const body = { ...(named && { name: name || id, description }), ...changing(after) }
