@@ -1,3 +1,6 @@
+// @preact/signals would take the largest first page over its limit of 100 KB. Its core alone needs an adapter that is as
+// long as this code.
+
 import { useLayoutEffect, useReducer } from 'preact/hooks'
 
 /** A value that several components share. */

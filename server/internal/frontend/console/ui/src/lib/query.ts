@@ -1,3 +1,6 @@
+// TanStack Query would take the largest first page over its limit of 100 KB. These hooks need no shared cache, and the
+// pacing of reloads and the link to the stream would remain our own code.
+
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { call, type Failure, failureOf, offlineSince, type Query, type Result, type Route } from './api'
 import { orNothing, useAtom } from './atom'

@@ -1,3 +1,6 @@
+// The console keeps page and parameters behind #, so that its URLs are relative and work behind any proxy. preact-iso
+// routes only by path, and wouter-preact moves the parameters in front of #, which would change every shared link.
+
 import { useEffect } from 'preact/hooks'
 import { atom, orNothing, useAtom } from './atom'
 import { fromNacos } from './bookmarks'
