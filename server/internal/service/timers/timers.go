@@ -1,4 +1,3 @@
-// Package timers runs the timeouts of a node on one goroutine, and notices when the process was paused.
 package timers
 
 import (
