@@ -22,7 +22,7 @@ func TestAllocations_OfRequests(t *testing.T) {
 
 	t.Run("registration, gRPC", func(t *testing.T) {
 		p := newPublisher(t, clients[0], "registered", hostIP(1))
-		allocationtest.Require(t, allocationtest.Limit{Objects: 198, Bytes: 13100}, func() error {
+		allocationtest.Require(t, allocationtest.Limit{Objects: 212, Bytes: 13600}, func() error {
 			n++
 			return p.publish(n)
 		})
@@ -30,7 +30,7 @@ func TestAllocations_OfRequests(t *testing.T) {
 	t.Run("registration, HTTP", func(t *testing.T) {
 		web := newHTTPClient(t, node.HTTPAddr())
 		requests := [][]byte{httpRegistration("web", hostIP(1), 1), httpRegistration("web", hostIP(1), 2)}
-		allocationtest.Require(t, allocationtest.Limit{Objects: 78, Bytes: 6700}, func() error {
+		allocationtest.Require(t, allocationtest.Limit{Objects: 89, Bytes: 7600}, func() error {
 			n++
 			return web.do(requests[n%2])
 		})

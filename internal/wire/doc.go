@@ -13,7 +13,5 @@
 //   - A list has two forms over gRPC and UDP. The full form has exactly the keys of Nacos 2.5.1. The
 //     short form is for tested SDKs: it omits the fields that they derive from the metadata.
 //   - JSON is read leniently: numbers and booleans may be strings, null means a
-//     missing value, and unknown keys are ignored. encoding/json defines the result. gjson
-//     reads plain requests of the frequent types to the same values in 40 % of the time
-//     (quick.go).
+//     missing value, and unknown keys are ignored.
 package wire

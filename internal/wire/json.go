@@ -10,8 +10,6 @@ import (
 
 	"rollcall/internal/text/entries"
 	"rollcall/naming"
-
-	"github.com/tidwall/gjson"
 )
 
 // AppendString appends s as a JSON string. It escapes only the characters that JSON
@@ -92,15 +90,7 @@ func AppendMetadata(b []byte, m map[string]string) []byte {
 }
 
 // Unmarshal reads a client's JSON into v.
-func Unmarshal(data []byte, v any) error {
-	if q, ok := v.(quick); ok {
-		if readQuick(data, q) {
-			return nil
-		}
-		reset(v)
-	}
-	return json.Unmarshal(data, v)
-}
+func Unmarshal(data []byte, v any) error { return json.Unmarshal(data, v) }
 
 // These types accept the variants of JSON that clients send.
 type (
@@ -244,10 +234,6 @@ func ParseMetadata(s string) (map[string]string, error) {
 		return nil, nil
 	}
 	var m Metadata
-	if data := []byte(s); entries.Check(data) == nil && plain(data) && m.quick(gjson.Parse(s)) {
-		return m, nil
-	}
-	m = nil
 	err := UnmarshalRequest([]byte(s), &m)
 	if err == nil {
 		return m, nil

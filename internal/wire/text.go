@@ -31,12 +31,6 @@ func UnmarshalRequest(data []byte, v any) error {
 	if err := entries.Check(data); err != nil {
 		return err
 	}
-	if q, ok := v.(quick); ok {
-		if readQuick(data, q) {
-			return nil
-		}
-		reset(v)
-	}
 	if err := checkText(data); err != nil {
 		return err
 	}
