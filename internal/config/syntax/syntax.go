@@ -2,7 +2,8 @@
 // configuration, and flattens them into keys.
 //
 // A text passes if its format's specification or the usual reader in Java
-// accepts it. Valid YAML that Spring Boot cannot load gets a warning.
+// accepts it. Valid YAML that Spring Boot cannot load gets a warning, if the
+// parsed nodes show the cause. They do not show tabs and escapes.
 // Placeholders such as ${x} and @x@ pass where a value can stand. In YAML they
 // get a warning where they break the text, because Spring parses it before it
 // replaces them.

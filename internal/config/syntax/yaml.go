@@ -70,7 +70,6 @@ func parseYAML(ctx context.Context, text, unmasked string) (fault, warning *Erro
 	if length, _ := affordableYAML(text); length < len(text) {
 		input = io.MultiReader(io.LimitReader(input, int64(length)), limitReached{})
 	}
-	source := &yamlSource{text: unmasked}
 	loader, err := yaml.NewLoader(interruptible{ctx, input})
 	for err == nil {
 		var document yaml.Node
@@ -81,7 +80,7 @@ func parseYAML(ctx context.Context, text, unmasked string) (fault, warning *Erro
 			return duplicate, nil
 		}
 		if warning == nil {
-			warning = cmp.Or(source.start(&document), springWarning(source, document.Content[0], nil))
+			warning = springWarning(document.Content[0], nil)
 		}
 	}
 	if loadErr, ok := errors.AsType[*yaml.LoadError](err); ok && !errors.Is(err, errLimit) {
@@ -89,9 +88,6 @@ func parseYAML(ctx context.Context, text, unmasked string) (fault, warning *Erro
 			loadErr.Message = strings.Replace(loadErr.Message, quotedAlias(text, loadErr.Mark), quotedAlias(unmasked, loadErr.Mark), 1)
 		}
 		return yamlError(text, loadErr), nil
-	}
-	if warning == nil && errors.Is(err, io.EOF) {
-		warning = source.between(len(unmasked))
 	}
 	return nil, warning
 }

@@ -185,3 +185,11 @@ func unspacedColumn(text, spaced string, line, column int) int {
 	}
 	return errorAt(text, offset, "").Column
 }
+
+// lengthBefore returns the length of the start of text that has none of stops.
+func lengthBefore(text, stops string) int {
+	if i := strings.IndexAny(text, stops); i >= 0 {
+		return i
+	}
+	return len(text)
+}

@@ -19,14 +19,15 @@ const springDepth = 50
 var sexagesimal = regexp.MustCompile(`^[-+]?[1-9][0-9_]*(:[0-5]?[0-9])+$`)
 
 // springWarning returns the first node that Spring Boot cannot turn into
-// properties, or whose source its scanner refuses. parents are the collections
-// around node, below the document.
-func springWarning(source *yamlSource, node *yaml.Node, parents []*yaml.Node) *Error {
+// properties. parents are the collections around node, below the document.
+func springWarning(node *yaml.Node, parents []*yaml.Node) *Error {
 	inFlow := len(parents) > 0 && parents[len(parents)-1].Style&yaml.FlowStyle != 0
-	if warning := source.read(node, inFlow); warning != nil {
-		return warning
-	}
+	plainInFlow := inFlow && node.Kind == yaml.ScalarNode && node.Style&^yaml.TaggedStyle == 0
 	switch {
+	case plainInFlow && strings.HasPrefix(node.Value, ":"):
+		return warningAt(node, "a value inside [ ] or { } cannot start with a colon; put it in quotes")
+	case plainInFlow && strings.LastIndexByte(node.Value, '?') > 0:
+		return warningAt(node, "a value inside [ ] or { } cannot contain a question mark; put it in quotes")
 	case len(parents) > springDepth:
 		return warningAt(node, fmt.Sprintf("it is nested more than %d levels deep; use keys with dots", springDepth))
 	case strings.ContainsAny(node.Anchor, "/.*&"):
@@ -52,7 +53,7 @@ func springWarning(source *yamlSource, node *yaml.Node, parents []*yaml.Node) *E
 		case isKey:
 			warning = springKey(child, keys, parents)
 		}
-		if warning = cmp.Or(warning, springWarning(source, child, parents)); warning != nil {
+		if warning = cmp.Or(warning, springWarning(child, parents)); warning != nil {
 			return warning
 		}
 	}
