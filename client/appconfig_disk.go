@@ -37,7 +37,7 @@ func (c configCopies) read(k naming.ServiceKey) *AppConfig {
 		return nil
 	}
 	var saved configCopy
-	text, err := textfile.Read(c.path(k))
+	text, err := textfile.Data(c.path(k))
 	if err == nil {
 		err = json.Unmarshal([]byte(text), &saved)
 	}

@@ -156,7 +156,7 @@ func readLists(dir, namespace string, log *slog.Logger) map[naming.ServiceKey]*S
 
 // readList reads a file with a list or with one instance per line.
 func readList(path string) (*Service, error) {
-	text, err := textfile.Read(path)
+	text, err := textfile.Data(path)
 	if err != nil {
 		return nil, err
 	}

@@ -9,7 +9,7 @@ import (
 // PEM returns a file of certificates or keys as package pem expects it. A file without a block is
 // an error, and so is a damaged block, which package pem would skip.
 func PEM(path string) ([]byte, error) {
-	text, err := ASCII(path)
+	text, err := readJoined(path)
 	if err != nil {
 		return nil, err
 	}
@@ -29,7 +29,9 @@ func PEM(path string) ([]byte, error) {
 	case strings.TrimSpace(text) == "":
 		return nil, fmt.Errorf("%s is empty: it must be a PEM file", path)
 	case begun == 0:
-		return nil, fmt.Errorf("%s is not PEM: no line begins with -----BEGIN; convert DER with `openssl x509 -inform der` or `openssl pkey -inform der`, and PKCS #12 with `openssl pkcs12 -nodes`", path)
+		return nil, fmt.Errorf("%s is not PEM: no line begins with -----BEGIN; save text as UTF-8, "+
+			"convert DER with `openssl x509 -inform der` or `openssl pkey -inform der`, "+
+			"and PKCS #12 with `openssl pkcs12 -nodes`", path)
 	case whole < begun:
 		return nil, fmt.Errorf("%s has a damaged PEM block: %d begin, and %d can be read; copy the file again, with its line ends", path, begun, whole)
 	}

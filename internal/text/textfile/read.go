@@ -1,12 +1,14 @@
 package textfile
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"os"
 	"strings"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // maxSize ends the reading of a device or a pipe that has no end.
@@ -17,23 +19,38 @@ func Read(path string) (string, error) { return open(path, ReadFrom) }
 
 // ReadFrom is Read for a stream. Errors call it name, such as "standard input".
 func ReadFrom(name string, r io.Reader) (string, error) {
-	text, err := readUnicode(name, r)
-	if err == nil && (!utf8.ValidString(text) || strings.Contains(text, "\x00")) {
-		err = notUTF8(name, []byte(text))
-	}
+	text, err := decode(name, r)
 	if err != nil {
 		return "", err
 	}
-	return text, nil
+	return refuse(name, text, strings.IndexAny(text, "\x00\uFFFD")) // U+FFFD matches invalid UTF-8 too
 }
 
-// ASCII is Read for formats in which only ASCII has a meaning, such as PEM. Comments may have any
+// Data is Read for files in which a program has saved the data of users, which may have U+FFFD.
+func Data(path string) (string, error) { return open(path, DataFrom) }
+
+// DataFrom is Data for a stream.
+func DataFrom(name string, r io.Reader) (string, error) {
+	text, err := decode(name, r)
+	if err != nil {
+		return "", err
+	}
+	return refuse(name, text, max(strings.IndexByte(text, 0), indexInvalid(text)))
+}
+
+// ASCII is Read for formats in which only ASCII has a meaning, such as secrets. Comments may have any
 // encoding, so the result need not be UTF-8. Joined files may each have a byte order mark.
 func ASCII(path string) (string, error) {
-	return open(path, func(name string, r io.Reader) (string, error) {
-		text, err := readUnicode(name, r)
-		return strings.ReplaceAll(text, "\n"+utf8Mark, "\n"), err
-	})
+	text, err := readJoined(path)
+	if err != nil {
+		return "", err
+	}
+	return refuse(path, text, strings.IndexByte(text, 0))
+}
+
+func readJoined(path string) (string, error) {
+	text, err := open(path, decode)
+	return strings.ReplaceAll(text, "\n\uFEFF", "\n"), err
 }
 
 // Line returns the only line of a file, such as a password, without its end. Blanks are part of
@@ -55,8 +72,8 @@ func LineFrom(name string, r io.Reader) (string, error) {
 	return line, nil
 }
 
-// Verbatim returns a file in UTF-8 byte for byte, with its byte order mark and its line ends. It
-// refuses every other encoding, because the readers of the text would get other bytes than the file has.
+// Verbatim returns a file in UTF-8 byte for byte, with its byte order mark and its line ends. It decodes
+// nothing, and refuses bytes that are not UTF-8.
 func Verbatim(path string) (string, error) { return open(path, VerbatimFrom) }
 
 // VerbatimFrom is Verbatim for a stream.
@@ -73,10 +90,12 @@ func VerbatimFrom(name string, r io.Reader) (string, error) {
 
 // Check returns the error of [Verbatim] for bytes that are in memory.
 func Check(name string, raw []byte) error {
-	if !utf8.Valid(raw) || foreignFormat(raw) != "" {
-		return notUTF8(name, raw)
+	if utf8.Valid(raw) {
+		return nil
 	}
-	return nil
+	text := string(raw)
+	_, err := refuse(name, text, indexInvalid(text))
+	return err
 }
 
 func open(path string, read func(string, io.Reader) (string, error)) (string, error) {
@@ -102,19 +121,35 @@ func readAll(name string, r io.Reader) ([]byte, error) {
 	return raw, nil
 }
 
-// readUnicode applies the byte order mark and unifies line ends. Bytes that are not UTF-8 remain.
-func readUnicode(name string, r io.Reader) (string, error) {
+// decode applies the byte order mark and unifies line ends. Bytes that are not UTF-8 remain, and
+// damaged UTF-16 becomes U+FFFD.
+func decode(name string, r io.Reader) (string, error) {
 	raw, err := readAll(name, r)
 	if err != nil {
 		return "", err
 	}
-	if e, ok := marked(raw); ok {
-		if raw, ok = e.decode(raw); !ok {
-			return "", fmt.Errorf("%s begins as %s, but is truncated or continues in another encoding: save it as UTF-8", name, e.name)
+	if raw, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), raw); err != nil {
+		return "", fmt.Errorf("decode %s: %w", name, err)
+	}
+	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(raw)), nil
+}
+
+// indexInvalid returns the offset of the first byte that is not UTF-8, or -1.
+func indexInvalid(text string) int {
+	for at, r := range text {
+		if r == utf8.RuneError && !strings.HasPrefix(text[at:], "\uFFFD") {
+			return at
 		}
 	}
-	if foreignFormat(raw) != "" {
-		return "", notUTF8(name, raw)
+	return -1
+}
+
+// refuse returns the error for a character at an offset, or the text if the offset is -1.
+func refuse(name, text string, at int) (string, error) {
+	if at < 0 {
+		return text, nil
 	}
-	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(bytes.TrimPrefix(raw, []byte(utf8Mark)))), nil
+	return "", fmt.Errorf("%s is not UTF-8: line %d has another encoding, such as GBK or UTF-16, or a damaged "+
+		"character; save it as UTF-8, or convert it, for example with `iconv -f GBK -t UTF-8`",
+		name, 1+strings.Count(text[:at], "\n"))
 }

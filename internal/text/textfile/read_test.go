@@ -37,8 +37,7 @@ func saved(text string) (out []string) {
 	for _, end := range []string{"\n", "\r\n", "\r"} {
 		plain := strings.ReplaceAll(text, "\n", end)
 		marked := "\uFEFF" + plain
-		out = append(out, plain, marked, asUTF16(binary.LittleEndian, marked), asUTF16(binary.BigEndian, marked),
-			asUTF32(binary.LittleEndian, marked), asUTF32(binary.BigEndian, marked))
+		out = append(out, plain, marked, asUTF16(binary.LittleEndian, marked), asUTF16(binary.BigEndian, marked))
 	}
 	return out
 }
@@ -60,29 +59,50 @@ func TestRead_EveryMarkAndLineEnd(t *testing.T) {
 	}
 }
 
-func TestRead_RefusalNamesFileAndEncoding(t *testing.T) {
-	for content, want := range map[string]string{
-		"a: 1\nb: " + gbk:                      "line 2 has another encoding, such as GBK",
-		"a: 1\rb: caf\xe9":                     "line 2 has another encoding",
-		asUTF16(binary.LittleEndian, "a: 张"):   "UTF-16LE without a byte order mark",
-		asUTF16(binary.BigEndian, "port: 1"):   "UTF-16BE without a byte order mark",
-		asUTF32(binary.LittleEndian, "a: 1"):   "UTF-32LE without a byte order mark",
-		"\xff\xfea\x00b":                       "begins as UTF-16LE",
-		"\xff\xfe\x3d\xd8a\x00":                "begins as UTF-16LE",
-		"\xff\xfe\x3d\xd8":                     "begins as UTF-16LE",
-		"\x00\x00\xfe\xff\x00\x11\x00\x00":     "begins as UTF-32BE",
-		"PK\x03\x04":                           "a zip file",
-		"port: 8848\x00\x00\x00\x00\x00\x00\n": "zero bytes",
+func TestRead_RefusalNamesFileAndLine(t *testing.T) {
+	for content, line := range map[string]string{
+		"a: 1\nb: " + gbk:                          "2",
+		"a: 1\rb: caf\xe9":                         "2",
+		"\uFEFFa: 1\nb: caf\xe9":                   "2",
+		"a: 1\nb: caf\uFFFD":                       "2",
+		asUTF16(binary.LittleEndian, "a: 张"):       "1",
+		asUTF16(binary.BigEndian, "port: 1"):       "1",
+		asUTF32(binary.LittleEndian, "\uFEFFa: 1"): "1",
+		asUTF32(binary.BigEndian, "\uFEFFa: 1"):    "1",
+		"\xff\xfea\x00b":                           "1",
+		"\xff\xfe\n\x00\x3d\xd8a\x00":              "2",
+		"\xff\xfe\x3d\xd8":                         "1",
+		"port: 8848\n\x00\x00\x00\x00":             "2",
 	} {
 		path := written(t, content)
 		_, err := Read(path)
-		require.ErrorContains(t, err, path)
-		require.ErrorContains(t, err, want)
+		require.ErrorContains(t, err, path+" is not UTF-8: line "+line+" ", "%q", content)
+		require.ErrorContains(t, err, "save it as UTF-8")
 	}
 	_, err := Read(filepath.Join(t.TempDir(), "absent"))
 	require.ErrorIs(t, err, fs.ErrNotExist)
 	_, err = Read(t.TempDir())
 	require.ErrorContains(t, err, "is a directory")
+}
+
+func TestData_KeepsTheReplacementCharacter(t *testing.T) {
+	for _, content := range saved("caf\uFFFD\n") {
+		got, err := Data(written(t, content))
+		require.NoError(t, err)
+		require.Equal(t, "caf\uFFFD\n", got)
+	}
+	for _, content := range []string{"\uFFFD\n" + gbk, "\uFFFD\na\x00"} {
+		_, err := Data(written(t, content))
+		require.ErrorContains(t, err, "is not UTF-8: line 2")
+	}
+}
+
+func TestASCII_AllowsAnyCommentButNoWideText(t *testing.T) {
+	got, err := ASCII(written(t, "# "+gbk+"\r\n\uFEFFkey"))
+	require.NoError(t, err)
+	require.Equal(t, "# "+gbk+"\nkey", got)
+	_, err = ASCII(written(t, asUTF32(binary.LittleEndian, "\uFEFFkey")))
+	require.ErrorContains(t, err, "is not UTF-8")
 }
 
 func TestLine_IsTheOnlyOne(t *testing.T) {
@@ -101,12 +121,12 @@ func TestLine_IsTheOnlyOne(t *testing.T) {
 }
 
 func TestVerbatim_KeepsUTF8AndRefusesTheRest(t *testing.T) {
-	for _, content := range []string{"", "\uFEFFa: 张三\r\nb\r", "one\x00two"} {
+	for _, content := range []string{"", "\uFEFFa: 张三\r\nb\r", "one\x00two\uFFFD"} {
 		got, err := Verbatim(written(t, content))
 		require.NoError(t, err)
 		require.Equal(t, content, got)
 	}
-	for _, content := range []string{gbk, asUTF16(binary.LittleEndian, "\uFEFFa: 1"), asUTF16(binary.LittleEndian, "a: 1"), "PK\x03\x04"} {
+	for _, content := range []string{gbk, asUTF16(binary.LittleEndian, "\uFEFFa: 1")} {
 		_, err := Verbatim(written(t, content))
 		require.ErrorContains(t, err, "not UTF-8")
 	}

@@ -57,13 +57,12 @@ func TestAppConfig_SetStoresBytesOrRefuses(t *testing.T) {
 	t.Parallel()
 	c := startConfigTool(t)
 	for name, bad := range map[string]struct{ content, cause string }{
-		"gbk":       {"a: \xd5\xc5\xc8\xfd\n", "UTF-8"},
-		"latin1":    {"city=M\xfcnchen", "UTF-8"},
-		"utf16":     {"\xff\xfea\x00:\x00", "UTF-16"},
-		"utf16bare": {"a\x00:\x00 \x001\x00", "UTF-8"},
-		"empty":     {"", "is empty"},
-		"mark":      {"\uFEFF\r\n", "is empty"},
-		"large":     {strings.Repeat("x", contents.MaxSize+1), "the limit is 2097152"},
+		"gbk":    {"a: \xd5\xc5\xc8\xfd\n", "UTF-8"},
+		"latin1": {"city=M\xfcnchen", "UTF-8"},
+		"utf16":  {"\xff\xfea\x00:\x00", "UTF-16"},
+		"empty":  {"", "is empty"},
+		"mark":   {"\uFEFF\r\n", "is empty"},
+		"large":  {strings.Repeat("x", contents.MaxSize+1), "the limit is 2097152"},
 	} {
 		err := c.set(t, name, bad.content)
 		require.ErrorContains(t, err, bad.cause, name)
