@@ -116,12 +116,12 @@ linters:
         wire:
           files: ["${config-path}/internal/wire/**.go", "!$test"]
           deny: *above-naming
+        yaml:
+          files: [$all]
+          deny:
+            - {pkg: go.yaml.in/yaml/v3, desc: "use version 4, whose errors have the columns for the syntax check"}
         # Requests reach the stores through consistency.Router. Tests may run the ephemeral
         # store of a standalone node.
-        yaml:
-          files: [$all, "!$test", "!${config-path}/internal/config/syntax/*.go", "!${config-path}/integration/**"]
-          deny:
-            - {pkg: go.yaml.in/yaml/v4, desc: "it refuses files that earlier releases accept; only the syntax check needs its columns"}
         stores:
           files:
             - $all

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"unicode"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"rollcall/internal/config/attribute"
 	"rollcall/internal/text/printable"
@@ -145,7 +145,7 @@ func readMetadata(e entry, files int) (*metadata, error) {
 }
 
 func (m *metadata) parseOld(raw []byte) error {
-	text, err := textfile.ReadFrom("it", bytes.NewReader(raw))
+	text, err := textfile.DataFrom("it", bytes.NewReader(raw))
 	if err != nil {
 		return err
 	}

@@ -148,7 +148,7 @@ func TestReadZip_Faults(t *testing.T) {
 		"large file":     {zipOf(t, "G/a", strings.Repeat("x", bundle.MaxFileSize+1)), bundle.ErrLimit, "G/a has more than"},
 		"two exports":    {zipOf(t, "x/.metadata.yml", itemA, "y/.metadata.yml", itemA), bundle.ErrMetadata, "several exports"},
 		"old line":       {zipOf(t, "G/a", "1", ".meta.yml", "G.a.app=x\nG"), bundle.ErrMetadata, "line 2"},
-		"no YAML":        {withMetadata("metadata: ["), bundle.ErrMetadata, "line 1"},
+		"no YAML":        {withMetadata("metadata: ]"), bundle.ErrMetadata, "line 1"},
 		"other key":      {withMetadata("items: []"), bundle.ErrMetadata, "one key metadata"},
 		"no list":        {withMetadata("metadata: x"), bundle.ErrMetadata, "list of items"},
 		"no item":        {withMetadata("metadata: [x]"), bundle.ErrMetadata, "must have keys"},

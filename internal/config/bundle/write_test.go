@@ -132,7 +132,8 @@ func TestWriter_KeepsTheQuotesOfMetadata(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("word ", 40) + "end"
 	for value, want := range map[string]string{
-		"<<": "<<", "yes": "yes", "1.10": `"1.10"`, "": `""`, "a: b": "'a: b'", "a\nb": `"a\nb"`, "订单": "订单", long: long,
+		"<<": `"<<"`, "yes": "yes", "1.10": `"1.10"`, "": `""`, "a: b": "'a: b'", "a\nb": `"a\nb"`,
+		"订单": "订单", long: long,
 	} {
 		root, err := os.OpenRoot(t.TempDir())
 		require.NoError(t, err)

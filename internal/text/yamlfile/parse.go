@@ -7,95 +7,109 @@ import (
 	"regexp"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
+	"rollcall/internal/text/printable"
 	"rollcall/internal/text/textfile"
 )
 
-// Read returns the top-level values of a file in their order; none for an empty file.
-func Read(path string) ([]Value, error) {
+// Read returns the document of a file, which is null if the file is empty.
+func Read(path string) (Value, error) {
 	text, err := textfile.Read(path)
 	if err != nil {
-		return nil, err
+		return Value{}, err
 	}
 	return Parse(path, text)
 }
 
-// Parse is [Read] for the text of a file.
-func Parse(file, text string) ([]Value, error) {
-	decoder := yaml.NewDecoder(strings.NewReader(text))
-	var root *Value
-	for {
-		var document yaml.Node
-		err := decoder.Decode(&document)
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err != nil {
-			return nil, fmt.Errorf("%s is not YAML: %s; %s", file, causes(err), placedAdvice(text))
-		}
-		switch v := (Value{file: file, Line: document.Line, node: document.Content[0]}); {
-		case v.IsNull():
-		case root != nil:
-			return nil, v.Errorf("a second YAML document begins; remove the line --- and give each key once")
-		case v.node.Kind != yaml.MappingNode:
-			return nil, fmt.Errorf("%s is not YAML with keys and values; %s", file, placedAdvice(text))
-		default:
-			root = &v
-		}
-	}
-	if root == nil {
-		return nil, nil
+// ReadMembers returns the top-level values of a file in their order.
+func ReadMembers(path string) ([]Value, error) {
+	root, err := Read(path)
+	if err != nil {
+		return nil, err
 	}
 	return root.Members()
 }
 
-// goType matches the end of an error in which the YAML library names the type that it decodes into.
-var goType = regexp.MustCompile(` (in type|into) \S+$`)
-
-// causes returns the errors of the YAML library with their lines, and without the names of Go types.
-func causes(err error) string {
-	several, ok := errors.AsType[*yaml.TypeError](err)
-	if !ok {
-		return strings.TrimPrefix(err.Error(), "yaml: ")
-	}
-	texts := make([]string, len(several.Errors))
-	for n, text := range several.Errors {
-		texts[n] = goType.ReplaceAllString(text, "")
-	}
-	return strings.Join(texts, "; ")
-}
-
-const (
-	noBreakAdvice = "it has no-break spaces (U+00A0), as text from a web page does: replace them with spaces"
-	spaceAdvice   = "write one `key: value` in each line, with a space after the colon"
-)
-
-// advice describes the likely mistake in a text that should be keys and values. The line is 0 if it is unknown.
-func advice(text string) (fix string, line int) {
-	for _, mistake := range []struct{ pattern, fix string }{
-		{"^```", "remove the lines with ```, which belong to Markdown"},
-		{`(^|:)\x{a0}`, noBreakAdvice},
-		{`^ *[\w.-]+\x{ff1a}`, "a key ends with a full-width colon (U+FF1A): write : and a space"},
-		{`^ *[\w.-]+ *= *[^\s=]`, "write `key: value` in place of `key=value`. " +
-			"The Nacos application.properties is not read: `rollcall settings defaults` lists all settings of a node"},
-		{`^([\w-]+(\.[\w-]+)+|localhost|\[[\w:]+\])(:\d+)? *$`, "the nodes of a cluster.conf belong into the key join, " +
-			"with their gossip ports: `join: [host1:7847, host2:7847]`"},
-		{`^ *\t`, "indent with spaces, not with tabs"},
-		{`^ *[a-z-]+:\S`, spaceAdvice},
-	} {
-		if at := regexp.MustCompile("(?m)" + mistake.pattern).FindStringIndex(text); at != nil {
-			return mistake.fix, strings.Count(text[:at[0]], "\n") + 1
+// Parse is [Read] for the text of a file.
+func Parse(file, text string) (Value, error) {
+	root := Value{file: file, node: new(yaml.Node)}
+	for decoder := yaml.NewDecoder(strings.NewReader(text)); ; {
+		var document yaml.Node
+		if err := decoder.Decode(&document); errors.Is(err, io.EOF) {
+			return root, root.checkEmptied(root.node)
+		} else if err != nil {
+			return Value{}, root.explain(err)
+		}
+		switch v := (Value{file: file, Line: document.Line, node: document.Content[0]}); {
+		case v.IsNull():
+		case !root.IsNull():
+			return Value{}, v.Errorf("a second YAML document begins; remove the line --- and give each key once")
+		default:
+			root = v
 		}
 	}
-	return spaceAdvice, 0
 }
 
-// placedAdvice adds the line, because the parser often reports the one before or after the mistake.
-func placedAdvice(text string) string {
-	fix, line := advice(text)
-	if line == 0 {
-		return fix
+// checkEmptied refuses a value that YAML has read as a tag or an anchor, such as !secret or &(uid=a). The library
+// decodes it as an empty text, so the default would apply.
+func (v Value) checkEmptied(n *yaml.Node) error {
+	anchored := n.Style == 0 && n.Anchor != ""
+	if n.Kind == yaml.ScalarNode && n.Value == "" && (anchored || n.Style == yaml.TaggedStyle) {
+		v.Line = n.Line
+		return v.Errorf("a value begins with ! or &, so YAML reads it as empty: put it in quotes")
 	}
-	return fmt.Sprintf("%s (see line %d)", fix, line)
+	for _, child := range n.Content {
+		if err := v.checkEmptied(child); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// syntaxAdvice mentions the previous line, because the parser often notices a mistake only in the next one.
+const syntaxAdvice = "; write this line and the one before as `key: value`, with plain spaces " +
+	"(no tabs or no-break spaces), and put a value with special characters in quotes"
+
+// explain returns the errors of the library with the file and their lines.
+func (v Value) explain(err error) error {
+	var faults []*yaml.LoadError
+	if several, ok := errors.AsType[*yaml.LoadErrors](err); ok {
+		faults = several.Errors
+	} else if one, ok := errors.AsType[*yaml.LoadError](err); ok {
+		faults = append(faults, one)
+	} else {
+		return fmt.Errorf("%s: %w", v.file, err)
+	}
+	errs := make([]error, len(faults))
+	for n, fault := range faults {
+		message := printable.Text(withoutValues(fault.Message))
+		if fault.ContextMsg != "" && fault.ContextMark.Line != fault.Mark.Line {
+			message += fmt.Sprintf(" %s in line %d", fault.ContextMsg, fault.ContextMark.Line)
+		}
+		if fault.Stage == yaml.ScannerStage || fault.Stage == yaml.ParserStage {
+			message += syntaxAdvice
+		}
+		if fault.Mark.Line == 0 { // a control character has only an offset
+			errs[n] = fmt.Errorf("%s: %s", v.file, message)
+			continue
+		}
+		errs[n] = fmt.Errorf("%s, line %d: %s", v.file, fault.Mark.Line, message)
+	}
+	return errors.Join(errs...)
+}
+
+// withoutValues rewords the messages of the library that quote a value or name a Go type. It has no codes for them.
+func withoutValues(message string) string {
+	for _, m := range [][2]string{
+		{`^field (.*) not found in type .*`, `unknown key "$1"`},
+		{`^cannot construct .* into (\[\])?string$`, "expected a single value; put one with brackets in quotes"},
+		{`^cannot construct .* into time.Duration$`, "expected a duration with a unit, such as 3s"},
+		{`^cannot construct .* into .*`, "expected `key: value`, with a space after the colon"},
+		{`^cannot construct .*`, "the value has the wrong type"},
+		{`^unknown anchor .*`, "unknown anchor; put a value that begins with * in quotes"},
+	} {
+		message = regexp.MustCompile("(?s)"+m[0]).ReplaceAllString(message, m[1])
+	}
+	return message
 }

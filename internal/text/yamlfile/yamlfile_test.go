@@ -8,34 +8,32 @@ import (
 )
 
 type example struct {
-	name    string
-	plain   bool
-	timeout time.Duration
-	servers []string
+	Name    string        `yaml:"name"`
+	Plain   Bool          `yaml:"plain"`
+	Timeout time.Duration `yaml:"timeout"`
+	Servers List          `yaml:"servers"`
 }
 
-func readExample(text string) (e example, err error) {
-	values, err := Parse("f.yaml", text)
+func readExample(text string) (example, error) {
+	root, err := Parse("f.yaml", text)
 	if err != nil {
-		return e, err
+		return example{}, err
 	}
-	var group []Value
-	if err := Decode(values, Field{"base", new([]Value)}, Field{"a", &group}); err != nil {
-		return e, err
-	}
-	err = Decode(group,
-		Field{"name", &e.name}, Field{"plain", &e.plain}, Field{"timeout", &e.timeout}, Field{"servers", &e.servers})
-	return e, err
+	var file struct{ Base, A example }
+	err = root.Decode(&file)
+	return file.A, err
 }
 
 func TestDecode_ReadsValuesAsWritten(t *testing.T) {
 	for text, want := range map[string]example{
 		"":                                    {},
 		"---\n---\na:\n  name:\n---\n":        {},
-		"a: {name: 010, plain: Yes}":          {name: "010", plain: true},
-		"a: {timeout: 3s, servers: 'x, y z'}": {timeout: 3 * time.Second, servers: []string{"x", "y", "z"}},
+		"a: {name: 010, plain: Yes}":          {Name: "010", Plain: true},
+		"a: {name: off, plain: 1}":            {Name: "off", Plain: true},
+		"a: {timeout: 3s, servers: 'x, y z'}": {Timeout: 3 * time.Second, Servers: List{"x", "y", "z"}},
+		"a:\n  servers: [\n    x,\n  y\n  ]":  {Servers: List{"x", "y"}},
 
-		"base: &b {name: x, servers: [y]}\na: {<<: *b, name: z}": {name: "z", servers: []string{"y"}},
+		"base: &b {name: x, servers: [y]}\na: {<<: *b, name: z}": {Name: "z", Servers: List{"y"}},
 	} {
 		got, err := readExample(text)
 		require.NoError(t, err, text)
@@ -43,25 +41,34 @@ func TestDecode_ReadsValuesAsWritten(t *testing.T) {
 	}
 }
 
-func TestDecode_Mistake_HasPlaceAndNextStep(t *testing.T) {
+func TestDecode_Mistake_HasPlaceButNoValueOrGoType(t *testing.T) {
 	for text, want := range map[string]string{
-		"a:\n---\n---\nbase:":        "line 3: a second YAML document",
-		"a:\n\tname: x":              "not with tabs (see line 2)",
-		"a:\n  name: !dev":           "a.name begins with ! or &",
-		"a:\n  name: &dev":           "a.name begins with ! or &",
-		"a:\n  name：x":               "line 1: a must be a group of keys, indented below the name; a key ends with a full-width",
-		"a:\n  name=x":               "in place of `key=value`",
-		"a:\n\u00a0\u00a0name: x":    "line 2: it has no-break spaces",
-		"a:\n  name: x\n  name: y":   "already defined at line 2",
-		"a:\n  nzme:\n    x":         `line 2: unknown key "a.nzme"; did you mean name?`,
-		"a: {colour: x}":             "the keys here are name, plain, timeout, servers",
-		"a: {name: [x]}":             "a.name must be a single value",
-		"a: {servers: {x: y}}":       "a.servers must be a list",
-		"a: {plain: si, timeout: 3}": "true or false\nf.yaml, line 1: a.timeout is \"3\": it must be a duration with a unit",
+		"a:\n---\n---\nbase:":            "line 3: a second YAML document",
+		"a:\n\tname: x":                  "line 2: found character that cannot start any token; write this line",
+		"a:\n  name: !hidden":            "line 2: a value begins with ! or &",
+		"a:\n  name: &hidden":            "line 2: a value begins with ! or &",
+		"a:\n  name: *hidden":            "line 2: unknown anchor",
+		"a:\n  name: 'hidden\n\n":        "quoted scalar in line 2",
+		"a:\n  name: !!int hidden":       "the value has the wrong type",
+		"a:\n  name=hidden":              "line 2: expected `key: value`",
+		"a: !hidden x":                   "line 1: expected `key: value`",
+		"a:\n  name: x\n  name: y":       `line 3: mapping key "name" already defined at line 2`,
+		"a:\n  nzme: hidden":             `line 2: unknown key "nzme"`,
+		"a: {name: [hidden]}":            "line 1: expected a single value",
+		"a: {servers: {x: hidden}}":      "line 1: expected a single value",
+		"a: {plain: hidden, timeout: 3}": "true or false\nf.yaml, line 1: expected a duration with a unit",
 	} {
 		_, err := readExample(text)
 		require.ErrorContains(t, err, want, text)
+		require.NotRegexp(t, `hidden|yamlfile\.|struct |string`, err.Error())
 	}
+}
+
+func TestMembers_OfASecretFile_QuotesNothing(t *testing.T) {
+	root, err := Parse("f.yaml", "# a secret\nhidden\n")
+	require.NoError(t, err)
+	_, err = root.Members()
+	require.EqualError(t, err, "f.yaml, line 2: expected `key: value`, with a space after the colon")
 }
 
 func FuzzParse(f *testing.F) {

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/itchyny/gojq"
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"rollcall/internal/text/printable"
 )
@@ -121,13 +121,11 @@ func writeYAML(w io.Writer, v any) error {
 	if err != nil {
 		return err
 	}
-	var out bytes.Buffer
-	e := yaml.NewEncoder(&out)
-	e.SetIndent(2)
-	if err := errors.Join(e.Encode(document), e.Close()); err != nil {
+	out, err := yaml.Dump(document, yaml.WithV3Defaults(), yaml.WithIndent(2), yaml.WithLineWidth(-1))
+	if err != nil {
 		return err
 	}
-	_, err = out.WriteTo(printable.Writer(w))
+	_, err = printable.Writer(w).Write(out)
 	return err
 }
 

@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/internal/text/yamlfile"
@@ -45,24 +45,14 @@ func (s Store) Contexts() (Contexts, error) {
 }
 
 func readContexts(path string, all *Contexts) error {
-	top, err := yamlfile.Read(path)
-	if err != nil {
-		return err
+	document, err := yamlfile.Read(path)
+	if err == nil && !document.IsNull() {
+		err = document.Decode(all)
 	}
-	var contexts []yamlfile.Value
-	errs := []error{yamlfile.Decode(top,
-		yamlfile.Field{Key: "current", Into: &all.Current}, yamlfile.Field{Key: "contexts", Into: &contexts})}
-	for _, v := range contexts {
-		var c Context
-		members, err := v.Members()
-		errs = append(errs, err, yamlfile.Decode(members,
-			yamlfile.Field{Key: "server", Into: &c.Server}, yamlfile.Field{Key: "namespace", Into: &c.Namespace},
-			yamlfile.Field{Key: "client-cert", Into: &c.ClientCert},
-			yamlfile.Field{Key: "client-key", Into: &c.ClientKey},
-			yamlfile.Field{Key: "ca", Into: &c.CA}, yamlfile.Field{Key: "token-file", Into: &c.TokenFile}))
-		all.Contexts[v.Key] = c
+	if all.Contexts == nil { // the key has no value
+		all.Contexts = make(map[string]Context)
 	}
-	return errors.Join(errs...)
+	return err
 }
 
 // SaveContexts replaces the file of contexts.

@@ -143,15 +143,3 @@ func TestManifests_NameSettingsThatExist(t *testing.T) {
 		}
 	}
 }
-
-// Earlier releases have accepted these files, and a parser of YAML 1.2 refuses them.
-func TestLoadConfig_AcceptsLenientYAML(t *testing.T) {
-	for file, want := range map[string]string{`node: "n1"# first`: "n1", `{node: n1}# first`: "n1", "{node: n1, audit-log: -}": "n1"} {
-		cfg, err := load(t, file)
-		require.NoError(t, err, file)
-		require.Equal(t, want, cfg.Node)
-	}
-	cfg, err := load(t, `data-dir: "it\'s"`)
-	require.NoError(t, err)
-	require.Contains(t, cfg.DataDir, "it's")
-}

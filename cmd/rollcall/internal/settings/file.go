@@ -39,23 +39,25 @@ func fileValues(path string) (givenValues, error) {
 
 // Parse returns the values in the text of a file by key, and all its faults.
 func Parse(name, text string) (map[string]any, error) {
-	top, err := yamlfile.Parse(name, text)
+	document, err := yamlfile.Parse(name, text)
 	if err != nil {
 		return nil, err
 	}
 	f := settingsFile{all: All(), values: make(givenValues), lines: make(map[string]int)}
-	return f.values, f.readAll(top)
+	return f.values, f.readAll(document)
 }
 
-// settingsFile collects the values of a file. A key may be nested, or written with dots.
+// settingsFile collects the values of a file. The file is not decoded into server.Config, because a key may be nested
+// or written with dots, and a value has the notation of a flag.
 type settingsFile struct {
 	all    []Setting
 	values givenValues
 	lines  map[string]int // of the values
 }
 
-func (f *settingsFile) readAll(values []yamlfile.Value) error {
-	var errs []error
+func (f *settingsFile) readAll(group yamlfile.Value) error {
+	values, err := group.Members()
+	errs := []error{err}
 	for _, v := range values {
 		errs = append(errs, f.read(v))
 	}
@@ -73,11 +75,7 @@ func (f *settingsFile) read(v yamlfile.Value) error {
 	case !v.IsGroup() && !v.IsNull():
 		return v.Errorf("%s is a group of keys, such as %s: it has no value of its own", v.Path, f.all[below].Key)
 	}
-	members, err := v.Members()
-	if err != nil {
-		return err
-	}
-	return f.readAll(members)
+	return f.readAll(v)
 }
 
 func (f *settingsFile) readSetting(s Setting, v yamlfile.Value) error {
@@ -85,11 +83,14 @@ func (f *settingsFile) readSetting(s Setting, v yamlfile.Value) error {
 		return v.Errorf("%s is also set in line %d: remove one of them", s.Key, line)
 	}
 	f.lines[s.Key], f.values[s.Key] = v.Line, nil
-	text, err := v.Text()
-	if s.Kind().IsList() {
+	var text string
+	var err error
+	if s.Kind().IsList() && v.IsList() {
 		var items []string
-		items, err = v.List(func(text string) []string { return []string{text} })
+		err = v.Decode(&items)
 		text = strings.Join(items, ",")
+	} else {
+		err = v.Decode(&text)
 	}
 	if err != nil || v.IsNull() || text == "" && !s.isText() {
 		return err

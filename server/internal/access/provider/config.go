@@ -17,30 +17,31 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/text/textfile"
+	"rollcall/internal/text/yamlfile"
 )
 
 // Config has the settings of one provider. The tag types lists the types that have a key, with ! where it is required.
 // Paths may differ between nodes, so they have no JSON, from which the fingerprint is made.
 type Config struct {
-	Name      string `yaml:"-"`
-	Type      string `yaml:"type" types:"oidc! jwt! ldap!"`
-	CAFile    string `yaml:"ca-file" types:"oidc jwt ldap" json:"-"`
-	PlainText bool   `yaml:"plain-text" types:"oidc jwt ldap" json:",omitzero"`
+	Name      string        `yaml:"-"`
+	Type      string        `yaml:"type" types:"oidc! jwt! ldap!"`
+	CAFile    string        `yaml:"ca-file" types:"oidc jwt ldap" json:"-"`
+	PlainText yamlfile.Bool `yaml:"plain-text" types:"oidc jwt ldap" json:",omitzero"`
 
 	Issuer      string `yaml:"issuer" types:"oidc! jwt!" json:",omitzero"`
 	NameClaim   string `yaml:"name-claim" types:"oidc jwt" json:",omitzero"`
 	GroupsClaim string `yaml:"groups-claim" types:"oidc jwt" json:",omitzero"`
 
-	ClientID         string   `yaml:"client-id" types:"oidc!" json:",omitzero"`
-	ClientSecretFile string   `yaml:"client-secret-file" types:"oidc!" json:"-"`
-	ConsoleURL       string   `yaml:"console-url" types:"oidc!" json:",omitzero"`
-	Scopes           []string `yaml:"scopes" types:"oidc" json:",omitzero"`
+	ClientID         string        `yaml:"client-id" types:"oidc!" json:",omitzero"`
+	ClientSecretFile string        `yaml:"client-secret-file" types:"oidc!" json:"-"`
+	ConsoleURL       string        `yaml:"console-url" types:"oidc!" json:",omitzero"`
+	Scopes           yamlfile.List `yaml:"scopes" types:"oidc" json:",omitzero"`
 
 	Audience  string `yaml:"audience" types:"jwt!" json:",omitzero"`
 	KeysFile  string `yaml:"keys-file" types:"jwt" json:"-"`
 	TokenFile string `yaml:"token-file" types:"jwt" json:"-"`
 
-	Servers          []string      `yaml:"servers" types:"ldap!" json:",omitzero"`
+	Servers          yamlfile.List `yaml:"servers" types:"ldap!" json:",omitzero"`
 	BindDN           string        `yaml:"bind-dn" types:"ldap!" json:",omitzero"`
 	BindPasswordFile string        `yaml:"bind-password-file" types:"ldap!" json:"-"`
 	UserBase         string        `yaml:"user-base" types:"ldap!" json:",omitzero"`
@@ -112,7 +113,7 @@ func (c Config) issuerFaults() (errs []error) {
 	switch u, ok := webURL(c.Issuer); {
 	case !ok || strings.Contains(u.Path, "/.well-known/"):
 		errs = append(errs, fmt.Errorf("issuer is %q: it must be the claim iss of the tokens, such as https://sso.example.com/realms/corp", c.Issuer))
-	case u.Scheme == "http" && !c.PlainText:
+	case u.Scheme == "http" && !bool(c.PlainText):
 		errs = append(errs, fmt.Errorf("issuer is %q, without TLS: use https, or set plain-text: true", c.Issuer))
 	}
 	if u, ok := webURL(c.ConsoleURL); c.ConsoleURL != "" && (!ok || !strings.HasSuffix(u.Path, "/console/")) {

@@ -168,7 +168,7 @@ func (d *directory) connect(ctx context.Context, server string) (*ldap.Conn, err
 	}
 	conn := ldap.NewConn(stream, secure)
 	conn.Start()
-	if secure || d.PlainText {
+	if secure || bool(d.PlainText) {
 		return conn, nil
 	}
 	if err := conn.StartTLS(config); err != nil {

@@ -17,7 +17,7 @@ func ReadFile(path string) (configs []Config, _ error) {
 	if path == "" {
 		return nil, nil
 	}
-	providers, err := yamlfile.Read(path)
+	providers, err := yamlfile.ReadMembers(path)
 	if err == nil && len(providers) == 0 { // it would allow anonymous access again
 		err = fmt.Errorf("%s must have the name of each provider as a key, with its settings indented below it", path)
 	}
@@ -43,41 +43,29 @@ func readProvider(v yamlfile.Value) (Config, error) {
 	if !validName.MatchString(c.Name) {
 		return c, refuse(errors.New("a name must have up to 32 lowercase letters, digits, hyphens and underscores"))
 	}
-	values, err := v.Members()
-	if err != nil {
-		return c, err
-	}
-	if err := yamlfile.Decode(values, fieldsOf(&c, "")...); err != nil {
+	if err := v.Decode(&c); err != nil {
 		return c, err
 	}
 	kind := strings.ToLower(c.Type)
 	if kind != api.ProviderOIDC && kind != api.ProviderJWT && kind != api.ProviderLDAP {
 		return c, refuse(fmt.Errorf("type is %q: it must be oidc, jwt or ldap", c.Type))
 	}
-	foreign := yamlfile.Decode(values, fieldsOf(&c, kind)...) // keys of other types
 	c.Type = kind
-	if err := errors.Join(foreign, refuse(c.missing()...)); err != nil {
+	if err := refuse(c.keyFaults()...); err != nil {
 		return c, err
 	}
 	c = c.withDefaults()
 	return c, refuse(c.faults()...)
 }
 
-// fieldsOf returns the keys whose tag types contains a text.
-func fieldsOf(c *Config, types string) (out []yamlfile.Field) {
-	for f, target := range reflect.ValueOf(c).Elem().Fields() {
-		if tag := f.Tag.Get("types"); tag != "" && strings.Contains(tag, types) {
-			out = append(out, yamlfile.Field{Key: f.Tag.Get("yaml"), Into: target.Addr().Interface()})
-		}
-	}
-	return out
-}
-
-// missing returns an error for each key that the provider needs and lacks.
-func (c Config) missing() (errs []error) {
-	for _, f := range fieldsOf(&c, c.Type+"!") {
-		if reflect.ValueOf(f.Into).Elem().Len() == 0 {
-			errs = append(errs, fmt.Errorf("%s is missing: a provider of type %s needs it", f.Key, c.Type))
+// keyFaults returns an error for each key that the provider needs and lacks, or that belongs to another type.
+func (c Config) keyFaults() (errs []error) {
+	for f, value := range reflect.ValueOf(c).Fields() {
+		switch key, types := f.Tag.Get("yaml"), f.Tag.Get("types"); {
+		case strings.Contains(types, c.Type+"!") && value.Len() == 0:
+			errs = append(errs, fmt.Errorf("%s is missing: a provider of type %s needs it", key, c.Type))
+		case types != "" && !strings.Contains(types, c.Type) && !value.IsZero():
+			errs = append(errs, fmt.Errorf("%s has no effect in a provider of type %s: remove it", key, c.Type))
 		}
 	}
 	if c.GroupFilter != "" && c.GroupBase == "" {

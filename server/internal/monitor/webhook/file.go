@@ -61,7 +61,7 @@ func ReadFile(path string) (configs []Config, _ error) {
 	if path == "" {
 		return nil, nil
 	}
-	values, err := yamlfile.Read(path)
+	values, err := yamlfile.ReadMembers(path)
 	for _, v := range values {
 		c, fault := readWebhook(v)
 		configs, err = append(configs, c), errors.Join(err, fault)
@@ -81,6 +81,16 @@ func Validate(path string) error {
 	return err
 }
 
+// fileEntry is a webhook as its file has it.
+type fileEntry struct {
+	Type       string        `yaml:"type"`
+	URLFile    string        `yaml:"url-file"`
+	SecretFile string        `yaml:"secret-file"`
+	Namespaces yamlfile.List `yaml:"namespaces"`
+	Events     yamlfile.List `yaml:"events"`
+	ConsoleURL string        `yaml:"console-url"`
+}
+
 func readWebhook(v yamlfile.Value) (Config, error) {
 	c := Config{name: v.Key, events: []string{eventConfig, eventProposal, eventProblem}}
 	if !validName.MatchString(c.name) {
@@ -90,13 +100,13 @@ func readWebhook(v yamlfile.Value) (Config, error) {
 	if err != nil {
 		return c, err
 	}
-	var urlFile, secretFile string
-	if err := yamlfile.Decode(values,
-		yamlfile.Field{Key: "type", Into: &c.kind}, yamlfile.Field{Key: "url-file", Into: &urlFile},
-		yamlfile.Field{Key: "secret-file", Into: &secretFile}, yamlfile.Field{Key: "namespaces", Into: &c.namespaces},
-		yamlfile.Field{Key: "events", Into: &c.events}, yamlfile.Field{Key: "console-url", Into: &c.consoleURL},
-	); err != nil {
+	var entry fileEntry
+	if err := v.Decode(&entry); err != nil {
 		return c, err
+	}
+	c.kind, c.namespaces, c.consoleURL = entry.Type, entry.Namespaces, entry.ConsoleURL
+	if entry.Events != nil {
+		c.events = entry.Events
 	}
 	var errs []error
 	check := func(key string, read func(given bool) error) {
@@ -109,8 +119,8 @@ func readWebhook(v yamlfile.Value) (Config, error) {
 		}
 	}
 	check("type", c.checkType)
-	check("url-file", func(bool) error { return c.readURL(urlFile) })
-	check("secret-file", func(given bool) error { return c.readSecrets(secretFile, given) })
+	check("url-file", func(bool) error { return c.readURL(entry.URLFile) })
+	check("secret-file", func(given bool) error { return c.readSecrets(entry.SecretFile, given) })
 	check("namespaces", c.checkNamespaces)
 	check("events", c.checkEvents)
 	check("console-url", c.checkConsoleURL)

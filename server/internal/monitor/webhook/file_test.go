@@ -26,7 +26,7 @@ func TestReadFile_NamesTheLineAndTheRule_ButNoCredential(t *testing.T) {
 		slack:                                 "",
 		"url-file: ./url":                     `line 1: team.type is "": it must be one of dingtalk, feishu, slack`,
 		"type: slack":                         "line 1: team.url-file is missing",
-		"type: slack|url: " + hookURL:         `line 3: unknown key "team.url"`,
+		"type: slack|url: " + hookURL:         `line 3: unknown key "url"`,
 		"type: slack|url-file: " + hookURL:    "line 3: team.url-file cannot be read",
 		"type: slack|url-file: ./bare":        "line 3: team.url-file must have nothing but one URL",
 		"type: slack|url-file: ./two":         "line 3: team.url-file must have nothing but one URL",

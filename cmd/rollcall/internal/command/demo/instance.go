@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"

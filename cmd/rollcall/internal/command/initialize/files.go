@@ -13,7 +13,7 @@ import (
 
 	"rollcall/internal/account"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/consistency/peernet"
