@@ -18,11 +18,12 @@ import (
 func (s *Store) storeLegacy(t *testing.T, k naming.ServiceKey, changes ...string) {
 	t.Helper()
 	var value legacyValue
-	for _, content := range changes {
+	created := time.Now().UnixMilli() - int64(len(changes))
+	for n, content := range changes {
 		if value.Content != "" {
-			value.History = append([]Config{value.Config}, value.History...)
+			value.History = append([]Config{value.Config}, value.History[:min(len(value.History), 4)]...)
 		}
-		value.Config = Config{Content: content, Type: "text", User: "anna", ModifiedMs: time.Now().UnixMilli()}
+		value.Config = Config{Content: content, Type: "text", User: "anna", CreatedMs: created, ModifiedMs: created + int64(n)}
 	}
 	var checksum gray.Sum
 	if value.Content != "" {

@@ -32,7 +32,7 @@ func TestLegacy_IsConvertedWithTheFirstWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRecords()
 		s := start(t, r, 64<<20)
-		s.storeLegacy(t, id("a"), "2", "3", "4", "5", "6", "7")
+		s.storeLegacy(t, id("a"), "1", "2", "3", "4", "5", "6", "7")
 		s.storeLegacy(t, id("removed"), "1", "")
 		time.Sleep(10 * 24 * time.Hour)
 		require.Equal(t, 2, r.legacyCount(), "a node that only starts can go back")

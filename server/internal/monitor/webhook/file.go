@@ -38,7 +38,7 @@ type Config struct {
 	namespaces []string // nil: all, and what belongs to none
 	events     []string
 	consoleURL string
-	mistake    error // that does not keep a node from starting, because release 0.5.0 accepted it
+	mistake    error // that does not keep a node from starting
 }
 
 func (c *Config) selects(event, namespace string) bool {
