@@ -18,11 +18,11 @@ import (
 	"testing"
 	"time"
 
-	"rollcall/internal/problem"
-
 	"github.com/stretchr/testify/require"
 
+	"rollcall/internal/problem"
 	"rollcall/internal/system/neterr"
+	"rollcall/internal/testing/nodetest"
 	"rollcall/naming"
 	"rollcall/server"
 )
@@ -67,6 +67,9 @@ func Start(t testing.TB, options ...Option) *Node {
 	n := &Node{cfg: server.DefaultConfig()}
 	n.cfg.Grace = n.cfg.Linger // so that tests wait less for the removal of lost clients
 	n.cfg.Auth = "observe"     // clients need no user
+	if with, ok := t.(nodetest.WithLinger); ok {
+		n.cfg.Linger = with.Linger
+	}
 	for _, o := range options {
 		o(n)
 	}

@@ -2,6 +2,7 @@ package link_test
 
 import (
 	"fmt"
+	"net/http"
 	"testing"
 	"time"
 
@@ -10,17 +11,18 @@ import (
 	"rollcall/client/clienttest"
 	"rollcall/cmd/rollcall/internal/move/link"
 	"rollcall/internal/protocol/copies"
+	"rollcall/internal/testing/nodetest"
 )
 
-// siteWithOrphan returns a site that lists port 1 of orders for the grace period of a restart, although its client has left.
+// siteWithOrphan returns a site that lists port 1 of orders for an hour, although its client has left.
 func siteWithOrphan(t *testing.T) site {
 	t.Helper()
-	n := clienttest.Start(t)
+	n := clienttest.Start(nodetest.WithLinger{TB: t, Linger: time.Hour})
 	leaving := dial(t, n.Addr())
 	require.NoError(t, leaving.Register(t.Context(), named("orders"), hosts(1)[0]))
-	n.Stop(t)
-	_ = leaving.Close() // it cannot deregister
-	n.Restart(t)
+	n.Answer("", 1000, http.StatusBadRequest)
+	require.ErrorContains(t, leaving.Close(), "deregister")
+	n.Answer("", 0, 0)
 	return site{n, dial(t, n.Addr())}
 }
 
@@ -65,10 +67,9 @@ func TestRun_InstanceOfTheFirstList_KeepsTheGracePeriodAtTheOtherSide(t *testing
 
 func TestRun_NodeRefusesArrivals_TheyAreNotRepeated(t *testing.T) {
 	t.Parallel()
-	const noHandler = 302
 	sites, cfg := twoSites(t)
 	here, there := sites[link.Here], sites[link.There]
-	here.Answer(copies.ArrivalsRequest, 1000, noHandler)
+	here.Answer(copies.ArrivalsRequest, 1000, http.StatusBadRequest)
 	there.set(t, "orders", 1)
 	start(t, cfg)
 	here.await(t, "orders", "1'")
