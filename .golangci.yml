@@ -103,6 +103,15 @@ linters:
           allow: [rollcall/api$, rollcall/client/internal/, rollcall/internal/, rollcall/naming$, rollcall/internal/wire$]
           deny:
             - {pkg: rollcall/, desc: "the client knows api, naming and Nacos's formats only"}
+        # Every application links these packages.
+        sdk:
+          files:
+            - "${config-path}/client/*.go"
+            - "${config-path}/internal/{admin,protocol/httpcall,protocol/namingform}/*.go"
+            - "!$test"
+          deny:
+            - {pkg: rollcall/internal/problem, desc: applications do not link the catalog of problems}
+            - {pkg: rollcall/internal/protocol/copies, desc: it imports the catalog of problems}
         # The one room under client that has a node in it, for users' tests.
         clienttest:
           files: ["${config-path}/client/clienttest/**.go"]

@@ -38,7 +38,7 @@ func (s *httpSession) config(ctx context.Context, k naming.ServiceKey) (AppConfi
 	if hasCode(err, http.StatusNotFound) && strings.Contains(err.Error(), "config data not exist") {
 		err = nil
 	}
-	return AppConfig{Key: ConfigKey{k.Group, k.Name}, Content: string(raw.body), Type: raw.header.Get("Config-Type")}, busyIf(err, http.StatusConflict)
+	return AppConfig{Key: ConfigKey{k.Group, k.Name}, Content: string(raw.Body), Type: raw.Header.Get("Config-Type")}, busyIf(err, http.StatusConflict)
 }
 
 func (s *httpSession) publish(ctx context.Context, k naming.ServiceKey, a AppConfig, oldMD5 string) error {
@@ -55,8 +55,8 @@ func (s *httpSession) removeConfig(ctx context.Context, k naming.ServiceKey) err
 func (s *httpSession) writeConfig(ctx context.Context, method string, k naming.ServiceKey, q url.Values) error {
 	var raw rawCall
 	err := s.configCall(ctx, method, pathConfigs, k, q, &raw)
-	if err == nil && string(raw.body) != "true" {
-		return newRefusal(s.server, method+" "+pathConfigs, http.StatusOK, raw.body)
+	if err == nil && string(raw.Body) != "true" {
+		return newRefusal(s.server, method+" "+pathConfigs, http.StatusOK, raw.Body)
 	}
 	return err
 }
@@ -129,7 +129,7 @@ func (s *httpSession) pollConfigs(ctx context.Context, known map[naming.ServiceK
 	if err := s.configCall(ctx, http.MethodPost, pathListener, ns, url.Values{"Listening-Configs": {list.String()}}, &raw); err != nil {
 		return nil, err
 	}
-	text, err := url.QueryUnescape(string(raw.body))
+	text, err := url.QueryUnescape(string(raw.Body))
 	for line := range strings.SplitSeq(text, "\x01") {
 		if fields := strings.Split(line, "\x02"); len(fields) > 1 {
 			changed = append(changed, naming.ServiceKey{Namespace: ns.Namespace, Group: fields[1], Name: fields[0]})

@@ -14,6 +14,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/client/clienttest"
+	"rollcall/internal/admin"
 	"rollcall/internal/wire"
 	"rollcall/naming"
 )
@@ -189,7 +190,7 @@ func TestConfig_LabelsSelectAReleaseAndTheWatchConfirmsIt(t *testing.T) {
 	publish(t, c, appKey(), "main")
 	v, w := watchedConfig(t, c, appKey())
 	v.next(t, "main")
-	admin, err := client.NewAdmin(node.Addr(), "", "test")
+	admin, err := admin.New(node.Addr(), "", "test")
 	require.NoError(t, err)
 	_, err = admin.SetRelease(bounded(t), svc("app"), api.ConfigReleaseChange{Rule: api.ConfigRule{Labels: "zone=a"}, Content: "gray"})
 	require.NoError(t, err)

@@ -12,13 +12,14 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/client/clienttest"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
 // drainOf drains an instance of the service s.
 func drainOf(t *testing.T, node *clienttest.Node, i naming.Instance, wait time.Duration) api.DrainResult {
 	t.Helper()
-	admin, err := client.NewAdmin(node.Addr(), "", "test")
+	admin, err := admin.New(node.Addr(), "", "test")
 	require.NoError(t, err)
 	q := api.DrainQuery{Wait: wait.String()}
 	q.Service, q.Address = "s", i.Key().Address()

@@ -9,14 +9,15 @@ import (
 	"sync"
 	"time"
 
+	"rollcall/internal/protocol/httpcall"
 	"rollcall/internal/wire"
 )
 
 // auth logs in and holds the access token.
 type auth struct {
 	client  *Client
-	loginCh chan struct{} // capacity 1: full during a login
-	file    *tokenFile    // replaces token; nil: none
+	loginCh chan struct{}       // capacity 1: full during a login
+	file    *httpcall.TokenFile // replaces token; nil: none
 
 	mu        sync.Mutex
 	token     string
@@ -38,7 +39,7 @@ func newAuth(c *Client) *auth {
 // current returns the token, empty if there is none.
 func (a *auth) current() string {
 	if a.file != nil {
-		return a.file.token(tokenFileInterval)
+		return a.file.Token(tokenFileInterval)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -64,7 +65,7 @@ func (a *auth) renewIfDue(ctx context.Context, s server) error {
 // reports whether the call is worth repeating.
 func (a *auth) renewed(ctx context.Context, s server, used string, err error) bool {
 	if a.file != nil {
-		return hasCode(err, codeForbidden) && a.file.token(0) != used
+		return hasCode(err, codeForbidden) && a.file.Token(0) != used
 	}
 	canLogIn := a.client.cfg.Username != "" || a.client.hooks.NewToken != nil
 	if !hasCode(err, codeForbidden) || !canLogIn {

@@ -12,6 +12,7 @@ import (
 
 	"rollcall/client/internal/work"
 	"rollcall/internal/protocol/clienthook"
+	"rollcall/internal/protocol/httpcall"
 	"rollcall/naming"
 )
 
@@ -58,7 +59,6 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("configuration: %w", err)
 	}
-	cfg = cfg.withDeprecated()
 	servers, err := newServerList(cfg)
 	if err != nil {
 		return nil, fmt.Errorf("configuration: %w", err)
@@ -68,7 +68,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 	c := &Client{cfg: cfg, log: log, metrics: newMetrics(), notifier: work.NewQueue(), copies: configCopies{cfg.CacheDir, log}}
 	c.auth = newAuth(c)
 	if cfg.TokenFile != "" {
-		c.auth.file, err = openTokenFile(cfg.TokenFile)
+		c.auth.file, err = httpcall.OpenTokenFile(cfg.TokenFile)
 		if err != nil {
 			return nil, fmt.Errorf("configuration: TokenFile: %w", err)
 		}

@@ -118,29 +118,17 @@ type Config struct {
 	UDPPort int
 	// UDPAddress is the IP address to which servers push; empty: the own one towards the server.
 	UDPAddress string
-
-	// Hold is the former name of GracePeriod. It counts if it was changed and GracePeriod was not.
-	//
-	// Deprecated: Use GracePeriod.
-	Hold time.Duration
-	// FailoverInterval is the time between two checks of the failover switch; 0: HealthInterval.
-	//
-	// Deprecated: Use HealthInterval.
-	FailoverInterval time.Duration
-
-	initialGrace time.Duration // of Hold and GracePeriod, before the caller changed them
 }
 
 // DefaultConfig returns the configuration for one server on this machine.
 func DefaultConfig() Config {
-	const grace = 2 * time.Second
 	return Config{
 		Servers: []string{"127.0.0.1:8848"}, Namespace: naming.DefaultNamespace,
 		GRPCOffset:  1000,
 		ConnectWait: 3 * time.Second, ConnectTimeout: 3 * time.Second, CallTimeout: 3 * time.Second,
 		HealthInterval: 5 * time.Second, HealthTimeout: 3 * time.Second,
 		BackoffMin: 50 * time.Millisecond, BackoffMax: 2 * time.Second,
-		GracePeriod: grace, Hold: grace, initialGrace: grace, CloseTimeout: 5 * time.Second,
+		GracePeriod: 2 * time.Second, CloseTimeout: 5 * time.Second,
 		Calls: 16, Callbacks: 4,
 		BeatInterval: naming.DefaultBeatInterval, PollInterval: time.Second, UDPPushes: true,
 	}
@@ -227,24 +215,5 @@ func (c Config) Validate() error {
 	if c.LoadCacheAtStart && c.CacheDir == "" {
 		bad("LoadCacheAtStart needs CacheDir: set it to the directory of the cache")
 	}
-	return errors.Join(append(errs, c.validateDeprecated())...)
-}
-
-// withDeprecated moves Hold to GracePeriod. Both start with the same value, also in a
-// configuration that is not from DefaultConfig, so a change of either one to 0 can be told.
-func (c Config) withDeprecated() Config {
-	if c.GracePeriod == c.initialGrace {
-		c.GracePeriod = c.Hold
-	}
-	return c
-}
-
-// failoverInterval returns the time between two checks of the failover switch.
-func (c Config) failoverInterval() time.Duration { return cmp.Or(c.FailoverInterval, c.HealthInterval) }
-
-func (c Config) validateDeprecated() error {
-	if c.Hold < 0 || c.FailoverInterval < 0 {
-		return fmt.Errorf("Hold is %v and FailoverInterval is %v: they must not be negative", c.Hold, c.FailoverInterval) //nolint:staticcheck // the name of a field
-	}
-	return nil
+	return errors.Join(errs...)
 }

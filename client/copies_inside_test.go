@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/internal/protocol/namingform"
 	"rollcall/naming"
 )
 
@@ -29,7 +30,7 @@ func TestRegister_CopyHasSortedMetadataWithoutStartMarker(t *testing.T) {
 	s := &grpcSession{abilities: map[string]bool{naming.MetaStart: true}}
 	sent := s.withStart([]naming.Instance{own, copied})
 	require.Contains(t, sent[0].Metadata, naming.MetaStart)
-	text, err := json.Marshal(listed(sent[1]))
+	text, err := json.Marshal(namingform.Listed(sent[1]))
 	require.NoError(t, err)
 	require.Contains(t, string(text), `"metadata":{"a":"","b":"","c":""}`)
 }

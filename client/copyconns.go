@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"rollcall/internal/protocol/copies"
+	"rollcall/internal/wire"
 )
 
 // copyConnections has the latest connections over which a link has sent copies. The nodes keep those copies for a
@@ -19,7 +19,7 @@ func (c *copyConnections) add(id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !slices.Contains(c.ids, id) {
-		c.ids = append(c.ids[max(0, len(c.ids)-copies.MaxReplaced):], id)
+		c.ids = append(c.ids[max(0, len(c.ids)-wire.LinkMaxReplaced):], id)
 	}
 }
 

@@ -7,14 +7,9 @@
 //	sub, err := c.Subscribe(ctx, other, naming.Filter{}, func(change client.Change) { ... })
 //	instance, err := c.Select(ctx, other, "")        // one, by weight
 //
-// The package has two more parts, both for the command line. They use no [Client].
+// [Admin] exports, imports and clones configurations, verifies a node, and follows its changes. It uses no [Client].
 //
-//   - [Admin] (admin*.go) makes single calls to one server over HTTP. The answers of Rollcall's own API
-//     have the types of package api.
-//   - The importer (import*.go) reads accounts and configurations from a Nacos server and copies
-//     them: [Admin.Nacos], [NacosReader], [Admin.CopyConfig].
-//
-// Of the server, the package links only internal/wire, for Nacos's formats.
+// The package links no part of the server.
 //
 // # Parts of the SDK
 //

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/protocol/httpcall"
 	"rollcall/internal/text/address"
 	"rollcall/naming"
 )
@@ -128,7 +129,7 @@ func (w *drainWait) done(ctx context.Context) bool {
 // ask continues the wait on the server by one round.
 func (w *drainWait) ask(ctx context.Context) (api.Holders, error) {
 	name := api.ServiceNameOf(w.svc)
-	query := queryOf(api.HoldersQuery{ServiceName: name, Address: strings.Join(w.addresses, ",")})
+	query := httpcall.Query(api.HoldersQuery{ServiceName: name, Address: strings.Join(w.addresses, ",")})
 	var raw rawCall
 	raw.json, _ = json.Marshal(api.Wait{Continue: w.state}) // strings have no error
 	err := w.client.request(ctx, func(ctx context.Context, conn connection) error {
@@ -140,7 +141,7 @@ func (w *drainWait) ask(ctx context.Context) (api.Holders, error) {
 		return api.Holders{}, err
 	}
 	var p api.HoldersProgress
-	if err := json.Unmarshal(raw.body, &p); err != nil {
+	if err := json.Unmarshal(raw.Body, &p); err != nil {
 		return api.Holders{}, fmt.Errorf("decode the callers: %w", err)
 	}
 	w.state = p.Continue

@@ -45,7 +45,7 @@ func newFailover(cfg Config, log *slog.Logger, cache *cache) *failover {
 
 func (f *failover) start() {
 	f.check()
-	interval, pause := f.cfg.failoverInterval(), firstBackup
+	interval, pause := f.cfg.HealthInterval, firstBackup
 	f.schedule.Add(interval, func(context.Context) time.Duration {
 		f.check()
 		return interval

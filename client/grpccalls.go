@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"maps"
 
-	"rollcall/internal/protocol/copies"
+	"rollcall/internal/protocol/namingform"
 	"rollcall/internal/wire"
 	"rollcall/naming"
 )
@@ -61,7 +61,7 @@ func (s *grpcSession) deregister(ctx context.Context, svc naming.ServiceKey, lis
 
 // copiesForRollcall reports whether the instances are the copies of a link, and the server is a Rollcall node.
 func (s *grpcSession) copiesForRollcall(list []naming.Instance) bool {
-	return s.abilities[copies.Ability] && len(list) > 0 && list[0].IsCopy()
+	return s.abilities[wire.LinkAbility] && len(list) > 0 && list[0].IsCopy()
 }
 
 // replaceCopies sends a batch that also replaces those of the link's earlier connections.
@@ -72,14 +72,14 @@ func (s *grpcSession) replaceCopies(ctx context.Context, svc naming.ServiceKey, 
 
 // single registers or deregisters one instance.
 func (s *grpcSession) single(ctx context.Context, typ, operation string, svc naming.ServiceKey, i naming.Instance) error {
-	_, err := s.call(ctx, typ, serviceRequest(svc, request{"type": operation, "instance": listed(i)}))
+	_, err := s.call(ctx, typ, serviceRequest(svc, request{"type": operation, "instance": namingform.Listed(i)}))
 	return err
 }
 
 func (s *grpcSession) batch(ctx context.Context, svc naming.ServiceKey, list []naming.Instance) error {
-	instances := make([]ListedInstance, len(list))
+	instances := make([]namingform.ListedInstance, len(list))
 	for n, i := range list {
-		instances[n] = listed(i)
+		instances[n] = namingform.Listed(i)
 	}
 	_, err := s.call(ctx, wire.TypeBatchInstance, serviceRequest(svc, request{"type": wire.BatchRegisterInstance, "instances": instances}))
 	return err

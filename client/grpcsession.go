@@ -22,23 +22,13 @@ import (
 
 	"rollcall/internal/protocol/applied"
 	"rollcall/internal/protocol/clienthook"
-	"rollcall/internal/protocol/copies"
 	"rollcall/internal/system/socket"
 	"rollcall/internal/wire"
 	"rollcall/naming"
 )
 
-// grpcAgent is the version of the client in the connection setup.
-const grpcAgent = "Rollcall-Go-Client:v1.0.0"
-
-// maxAnswer bounds one message of a server, in bytes.
-const maxAnswer = 256 << 20
-
-// Names of the gRPC methods and of abilities (grpc.md 1.1, 2, 3).
+// Names of abilities (grpc.md 2, 3).
 const (
-	callPath   = "/Request/request"
-	streamPath = "/BiRequestStream/requestBiStream"
-
 	abilityPersistent = "supportPersistentInstanceByGrpc"
 	abilityFuzzyWatch = "fuzzyWatch"
 )
@@ -90,7 +80,7 @@ func (s *grpcSession) open(ctx context.Context) error {
 		}),
 		grpc.WithNoProxy(), grpc.WithDisableServiceConfig(), grpc.WithDisableRetry(), grpc.WithDisableHealthCheck(),
 		grpc.WithIdleTimeout(0),
-		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.Codec{}), grpc.MaxCallRecvMsgSize(maxAnswer), grpc.MaxCallSendMsgSize(maxAnswer)))
+		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.Codec{}), grpc.MaxCallRecvMsgSize(wire.MaxAnswer), grpc.MaxCallSendMsgSize(wire.MaxAnswer)))
 	if err != nil {
 		return err
 	}
@@ -100,7 +90,7 @@ func (s *grpcSession) open(ctx context.Context) error {
 	}
 	stop := context.AfterFunc(ctx, func() { s.end(context.Cause(ctx)) })
 	defer stop()
-	s.stream, err = conn.NewStream(s.ctx, &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}, streamPath)
+	s.stream, err = conn.NewStream(s.ctx, &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}, wire.StreamPath)
 	if err != nil {
 		return fmt.Errorf("open the stream: %w", err)
 	}
@@ -113,7 +103,7 @@ func (s *grpcSession) open(ctx context.Context) error {
 	}
 	maps.Copy(abilities, s.client.hooks.Abilities)
 	if err := s.send(wire.TypeConnectionSetup, request{
-		"clientVersion": grpcAgent, "tenant": s.client.cfg.Namespace, "module": "internal", "labels": labels,
+		"clientVersion": wire.ClientVersion, "tenant": s.client.cfg.Namespace, "module": "internal", "labels": labels,
 		"abilityTable": abilities,
 	}); err != nil {
 		return fmt.Errorf("send the setup: %w", err)
@@ -229,7 +219,7 @@ func (s *grpcSession) invoke(ctx context.Context, typ string, body any, options 
 	}
 	q := &wire.Payload{Type: typ, ClientIP: s.ip, Headers: s.headers(typ), Body: [][]byte{b}}
 	p := new(wire.Payload)
-	if err := s.conn.Invoke(ctx, callPath, q, p, options...); err != nil {
+	if err := s.conn.Invoke(ctx, wire.CallPath, q, p, options...); err != nil {
 		if status.Code(err) == codes.Unavailable {
 			s.end(fmt.Errorf("transport failed: %w", err))
 		}
@@ -277,7 +267,7 @@ func (s *grpcSession) headers(typ string) []wire.Header {
 	}
 	if typ == wire.TypeBatchInstance {
 		if earlier := s.client.copyConns.before(s.id); len(earlier) > 0 {
-			h = append(h, wire.Header{Name: copies.ReplacesHeader, Value: strings.Join(earlier, ",")})
+			h = append(h, wire.Header{Name: wire.LinkReplacesHeader, Value: strings.Join(earlier, ",")})
 		}
 	}
 	return h

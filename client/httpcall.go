@@ -12,10 +12,9 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
-	"time"
 
+	"rollcall/internal/protocol/httpcall"
 	"rollcall/internal/system/neterr"
-	"rollcall/internal/system/redirect"
 	"rollcall/internal/system/socket"
 	"rollcall/internal/wire"
 )
@@ -23,10 +22,6 @@ import (
 // httpAgent is the User-Agent. Servers push over UDP only to agents that they know, and this client is not
 // one of them (http.md 7.1).
 const httpAgent = "Nacos-Go-Client:v2.0.0"
-
-// idleTimeout closes unused connections before servers do: a connection that a server
-// closes then means that the server has stopped.
-const idleTimeout = 10 * time.Second
 
 func newHTTPClient(c *Client) *http.Client {
 	dialer := &socket.Dialer{Dialer: net.Dialer{Timeout: c.cfg.ConnectTimeout}}
@@ -40,7 +35,7 @@ func newHTTPClient(c *Client) *http.Client {
 		},
 		TLSHandshakeTimeout: c.cfg.ConnectTimeout,
 		MaxIdleConnsPerHost: max(c.cfg.Calls, c.cfg.BeatWorkers),
-		IdleConnTimeout:     idleTimeout,
+		IdleConnTimeout:     httpcall.IdleTimeout,
 	}
 	if c.cfg.TLS != nil {
 		t.TLSClientConfig = c.cfg.TLS.Clone()
@@ -74,28 +69,28 @@ func (c *Client) send(ctx context.Context, s server, method, path string, q url.
 	if raw.long {
 		h = &http.Client{Transport: h.Transport}
 	}
-	var answer httpAnswer
+	var answer httpcall.Answer
 	var err error
 	if raw.json != nil {
 		u.RawQuery = q.Encode()
-		answer, err = roundTrip(ctx, h, httpAgent, token, method, u, bytes.NewReader(raw.json), "Content-Type", "application/json")
+		answer, err = httpcall.Do(ctx, h, httpAgent, token, method, u, bytes.NewReader(raw.json), "Content-Type", "application/json")
 	} else {
-		answer, err = exchange(ctx, h, httpAgent, token, method, u, q, raw.headers...)
+		answer, err = httpcall.Form(ctx, h, httpAgent, token, method, u, q, raw.headers...)
 	}
 	if err != nil {
 		return err
 	}
-	if answer.status != http.StatusOK {
-		return newRefusal(s, method+" "+path, answer.status, answer.body)
+	if answer.Status != http.StatusOK {
+		return newRefusal(s, method+" "+path, answer.Status, answer.Body)
 	}
 	switch into := into.(type) {
 	case nil:
 	case *[]byte:
-		*into = answer.body
+		*into = answer.Body
 	case *rawCall:
-		into.httpAnswer = answer
+		into.Answer = answer
 	default:
-		if err := wire.Unmarshal(answer.body, into); err != nil {
+		if err := wire.Unmarshal(answer.Body, into); err != nil {
 			return fmt.Errorf("decode the answer of %s to %s %s: %w", s, method, path, err)
 		}
 	}
@@ -107,54 +102,7 @@ type rawCall struct {
 	headers []string // of the request: names and values in turn
 	json    []byte   // the body of the request; nil: the parameters
 	long    bool     // only the context limits its time
-	httpAnswer
-}
-
-// httpAnswer is an answer with its body.
-type httpAnswer struct {
-	status int
-	header http.Header
-	body   []byte
-}
-
-// exchange makes one request, with the parameters as a form for methods with a body.
-// The token is not in the URL, which logs show.
-func exchange(ctx context.Context, h *http.Client, agent, token, method string, u url.URL, q url.Values, headers ...string) (httpAnswer, error) {
-	if method == http.MethodPost || method == http.MethodPut {
-		headers = append([]string{"Content-Type", "application/x-www-form-urlencoded"}, headers...)
-		return roundTrip(ctx, h, agent, token, method, u, strings.NewReader(q.Encode()), headers...)
-	}
-	u.RawQuery = q.Encode()
-	return roundTrip(ctx, h, agent, token, method, u, nil, headers...)
-}
-
-func roundTrip(ctx context.Context, h *http.Client, agent, token, method string, u url.URL, body io.Reader, headers ...string) (out httpAnswer, err error) {
-	r, err := http.NewRequestWithContext(ctx, method, u.String(), body)
-	if err != nil {
-		return out, err
-	}
-	r.Header.Set("User-Agent", agent)
-	authorize(r, token)
-	for k := 0; k < len(headers); k += 2 {
-		r.Header.Set(headers[k], headers[k+1])
-	}
-	answer, err := redirect.Do(h, r)
-	if err != nil {
-		return out, &NoAnswerError{Host: u.Host, Err: err}
-	}
-	defer func() { _ = answer.Body.Close() }()
-	if out.body, err = io.ReadAll(io.LimitReader(answer.Body, maxAnswer)); err != nil {
-		return out, fmt.Errorf("read the answer of %s: %w", u.Host, err)
-	}
-	out.status, out.header = answer.StatusCode, answer.Header
-	return out, nil
-}
-
-// authorize adds a token to a request, unless it is empty.
-func authorize(r *http.Request, token string) {
-	if token != "" {
-		r.Header.Set("Authorization", "Bearer "+token)
-	}
+	httpcall.Answer
 }
 
 // newRefusal decodes an answer other than 200: in v2 and v3 a code with a message and data,

@@ -15,18 +15,13 @@ import (
 
 	"rollcall/client/internal/work"
 	"rollcall/internal/protocol/applied"
+	"rollcall/internal/protocol/namingform"
 	"rollcall/internal/wire"
 	"rollcall/naming"
 )
 
-// Paths of the 1.x API (http.md 2, 6).
-const (
-	pathInstance = "/v1/ns/instance"
-	pathList     = "/v1/ns/instance/list"
-	pathBeat     = "/v1/ns/instance/beat"
-	pathServices = "/v1/ns/service/list"
-	pathMetrics  = "/v1/ns/operator/metrics"
-)
+// pathMetrics is below the context path, like the paths of package namingform.
+const pathMetrics = "/v1/ns/operator/metrics"
 
 // codeUnknownInstance is the answer to a heartbeat of an unknown instance (http.md 6.2).
 const codeUnknownInstance = 20404
@@ -136,7 +131,7 @@ func (s *httpSession) register(ctx context.Context, svc naming.ServiceKey, list 
 		}
 	}
 	for _, i := range list {
-		if err := s.call(ctx, http.MethodPost, pathInstance, instanceQuery(svc, i), nil); err != nil {
+		if err := s.call(ctx, http.MethodPost, namingform.PathInstance, namingform.Instance(svc, i), nil); err != nil {
 			return err
 		}
 		s.addHeartbeat(svc, i)
@@ -156,7 +151,8 @@ func (s *httpSession) deregister(ctx context.Context, svc naming.ServiceKey, lis
 			continue
 		}
 		// A previous session registered it.
-		if err := s.call(ctx, http.MethodDelete, pathInstance, instanceQuery(svc, i), nil); err != nil {
+		form := namingform.Instance(svc, i)
+		if err := s.call(ctx, http.MethodDelete, namingform.PathInstance, form, nil); err != nil {
 			return err
 		}
 	}
@@ -191,7 +187,8 @@ func (s *httpSession) addHeartbeat(svc naming.ServiceKey, i naming.Instance) {
 // would register the instance again.
 func (s *httpSession) remove(ctx context.Context, h *heartbeat) error {
 	s.schedule.End(h.task)
-	if err := s.call(ctx, http.MethodDelete, pathInstance, instanceQuery(h.svc, h.instance), nil); err != nil {
+	form := namingform.Instance(h.svc, h.instance)
+	if err := s.call(ctx, http.MethodDelete, namingform.PathInstance, form, nil); err != nil {
 		return err
 	}
 	s.mu.Lock()
@@ -210,9 +207,9 @@ func (h *heartbeat) send(ctx context.Context) time.Duration {
 	s, i := h.session, h.instance
 	log := s.log.With("service", h.svc.Grouped(), "instance", i.Key().Address())
 	interval := i.BeatInterval(s.client.cfg.BeatInterval)
-	q := addressQuery(h.svc, i.Key())
+	q := namingform.Address(h.svc, i.Key())
 	if !h.light {
-		q.Set("beat", heartbeatJSON(h.svc, i, interval))
+		q.Set("beat", namingform.Heartbeat(h.svc, i, interval))
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.client.cfg.CallTimeout)
 	defer cancel()
@@ -221,7 +218,7 @@ func (h *heartbeat) send(ctx context.Context) time.Duration {
 		Code       wire.Int  `json:"code"`
 		Light      wire.Bool `json:"lightBeatEnabled"`
 	}
-	if err := s.call(ctx, http.MethodPut, pathBeat, q, &answer); err != nil {
+	if err := s.call(ctx, http.MethodPut, namingform.PathBeat, q, &answer); err != nil {
 		if s.ctx.Err() == nil {
 			log.Warn("heartbeat failed", "err", err)
 			s.callFailed(err)
@@ -280,7 +277,7 @@ func (s *httpSession) pollInterval(e *entry) time.Duration {
 }
 
 func (s *httpSession) poll(ctx context.Context, e *entry) error {
-	q, udpPort := listQuery(e.key, naming.Filter{}), 0
+	q, udpPort := namingform.List(e.key, naming.Filter{}), 0
 	if s.client.udp != nil {
 		udpPort = s.client.udp.port()
 		q.Set(applied.Name, string(e.report(s.number, applied.URLBytes)))
@@ -300,7 +297,7 @@ func (s *httpSession) unsubscribe(_ context.Context, svc naming.ServiceKey) erro
 }
 
 func (s *httpSession) query(ctx context.Context, svc naming.ServiceKey, f naming.Filter) (*Service, error) {
-	return s.list(ctx, svc, listQuery(svc, f), 0)
+	return s.list(ctx, svc, namingform.List(svc, f), 0)
 }
 
 // list queries a list, and subscribes to pushes over UDP if udpPort is not 0.
@@ -309,7 +306,7 @@ func (s *httpSession) list(ctx context.Context, svc naming.ServiceKey, q url.Val
 	q.Set("clientIP", s.ip)
 	q.Set("app", s.client.cfg.App)
 	var body []byte
-	if err := s.call(ctx, http.MethodGet, pathList, q, &body); err != nil {
+	if err := s.call(ctx, http.MethodGet, namingform.PathList, q, &body); err != nil {
 		return nil, err
 	}
 	list, err := decodeService(body)
@@ -325,7 +322,8 @@ func (s *httpSession) services(ctx context.Context, group string, page, size int
 		Count wire.Int   `json:"count"`
 		Names []wire.Str `json:"doms"`
 	}
-	err = s.call(ctx, http.MethodGet, pathServices, pageQuery(s.client.cfg.Namespace, group, page, size), &list)
+	q := namingform.Page(s.client.cfg.Namespace, group, page, size)
+	err = s.call(ctx, http.MethodGet, namingform.PathServices, q, &list)
 	return texts(list.Names), int(list.Count), err
 }
 

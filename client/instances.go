@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 
+	"rollcall/internal/protocol/namingform"
 	"rollcall/internal/wire"
 	"rollcall/naming"
 )
@@ -219,6 +220,6 @@ func (c *Client) persistent(ctx context.Context, operation string, svc naming.Se
 		if operation == wire.DeregisterInstance {
 			method = http.MethodDelete
 		}
-		return c.call(ctx, conn.state().server, method, pathInstance, instanceQuery(svc, i), nil)
+		return c.call(ctx, conn.state().server, method, namingform.PathInstance, namingform.Instance(svc, i), nil)
 	})
 }

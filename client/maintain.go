@@ -5,11 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math"
 	"net/http"
 	"net/url"
 	"strconv"
 
+	"rollcall/internal/protocol/namingform"
 	"rollcall/internal/wire"
 	"rollcall/naming"
 )
@@ -64,7 +64,7 @@ func (c *Client) ServiceSettings(ctx context.Context, svc naming.ServiceKey) (Se
 func (c *Client) maintain(ctx context.Context, verb, method string, svc naming.ServiceKey, s *Settings, into any) error {
 	key, err := c.key(svc)
 	if err == nil && s != nil {
-		err = checkEncoding(s.Metadata)
+		err = namingform.CheckEncoding(s.Metadata)
 	}
 	if err != nil {
 		return fmt.Errorf("%s service %s: %w", verb, svc.Grouped(), err)
@@ -73,7 +73,7 @@ func (c *Client) maintain(ctx context.Context, verb, method string, svc naming.S
 	if s != nil {
 		q.Set("protectThreshold", strconv.FormatFloat(s.ProtectThreshold, 'g', -1, 64))
 		q.Set("ephemeral", strconv.FormatBool(s.Ephemeral))
-		q.Set("metadata", metadataParam(s.Metadata))
+		q.Set("metadata", namingform.Metadata(s.Metadata))
 	}
 	err = c.request(ctx, func(ctx context.Context, conn connection) error {
 		to := conn.state().server
@@ -96,7 +96,7 @@ func (c *Client) maintain(ctx context.Context, verb, method string, svc naming.S
 func (c *Client) ChangeInstance(ctx context.Context, svc naming.ServiceKey, i naming.InstanceKey, change naming.Change) error {
 	key, err := c.key(svc)
 	if err == nil {
-		err = checkEncoding(change.Metadata)
+		err = namingform.CheckEncoding(change.Metadata)
 	}
 	if err == nil && change.Until != nil {
 		err = fmt.Errorf("%w: the Nacos endpoints take no end time", ErrUnsupported)
@@ -107,7 +107,7 @@ func (c *Client) ChangeInstance(ctx context.Context, svc naming.ServiceKey, i na
 	if i.Cluster == "" {
 		i.Cluster = naming.DefaultCluster
 	}
-	q := addressQuery(key, i)
+	q := namingform.Address(key, i)
 	if change.Weight != nil {
 		q.Set("weight", strconv.FormatFloat(*change.Weight, 'g', -1, 64))
 	}
@@ -115,12 +115,12 @@ func (c *Client) ChangeInstance(ctx context.Context, svc naming.ServiceKey, i na
 		q.Set("enabled", strconv.FormatBool(*change.Enabled))
 	}
 	if change.Metadata != nil {
-		q.Set("metadata", metadataParam(change.Metadata))
+		q.Set("metadata", namingform.Metadata(change.Metadata))
 	}
 	err = c.request(ctx, func(ctx context.Context, conn connection) error {
 		to := conn.state().server
 		return firstSupported(
-			func() error { return c.call(ctx, to, http.MethodPatch, pathInstance, q, nil) },
+			func() error { return c.call(ctx, to, http.MethodPatch, namingform.PathInstance, q, nil) },
 			func() error { return c.changeV3(ctx, to, key, q) },
 		)
 	})
@@ -205,9 +205,4 @@ func (c *Client) callResult(ctx context.Context, to server, method, path string,
 		return fmt.Errorf("decode the answer of %s to %s %s: %w", to, method, path, err)
 	}
 	return nil
-}
-
-// checkEncoding refuses metadata that is not UTF-8, which the encoders of JSON would alter.
-func checkEncoding(metadata map[string]string) error {
-	return naming.CheckMetadata(metadata, math.MaxInt)
 }

@@ -7,6 +7,7 @@ import (
 
 	"rollcall/client"
 	"rollcall/client/clienttest"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -17,7 +18,7 @@ func TestMetadata_OtherEncodingsAreRefused(t *testing.T) {
 	c, err := client.New(t.Context(), cfg)
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, c.Close()) })
-	admin, err := client.NewAdmin(cfg.Servers[0], "", "test")
+	admin, err := admin.New(cfg.Servers[0], "", "test")
 	require.NoError(t, err)
 	svc, i := naming.ServiceKey{Name: "a"}, naming.NewInstance("127.0.0.1", 80)
 	i.Metadata = map[string]string{"k": "\xff"}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/internal/protocol/httpcall"
 	"rollcall/naming"
 )
 
@@ -25,7 +26,9 @@ import (
 // for its list. Without a selectable instance the error is [ErrNoInstance].
 func (c *Client) Transport(inner http.RoundTripper) http.RoundTripper {
 	if inner == nil {
-		t := &http.Transport{Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true, IdleConnTimeout: idleTimeout}
+		t := &http.Transport{
+			Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true, IdleConnTimeout: httpcall.IdleTimeout,
+		}
 		context.AfterFunc(c.closing, t.CloseIdleConnections)
 		inner = t
 	}

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"rollcall/internal/protocol/namingform"
 	"rollcall/naming"
 )
 
@@ -72,7 +73,7 @@ type reportRow struct {
 }
 
 type reportInstance struct {
-	ListedInstance
+	namingform.ListedInstance
 	Weight any `json:"weight"` // a text for NaN and infinity, which JSON does not have
 }
 
@@ -138,7 +139,7 @@ func (c *Client) rowLocked(x *redoItem) reportRow {
 }
 
 func (r *reportRow) add(i naming.Instance) {
-	out := reportInstance{listed(i), i.Weight}
+	out := reportInstance{namingform.Listed(i), i.Weight}
 	if math.IsNaN(i.Weight) || math.IsInf(i.Weight, 0) {
 		out.Weight = fmt.Sprint(i.Weight)
 	}

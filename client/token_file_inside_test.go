@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/internal/admin"
 )
 
 func TestTokenFile_IsReadAgain_AndKeepsTheLastToken(t *testing.T) {
@@ -41,19 +43,19 @@ func TestTokenFile_IsReadAgain_AndKeepsTheLastToken(t *testing.T) {
 	c, err := New(t.Context(), cfg)
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, c.Close()) })
-	admin, err := NewAdmin(web.URL, "", "test")
+	cl, err := admin.New(web.URL, "", "test")
 	require.NoError(t, err)
-	admin, err = admin.WithTokenFile(cfg.TokenFile)
+	cl, err = cl.WithTokenFile(cfg.TokenFile)
 	require.NoError(t, err)
 	for _, step := range []struct{ file, valid string }{{"first", "first"}, {"second\r\n", "second"}, {"", "second"}, {"third", "third"}} {
 		write(step.file)
 		valid.Store(step.valid)
 		_, err = hooked{c}.Get(t.Context(), "/any", nil)
 		require.NoError(t, err, step)
-		_, err = admin.Session(t.Context())
+		_, err = cl.Session(t.Context())
 		require.NoError(t, err, step)
 	}
-	_, err = admin.WithToken("other").Session(t.Context())
+	_, err = cl.WithToken("other").Session(t.Context())
 	require.Error(t, err, "a token replaces the file")
 
 	write("fourth") // without a refusal

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"rollcall/internal/protocol/namingform"
 	"rollcall/internal/system/socket"
 	"rollcall/internal/wire"
 )
@@ -128,11 +129,14 @@ func unzip(b []byte) ([]byte, error) {
 }
 
 // dump returns the current lists by name, which servers can request.
-func (c *Client) dump() map[string]Listing {
-	out := make(map[string]Listing)
+func (c *Client) dump() map[string]namingform.Listing {
+	out := make(map[string]namingform.Listing)
 	for _, e := range c.cache.all() {
 		if now := e.shown.Load(); now != nil {
-			out[e.key.Grouped()] = ListingOf(now.service, "")
+			s := now.service
+			list := namingform.ListingOf(s.Key, s.Instances)
+			list.LastRefTimeMs, list.CacheMs, list.ReachedProtection = s.LastRefTimeMs, s.CacheMs, s.ReachedProtection
+			out[e.key.Grouped()] = list
 		}
 	}
 	return out

@@ -209,7 +209,7 @@ func TestAppConfig_BackupAndRestore(t *testing.T) {
 		l.notified(t)
 		require.Equal(t, "password: needle-2", l.content)
 		require.Equal(t, 4, strings.Count(to.RequireTool(t, "appconfig", "history", "app.yaml"), "\n"), "a line for the names, and one for each version")
-		to.RequireTool(t, "appconfig", "restore", "app.yaml", "2")
+		to.RequireTool(t, "appconfig", "rollback", "app.yaml", "--to", "1")
 		l.notified(t)
 		require.Equal(t, "password: needle-0", l.content)
 

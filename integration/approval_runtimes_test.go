@@ -68,7 +68,8 @@ func TestRuntimes_ApprovalDubbo(t *testing.T) {
 		m.process.await(t, m.process.ready)
 	}
 	f.awaitCallers(t, f.members...)
-	configs, err := n.adminWith(t, n.OperatorToken()).Configs(t.Context(), naming.DefaultNamespace)
+	all := api.ConfigsQuery{Namespace: naming.DefaultNamespace}
+	configs, err := n.adminWith(t, n.OperatorToken()).FindConfigs(t.Context(), all)
 	require.NoError(t, err)
 	for _, m := range f.members {
 		require.True(t, slices.ContainsFunc(configs, func(c api.ConfigState) bool { return c.DataID == m.service }), "no remote metadata: %+v", configs)

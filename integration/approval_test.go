@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/client"
+	"rollcall/internal/admin"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
 )
@@ -134,9 +134,9 @@ func TestApproval_NodeIsKilledInTheMiddle(t *testing.T) {
 }
 
 // adminWith returns a client of the node's own API.
-func (n *Node) adminWith(t *testing.T, token string) *client.Admin {
+func (n *Node) adminWith(t *testing.T, token string) *admin.Client {
 	t.Helper()
-	admin, err := client.NewAdmin(n.Addr(), token, "test")
+	admin, err := admin.New(n.Addr(), token, "test")
 	require.NoError(t, err)
 	return admin
 }

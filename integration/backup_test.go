@@ -68,7 +68,7 @@ func TestBackup_AllDisksAreLost(t *testing.T) {
 	require.Contains(t, out, "2 versions of configurations")
 	_, fingerprint, _ := strings.Cut(out, "needs secret  ")
 	fingerprint = fingerprint[:16]
-	require.Contains(t, first.RequireTool(t, "node", "state"), fingerprint)
+	require.Contains(t, first.RequireTool(t, "node", "get"), fingerprint)
 	for _, n := range lost.Nodes {
 		n.Kill(t)
 		require.NoError(t, os.RemoveAll(n.DataDir()))

@@ -15,6 +15,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -22,7 +23,7 @@ import (
 // with one service and one configuration of the same name.
 type claimScene struct {
 	node   *Node
-	admin  *client.Admin
+	admin  *admin.Client
 	random *rand.Rand
 	dir    string
 	rounds int
@@ -44,7 +45,7 @@ func runClaimScenes(t *testing.T, seed uint64) {
 					s.rounds = 20
 				}
 				var err error
-				s.admin, err = client.NewAdmin(s.node.Addr(), s.node.OperatorToken(), "test")
+				s.admin, err = admin.New(s.node.Addr(), s.node.OperatorToken(), "test")
 				require.NoError(t, err)
 				prepareClaims(t, s.node, s.set(t, 0)...)
 				play(s, t)

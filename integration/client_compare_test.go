@@ -18,6 +18,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -114,7 +115,7 @@ func BenchmarkClientComparisonOutage(b *testing.B) {
 		}
 		for b.Loop() {
 			n, dir := StartNode(b), cacheDir(b)
-			admin, err := client.NewAdmin(n.Addr(), "", "")
+			admin, err := admin.New(n.Addr(), "", "")
 			require.NoError(b, err)
 			listed := func(service string) func() error {
 				return func() error {

@@ -12,6 +12,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -79,7 +80,7 @@ func TestClientDrain_WithLoginAndTLS(t *testing.T) {
 	t.Parallel()
 	const password = "correct horse battery"
 	n := StartNode(t)
-	admin, err := client.NewAdmin(n.Addr(), n.OperatorToken(), "")
+	admin, err := admin.New(n.Addr(), n.OperatorToken(), "")
 	require.NoError(t, err)
 	require.NoError(t, admin.AddRule(t.Context(), "blind", api.Rule{Resource: "public:*:*", Action: "w"}))
 	require.NoError(t, admin.AddUser(t.Context(), "anna", password, "", []string{"writer"}, true))

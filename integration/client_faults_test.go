@@ -158,7 +158,7 @@ func (c *crowd) works() {
 	svc := c.services[crowdSize/2]
 	count := func(want int) {
 		c.t.Helper()
-		eventually(c.t, 2*soon, func() error { // removals after a reconnect are delayed, see Hold
+		eventually(c.t, 2*soon, func() error { // removals after a reconnect are delayed, see GracePeriod
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			if got := len(c.seen[svc.Name]); got != want {

@@ -106,7 +106,7 @@ func TestInstanceDrain_DoesNotBlameASubscriberWithoutPermission(t *testing.T) {
 		Connect(t, n.GRPCAddr()).Register(t, svc, Instance("127.0.0.7", 80)).OK(t)
 		n.RequireTool(t, "role", "allow", "shop", "r", "public:*:*")
 		Connect(t, n.GRPCAddr(), WithLogin(n.AddApplication(t, "shop", "shop")), WithClientIP("127.0.0.77")).Subscribe(t, svc, "")
-		n.RequireTool(t, "role", "deny", "shop", "r", "public:*:*")
+		n.RequireTool(t, "role", "revoke", "shop", "r", "public:*:*")
 
 		eventually(t, secs(30), func() error {
 			_, stderr, code := n.Tool(t, "instance", "drain", "orders", "127.0.0.7:80", "--wait=2s")

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -116,19 +117,19 @@ func TestLink_RealNacos(t *testing.T) {
 	}
 
 	// The SDK merges the rows of an address, so the lists are read over HTTP.
-	nacosAdmin, err := client.NewAdmin(strings.Split(nacos, ",")[0], "", "test")
+	nacosAdmin, err := admin.New(strings.Split(nacos, ",")[0], "", "test")
 	require.NoError(t, err)
 	if user != "" {
 		nacosAdmin, err = nacosAdmin.WithNacosLogin(t.Context(), user, password)
 		require.NoError(t, err)
 	}
-	nodeAdmin, err := client.NewAdmin(node.Addr(), node.OperatorToken(), "test")
+	nodeAdmin, err := admin.New(node.Addr(), node.OperatorToken(), "test")
 	require.NoError(t, err)
 	svc := naming.ServiceKey{Namespace: "shop", Group: "NEW", Name: "orders"}
 	awaitRows := func(want int) time.Duration {
 		began := time.Now()
 		eventually(t, time.Minute, func() error {
-			for _, admin := range []*client.Admin{nacosAdmin, nodeAdmin} {
+			for _, admin := range []*admin.Client{nacosAdmin, nodeAdmin} {
 				if list, err := admin.Instances(t.Context(), svc, "", false); err != nil || len(list.Hosts) != want {
 					return fmt.Errorf("want %d rows: %+v (%w)", want, list.Hosts, err)
 				}

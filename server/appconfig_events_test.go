@@ -12,7 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/client"
+	"rollcall/internal/admin"
+	"rollcall/internal/admin/admintest"
 	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
 )
@@ -22,7 +23,7 @@ func shopConfig(name string) naming.ServiceKey {
 }
 
 // eventNames returns the kind and the subject of the events of a query, oldest first.
-func eventNames(t *testing.T, admin *client.Admin, q api.EventQuery) (names []string) {
+func eventNames(t *testing.T, admin *admin.Client, q api.EventQuery) (names []string) {
 	t.Helper()
 	list, err := admin.AllEvents(t.Context(), q, 0)
 	require.NoError(t, err)
@@ -36,7 +37,7 @@ func eventNames(t *testing.T, admin *client.Admin, q api.EventQuery) (names []st
 }
 
 // userWithRule returns a client of a new user that may read one resource.
-func userWithRule(t *testing.T, n *Node, name, resource string) *client.Admin {
+func userWithRule(t *testing.T, n *Node, name, resource string) *admin.Client {
 	t.Helper()
 	admin := adminOf(t, n)
 	require.NoError(t, admin.AddRule(t.Context(), name, api.Rule{Resource: resource, Action: "r"}))
@@ -51,11 +52,11 @@ func TestConfigEvents_NeedTheRightToTheConfiguration(t *testing.T) {
 	cfg := nodeConfig(t)
 	cfg.Auth = DefaultConfig().Auth
 	n := runNode(t, cfg)
-	admin := adminOf(t, n)
+	operator := adminOf(t, n)
 	ofConfig, ofService := userWithRule(t, n, "anna", "public:*:config/shop"), userWithRule(t, n, "ben", "public:*:naming/shop")
 	ctx, cancel := context.WithTimeout(t.Context(), nodeWait)
 	defer cancel()
-	follow := func(user *client.Admin) func() (api.Update, error, bool) {
+	follow := func(user *admin.Client) func() (api.Update, error, bool) {
 		next, stop := iter.Pull2(user.Stream(ctx, api.TopicEvents))
 		t.Cleanup(stop)
 		_, err, _ := next()
@@ -64,9 +65,9 @@ func TestConfigEvents_NeedTheRightToTheConfiguration(t *testing.T) {
 	}
 	streams := map[api.EventKind]func() (api.Update, error, bool){api.EventConfigCreated: follow(ofConfig), api.EventRegistered: follow(ofService)}
 
-	require.NoError(t, admin.SetConfig(ctx, shopConfig("other"), "a", "", ""))
-	require.NoError(t, admin.SetConfig(ctx, shopConfig("shop"), "a", "", ""))
-	require.NoError(t, admin.Register(ctx, shopConfig("shop"), naming.NewInstance("127.0.0.1", 80)))
+	require.NoError(t, admintest.Set(ctx, operator, shopConfig("other"), "a", ""))
+	require.NoError(t, admintest.Set(ctx, operator, shopConfig("shop"), "a", ""))
+	require.NoError(t, operator.Register(ctx, shopConfig("shop"), naming.NewInstance("127.0.0.1", 80)))
 	for kind, next := range streams {
 		update, err, _ := next()
 		require.NoError(t, err)
@@ -75,16 +76,16 @@ func TestConfigEvents_NeedTheRightToTheConfiguration(t *testing.T) {
 	}
 
 	byService, byDataID := api.EventQuery{ServiceName: api.ServiceName{Service: "shop"}}, api.EventQuery{DataID: "shop"}
-	require.Equal(t, []string{"config-created other", "config-created shop", "registered shop"}, eventNames(t, admin, api.EventQuery{}))
-	require.Equal(t, []string{"config-created other", "config-created shop"}, eventNames(t, admin, api.EventQuery{DataID: api.AllConfigs}))
-	require.Equal(t, []string{"config-created shop"}, eventNames(t, admin, byDataID))
-	require.Equal(t, []string{"registered shop"}, eventNames(t, admin, byService))
+	require.Equal(t, []string{"config-created other", "config-created shop", "registered shop"}, eventNames(t, operator, api.EventQuery{}))
+	require.Equal(t, []string{"config-created other", "config-created shop"}, eventNames(t, operator, api.EventQuery{DataID: api.AllConfigs}))
+	require.Equal(t, []string{"config-created shop"}, eventNames(t, operator, byDataID))
+	require.Equal(t, []string{"registered shop"}, eventNames(t, operator, byService))
 	require.Equal(t, []string{"registered shop"}, eventNames(t, ofService, api.EventQuery{}))
 	for _, q := range []api.EventQuery{{}, byDataID, {DataID: api.AllConfigs}} {
 		require.Equal(t, []string{"config-created shop"}, eventNames(t, ofConfig, q))
 	}
 	for _, c := range []struct {
-		user *client.Admin
+		user *admin.Client
 		q    api.EventQuery
 	}{{ofService, byDataID}, {ofService, api.EventQuery{DataID: api.AllConfigs}}, {ofConfig, byService}, {ofConfig, api.EventQuery{DataID: "other"}}} {
 		_, err := c.user.Events(ctx, c.q)
@@ -92,7 +93,7 @@ func TestConfigEvents_NeedTheRightToTheConfiguration(t *testing.T) {
 		require.ErrorAs(t, err, &refusal)
 		require.Equal(t, api.CodeForbidden, refusal.Code)
 	}
-	_, err := admin.Events(ctx, api.EventQuery{ServiceName: byService.ServiceName, DataID: "shop"})
+	_, err := operator.Events(ctx, api.EventQuery{ServiceName: byService.ServiceName, DataID: "shop"})
 	require.ErrorContains(t, err, "exclude each other")
 }
 
@@ -137,11 +138,12 @@ func TestConfigChanges_HaveOneEventAndOneLine_OnAllNodes(t *testing.T) {
 		nodes := startTrio(t, func(*Node) {})
 		n, k := nodes[1], shopConfig("shop.yaml")
 		admin := adminOf(t, n)
-		require.NoError(t, admin.SetConfig(t.Context(), k, "h1dden: 1", "", ""))
-		require.NoError(t, admin.SetConfig(t.Context(), k, "h1dden: 1", "", "")) // no change
-		require.NoError(t, admin.SetConfig(t.Context(), k, "a: *h1dden", "", ""))
-		require.NoError(t, admin.RestoreConfig(t.Context(), k, 1))
-		require.NoError(t, admin.RemoveConfig(t.Context(), k))
+		require.NoError(t, admintest.Set(t.Context(), admin, k, "h1dden: 1", ""))
+		require.NoError(t, admintest.Set(t.Context(), admin, k, "h1dden: 1", "")) // no change
+		require.NoError(t, admintest.Set(t.Context(), admin, k, "a: *h1dden", ""))
+		_, err := admin.RestoreConfigVersion(t.Context(), k, api.ConfigRestore{Position: new(int64(1))})
+		require.NoError(t, err)
+		require.NoError(t, admintest.Remove(t.Context(), admin, k))
 		for _, content := range []string{"shop", "cart"} {
 			status, _, answer := auditCall(t, n, "POST /nacos/v1/cs/configs?dataId=a.Orders&group=mapping&content="+content, "", "casMd5", "0")
 			require.Equal(t, http.StatusOK, status, answer)

@@ -7,12 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"rollcall/internal/problem"
-
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/client"
+	"rollcall/internal/admin"
+	"rollcall/internal/problem"
 	"rollcall/naming"
 )
 
@@ -25,7 +24,7 @@ func TestCatalog_CountsSubscribersAndReportsLimits(t *testing.T) {
 	t.Cleanup(func() { require.NoError(t, n.Close()) })
 	require.NoError(t, n.Start())
 	require.Eventually(t, func() bool { return n.Ready() == nil }, time.Minute, time.Millisecond)
-	admin, err := client.NewAdmin(n.HTTPAddr(), "", "test")
+	admin, err := admin.New(n.HTTPAddr(), "", "test")
 	require.NoError(t, err)
 	for number := range 2 {
 		require.NoError(t, n.registry.RegisterAddress(t.Context(), crowdedService(number), member(number, 0)))

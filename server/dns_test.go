@@ -9,13 +9,12 @@ import (
 	"testing"
 	"time"
 
-	"rollcall/internal/problem"
-
 	"github.com/miekg/dns"
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/client"
+	"rollcall/internal/admin"
+	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
 )
@@ -182,10 +181,10 @@ func TestDNS_StatusShowsNamesThatFail(t *testing.T) {
 	cfg := dnsConfig(t)
 	cfg.DNSNamespaces = "public,pord,Dev"
 	n := runNode(t, cfg)
-	admin, err := client.NewAdmin(n.HTTPAddr(), "", "test")
+	admin, err := admin.New(n.HTTPAddr(), "", "test")
 	require.NoError(t, err)
 	problems := func() (out []string) {
-		o, _, err := admin.Overview(t.Context())
+		o, err := admin.Overview(t.Context())
 		require.NoError(t, err)
 		for _, p := range o.Problems {
 			require.NotEmpty(t, p.Remedy)

@@ -62,7 +62,7 @@ func (o fixtureOperation) checkMutes(t *testing.T, n *Node, restored bool) {
 			return string(p.Code) == code && p.MutedUntil.Equal(end) && (subject == "" || subject == p.Service || subject == p.Subject)
 		}
 		wait(t, func() bool {
-			overview, _, err := admin.Overview(t.Context())
+			overview, err := admin.Overview(t.Context())
 			return err == nil && slices.ContainsFunc(overview.Notices, muted)
 		})
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/client"
+	"rollcall/internal/admin"
 	"rollcall/internal/testing/simulation"
 )
 
@@ -160,9 +160,9 @@ func TestFormats_ProposalsInADailyBackup_CanBeApproved(t *testing.T) {
 	}
 }
 
-func operatorOf(t *testing.T, n *Node) *client.Admin {
+func operatorOf(t *testing.T, n *Node) *admin.Client {
 	t.Helper()
-	admin, err := client.NewAdmin(n.HTTPAddr(), OperatorToken(n.cfg.DataDir, n.HTTPAddr()), "test")
+	admin, err := admin.New(n.HTTPAddr(), OperatorToken(n.cfg.DataDir, n.HTTPAddr()), "test")
 	require.NoError(t, err)
 	return admin
 }
@@ -171,7 +171,7 @@ func awaitProblem(t *testing.T, n *Node, code api.ProblemCode) {
 	t.Helper()
 	admin := operatorOf(t, n)
 	wait(t, func() bool {
-		o, _, err := admin.Overview(t.Context())
+		o, err := admin.Overview(t.Context())
 		return err == nil && slices.ContainsFunc(o.Problems, func(p api.Problem) bool { return p.Code == code })
 	})
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
+	"rollcall/internal/admin"
 	"rollcall/internal/system/socket"
 	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
@@ -212,7 +213,7 @@ func (f *fixture) restoredNode(t *testing.T, backup []byte, secretFile string) *
 	cfg := f.config(folderConfig(t, t.TempDir()))
 	cfg.SecretFile = secretFile
 	n := runNode(t, cfg)
-	admin, err := client.NewAdmin(n.HTTPAddr(), OperatorToken(cfg.DataDir, n.HTTPAddr()), "test")
+	admin, err := admin.New(n.HTTPAddr(), OperatorToken(cfg.DataDir, n.HTTPAddr()), "test")
 	require.NoError(t, err)
 	described, err := InspectBackup(bytes.NewReader(backup))
 	require.NoError(t, err)

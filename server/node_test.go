@@ -56,7 +56,7 @@ func statusOf(t *testing.T, n *Node) problemtest.Status {
 	t.Helper()
 	admin := adminOf(t, n)
 	return func() api.Overview {
-		o, _, err := admin.Overview(t.Context())
+		o, err := admin.Overview(t.Context())
 		require.NoError(t, err)
 		return o
 	}

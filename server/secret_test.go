@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/consistency/peernet"
+	"rollcall/internal/admin"
 	"rollcall/internal/problem/problemtest"
 )
 
@@ -168,9 +168,9 @@ func TestSecret_Wrong_IsReportedAndHealsWithoutARestart(t *testing.T) {
 	require.NoError(t, err, "the previous secret is no longer needed")
 }
 
-func adminOf(t *testing.T, n *Node) *client.Admin {
+func adminOf(t *testing.T, n *Node) *admin.Client {
 	t.Helper()
-	admin, err := client.NewAdmin(n.HTTPAddr(), OperatorToken(n.cfg.DataDir, n.HTTPAddr()), "test")
+	admin, err := admin.New(n.HTTPAddr(), OperatorToken(n.cfg.DataDir, n.HTTPAddr()), "test")
 	require.NoError(t, err)
 	return admin
 }

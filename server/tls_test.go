@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"rollcall/internal/problem"
-
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
+	"rollcall/internal/admin"
+	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/server"
 )
@@ -30,7 +30,7 @@ func TestTLS_AtThePortsOfPlainText(t *testing.T) {
 	require.NoError(t, n.Start())
 	require.Eventually(t, func() bool { return n.Ready() == nil }, tlsWait, time.Millisecond)
 
-	admin, err := client.NewAdmin(n.HTTPAddr(), "", "test")
+	admin, err := admin.New(n.HTTPAddr(), "", "test")
 	require.NoError(t, err)
 	pem, err := admin.Authority(t.Context())
 	require.NoError(t, err)

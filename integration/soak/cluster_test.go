@@ -18,6 +18,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/integration"
+	"rollcall/internal/admin"
 	"rollcall/internal/testing/providertest"
 	"rollcall/naming"
 )
@@ -34,7 +35,7 @@ type node struct {
 	name      string
 	restarted bool        // now and then
 	away      atomic.Bool // it is being restarted
-	admin     *client.Admin
+	admin     *admin.Client
 	resident  *client.Client
 }
 
@@ -73,7 +74,7 @@ func startCluster(t *testing.T) *cluster {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	for k, process := range started.Nodes {
-		admin, err := client.NewAdmin(process.Addr(), token, "0")
+		admin, err := admin.New(process.Addr(), token, "0")
 		require.NoError(t, err)
 		n := &node{Node: process, name: started.Name(process), restarted: k == 2, admin: admin}
 		require.NoError(t, await(ctx, func() error {

@@ -146,7 +146,7 @@ func (c *cluster) persistent(ctx context.Context, svc naming.ServiceKey, at *htt
 	i := naming.NewInstance(address.IP.String(), address.Port)
 	i.Ephemeral = false
 	return subscribed(ctx, c.any().resident, svc, func(count *seen[int]) error {
-		defer cleanUp(func(ctx context.Context) error { return c.any().admin.Deregister(ctx, svc, i.Key()) })
+		defer cleanUp(func(ctx context.Context) error { return c.any().admin.RemoveHTTPInstance(ctx, svc, i.Key()) })
 		return steps(func() error { return c.any().admin.Register(ctx, svc, i) }, count.becomes(ctx, 1), func() error { return fn(count) })
 	})
 }

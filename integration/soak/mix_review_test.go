@@ -90,7 +90,7 @@ func (c *cluster) crash(ctx context.Context) error {
 			return accepted(conn.TryCall("ConfigQueryRequest", integration.Fields{"group": svc.Group, "dataId": svc.Name}))
 		}
 		reported := func() error {
-			o, _, err := n.admin.Overview(ctx)
+			o, err := n.admin.Overview(ctx)
 			if err == nil && !slices.ContainsFunc(o.Problems, named) {
 				err = fmt.Errorf("%s has no problem", svc.Name)
 			}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"rollcall/client"
+	"rollcall/internal/admin"
 )
 
 // maxRounds bounds the rounds of a part that run at once. Further ones are left out, and count as failed.
@@ -105,7 +106,7 @@ func cleanUp(remove round) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	_ = await(ctx, func() error {
-		if err := remove(ctx); err != nil && !client.Lasting(err) {
+		if err := remove(ctx); err != nil && !admin.Lasting(err) {
 			return err
 		}
 		return nil

@@ -23,7 +23,7 @@ func failure[T any](_ T, err error) error { return err }
 
 func TestClient_AnotherAnswerIsNoEmptyList(t *testing.T) {
 	for _, body := range []string{"", "{}", "<html>", `{"data":null}`, `{"totalCount":2}`} {
-		a, ctx := admin(answering(t, body)), t.Context()
+		a, ctx := adminOf(answering(t, body)), t.Context()
 		c := nacos.New(a.CallNacos)
 		for n, err := range []error{
 			failure(c.ServiceNames(ctx, "shop")), failure(c.Services(ctx, "shop")), failure(c.Namespaces(ctx)),
@@ -35,6 +35,6 @@ func TestClient_AnotherAnswerIsNoEmptyList(t *testing.T) {
 }
 
 func TestClient_ServiceNames_OfNacos220(t *testing.T) {
-	c := nacos.New(admin(answering(t, `{"services":{"shop":["G@@a"]}}`)).CallNacos)
+	c := nacos.New(adminOf(answering(t, `{"services":{"shop":["G@@a"]}}`)).CallNacos)
 	require.Equal(t, []string{"G@@a"}, must(c.ServiceNames(t.Context(), "shop")))
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/client"
+	"rollcall/internal/admin"
 	"rollcall/internal/protocol/nacos"
 	"rollcall/internal/protocol/nacos/nacostest"
 	"rollcall/naming"
@@ -43,14 +43,14 @@ func change(t *testing.T, s *nacostest.Server, k naming.ServiceKey, content stri
 		method = http.MethodDelete
 	}
 	form["dataId"], form["content"] = []string{k.Name}, []string{content}
-	require.NoError(t, admin(s.URL).CallNacos(t.Context(), method, path, form, nil))
+	require.NoError(t, adminOf(s.URL).CallNacos(t.Context(), method, path, form, nil))
 }
 
-func admin(address string) *client.Admin { return must(client.NewAdmin(address, "", "test")) }
+func adminOf(address string) *admin.Client { return must(admin.New(address, "", "test")) }
 
 func TestRecorded_RepeatedList_HasNoContents(t *testing.T) {
 	nacostest.Run(t, func(t *testing.T, s *nacostest.Server) {
-		r, ctx := admin(s.URL).NacosReader("ghost"), t.Context()
+		r, ctx := adminOf(s.URL).NacosReader("ghost"), t.Context()
 		a, b, c := key("ghost", "a"), key("ghost", "b"), key("ghost", "c")
 		change(t, s, a, "large")
 		require.Equal(t, stamps{a: sum("large")}, must(r.List(ctx)))
@@ -72,7 +72,7 @@ func TestRecorded_RepeatedList_HasNoContents(t *testing.T) {
 
 func TestRecorded_CompareAndSet_KeepsAnotherWrite(t *testing.T) {
 	nacostest.Run(t, func(t *testing.T, s *nacostest.Server) {
-		r, ctx, k := admin(s.URL).NacosReader("shop"), t.Context(), key("shop", "app")
+		r, ctx, k := adminOf(s.URL).NacosReader("shop"), t.Context(), key("shop", "app")
 		require.NoError(t, r.CompareAndSet(ctx, k, text("a"), ""))
 		for _, stale := range []string{"", sum("other")} {
 			require.Error(t, r.CompareAndSet(ctx, k, text("b"), stale))
@@ -86,7 +86,7 @@ func TestRecorded_CompareAndSet_KeepsAnotherWrite(t *testing.T) {
 
 func TestRecorded_TenantPublic(t *testing.T) {
 	nacostest.Run(t, func(t *testing.T, s *nacostest.Server) {
-		r, ctx, k := admin(s.URL).NacosReader("public"), t.Context(), key("public", "own")
+		r, ctx, k := adminOf(s.URL).NacosReader("public"), t.Context(), key("public", "own")
 		change(t, s, k, "1")
 		known := must(r.List(ctx))
 		require.Equal(t, stamps{k: sum("1")}, known)
@@ -104,7 +104,7 @@ func TestRecorded_TenantPublic(t *testing.T) {
 		require.NotContains(t, []string{"", sum("2"), sum("3")}, must(r.List(ctx))[k])
 		_, err := r.Read(ctx, k)
 		require.ErrorContains(t, err, `different contents under the tenants "" and "public"`)
-		require.ErrorIs(t, r.CompareAndSet(ctx, k, text("4"), sum("3")), client.ErrConfigRefused)
+		require.ErrorIs(t, r.CompareAndSet(ctx, k, text("4"), sum("3")), admin.ErrConfigRefused)
 		change(t, s, key("", "own"), "")
 		require.Equal(t, "2", must(r.Read(ctx, k)).Content)
 	})
@@ -112,7 +112,7 @@ func TestRecorded_TenantPublic(t *testing.T) {
 
 func TestRecorded_Services(t *testing.T) {
 	nacostest.Run(t, func(t *testing.T, s *nacostest.Server) {
-		c, ctx, k := nacos.New(admin(s.URL).CallNacos), t.Context(), key("data", "db")
+		c, ctx, k := nacos.New(adminOf(s.URL).CallNacos), t.Context(), key("data", "db")
 		require.Empty(t, must(c.Services(ctx, "data")))
 		shop := nacos.Namespace{ID: "shop", Name: "Shop", Description: "d"}
 		require.NoError(t, c.WriteNamespace(ctx, nacos.Namespace{ID: "shop", Name: "old"}, false))
@@ -142,21 +142,21 @@ func TestRecorded_Services(t *testing.T) {
 
 func TestRecorded_Accounts(t *testing.T) {
 	nacostest.Run(t, func(t *testing.T, s *nacostest.Server) {
-		c, ctx, rule := nacos.New(admin(s.URL).CallNacos), t.Context(), api.Rule{Resource: "shop:*:*", Action: "r"}
+		c, ctx, rule := nacos.New(adminOf(s.URL).CallNacos), t.Context(), api.Rule{Resource: "shop:*:*", Action: "r"}
 		require.Equal(t, s.Version >= "3", must(c.Accounts(ctx)).V3)
 		require.NoError(t, c.Grant(ctx, "nacos", "team"))
 		require.NoError(t, c.Allow(ctx, "team", rule))
 		got := must(c.Accounts(ctx))
 		require.Len(t, got.Roles, 2)
 		require.Equal(t, rule, got.Permissions[0].Rule)
-		_, err := admin(s.URL).WithNacosLogin(ctx, "nacos", "wrong")
-		require.ErrorIs(t, err, client.ErrNotAllowed)
+		_, err := adminOf(s.URL).WithNacosLogin(ctx, "nacos", "wrong")
+		require.ErrorIs(t, err, admin.ErrNotAllowed)
 	})
 }
 
 func TestRecorded_Connections(t *testing.T) {
 	nacostest.Run(t, func(t *testing.T, s *nacostest.Server) {
-		c, ctx := nacos.New(admin(s.URL).CallNacos), t.Context()
+		c, ctx := nacos.New(adminOf(s.URL).CallNacos), t.Context()
 		require.Equal(t, []nacos.Node{{Address: "127.0.0.1:8848"}}, must(c.Nodes(ctx)))
 		legacy := naming.NewInstance("127.0.0.2", 1)
 		legacy.Metadata = map[string]string{"preserved.heart.beat.timeout": "600000", "preserved.ip.delete.timeout": "600000"}

@@ -14,7 +14,8 @@ import (
 	"syscall"
 
 	"rollcall/api"
-	"rollcall/client"
+	"rollcall/internal/admin"
+	"rollcall/internal/protocol/httpcall"
 	"rollcall/internal/system/neterr"
 	"rollcall/internal/text/address"
 )
@@ -45,6 +46,9 @@ func (t *Tool) explain(s *Spec, err error) error {
 	}
 	if e, ok := errors.AsType[nextStepError](err); ok {
 		return WithNextStep(t.explain(s, e.error), e.next)
+	}
+	if errors.Is(err, admin.ErrNotRollcall) {
+		return fmt.Errorf("%w\nName a Rollcall node with --server HOST:PORT.%s", err, t.originNote())
 	}
 	if next := t.tokenAdvice(err); next != "" { // it replaces the general advice of the client and the server
 		return errors.New(next)
@@ -97,7 +101,7 @@ func connectionEnded(request *url.Error) bool {
 
 // refusalReason returns why Rollcall has refused the credentials; empty for other errors, and for those of a Nacos server.
 func refusalReason(err error) string {
-	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeUnauthenticated && !errors.Is(err, client.ErrNotAllowed) {
+	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeUnauthenticated && !errors.Is(err, admin.ErrNotAllowed) {
 		return e.Reason
 	}
 	return ""
@@ -158,7 +162,7 @@ func (t *Tool) explainSilence(s *Spec, err error) error {
 		text += " Is the node up?" + t.originNote() + " Name other nodes with --server HOST:PORT,HOST:PORT"
 	}
 	var cause error = request
-	if unanswered, ok := errors.AsType[*client.NoAnswerError](err); ok {
+	if unanswered, ok := errors.AsType[*httpcall.NoAnswerError](err); ok {
 		cause = unanswered
 	}
 	return errors.New(strings.Replace(err.Error(), cause.Error(), text, 1))

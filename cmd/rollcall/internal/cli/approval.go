@@ -5,7 +5,7 @@ import (
 	"context"
 
 	"rollcall/api"
-	"rollcall/client"
+	"rollcall/internal/admin"
 	"rollcall/internal/config/approval"
 	"rollcall/naming"
 )
@@ -18,7 +18,7 @@ type Approval api.Namespace
 
 // ReadApproval returns the settings of a namespace. If the caller cannot list the namespace, the result requires no
 // approval, although the server may still refuse a write.
-func ReadApproval(ctx context.Context, cl *client.Admin, namespace string) Approval {
+func ReadApproval(ctx context.Context, cl *admin.Client, namespace string) Approval {
 	list, _ := cl.Namespaces(ctx) // the calls that follow report a server that fails
 	for _, n := range list.Items {
 		if n.ID == cmp.Or(namespace, naming.DefaultNamespace) {

@@ -9,14 +9,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rollcall/client"
+	"rollcall/internal/admin"
 )
 
 // Spec declares a command. Its own flags are added to the cobra.Command that is made from it.
 type Spec struct {
 	// Name is add, list or remove wherever one of them fits: each of these gets its usual synonyms as aliases.
 	Name    string
-	Aliases []string // former names
+	Aliases []string // further names
 	// Keywords are other words that users try for the command, such as backup. They get it as a suggestion.
 	Keywords []string
 	Args     []Arg
@@ -53,7 +53,7 @@ type Spec struct {
 	// Run is for a command that needs no client, or makes its own.
 	Run func(c *cobra.Command, args []string) error
 	// Call gets a client with the user's credentials.
-	Call func(c *cobra.Command, cl *client.Admin, args []string) error
+	Call func(c *cobra.Command, cl *admin.Client, args []string) error
 }
 
 // Plain returns a command without the common options, such as server.

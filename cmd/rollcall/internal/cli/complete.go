@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -9,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
+	"rollcall/internal/admin"
 	"rollcall/internal/text/printable"
 	"rollcall/naming"
 )
@@ -18,7 +19,7 @@ import (
 const completionTimeout = 250 * time.Millisecond
 
 // ListNames returns the names that an argument may have. args are the arguments before it.
-type ListNames func(ctx context.Context, cl *client.Admin, args []string, prefix string) ([]string, error)
+type ListNames func(ctx context.Context, cl *admin.Client, args []string, prefix string) ([]string, error)
 
 // Completion returns a completion from the names on the server. It offers nothing, silently, if that does not answer.
 func (t *Tool) Completion(list ListNames) cobra.CompletionFunc {
@@ -53,7 +54,7 @@ func (t *Tool) ServiceArg() Arg {
 	return Arg{Name: "SERVICE", Complete: t.Completion(t.serviceNames), InUse: t.InUse(t.readService)}
 }
 
-func (t *Tool) readService(ctx context.Context, cl *client.Admin, name string) error {
+func (t *Tool) readService(ctx context.Context, cl *admin.Client, name string) error {
 	svc, err := t.Service(name)
 	if err == nil {
 		_, err = cl.Service(ctx, api.ServiceNameOf(svc))
@@ -75,9 +76,9 @@ func (t *Tool) ContextArg() Arg {
 	}}
 }
 
-func (t *Tool) serviceNames(ctx context.Context, cl *client.Admin, _ []string, prefix string) ([]string, error) {
+func (t *Tool) serviceNames(ctx context.Context, cl *admin.Client, _ []string, prefix string) ([]string, error) {
 	found, err := cl.FindServices(ctx, api.ServicesQuery{Namespace: t.Namespace, Search: prefix}, api.MaxPageSize)
-	if err != nil { // Nacos or a legacy node
+	if errors.Is(err, admin.ErrNotRollcall) { // for watch, which works with Nacos
 		names, _, err := cl.Services(ctx, t.Namespace, t.Group, 1, api.MaxPageSize)
 		return names, err
 	}
@@ -86,35 +87,30 @@ func (t *Tool) serviceNames(ctx context.Context, cl *client.Admin, _ []string, p
 			return s.Service
 		}
 		return s.Group + naming.Separator + s.Service
-	}), nil
+	}), err
 }
 
-func (t *Tool) serviceGroups(ctx context.Context, cl *client.Admin, _ []string, _ string) ([]string, error) {
+func (t *Tool) serviceGroups(ctx context.Context, cl *admin.Client, _ []string, _ string) ([]string, error) {
 	found, err := cl.FindServices(ctx, api.ServicesQuery{Namespace: t.Namespace}, 1)
 	return found.Groups, err
 }
 
-func (t *Tool) addresses(ctx context.Context, cl *client.Admin, args []string, _ string) ([]string, error) {
+func (t *Tool) addresses(ctx context.Context, cl *admin.Client, args []string, _ string) ([]string, error) {
 	svc, err := t.Service(args[0])
 	if err != nil {
 		return nil, err
 	}
 	found, err := cl.FindInstances(ctx, api.InstanceFilter{ServiceName: api.ServiceNameOf(svc)})
 	addresses := NamesOf(found.Items, func(i api.Instance) string { return HostPort(i.IP, i.Port) })
-	if err != nil { // Nacos or a legacy node
-		var list client.Listing
-		list, err = cl.Instances(ctx, svc, "", false)
-		addresses = NamesOf(list.Hosts, func(i client.ListedInstance) string { return HostPort(i.IP, i.Port) })
-	}
 	return slices.DeleteFunc(addresses, func(address string) bool { return slices.Contains(args, address) }), err
 }
 
-func namespaceIDs(ctx context.Context, cl *client.Admin, _ []string, _ string) ([]string, error) {
+func namespaceIDs(ctx context.Context, cl *admin.Client, _ []string, _ string) ([]string, error) {
 	all, err := cl.Namespaces(ctx)
-	if err != nil {
+	if errors.Is(err, admin.ErrNotRollcall) {
 		return cl.NacosNamespaces(ctx)
 	}
-	return NamesOf(all.Items, func(n api.Namespace) string { return n.ID }), nil
+	return NamesOf(all.Items, func(n api.Namespace) string { return n.ID }), err
 }
 
 // offer returns the names that begin with prefix. Clients choose names, so it leaves out those that could

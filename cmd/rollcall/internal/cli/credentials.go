@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/profile"
+	"rollcall/internal/admin"
 	"rollcall/internal/text/address"
 	"rollcall/server"
 )
@@ -19,7 +19,7 @@ import (
 // Token returns the caller's token, or else the file that has it: the variable ROLLCALL_TOKEN, the file of
 // [Tool.TokenFile], the login for the server's cluster, or on the server's machine the operator's token.
 // Both may be empty. cl must have no token.
-func (t *Tool) Token(ctx context.Context, cl *client.Admin) (token, file string, err error) {
+func (t *Tool) Token(ctx context.Context, cl *admin.Client) (token, file string, err error) {
 	if token := strings.TrimSpace(t.Variables["ROLLCALL_TOKEN"]); token != "" {
 		return token, "", nil
 	}
@@ -47,7 +47,7 @@ func (t *Tool) TokenFile() (path, origin string) {
 }
 
 // WithToken returns a client with a result of [Tool.Token].
-func (t *Tool) WithToken(cl *client.Admin, token, file string) (*client.Admin, error) {
+func (t *Tool) WithToken(cl *admin.Client, token, file string) (*admin.Client, error) {
 	if file == "" {
 		return cl.WithToken(token), nil
 	}
@@ -60,7 +60,7 @@ func (t *Tool) WithToken(cl *client.Admin, token, file string) (*client.Admin, e
 }
 
 // savedToken returns the token of a login or of the operator, if the server may see it.
-func (t *Tool) savedToken(ctx context.Context, cl *client.Admin) (string, error) {
+func (t *Tool) savedToken(ctx context.Context, cl *admin.Client) (string, error) {
 	at, err := address.Parse(t.Server)
 	if err != nil {
 		return "", err
@@ -93,7 +93,7 @@ func (t *Tool) savedToken(ctx context.Context, cl *client.Admin) (string, error)
 
 // loginFor returns the key of the login for a server: that of the context, or else the newest. With the servers
 // of a context, logins of other contexts do not count.
-func (t *Tool) loginFor(logins map[string]profile.Login, at address.Server, id client.Identity) (best string) {
+func (t *Tool) loginFor(logins map[string]profile.Login, at address.Server, id admin.Identity) (best string) {
 	var bestIsOwn bool
 	for key, l := range logins {
 		context, madeAt := profile.SplitLoginKey(key)

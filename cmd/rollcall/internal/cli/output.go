@@ -83,8 +83,8 @@ func (t *Tool) RelativeName(group, service string) string {
 	return group + naming.Separator + service
 }
 
-// FailWithEmpty returns err. For an unknown name it first prints an empty list as JSON or YAML, which
-// programs written for release 7ef36c7 read.
+// FailWithEmpty returns err. For an unknown name it first prints an empty list as JSON or YAML, so that a
+// program can parse the output.
 func (t *Tool) FailWithEmpty(c *cobra.Command, empty any, err error) error {
 	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeNotFound && t.Structured() {
 		return errors.Join(err, t.Encode(c.OutOrStdout(), empty))

@@ -3,10 +3,9 @@ package cli
 import (
 	"context"
 
-	"rollcall/internal/account"
-
 	"rollcall/api"
-	"rollcall/client"
+	"rollcall/internal/account"
+	"rollcall/internal/admin"
 )
 
 // adminAlias is the name of [account.RoleAdmin] on the command line.
@@ -14,7 +13,7 @@ const adminAlias = "admin"
 
 // RoleArg returns the argument ROLE.
 func (t *Tool) RoleArg() Arg {
-	return Arg{Name: "ROLE", Complete: t.Completion(func(ctx context.Context, cl *client.Admin, _ []string, _ string) ([]string, error) {
+	return Arg{Name: "ROLE", Complete: t.Completion(func(ctx context.Context, cl *admin.Client, _ []string, _ string) ([]string, error) {
 		roles, err := cl.Roles(ctx)
 		return NamesOf(roles, func(r api.Role) string {
 			if r.Name == account.RoleAdmin {

@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/profile"
 	"rollcall/cmd/rollcall/internal/settings"
+	"rollcall/internal/admin"
 	"rollcall/internal/system/neterr"
 	"rollcall/internal/text/address"
 	"rollcall/internal/text/hint"
@@ -65,7 +65,7 @@ func (t *Tool) AddressOf(n api.NodeState) string {
 
 // ClientOf returns a client of a node that the present server has listed, without failover. If the node's certificate
 // lacks its address, the client verifies the name that the server has reported for it.
-func (t *Tool) ClientOf(ctx context.Context, n api.NodeState) (*client.Admin, error) {
+func (t *Tool) ClientOf(ctx context.Context, n api.NodeState) (*admin.Client, error) {
 	other := *t
 	other.Server = t.AddressOf(n)
 	other.Servers = []string{other.Server}

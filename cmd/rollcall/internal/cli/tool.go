@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/profile"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 	"rollcall/server"
 )
@@ -109,11 +109,11 @@ func (t *Tool) Check() error {
 }
 
 // Anonymous returns a client without a token. Of several servers it selects one that answers.
-func (t *Tool) Anonymous() (*client.Admin, error) {
+func (t *Tool) Anonymous() (*admin.Client, error) {
 	return t.anonymousWithin(t.command.Root().Context())
 }
 
-func (t *Tool) anonymousWithin(ctx context.Context) (*client.Admin, error) {
+func (t *Tool) anonymousWithin(ctx context.Context) (*admin.Client, error) {
 	if err := t.Check(); err != nil {
 		return nil, err
 	}
@@ -130,8 +130,8 @@ func (t *Tool) anonymousWithin(ctx context.Context) (*client.Admin, error) {
 }
 
 // Admin returns a client of one server, without a token.
-func (t *Tool) Admin(address string) (*client.Admin, error) {
-	cl, err := client.NewAdmin(address, "", t.Version)
+func (t *Tool) Admin(address string) (*admin.Client, error) {
+	cl, err := admin.New(address, "", t.Version)
 	if err != nil {
 		return nil, Usage(err)
 	}
@@ -147,9 +147,9 @@ func (t *Tool) Admin(address string) (*client.Admin, error) {
 }
 
 // Client returns a client with the token that the server may see. It may call the server.
-func (t *Tool) Client() (*client.Admin, error) { return t.clientWithin(t.command.Root().Context()) }
+func (t *Tool) Client() (*admin.Client, error) { return t.clientWithin(t.command.Root().Context()) }
 
-func (t *Tool) clientWithin(ctx context.Context) (*client.Admin, error) {
+func (t *Tool) clientWithin(ctx context.Context) (*admin.Client, error) {
 	cl, err := t.anonymousWithin(ctx)
 	if err != nil {
 		return nil, err
@@ -183,7 +183,7 @@ func (t *Tool) ConsistentFlag(c *cobra.Command) {
 
 // Reselect returns a client of any server that answers, or else cl. A command that runs for long calls it
 // after a failure.
-func (t *Tool) Reselect(ctx context.Context, cl *client.Admin) *client.Admin {
+func (t *Tool) Reselect(ctx context.Context, cl *admin.Client) *admin.Client {
 	if other, err := t.clientWithin(ctx); err == nil {
 		return other
 	}

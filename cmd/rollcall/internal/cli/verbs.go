@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
+	"rollcall/internal/admin"
 )
 
 // isReadingVerb reports whether users try a word when they want to see something.
@@ -37,13 +37,13 @@ type NameInUse func(ctx context.Context, name string) bool
 func NeverAVerb(context.Context, string) bool { return false }
 
 // InUse returns an [Arg.InUse] that reads the named thing from the server. One that the caller may not read is not in use.
-func (t *Tool) InUse(read func(ctx context.Context, cl *client.Admin, name string) error) NameInUse {
+func (t *Tool) InUse(read func(ctx context.Context, cl *admin.Client, name string) error) NameInUse {
 	return func(ctx context.Context, name string) bool {
 		cl, err := t.clientWithin(ctx)
 		if err == nil {
 			err = read(ctx, cl, name)
 		}
-		return client.LacksRoute(err) || !HasCode(err, api.CodeNotFound, api.CodeForbidden)
+		return !HasCode(err, api.CodeNotFound, api.CodeForbidden)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
+	"rollcall/internal/admin"
 )
 
 const (
@@ -137,7 +137,7 @@ func (t *Tool) AnnounceChanges(ctx context.Context, topics []string, changed cha
 	}
 }
 
-// Follow is [client.Admin.StreamOf] with failover: after an interruption it goes on at any of the servers.
+// Follow is [admin.Client.StreamOf] with failover: after an interruption it goes on at any of the servers.
 func (t *Tool) Follow(ctx context.Context, query api.StreamQuery) iter.Seq2[api.Update, error] {
 	return func(yield func(api.Update, error) bool) {
 		for interrupted := false; ; {
@@ -154,11 +154,11 @@ func (t *Tool) Follow(ctx context.Context, query api.StreamQuery) iter.Seq2[api.
 				}
 			}
 			refusal, refused := errors.AsType[*api.Error](err)
-			switch lost := errors.Is(err, client.ErrInterrupted); {
+			switch lost := errors.Is(err, admin.ErrInterrupted); {
 			case ctx.Err() != nil:
 				yield(api.Update{}, ctx.Err())
 				return
-			case !lost && (!interrupted || errors.Is(err, client.ErrNoStream) || refused && refusal.Code != api.CodeUnavailable):
+			case !lost && (!interrupted || errors.Is(err, admin.ErrNotRollcall) || refused && refusal.Code != api.CodeUnavailable):
 				yield(api.Update{}, err)
 				return
 			case !interrupted && !yield(api.Update{}, err):

@@ -6,13 +6,11 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"rollcall/internal/problem"
-
-	"rollcall/internal/account"
-
 	"github.com/stretchr/testify/require"
 
-	"rollcall/client"
+	"rollcall/internal/account"
+	"rollcall/internal/admin"
+	"rollcall/internal/problem"
 	"rollcall/internal/testing/providertest"
 	"rollcall/server"
 )
@@ -25,7 +23,7 @@ type Node struct {
 	*server.Node
 	DataDir string
 	Token   string        // of [User]; empty: the node has no users
-	Admin   *client.Admin // with Token, or else with the token of the operator
+	Admin   *admin.Client // with Token, or else with the token of the operator
 }
 
 // Start starts a node that serves nobody without credentials, and returns it with a shell whose commands call it as [User].
@@ -54,7 +52,7 @@ func StartWithoutUsers(t *testing.T, edits ...func(*server.Config)) *Node {
 	t.Cleanup(func() { require.NoError(t, n.Close()) })
 	require.NoError(t, n.Start())
 	Eventually(t, func() bool { return n.Ready() == nil })
-	admin, err := client.NewAdmin(n.HTTPAddr(), "", "test")
+	admin, err := admin.New(n.HTTPAddr(), "", "test")
 	require.NoError(t, err)
 	return &Node{Node: n, DataDir: cfg.DataDir, Admin: admin.WithToken(server.OperatorToken(cfg.DataDir, n.HTTPAddr()))}
 }

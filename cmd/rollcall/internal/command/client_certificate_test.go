@@ -160,7 +160,7 @@ func TestClientCertificate_CAIsReadAgain(t *testing.T) {
 	old, next := presenting(n.clientCA.Issue(t, x509.Certificate{})), presenting(nextCA.Issue(t, x509.Certificate{}))
 	operator := n.Admin.WithToken(server.OperatorToken(n.DataDir, n.HTTPAddr()))
 	status := func() api.Overview {
-		overview, _, _ := operator.Overview(t.Context())
+		overview, _ := operator.Overview(t.Context())
 		return overview
 	}
 	require.NoError(t, os.WriteFile(n.clientCA.Cert, nil, 0o600))

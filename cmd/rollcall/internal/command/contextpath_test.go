@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/admin"
 	"rollcall/server"
 )
 
@@ -43,7 +43,7 @@ func TestAdmin_RootContextPath(t *testing.T) {
 	}))
 	defer proxy.Close()
 	services := func(ctx context.Context, at string) error {
-		admin, err := client.NewAdmin(at, n.Token, "test")
+		admin, err := admin.New(at, n.Token, "test")
 		require.NoError(t, err)
 		_, _, err = admin.Services(ctx, "public", "DEFAULT_GROUP", 1, 10)
 		return err

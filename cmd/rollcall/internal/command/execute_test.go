@@ -3,8 +3,6 @@ package command_test
 import (
 	"net/http"
 	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,9 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/clitest"
-	"rollcall/naming"
 )
 
 type fullOutput struct{}
@@ -30,57 +26,6 @@ func TestExecute_LostOutputFails(t *testing.T) {
 		r := sh.Run(strings.Fields(line)...)
 		require.ErrorIs(t, r.Err, syscall.ENOSPC, line)
 		require.Equal(t, 1, r.Code, line)
-	}
-}
-
-func TestExecute_NodeOfAnEarlierRelease(t *testing.T) {
-	t.Parallel()
-	sh, n := clitest.Start(t)
-	at := n.HTTPAddr()
-	node := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: at})
-	old := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch {
-		case strings.HasSuffix(r.URL.Path, "/proof"), strings.HasSuffix(r.URL.Path, "/restore"), strings.HasPrefix(r.URL.Path, "/rollcall/v1/config"):
-			http.Error(w, "<html>Not Found</html>", http.StatusNotFound)
-		case r.Method == http.MethodDelete: // always ok
-			node.ServeHTTP(httptest.NewRecorder(), r)
-		default:
-			node.ServeHTTP(w, r)
-		}
-	}))
-	defer old.Close()
-	sh = sh.With("ROLLCALL_SERVER", old.URL).Input("second")
-	sh.Expect("role allow shop rw shop:*:*", 0, "changed shop")
-	sh.Expect("token add anna --role shop", 0, "")
-	sh.Expect("user remove nosuch", 1, "does not exist")
-	sh.Expect("role remove nosuch", 1, "not found")
-	sh.Expect("role remove reader", 1, "built in")
-	sh.Expect("user revoke anna reader", 1, "does not have the role")
-	sh.Expect("role revoke shop w shop:x:*", 1, "nothing changed. It has that permission by 'rw shop:*:*'")
-	for _, line := range []string{"user revoke anna shop", "role revoke shop rw shop:*:*", "user remove anna"} {
-		sh.Expect(line, 0, "")
-		sh.Expect(line, 1, "")
-	}
-
-	sh.Expect("appconfig restore a 1", 1, "there is no configuration")
-	sh.Input("first").Expect("appconfig set a --type yaml", 0, "")
-	sh.Expect("appconfig set a --type json --description kept", 0, "")
-	sh.Expect("appconfig restore a 2", 1, "from 1 to 1")
-	sh.Expect("appconfig restore a 1", 0, "restored")
-	d, err := n.Admin.ConfigDetails(t.Context(), naming.ServiceKey{Namespace: naming.DefaultNamespace, Group: naming.DefaultGroup, Name: "a"})
-	require.NoError(t, err)
-	require.Equal(t, client.ConfigDetails{Content: "first", Type: "yaml", Description: "kept"}, d)
-	sh.Input("third").Expect("appconfig set a --data-key k", 0, "")
-	sh.Expect("appconfig restore a 1", 1, "upgrade that node")
-	sh.Expect("appconfig set b.yaml --app shop --tags x,y", 0, "published b.yaml")
-	sh.Expect("appconfig list --name b* --type yaml", 0, "b.yaml")
-	sh.Expect("appconfig list --name z*", 0, "note: the namespace")
-	sh.Expect("appconfig history a", 0, "VERSION")
-	for _, line := range []string{
-		"set b.yaml --tags=", "set a --note n", "set a --if-number 1", "set a --dry-run", "set a --keep-content --app x", "get a --number 1",
-		"restore a --number 1", "restore a 1 --note n", "remove a --if-number 1", "remove a --dry-run", "history a --all", "list -A", "list --gray", "list --tag x", "search x",
-	} {
-		sh.Expect("appconfig "+line, 1, "older release")
 	}
 }
 

@@ -87,15 +87,3 @@ func TestInput_WordsInAnyCase(t *testing.T) {
 	sh.OK("role", "allow", "Team", "RW", "Shop:*:*")
 	require.Contains(t, clitest.JSON[[]api.Role](sh, "role list"), api.Role{Name: "Team", Rules: []api.Rule{{Resource: "Shop:*:*", Action: "rw"}}})
 }
-
-func TestInstanceDeregister_WithEphemeral_RemovesOnlyThatKind(t *testing.T) {
-	t.Parallel()
-	sh, _ := clitest.Start(t)
-	const instance = " db --ip 127.0.0.1 --port 1 --ephemeral="
-	require.Empty(t, sh.Run(strings.Fields("instance register"+instance+"false")...).Notes)
-	sh.Expect("instance deregister"+instance+"true", 1, "has ephemeral=false and stays")
-	sh.Expect("instance deregister"+instance+"false", 0, "--ephemeral is deprecated")
-	require.NotContains(t, sh.OK("instance", "list", "db"), "127.0.0.1:1")
-	sh.Expect("instance deregister"+instance+"false", 1, "instance not found")
-	require.NotContains(t, sh.OK("instance", "deregister", "--help"), "--ephemeral")
-}

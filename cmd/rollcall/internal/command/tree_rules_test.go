@@ -174,8 +174,7 @@ func TestSettings_KeepsItsFormerName(t *testing.T) {
 func TestCommandTree_TypoOfAnAlias_GetsASuggestion(t *testing.T) {
 	t.Parallel()
 	for line, meant := range map[string]string{
-		"namespace creat": "create", "namespace DELETE x": "delete", "service delte x": "delete", "role dney": "deny",
-		"node stat": "state", "events --folow": "--follow",
+		"namespace creat": "create", "namespace DELETE x": "delete", "service delte x": "delete",
 	} {
 		clitest.New(t).Expect(line, 2, "did you mean "+meant+"?")
 	}

@@ -35,7 +35,7 @@ func TestFollowingCommands_OutlastTheLossOfAServer(t *testing.T) {
 	}
 	register("1001")
 	var commands []func(string)
-	for _, line := range []string{"watch orders", "events orders --follow"} {
+	for _, line := range []string{"watch orders", "events orders --watch"} {
 		await := following(strings.Fields(line)...)
 		await("127.0.0.1:1001")
 		commands = append(commands, await)

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"rollcall/client"
+	"rollcall/internal/admin"
 	"rollcall/internal/text/address"
 )
 
@@ -16,7 +16,7 @@ type Login struct {
 	Token   string    `json:"token"`
 	Made    time.Time `json:"made,omitzero"`
 	Ends    time.Time `json:"ends"`
-	Cluster []byte    `json:"cluster,omitempty"` // see client.Identity; empty: the server gave no proof
+	Cluster []byte    `json:"cluster,omitempty"` // see admin.Identity; empty: the server gave no proof
 }
 
 // LoginKey returns the key of a saved login: the address at which it was made, after the name of its context.
@@ -37,7 +37,7 @@ func SplitLoginKey(key string) (context, madeAt string) {
 
 // Holds reports whether a login that was made at one address may be sent to the server at another. A proxy
 // looks like a stranger that passes on the proof of a node, so the user must have logged in through it.
-func (l Login) Holds(madeAt string, at address.Server, id client.Identity) bool {
+func (l Login) Holds(madeAt string, at address.Server, id admin.Identity) bool {
 	if len(l.Cluster) == 0 {
 		return SameServer(madeAt, at)
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
 )
@@ -90,7 +90,7 @@ func Selection(t *cli.Tool, c *cobra.Command, args []string) (Selected, error) {
 }
 
 // Find returns the instances. It fails unless each address has an instance, and at least one is selected.
-func (s Selected) Find(ctx context.Context, cl *client.Admin) (api.List[api.Instance], error) {
+func (s Selected) Find(ctx context.Context, cl *admin.Client) (api.List[api.Instance], error) {
 	list, err := cl.FindInstances(ctx, s.Filter)
 	if err != nil {
 		return list, err

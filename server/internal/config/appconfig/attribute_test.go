@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/client"
+	"rollcall/internal/admin/admintest"
 	"rollcall/internal/config/attribute"
 	"rollcall/server/internal/config/appconfig"
 )
@@ -19,11 +19,11 @@ func TestAttributeAll_EachStructHasEachAttribute(t *testing.T) {
 	for _, a := range attribute.All() {
 		require.NotNil(t, a.Optional(new(attribute.Values)), "add %s to attribute.Values", a.Field)
 		require.NotNil(t, a.Optional(new(api.ConfigChange)), "add %s to api.ConfigChange", a.Field)
-		for _, holder := range []any{new(appconfig.Config), new(api.ConfigState), new(client.ConfigDetails)} {
+		for _, holder := range []any{new(appconfig.Config), new(api.ConfigState), new(admintest.ConfigDetails)} {
 			require.NotNil(t, a.Text(holder), "add %s to %T", a.Field, holder)
 		}
 		for holder, name := range map[reflect.Type]string{
-			reflect.TypeFor[api.ConfigState](): a.Name, reflect.TypeFor[api.ConfigChange](): a.Name, reflect.TypeFor[client.ConfigDetails](): a.Key,
+			reflect.TypeFor[api.ConfigState](): a.Name, reflect.TypeFor[api.ConfigChange](): a.Name, reflect.TypeFor[admintest.ConfigDetails](): a.Key,
 		} {
 			f, _ := holder.FieldByName(a.Field)
 			require.Regexp(t, "^"+name+"(,|$)", f.Tag.Get("json"), "%v.%s", holder, a.Field)

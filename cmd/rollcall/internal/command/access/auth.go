@@ -1,17 +1,15 @@
 package access
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 )
 
 // Auth returns the command auth.
@@ -36,7 +34,7 @@ with a Nacos SDK need a restart.`,
 		Example: `  rollcall auth rotate
   rollcall auth rotate --now`,
 		Options: cli.Yes,
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			if now {
 				if err := t.ConfirmOnTerminal(c, "This ends all sessions, and Nacos SDKs need a restart"); err != nil {
 					return err
@@ -59,62 +57,23 @@ permission. Nodes with --auth observe-clients have served the clients among them
 --auth observe all. When the list stays empty, set enforce.`,
 		Example: `  rollcall auth report
   rollcall auth report --watch`,
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
-			all, missing, err := refusals(c.Context(), t, cl)
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
+			list, err := cl.Refusals(c.Context())
 			if err != nil {
 				return err
 			}
+			var missing []error
+			for _, name := range list.Missing {
+				missing = append(missing,
+					fmt.Errorf("node %s is missing in the report: it does not answer; see `rollcall node list`", name))
+			}
+			all := append([]api.Refusal{}, list.Items...)
 			err = refusalTable().Print(t, c, all, all, func(r api.Refusal) string { return r.Address })
 			return errors.Join(append(missing, err)...)
 		},
 	})
 	t.Watchable(c)
 	return c
-}
-
-// refusals returns the refused callers of all nodes, and an error for each node that is missing. A legacy
-// node answers no other node, so it is called directly, where the operator's token is not valid.
-func refusals(ctx context.Context, t *cli.Tool, cl *client.Admin) (all []api.Refusal, missing []error, err error) {
-	list, err := cl.Refusals(ctx)
-	legacy := client.LacksRoute(err)
-	if !legacy && (err != nil || len(list.Missing) == 0) {
-		return list.Items, nil, err
-	}
-	nodes, err := cl.Nodes(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	if legacy {
-		list.Missing = cli.NamesOf(nodes, func(n api.NodeState) string { return n.Name })
-	}
-	all = append([]api.Refusal{}, list.Items...)
-	for _, name := range list.Missing {
-		found, err := refusedAt(ctx, t, cl, nodes, name)
-		if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeUnauthenticated {
-			err = errors.New("it has not answered its peers, and a direct call needs a user; repeat the command, or use `rollcall login USER`")
-		}
-		if err != nil {
-			missing = append(missing, fmt.Errorf("node %s is missing in the report: %w", name, err))
-		}
-		for _, r := range found {
-			all = append(all, api.Refusal{Node: name, Refused: r})
-		}
-	}
-	return all, missing, nil
-}
-
-// refusedAt calls the node with a name. cl is the client of the node that has listed the nodes.
-func refusedAt(ctx context.Context, t *cli.Tool, cl *client.Admin, nodes []api.NodeState, name string) (_ []api.Refused, err error) {
-	switch at := slices.IndexFunc(nodes, func(n api.NodeState) bool { return n.Name == name }); {
-	case at < 0 || !nodes[at].Self && !nodes[at].Alive:
-		return nil, errors.New("it does not answer; see `rollcall node list`")
-	case !nodes[at].Self:
-		cl, err = t.ClientOf(ctx, nodes[at])
-		if err != nil {
-			return nil, err
-		}
-	}
-	return cl.Refused(ctx) // deprecated, but a legacy node has nothing else
 }
 
 func refusalTable() cli.Table[api.Refusal] {

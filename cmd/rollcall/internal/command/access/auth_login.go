@@ -8,14 +8,13 @@ import (
 	"slices"
 	"strings"
 
-	"rollcall/internal/account"
-
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/input"
+	"rollcall/internal/account"
+	"rollcall/internal/admin"
 )
 
 // loginTest has the options of auth test.
@@ -46,7 +45,7 @@ nothing. It exits with 1 if the login fails or gives no role.`,
 	return c
 }
 
-func (o *loginTest) run(c *cobra.Command, cl *client.Admin, args []string) error {
+func (o *loginTest) run(c *cobra.Command, cl *admin.Client, args []string) error {
 	s, err := cl.Session(c.Context()) // first, so that nobody logs in for nothing
 	if err != nil {
 		return err
@@ -80,7 +79,7 @@ func (o *loginTest) run(c *cobra.Command, cl *client.Admin, args []string) error
 }
 
 // credentials asks for what the type of the provider needs.
-func (o *loginTest) credentials(c *cobra.Command, cl *client.Admin, p api.Provider, users []string) (api.Login, error) {
+func (o *loginTest) credentials(c *cobra.Command, cl *admin.Client, p api.Provider, users []string) (api.Login, error) {
 	if err := checkProviderArgs(c, p, users); err != nil {
 		return api.Login{}, err
 	}

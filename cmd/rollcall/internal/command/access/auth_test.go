@@ -9,13 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"rollcall/internal/problem"
-
 	"github.com/stretchr/testify/require"
 
-	"rollcall/cmd/rollcall/internal/clitest"
-
 	"rollcall/api"
+	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/problem"
 	"rollcall/internal/testing/simulation"
 	"rollcall/server"
 )
@@ -65,7 +63,7 @@ func TestDirectCall_ANodeThatRefusesTheToken_IsNamed(t *testing.T) {
 	require.ErrorContains(t, sh.Run("node", "drain", "n2", "--server", first).Err, "on the machine of n2")
 	s := sh.Run("auth", "report", "--server", first)
 	require.Equal(t, 1, s.Code)
-	require.Regexp(t, "node n2 is missing in the report: .* repeat the command", s.Err)
+	require.Regexp(t, "node n2 is missing in the report: it does not answer", s.Err)
 }
 
 // serveAnswers starts a server with a fixed answer for each endpoint, and returns its address.
@@ -80,18 +78,4 @@ func serveAnswers(t *testing.T, answers map[string]any) string {
 	}))
 	t.Cleanup(s.Close)
 	return s.Listener.Addr().String()
-}
-
-func TestAuthReport_LegacyNodes_AsksEachNode(t *testing.T) {
-	t.Parallel()
-	sh := clitest.New(t)
-	nodes := api.Nodes{Nodes: []api.NodeState{
-		{Name: "n1", Self: true}, {Name: "n2", Alive: true, Address: serveAnswers(t, map[string]any{"refused": []api.Refused{{Agent: "two"}}})},
-	}}
-	old := map[string]any{"nodes": nodes, "refused": []api.Refused{{Agent: "one"}}}
-	mixed := map[string]any{"nodes": nodes, "refusals": json.RawMessage(`{"items":[{"node":"n1","agent":"one"}],"missing":["n2"]}`)}
-	for _, answers := range []map[string]any{old, mixed} {
-		s := sh.Run("auth", "report", "--server", serveAnswers(t, answers), "--jq", ".[] | .node + .agent")
-		require.Equal(t, clitest.Result{Out: "n1one\nn2two\n"}, s)
-	}
 }

@@ -4,8 +4,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 )
 
 // CA returns the command ca.
@@ -18,7 +18,7 @@ func CA(env *cli.Env) *cobra.Command {
 		Example: `  rollcall ca > ca.pem
   rollcall ca --server n1:8848`,
 		Commands: []*cobra.Command{newCARotate(t)},
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			text, err := cl.Authority(c.Context())
 			c.Print(text)
 			return err
@@ -72,7 +72,7 @@ trust the old CA until you give them the output of "rollcall ca" once more.`,
   rollcall ca rotate --switch
   rollcall ca rotate --drop`,
 		Options: cli.Yes,
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			for _, step := range caSteps() {
 				if selected, _ := c.Flags().GetBool(string(step.name)); selected {
 					if err := t.ConfirmOnTerminal(c, step.consequence); err != nil {

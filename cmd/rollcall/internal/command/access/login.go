@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/profile"
+	"rollcall/internal/admin"
 	"rollcall/internal/text/address"
 )
 
@@ -85,7 +85,7 @@ comes first if both have the same name; --provider chooses the directory.`,
 }
 
 // logIn returns a token and its lifetime in seconds. users has at most one name, and has one if provider is empty.
-func logIn(t *cli.Tool, c *cobra.Command, cl *client.Admin, provider string, users []string, passwordFile string) (string, int64, error) {
+func logIn(t *cli.Tool, c *cobra.Command, cl *admin.Client, provider string, users []string, passwordFile string) (string, int64, error) {
 	prefix := ""
 	if provider != "" {
 		p, err := findProvider(c.Context(), cl, provider)
@@ -124,7 +124,7 @@ func Logout(env *cli.Env) *cobra.Command {
 		Example: `  rollcall logout
   rollcall logout --context prod`,
 		Run: func(c *cobra.Command, _ []string) error {
-			var id client.Identity
+			var id admin.Identity
 			cl, unreachable := t.Anonymous()
 			if unreachable == nil {
 				id, unreachable = cl.Identify(c.Context())

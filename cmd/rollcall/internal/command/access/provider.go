@@ -11,12 +11,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 )
 
 // findProvider returns one of the providers that the node shows to this client.
-func findProvider(ctx context.Context, cl *client.Admin, name string) (api.Provider, error) {
+func findProvider(ctx context.Context, cl *admin.Client, name string) (api.Provider, error) {
 	all, err := cl.Providers(ctx)
 	if err != nil {
 		return api.Provider{}, err
@@ -24,7 +24,7 @@ func findProvider(ctx context.Context, cl *client.Admin, name string) (api.Provi
 	if n := slices.IndexFunc(all, func(p api.Provider) bool { return p.Name == name }); n >= 0 {
 		return all[n], nil
 	}
-	next := "Start the nodes with --providers-file; an older release needs an upgrade first"
+	next := "Start the nodes with --providers-file"
 	if len(all) > 0 {
 		next = "Choose one of " + strings.Join(cli.NamesOf(all, func(p api.Provider) string { return p.Name }), ", ")
 	}
@@ -45,7 +45,7 @@ func checkProviderArgs(c *cobra.Command, p api.Provider, users []string) error {
 }
 
 // askForCallback lets a person log in at an OpenID Connect provider, and returns what finishes that login.
-func askForCallback(t *cli.Tool, c *cobra.Command, cl *client.Admin, provider string) (api.Login, error) {
+func askForCallback(t *cli.Tool, c *cobra.Command, cl *admin.Client, provider string) (api.Login, error) {
 	pending, err := cl.StartLogin(c.Context(), api.LoginStart{Provider: provider, Terminal: true})
 	if err != nil {
 		return api.Login{}, err

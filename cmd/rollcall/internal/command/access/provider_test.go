@@ -151,7 +151,7 @@ func TestTokenFile_IsReadAgain_WhileACommandRuns(t *testing.T) {
 	ofContext.OK("context", "add", "ci", "--server", n.HTTPAddr(), "--token-file", file)
 
 	register("127.0.0.7")
-	running := []*clitest.Process{pod.Start("watch", "orders"), ofContext.Start("events", "--follow")}
+	running := []*clitest.Process{pod.Start("watch", "orders"), ofContext.Start("events", "--watch")}
 	await := func(text string) {
 		for _, p := range running {
 			clitest.Eventually(t, func() bool { return strings.Contains(p.Out(), text) || p.Notes() != "" })

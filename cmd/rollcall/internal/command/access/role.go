@@ -7,13 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"rollcall/internal/account"
-
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/account"
+	"rollcall/internal/admin"
 )
 
 // Role returns the command role.
@@ -44,7 +43,7 @@ func newRoleList(t *cli.Tool) *cobra.Command {
 		Short: "List all roles with their rules and bindings",
 		Example: `  rollcall role list
   rollcall role list -o yaml`,
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			roles, err := cl.Roles(c.Context())
 			if err != nil {
 				return err
@@ -99,7 +98,7 @@ func newRoleAllow(t *cli.Tool) *cobra.Command {
 			}
 			return nil
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			done, err := allow(c.Context(), cl, args[0], ruleOf(args))
 			return printChange(t, c, done, err)
 		},
@@ -108,15 +107,14 @@ func newRoleAllow(t *cli.Tool) *cobra.Command {
 
 func newRoleRevoke(t *cli.Tool) *cobra.Command {
 	return t.Command(cli.Spec{
-		Name:    "revoke",
-		Aliases: []string{"deny"},
-		Args:    ruleArgs(t),
-		Short:   "Remove a rule from a role",
+		Name:  "revoke",
+		Args:  ruleArgs(t),
+		Short: "Remove a rule from a role",
 		Long: `Remove a rule from a role, given as "role list" shows it. Rules only allow, so this command cannot
 make an exception from a wider rule. It fails if the role has no such rule, or keeps the permission.`,
 		Example: `  rollcall role revoke shop rw 'public:*:*'
   rollcall role revoke shop r 'test:*:*'`,
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			return printChange(t, c, "changed "+args[0], revokeRule(c, cl, args[0], ruleOf(args)))
 		},
 	})
@@ -130,7 +128,7 @@ func newRoleRemove(t *cli.Tool) *cobra.Command {
 		Example: `  rollcall role remove shop
   rollcall role remove shop --yes`,
 		Confirm: "This deletes the role %s and takes it from all users",
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			return printChange(t, c, "removed "+args[0], removeRole(c.Context(), cl, args[0]))
 		},
 	})
@@ -144,20 +142,17 @@ func ruleArgs(t *cli.Tool) []cli.Arg {
 func ruleOf(args []string) api.Rule { return api.Rule{Action: args[1], Resource: args[2]} }
 
 // findRole returns a role by its stored name, or else by the name that the command line has for it.
-func findRole(ctx context.Context, cl *client.Admin, name string) (api.Role, error) {
+func findRole(ctx context.Context, cl *admin.Client, name string) (api.Role, error) {
 	roles, err := cl.Roles(ctx)
 	for _, want := range []string{name, cli.RoleName(name)} {
 		if n := slices.IndexFunc(roles, func(r api.Role) bool { return r.Name == want }); n >= 0 {
 			return roles[n], nil
 		}
 	}
-	if err == nil && confirmsAnyRemoval(ctx, cl) {
-		err = fmt.Errorf("role %s not found: see `rollcall role list`", name)
-	}
 	return api.Role{Name: name}, err // the server knows whether it has just been made
 }
 
-func removeRole(ctx context.Context, cl *client.Admin, name string) error {
+func removeRole(ctx context.Context, cl *admin.Client, name string) error {
 	role, err := findRole(ctx, cl, name)
 	if err != nil {
 		return err
@@ -170,7 +165,7 @@ func removeRole(ctx context.Context, cl *client.Admin, name string) error {
 }
 
 // allow adds a rule to a role, and says whether the role has changed.
-func allow(ctx context.Context, cl *client.Admin, name string, r api.Rule) (done string, err error) {
+func allow(ctx context.Context, cl *admin.Client, name string, r api.Rule) (done string, err error) {
 	stored := cli.RoleName(strings.TrimSpace(name))
 	if stored == account.RoleAdmin {
 		return "", fmt.Errorf("the role %s may do everything already: choose another name", name)
@@ -190,18 +185,11 @@ func allow(ctx context.Context, cl *client.Admin, name string, r api.Rule) (done
 }
 
 // revokeRule removes a rule, and fails if the role still has the permission by another one.
-func revokeRule(c *cobra.Command, cl *client.Admin, name string, r api.Rule) error {
+func revokeRule(c *cobra.Command, cl *admin.Client, name string, r api.Rule) error {
 	ctx := c.Context()
 	role, err := findRole(ctx, cl, name)
 	if err != nil {
 		return err
-	}
-	if !slices.Contains(role.Rules, r) && confirmsAnyRemoval(ctx, cl) {
-		next := ": see `rollcall role list`"
-		if by := account.AllowedBy(role, r); by != "" {
-			next = ". It has that permission by " + by + ". Rules only allow: remove the wider one, and allow what shall remain"
-		}
-		return fmt.Errorf("role %s has no rule '%s %s', so nothing changed%s", name, r.Action, r.Resource, next)
 	}
 	if err := cl.RemoveRule(ctx, role.Name, r); err != nil {
 		return err

@@ -10,12 +10,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 )
 
 func newRoleBind(t *cli.Tool) *cobra.Command {
-	bind := func(c *cobra.Command, cl *client.Admin, role string, b api.Binding) error {
+	bind := func(c *cobra.Command, cl *admin.Client, role string, b api.Binding) error {
 		err := cl.Bind(c.Context(), role, b)
 		if err == nil {
 			warnOfPattern(c, b)
@@ -35,7 +35,7 @@ subject and the groups of a login.`,
 }
 
 func newRoleUnbind(t *cli.Tool) *cobra.Command {
-	unbind := func(c *cobra.Command, cl *client.Admin, role string, b api.Binding) error {
+	unbind := func(c *cobra.Command, cl *admin.Client, role string, b api.Binding) error {
 		return cl.Unbind(c.Context(), role, b)
 	}
 	return bindingCommand(t, unbind, cli.Spec{
@@ -50,7 +50,7 @@ sessions. An identity keeps the role if another binding gives it.`,
 
 // bindingCommand completes a command that applies change to the binding of its flags. Its --group hides
 // the common option.
-func bindingCommand(t *cli.Tool, change func(*cobra.Command, *client.Admin, string, api.Binding) error, s cli.Spec) *cobra.Command {
+func bindingCommand(t *cli.Tool, change func(*cobra.Command, *admin.Client, string, api.Binding) error, s cli.Spec) *cobra.Command {
 	var (
 		provider         string
 		groups, subjects []string // lists, so that a second value does not silently replace the first
@@ -67,7 +67,7 @@ func bindingCommand(t *cli.Tool, change func(*cobra.Command, *client.Admin, stri
 		}
 		return nil
 	}
-	s.Call = func(c *cobra.Command, cl *client.Admin, args []string) error {
+	s.Call = func(c *cobra.Command, cl *admin.Client, args []string) error {
 		b := api.Binding{Provider: provider, Group: cmp.Or(groups...), Subject: cmp.Or(subjects...)}
 		return printChange(t, c, "changed "+args[0], change(c, cl, cli.RoleName(args[0]), b))
 	}
@@ -80,7 +80,7 @@ func bindingCommand(t *cli.Tool, change func(*cobra.Command, *client.Admin, stri
 }
 
 // boundGroups lists the groups of providers that have a binding. The server knows no others.
-func boundGroups(ctx context.Context, cl *client.Admin, _ []string, _ string) (groups []string, err error) {
+func boundGroups(ctx context.Context, cl *admin.Client, _ []string, _ string) (groups []string, err error) {
 	roles, err := cl.Roles(ctx)
 	for _, r := range roles {
 		for _, b := range r.Bindings {

@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 )
 
 var (
@@ -44,7 +44,7 @@ func warnOfPattern(c *cobra.Command, b api.Binding) {
 }
 
 // warnOfBareID prints a warning for a UUID that a directory takes as a name. Some directories do have such names.
-func warnOfBareID(c *cobra.Command, cl *client.Admin, b api.Binding) {
+func warnOfBareID(c *cobra.Command, cl *admin.Client, b api.Binding) {
 	if !bareID.MatchString(b.Subject) {
 		return
 	}

@@ -18,13 +18,11 @@ func TestRole_AllowsWhatTheHelpSays_UntilRevoked(t *testing.T) {
 
 	const resource = "public:DEFAULT_GROUP:config/shop-*.yaml"
 	sh.Expect("role --help", 0, resource)
-	for _, revoke := range []string{"revoke", "deny"} {
-		sh.OK("role", "allow", "shop", "R", resource)
-		app.Expect("appconfig get shop-a.yaml", 0, "a: 1")
-		app.Expect("appconfig get other.yaml", 1, "403 Forbidden")
-		require.Equal(t, "changed shop\n", sh.OK("role", revoke, "shop", "r", resource))
-		app.Expect("appconfig get shop-a.yaml", 1, "403 Forbidden")
-	}
+	sh.OK("role", "allow", "shop", "R", resource)
+	app.Expect("appconfig get shop-a.yaml", 0, "a: 1")
+	app.Expect("appconfig get other.yaml", 1, "403 Forbidden")
+	require.Equal(t, "changed shop\n", sh.OK("role", "revoke", "shop", "r", resource))
+	app.Expect("appconfig get shop-a.yaml", 1, "403 Forbidden")
 
 	sh.OK("role", "allow", "shop", "r", "public:DEFAULT_GROUP:*")
 	app.Expect("appconfig get other.yaml", 0, "a: 1")

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 )
 
 // Token returns the command token.
@@ -33,7 +33,7 @@ func newTokenList(t *cli.Tool) *cobra.Command {
 		Short: "List all tokens, without their texts",
 		Example: `  rollcall token list
   rollcall token list -o json`,
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			tokens, err := cl.Secrets(c.Context())
 			if err != nil {
 				return err
@@ -57,7 +57,7 @@ func newTokenAdd(t *cli.Tool) *cobra.Command {
 		Short: "Print a new token, and create the application if needed",
 		Example: `  rollcall token add orders --role writer
   rollcall token add prometheus --role monitor > token`,
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			if err := ensureApplication(c.Context(), cl, args[0], flags); err != nil {
 				return err
 			}
@@ -73,7 +73,7 @@ func newTokenAdd(t *cli.Tool) *cobra.Command {
 }
 
 // ensureApplication creates an application, or grants an existing one the roles that it lacks.
-func ensureApplication(ctx context.Context, cl *client.Admin, name string, flags accountFlags) error {
+func ensureApplication(ctx context.Context, cl *admin.Client, name string, flags accountFlags) error {
 	users, err := cl.Users(ctx)
 	if err != nil {
 		return err
@@ -102,7 +102,7 @@ func newTokenRemove(t *cli.Tool) *cobra.Command {
 		Example: `  rollcall token remove 3f9a1c2e
   rollcall token remove 3f9a1c2e --yes`,
 		Confirm: "This removes the token %s, and its application loses access",
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			return printChange(t, c, "removed "+args[0], cl.RemoveSecret(c.Context(), args[0]))
 		},
 	})

@@ -4,14 +4,13 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 )
 
 // User returns the command user.
@@ -40,7 +39,7 @@ func newUserList(t *cli.Tool) *cobra.Command {
 		Short: "List all users",
 		Example: `  rollcall user list
   rollcall user list -o name`,
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			users, err := cl.Users(c.Context())
 			if err != nil {
 				return err
@@ -79,7 +78,7 @@ func newUserAdd(t *cli.Tool) *cobra.Command {
 		Short: "Create a user",
 		Example: `  rollcall user add anna --role admin
   rollcall user add ben --role reader --password-file password`,
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			password, err := t.ReadNewPassword(c, file)
 			if err != nil {
 				return err
@@ -101,7 +100,7 @@ func newUserPassword(t *cli.Tool) *cobra.Command {
 		Short: "Replace the password of a user, which ends its sessions",
 		Example: `  rollcall user password anna
   rollcall user password anna --password-file password`,
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			password, err := t.ReadNewPassword(c, file)
 			if err != nil {
 				return err
@@ -120,7 +119,7 @@ func newUserChange(t *cli.Tool, name, short, done string, change url.Values) *co
 		Args:    []cli.Arg{{Name: "NAME"}},
 		Short:   short,
 		Example: fmt.Sprintf("  rollcall user %s ben\n  rollcall user %[1]s ben --context prod", name),
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			return printChange(t, c, done+" "+args[0], cl.ChangeUser(c.Context(), args[0], change))
 		},
 	})
@@ -140,7 +139,7 @@ unless a binding of workloads matches it. The identity can log in again as long 
 accepts it and it has a binding.`,
 		Example: `  rollcall user logout ben
   rollcall user logout corp/anna`,
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			done := "ended the sessions of " + args[0]
 			if !strings.Contains(args[0], "/") {
 				return printChange(t, c, done, cl.ChangeUser(c.Context(), args[0], url.Values{"logout": {"true"}}))
@@ -157,7 +156,7 @@ func newUserGrant(t *cli.Tool) *cobra.Command {
 		Short: "Give a role to a user",
 		Example: `  rollcall user grant ben operator
   rollcall user grant ben shop --context prod`,
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			return printChange(t, c, "changed "+args[0], cl.Grant(c.Context(), args[0], cli.RoleName(args[1]), true))
 		},
 	})
@@ -170,7 +169,7 @@ func newUserRevoke(t *cli.Tool) *cobra.Command {
 		Short: "Take a role from a user",
 		Example: `  rollcall user revoke ben operator
   rollcall user revoke ben shop --context prod`,
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			return printChange(t, c, "changed "+args[0], revokeRole(c.Context(), cl, args[0], args[1]))
 		},
 	})
@@ -184,50 +183,17 @@ func newUserRemove(t *cli.Tool) *cobra.Command {
 		Example: `  rollcall user remove ben
   rollcall user remove ben --yes`,
 		Confirm: "This deletes the user %s with its tokens",
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
-			return printChange(t, c, "removed "+args[0], removeUser(c.Context(), cl, args[0]))
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
+			return printChange(t, c, "removed "+args[0], cl.RemoveUser(c.Context(), args[0]))
 		},
 	})
 }
 
-// findUser returns a user, or an error if there is none.
-func findUser(ctx context.Context, cl *client.Admin, name string) (api.User, error) {
-	users, err := cl.Users(ctx)
-	if err != nil {
-		return api.User{}, err
-	}
-	if n := slices.IndexFunc(users, func(u api.User) bool { return u.Name == name }); n >= 0 {
-		return users[n], nil
-	}
-	return api.User{}, fmt.Errorf("user %s does not exist: see `rollcall user list`", name)
-}
-
-func removeUser(ctx context.Context, cl *client.Admin, name string) error {
-	if confirmsAnyRemoval(ctx, cl) {
-		if _, err := findUser(ctx, cl, name); err != nil {
-			return err
-		}
-	}
-	return cl.RemoveUser(ctx, name)
-}
-
 // revokeRole takes a role from a user: that which the command line means by the name, or else one that is stored with it.
-func revokeRole(ctx context.Context, cl *client.Admin, name, role string) error {
-	if !confirmsAnyRemoval(ctx, cl) {
-		err := cl.Grant(ctx, name, cli.RoleName(role), false)
-		if err != nil && cli.RoleName(role) != role && cl.Grant(ctx, name, role, false) == nil {
-			return nil
-		}
-		return err
+func revokeRole(ctx context.Context, cl *admin.Client, name, role string) error {
+	err := cl.Grant(ctx, name, cli.RoleName(role), false)
+	if err != nil && cli.RoleName(role) != role && cl.Grant(ctx, name, role, false) == nil {
+		return nil
 	}
-	u, err := findUser(ctx, cl, name)
-	if err != nil {
-		return err
-	}
-	for _, stored := range []string{cli.RoleName(role), role} {
-		if slices.Contains(u.Roles, stored) {
-			return cl.Grant(ctx, name, stored, false)
-		}
-	}
-	return fmt.Errorf("user %s does not have the role %s: see `rollcall user list`", name, role)
+	return err
 }

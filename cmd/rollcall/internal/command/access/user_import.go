@@ -5,10 +5,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/move/migrate"
 	"rollcall/cmd/rollcall/internal/move/nacosimport"
+	"rollcall/internal/admin"
 )
 
 // newUserImport returns the command that copies the accounts of a Nacos server.
@@ -29,7 +29,7 @@ The command lists what it leaves out, and then exits with 1.`,
 		Example: `  rollcall user import nacos1:8848 --username nacos
   rollcall user import nacos1:8848 --username nacos --password-file password`,
 		ReadsNacos: true,
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			nacos, err := source.Open(t, c, args[0])
 			if err != nil {
 				return err

@@ -6,13 +6,12 @@ import (
 	"io"
 	"strings"
 
-	"rollcall/internal/account"
-
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/account"
+	"rollcall/internal/admin"
 )
 
 // Whoami returns the command whoami.
@@ -24,7 +23,7 @@ func Whoami(env *cli.Env) *cobra.Command {
 		Reads:   true,
 		Example: "  rollcall whoami\n  rollcall whoami --server n2:8848 -o json",
 		Options: cli.Output,
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			s, err := cl.Session(c.Context())
 			if err != nil {
 				if hasTokenVariable(t) {

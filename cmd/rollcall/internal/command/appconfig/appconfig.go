@@ -6,8 +6,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 )
 
 // Command returns the command appconfig.
@@ -28,7 +28,7 @@ settings of the server itself.)
 		Options: cli.Scope,
 		Commands: []*cobra.Command{
 			newList(t), newGet(t), newSet(t), newEdit(t), newRemove(t), newSearch(t),
-			newHistory(t), newRollback(t), newRestore(t), newGray(t), newListeners(t),
+			newHistory(t), newRollback(t), newGray(t), newListeners(t),
 			newExport(t), newApply(t), newUndo(t), newDiff(t), newImport(t),
 			newSyntax(t), newCheck(t), newRotateKey(t),
 		},
@@ -39,11 +39,11 @@ settings of the server itself.)
 
 // dataIDArg returns the argument DATAID.
 func dataIDArg(t *cli.Tool) cli.Arg {
-	complete := func(ctx context.Context, cl *client.Admin, _ []string, prefix string) ([]string, error) {
+	complete := func(ctx context.Context, cl *admin.Client, _ []string, prefix string) ([]string, error) {
 		found, err := cl.FindConfigs(ctx, api.ConfigsQuery{Namespace: t.Namespace, Group: t.Group, DataID: prefix + "*"})
 		return cli.NamesOf(found, dataIDOf), err
 	}
-	read := func(ctx context.Context, cl *client.Admin, name string) error {
+	read := func(ctx context.Context, cl *admin.Client, name string) error {
 		_, err := cl.ConfigHistory(ctx, keyOf(t, name)) // also of a removed configuration
 		return err
 	}

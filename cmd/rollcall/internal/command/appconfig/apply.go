@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/settings"
+	"rollcall/internal/admin"
 	"rollcall/internal/config/bundle"
 	"rollcall/naming"
 )
@@ -24,7 +24,7 @@ type applyCommand struct {
 	wait  *listenerWait
 
 	command *cobra.Command
-	server  *client.Admin
+	server  *admin.Client
 	source  string
 	files   *bundle.Bundle
 	body    []byte
@@ -85,7 +85,7 @@ func (a *applyCommand) check(c *cobra.Command, args []string) error {
 	return a.wait.check(c, args)
 }
 
-func (a *applyCommand) run(c *cobra.Command, cl *client.Admin, args []string) (err error) {
+func (a *applyCommand) run(c *cobra.Command, cl *admin.Client, args []string) (err error) {
 	a.command, a.server, a.source = c, cl, args[0]
 	ofDump := api.AllNamespaces
 	if a.NamesNamespace() || a.Variables[settings.EnvPrefix+"NAMESPACE"] != "" {
@@ -169,18 +169,12 @@ func (a *applyCommand) planAndApply() error {
 		return errNeedsApproval(c, plan.Namespace)
 	}
 	if len(removed) > 0 && !q.Propose {
-		if plan.Plan == "" {
-			cli.Printf(c.ErrOrStderr(), "warning: this node is older, and does not refuse configurations that change from now on\n")
-		}
 		question := fmt.Sprintf("This removes %s from the namespace %s", countConfigs(len(removed)), plan.Namespace)
 		if err := confirmPlan(a.Tool, c, plan, question); err != nil {
 			return err
 		}
 	}
 	q.Plan = plan.Plan
-	if q.Plan == "" { // a legacy node has no plans, and can check only the number of removals
-		q.MaxRemoved = new(len(removed))
-	}
 	result, err := a.send(q)
 	if isOutdatedPlan(result, err) {
 		return errOutdatedPlan(plan, result)
@@ -200,12 +194,7 @@ func (a *applyCommand) plan() (api.Imported, error) {
 	needsConfirmation := q.Prune && !a.Yes && !q.Propose
 	q.Diff = q.DryRun || needsConfirmation
 	q.DryRun = true
-	plan, err := a.send(q)
-	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeInvalid && q.Diff && len(plan.Items) == 0 {
-		q.Diff = false // a legacy node refuses the parameter
-		return a.send(q)
-	}
-	return plan, err
+	return a.send(q)
 }
 
 // send calls the server, and completes its result with what only the reader of the files knows.
@@ -233,7 +222,7 @@ func (a *applyCommand) send(q api.ImportQuery) (api.Imported, error) {
 func versionsOf(result api.Imported) (versions []api.ConfigVersion) {
 	for _, i := range result.Items {
 		v := api.ConfigVersion{ConfigName: itemName(result, i), Number: i.Number}
-		if i.MD5 != "" || i.Action == api.ImportRemoved { // a node up to 0.4.0 sends no checksum
+		if i.MD5 != "" || i.Action == api.ImportRemoved { // a caller that may not read gets no checksum
 			v.MD5 = &i.MD5
 		}
 		if i.Action != api.ImportSkipped {

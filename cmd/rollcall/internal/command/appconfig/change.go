@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -37,8 +37,8 @@ func (w *writeOptions) options(c *cobra.Command) api.ConfigWrite {
 	return api.ConfigWrite{Note: w.note, DryRun: w.dryRun, Propose: w.propose, IfNumber: cli.ChangedFlag(c, "if-number", w.ifNumber)}
 }
 
-// report prints the result of a change. done is the verb: published, rolled back, restored or removed.
-func (w *writeOptions) report(c *cobra.Command, cl *client.Admin, done string, k naming.ServiceKey, r api.ConfigChanged) error {
+// report prints the result of a change. done is the verb: published, rolled back or removed.
+func (w *writeOptions) report(c *cobra.Command, cl *admin.Client, done string, k naming.ServiceKey, r api.ConfigChanged) error {
 	r.ConfigName = api.ConfigNameOf(k)
 	text := done + " " + configText(k)
 	if r.Origin != 0 {

@@ -6,14 +6,13 @@ import (
 	"strconv"
 	"strings"
 
-	"rollcall/internal/config/contents"
-
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
+	"rollcall/internal/config/contents"
 )
 
 // versionFlag adds a flag that names a version of the configuration in the first argument. Its completion offers the
@@ -31,7 +30,7 @@ func versionFlag(t *cli.Tool, c *cobra.Command, into *int64, name, usage string)
 		}
 		return others(flags, typed)
 	})
-	versions := t.Completion(func(ctx context.Context, cl *client.Admin, args []string, _ string) ([]string, error) {
+	versions := t.Completion(func(ctx context.Context, cl *admin.Client, args []string, _ string) ([]string, error) {
 		if len(args) == 0 {
 			return nil, nil
 		}
@@ -50,7 +49,7 @@ func completeType(c *cobra.Command) { cli.CompleteFlag(c, "type", cli.Words(cont
 
 // configGroups lists the groups that have configurations in the namespace.
 func configGroups(t *cli.Tool) cli.ListNames {
-	return func(ctx context.Context, cl *client.Admin, _ []string, _ string) ([]string, error) {
+	return func(ctx context.Context, cl *admin.Client, _ []string, _ string) ([]string, error) {
 		all, err := cl.FindConfigs(ctx, api.ConfigsQuery{Namespace: t.ListedNamespace()})
 		groups := cli.NamesOf(all, func(s api.ConfigState) string { return s.Group })
 		slices.Sort(groups)

@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/internal/config/bundle"
 	"rollcall/internal/text/hint"
 	"rollcall/internal/text/printable"
@@ -29,7 +29,7 @@ type diffCommand struct {
 	prune                bool
 
 	command *cobra.Command
-	server  *client.Admin
+	server  *admin.Client
 }
 
 func newDiff(t *cli.Tool) *cobra.Command {
@@ -93,7 +93,7 @@ func (d *diffCommand) check(c *cobra.Command, args []string) error {
 	return nil
 }
 
-func (d *diffCommand) run(c *cobra.Command, cl *client.Admin, args []string) (err error) {
+func (d *diffCommand) run(c *cobra.Command, cl *admin.Client, args []string) (err error) {
 	d.command, d.server = c, cl
 	k := keyOf(d.Tool, "")
 	if len(args) > 0 {
@@ -108,9 +108,6 @@ func (d *diffCommand) run(c *cobra.Command, cl *client.Admin, args []string) (er
 		err = d.file(k, args[1])
 	default:
 		err = d.files(args[0])
-	}
-	if client.LacksRoute(err) {
-		return errors.New("this server is too old to compare configurations, or is no node of Rollcall: upgrade it, or call one that is upgraded")
 	}
 	return err
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/config/attribute"
 	"rollcall/internal/config/bundle"
@@ -49,7 +48,7 @@ func (d *diffCommand) readSide(c api.Config) diffSide {
 // presentSide reads a configuration, which need not exist.
 func (d *diffCommand) presentSide(k naming.ServiceKey) (diffSide, error) {
 	c, err := d.server.ReadConfig(d.command.Context(), k)
-	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeNotFound && !client.LacksRoute(err) {
+	if cli.HasCode(err, api.CodeNotFound) {
 		return diffSide{}, nil
 	}
 	return d.readSide(c), err

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
@@ -48,7 +48,7 @@ If your edit cannot be published, its file is kept, and the error shows how to p
 	return c
 }
 
-func (e *editCommand) run(c *cobra.Command, cl *client.Admin, args []string) error {
+func (e *editCommand) run(c *cobra.Command, cl *admin.Client, args []string) error {
 	t, k := e.tool, keyOf(e.tool, args[0])
 	config, err := e.readEditable(c, cl, k)
 	if err != nil {
@@ -98,13 +98,10 @@ func (e *editCommand) run(c *cobra.Command, cl *client.Admin, args []string) err
 }
 
 // readEditable returns the live version, or the reason why it cannot be edited here.
-func (e *editCommand) readEditable(c *cobra.Command, cl *client.Admin, k naming.ServiceKey) (api.Config, error) {
+func (e *editCommand) readEditable(c *cobra.Command, cl *admin.Client, k naming.ServiceKey) (api.Config, error) {
 	config, err := cl.ReadConfig(c.Context(), k)
 	set := hint.Config("set", k) + " FILE"
 	switch {
-	case client.LacksRoute(err):
-		return config, errors.New("this server is Nacos or an older release, which has no version numbers to detect a conflict: " +
-			"upgrade the node, or use " + set)
 	case cli.HasCode(err, api.CodeNotFound):
 		return config, fmt.Errorf("%w\nTo create it, use %s", err, set)
 	case err != nil:
@@ -125,7 +122,7 @@ func (e *editCommand) readEditable(c *cobra.Command, cl *client.Admin, k naming.
 
 // publishDraft publishes a file in the place of a version.
 func (e *editCommand) publishDraft(
-	c *cobra.Command, cl *client.Admin, k naming.ServiceKey, number int64, path string,
+	c *cobra.Command, cl *admin.Client, k naming.ServiceKey, number int64, path string,
 ) (none api.ConfigChanged, err error) {
 	content, err := readContent(c, []string{path})
 	if err != nil {

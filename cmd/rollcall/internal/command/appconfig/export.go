@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/internal/config/attribute"
 	"rollcall/internal/config/bundle"
 	"rollcall/internal/system/durable"
@@ -49,7 +49,7 @@ With --force, an export into an existing directory keeps the other files and the
   rollcall appconfig export prod.zip -n prod --group SHOP`,
 		Options: cli.Output,
 		Check:   func(_ *cobra.Command, args []string) error { return checkExportTarget(filepath.Clean(args[0]), force) },
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			target := filepath.Clean(args[0])
 			selection.Namespace, selection.Group = t.Namespace, namedGroup(t)
 			files, err := saveExport(target, func(w io.Writer) error { return cl.ExportConfigs(c.Context(), selection, w) })

@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/admin/admintest"
 	"rollcall/naming"
 )
 
@@ -19,7 +19,7 @@ func TestAppConfigExport_IsTheInverseOfApply(t *testing.T) {
 	key := func(group, dataID string) naming.ServiceKey {
 		return naming.ServiceKey{Namespace: "public", Group: group, Name: dataID}
 	}
-	all := map[naming.ServiceKey]client.ConfigDetails{
+	all := map[naming.ServiceKey]admintest.ConfigDetails{
 		key("A", "a"):                      {Content: "1", Type: "text"},
 		key("A", strings.Repeat("x", 256)): {Content: "2", Type: "text"},
 		key("B", "AB"):                     {Content: "cipher text", Type: "json", DataKey: "k==", Description: "null"},
@@ -27,7 +27,7 @@ func TestAppConfigExport_IsTheInverseOfApply(t *testing.T) {
 		key(naming.DefaultGroup, "loose"):  {Content: "4", Type: "text"},
 	}
 	for k, d := range all {
-		require.NoError(t, node.Admin.PublishConfig(t.Context(), k, d))
+		require.NoError(t, admintest.Publish(t.Context(), node.Admin, k, d))
 	}
 	dir, zip := configDir(t, "loose", "old", ".metadata.yaml", "metadata: []"), filepath.Join(t.TempDir(), "all.zip")
 	exits(t, sh, 0, "export", zip)
@@ -35,15 +35,15 @@ func TestAppConfigExport_IsTheInverseOfApply(t *testing.T) {
 		exits(t, sh, 0, append([]string{"export", dir, "--force"}, selection...)...)
 	}
 	for _, source := range []string{dir, zip} {
-		changed := client.ConfigDetails{
+		changed := admintest.ConfigDetails{
 			Content: "9", Type: "json", Description: "d", App: "a", Tags: "t", DataKey: "k", Use: "u", Effect: "e", Schema: "s",
 		}
 		for k := range all {
-			require.NoError(t, node.Admin.PublishConfig(t.Context(), k, changed))
+			require.NoError(t, admintest.Publish(t.Context(), node.Admin, k, changed))
 		}
 		exits(t, sh, 0, "apply", source, "--force")
 		for k, want := range all {
-			got, err := node.Admin.ConfigDetails(t.Context(), k)
+			got, err := admintest.Read(t.Context(), node.Admin, k)
 			require.NoError(t, err)
 			require.Equal(t, want, got)
 		}

@@ -8,21 +8,20 @@ import (
 	"slices"
 	"strings"
 
-	"rollcall/internal/config/contents"
-
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/internal/config/bundle"
+	"rollcall/internal/config/contents"
 	"rollcall/internal/text/textfile"
 	"rollcall/naming"
 )
 
 // openFiles reads a directory, a zip or a dump, narrowed to --group and to a namespace of the dump, and warns of
 // skipped entries and guesses. Only entries that exist stay in Unrecognized. The caller closes the bundle.
-func openFiles(t *cli.Tool, c *cobra.Command, cl *client.Admin, source, ofDump string, skipInvalid bool) (*bundle.Bundle, error) {
+func openFiles(t *cli.Tool, c *cobra.Command, cl *admin.Client, source, ofDump string, skipInvalid bool) (*bundle.Bundle, error) {
 	isGroup := func(group string) bool { return hasGroup(t, c, cl, group) }
 	b, err := bundle.Open(source, bundle.Options{DefaultGroup: cmp.Or(t.Group, naming.DefaultGroup), IsGroup: isGroup, SkipInvalid: skipInvalid})
 	if errors.Is(err, bundle.ErrUnreadable) && !isZipName(source) && bundle.TypeOf(source) != "text" {
@@ -54,7 +53,7 @@ func openFiles(t *cli.Tool, c *cobra.Command, cl *client.Admin, source, ofDump s
 
 // hasGroup reports whether the namespace has a group. Without an answer it has none, and the calls that follow
 // report the cause.
-func hasGroup(t *cli.Tool, c *cobra.Command, cl *client.Admin, group string) bool {
+func hasGroup(t *cli.Tool, c *cobra.Command, cl *admin.Client, group string) bool {
 	return slices.ContainsFunc([]bool{false, true}, func(gray bool) bool {
 		found, _ := cl.FindConfigs(c.Context(), api.ConfigsQuery{Namespace: t.Namespace, Group: group, Gray: gray})
 		return len(found) > 0

@@ -10,15 +10,15 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/admin/admintest"
 	"rollcall/naming"
 )
 
 func TestAppConfigExport_ThenApply_ChangesNothingAndCopiesEverything(t *testing.T) {
 	t.Parallel()
 	sh, node := clitest.Start(t)
-	all := map[[2]string]client.ConfigDetails{
+	all := map[[2]string]admintest.ConfigDetails{
 		{"G", "app.yaml"}: {
 			Content: "\ufeffa: 1\r\n", Type: "yaml", Description: "说明: 1", App: "shop", Tags: "a,b", Use: "u", Effect: "e",
 			Schema: "s\n",
@@ -27,7 +27,7 @@ func TestAppConfigExport_ThenApply_ChangesNothingAndCopiesEverything(t *testing.
 		{"..", ".."}:      {Content: "cipher text", Type: "json", DataKey: "k=="},
 	}
 	for name, d := range all {
-		require.NoError(t, node.Admin.PublishConfig(t.Context(), naming.ServiceKey{Namespace: "public", Group: name[0], Name: name[1]}, d))
+		require.NoError(t, admintest.Publish(t.Context(), node.Admin, naming.ServiceKey{Namespace: "public", Group: name[0], Name: name[1]}, d))
 	}
 	for namespace, name := range map[string]string{"folder": "out", "zip": "out.zip"} {
 		parent := t.TempDir()
@@ -47,7 +47,7 @@ func TestAppConfigExport_ThenApply_ChangesNothingAndCopiesEverything(t *testing.
 		require.Empty(t, exits(t, sh, 0, "diff", target, "--prune").Out)
 		exits(t, sh, 0, "apply", target, "-n", namespace, "--force")
 		for name, want := range all {
-			got, err := node.Admin.ConfigDetails(t.Context(), naming.ServiceKey{Namespace: namespace, Group: name[0], Name: name[1]})
+			got, err := admintest.Read(t.Context(), node.Admin, naming.ServiceKey{Namespace: namespace, Group: name[0], Name: name[1]})
 			require.NoError(t, err)
 			require.Equal(t, want, got)
 		}
@@ -76,10 +76,10 @@ func TestAppConfigFiles_FaultyServers(t *testing.T) {
 	t.Parallel()
 	sh := clitest.New(t)
 	files, parent := configDir(t, "a", "1"), t.TempDir()
-	old := httptest.NewServer(http.NotFoundHandler())
-	defer old.Close()
+	other := httptest.NewServer(http.NotFoundHandler())
+	defer other.Close()
 	for _, args := range [][]string{{"export", filepath.Join(parent, "out")}, {"apply", files}, {"diff", files}} {
-		require.ErrorContains(t, exits(t, sh, 1, append(args, "--server", old.URL)...).Err, "too old")
+		require.ErrorContains(t, exits(t, sh, 1, append(args, "--server", other.URL)...).Err, "is not a Rollcall node")
 	}
 	cut := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answer := "PK\x03\x04"
@@ -100,8 +100,8 @@ func TestAppConfigApply_KeepsAttributesThatAreNotNamed(t *testing.T) {
 	t.Parallel()
 	sh, node := clitest.Start(t)
 	k := naming.ServiceKey{Namespace: "public", Group: naming.DefaultGroup, Name: "a.txt"}
-	require.NoError(t, node.Admin.PublishConfig(t.Context(), k,
-		client.ConfigDetails{Content: "1", Type: "json", Description: "d", App: "shop", Tags: "x"}))
+	require.NoError(t, admintest.Publish(t.Context(), node.Admin, k,
+		admintest.ConfigDetails{Content: "1", Type: "json", Description: "d", App: "shop", Tags: "x"}))
 	dir := configDir(t, "a.txt", "2", ".metadata.yml", "metadata: [{group: DEFAULT_GROUP, dataId: a.txt, desc: ''}]")
 	require.Contains(t, exits(t, sh, 0, "apply", dir, "--dry-run").Out, "namespace public: 1 changed (dry run: nothing was written)\n")
 	require.Equal(t, "1", exits(t, sh, 0, "get", "a.txt").Out)

@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
@@ -28,12 +28,12 @@ rollcall appconfig list --name DATAID -o json prints its attributes.`,
 			}
 			return nil
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) (err error) {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) (err error) {
 			var content string
 			if c.Flags().Changed("number") {
 				content, err = versionContent(c, cl, keyOf(t, args[0]), number)
 			} else {
-				content, err = cl.Config(c.Context(), keyOf(t, args[0]))
+				content, err = liveContent(c, cl, keyOf(t, args[0]))
 			}
 			if err == nil {
 				_, err = io.WriteString(c.OutOrStdout(), content)
@@ -45,12 +45,16 @@ rollcall appconfig list --name DATAID -o json prints its attributes.`,
 	return c
 }
 
-func versionContent(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, number int64) (string, error) {
+func liveContent(c *cobra.Command, cl *admin.Client, k naming.ServiceKey) (string, error) {
+	if err := cl.CheckRollcall(c.Context()); err != nil {
+		return "", err
+	}
+	return cl.Config(c.Context(), k)
+}
+
+func versionContent(c *cobra.Command, cl *admin.Client, k naming.ServiceKey, number int64) (string, error) {
 	v, err := cl.ReadConfigVersion(c.Context(), k, number)
-	switch {
-	case client.LacksRoute(err):
-		return "", lacksOptions(c, "number")
-	case err == nil && v.Content == "":
+	if err == nil && v.Content == "" {
 		return "", fmt.Errorf("version %d of %s marks a removal and has no content: see %s", number, k.Name, hint.Config("history", k))
 	}
 	return v.Content, err

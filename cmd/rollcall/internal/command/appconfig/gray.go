@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
@@ -30,15 +30,15 @@ clients keep the main content.
 		Options: cli.Output,
 		Commands: []*cobra.Command{
 			newGraySet(t), newGrayList(t), newGrayGet(t),
-			newGrayEnd(t, "promote", "promoted", "Make a gray release the main content, and end it", (*client.Admin).PromoteRelease),
-			newGrayEnd(t, "stop", "stopped", "End a gray release, so that its clients get the main content", (*client.Admin).StopRelease),
+			newGrayEnd(t, "promote", "promoted", "Make a gray release the main content, and end it", (*admin.Client).PromoteRelease),
+			newGrayEnd(t, "stop", "stopped", "End a gray release, so that its clients get the main content", (*admin.Client).StopRelease),
 		},
 	})
 }
 
 // releaseArgs returns the arguments DATAID [NAME].
 func releaseArgs(t *cli.Tool) []cli.Arg {
-	name := func(ctx context.Context, cl *client.Admin, args []string, _ string) ([]string, error) {
+	name := func(ctx context.Context, cl *admin.Client, args []string, _ string) ([]string, error) {
 		config, err := cl.ReadConfig(ctx, keyOf(t, args[0]))
 		return cli.NamesOf(config.Releases, func(s api.ConfigState) string { return s.Release }), err
 	}
@@ -47,7 +47,7 @@ func releaseArgs(t *cli.Tool) []cli.Arg {
 
 // grayDataIDArg returns the argument DATAID, for a configuration that has gray releases.
 func grayDataIDArg(t *cli.Tool) cli.Arg {
-	complete := func(ctx context.Context, cl *client.Admin, _ []string, _ string) ([]string, error) {
+	complete := func(ctx context.Context, cl *admin.Client, _ []string, _ string) ([]string, error) {
 		all, err := cl.FindConfigs(ctx, api.ConfigsQuery{Namespace: t.Namespace, Group: t.Group, Gray: true})
 		return cli.NamesOf(all, dataIDOf), err
 	}
@@ -59,8 +59,8 @@ func namedRelease(t *cli.Tool, args []string) (k naming.ServiceKey, name string)
 	return keyOf(t, args[0]), strings.Join(args[1:], "")
 }
 
-// endRelease is a method of [client.Admin] that ends a gray release.
-type endRelease func(*client.Admin, context.Context, naming.ServiceKey, string, api.ConfigWrite) (api.ConfigReleaseChanged, error)
+// endRelease is a method of [admin.Client] that ends a gray release.
+type endRelease func(*admin.Client, context.Context, naming.ServiceKey, string, api.ConfigWrite) (api.ConfigReleaseChanged, error)
 
 func newGrayEnd(t *cli.Tool, verb, done, short string, end endRelease) *cobra.Command {
 	w := writeOptions{tool: t}
@@ -72,7 +72,7 @@ func newGrayEnd(t *cli.Tool, verb, done, short string, end endRelease) *cobra.Co
 		Long:    short + ". NAME may be left out if the configuration has one release.",
 		Example: "  rollcall appconfig gray " + verb + " shop.yaml\n  rollcall appconfig gray " + verb + " shop.yaml tag_blue --wait",
 		Check:   wait.check,
-		Call: checkingNamespace(t, func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: checkingNamespace(t, func(c *cobra.Command, cl *admin.Client, args []string) error {
 			k, name := namedRelease(t, args)
 			return changeRelease(c, cl, k, done, wait, func() (api.ConfigReleaseChanged, error) {
 				return end(cl, c.Context(), k, name, w.options(c))
@@ -92,14 +92,14 @@ func newGrayEnd(t *cli.Tool, verb, done, short string, end endRelease) *cobra.Co
 
 // changeRelease makes a change, prints its result, and waits for it.
 func changeRelease(
-	c *cobra.Command, cl *client.Admin, k naming.ServiceKey, done string, wait *listenerWait, change func() (api.ConfigReleaseChanged, error),
+	c *cobra.Command, cl *admin.Client, k naming.ServiceKey, done string, wait *listenerWait, change func() (api.ConfigReleaseChanged, error),
 ) error {
 	if err := wait.begin(c, cl, k); err != nil {
 		return err
 	}
 	result, err := change()
 	if err != nil {
-		return explainLegacyNode(err)
+		return err
 	}
 	if result.Warning != nil {
 		cli.Printf(c.ErrOrStderr(), "warning: %s\n", result.Warning.Text)
@@ -136,12 +136,12 @@ func newGrayGet(t *cli.Tool) *cobra.Command {
 		Args:    releaseArgs(t),
 		Short:   "Print the content of a gray release; with -o json or -o yaml also its attributes",
 		Example: "  rollcall appconfig gray get shop.yaml\n  rollcall appconfig gray get shop.yaml beta -o json",
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			k, name := namedRelease(t, args)
 			release, err := cl.ReadRelease(c.Context(), k, name)
 			switch {
 			case err != nil:
-				return explainLegacyNode(err)
+				return err
 			case t.Structured():
 				return t.Encode(c.OutOrStdout(), release)
 			case t.Output == "name":
@@ -165,14 +165,14 @@ func newGrayList(t *cli.Tool) *cobra.Command {
 			}
 			return nil
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			q := api.ConfigReleasesQuery{Namespace: t.ListedNamespace(), DataID: strings.Join(args, "")}
 			if q.DataID != "" || c.Flags().Changed("group") {
 				q.Group = t.Group
 			}
 			list, err := cl.ConfigReleases(c.Context(), q)
 			if err != nil {
-				return explainLegacyNode(err)
+				return err
 			}
 			if t.AllNamespaces {
 				t.NoteEmpty(c, len(list.Items), "gray release")

@@ -1,17 +1,14 @@
 package appconfig
 
 import (
-	"cmp"
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
@@ -56,7 +53,7 @@ another user's release, confirm its version with --if-number.`,
 			change.Content, err = readContent(c, args[1:])
 			return err
 		},
-		Call: checkingNamespace(t, func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: checkingNamespace(t, func(c *cobra.Command, cl *admin.Client, args []string) error {
 			k := keyOf(t, args[0])
 			return changeRelease(c, cl, k, "published", wait, func() (result api.ConfigReleaseChanged, err error) {
 				change.ConfigWrite = w.options(c)
@@ -85,7 +82,7 @@ another user's release, confirm its version with --if-number.`,
 }
 
 // noteMissingMain warns of a possibly mistyped data id. It prints nothing without the permission to read.
-func noteMissingMain(c *cobra.Command, cl *client.Admin, k naming.ServiceKey) {
+func noteMissingMain(c *cobra.Command, cl *admin.Client, k naming.ServiceKey) {
 	if config, err := cl.ReadConfig(c.Context(), k); err == nil && config.Number == 0 {
 		cli.Printf(c.ErrOrStderr(), "note: %s has no main content, so all other clients get none. If the name is wrong, use %s\n",
 			configText(k), hint.Config("gray stop", k))
@@ -94,18 +91,15 @@ func noteMissingMain(c *cobra.Command, cl *client.Admin, k naming.ServiceKey) {
 
 // setShare publishes a gray release for a share of the listeners.
 func setShare(
-	c *cobra.Command, cl *client.Admin, k naming.ServiceKey, percent int, change api.ConfigReleaseChange,
+	c *cobra.Command, cl *admin.Client, k naming.ServiceKey, percent int, change api.ConfigReleaseChange,
 ) (result api.ConfigReleaseChanged, err error) {
-	match, err := pickShare(c, cl, k, percent)
+	query := api.ConfigRuleMatchQuery{ConfigName: api.ConfigNameOf(k), Percent: &percent}
+	match, err := cl.MatchRelease(c.Context(), query)
 	if err != nil {
 		return result, err
 	}
 	change.Rule.Addresses, change.Extends = match.Picked.Addresses, &match.Picked.Extends
 	result, err = cl.SetRelease(c.Context(), k, change)
-	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeInvalid && e.Field == "extends" { // release 0.5.0
-		change.IfNumber, change.Extends = cmp.Or(change.IfNumber, change.Extends), nil
-		result, err = cl.SetRelease(c.Context(), k, change)
-	}
 	if err != nil {
 		return result, err
 	}
@@ -116,15 +110,6 @@ func setShare(
 	return result, nil
 }
 
-// pickShare returns the address rule for a share of the listeners.
-func pickShare(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, percent int) (api.ConfigRuleMatch, error) {
-	match, err := cl.MatchRelease(c.Context(), api.ConfigRuleMatchQuery{ConfigName: api.ConfigNameOf(k), Percent: &percent})
-	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeInvalid && e.Field == "percent" {
-		return match, fmt.Errorf("the node is too old for --percent: upgrade it, or call one that is upgraded (%w)", err)
-	}
-	return match, err
-}
-
 // mentionShare says whom a picked rule reaches.
 func mentionShare(c *cobra.Command, match api.ConfigRuleMatch) {
 	w := c.ErrOrStderr()
@@ -133,6 +118,7 @@ func mentionShare(c *cobra.Command, match api.ConfigRuleMatch) {
 		match.Picked.Count, match.Picked.Of, match.Selected, cli.Counted(match.Listeners, "listener"),
 		(100*match.Selected+match.Listeners/2)/max(match.Listeners, 1))
 	if len(match.Missing) > 0 {
-		cli.Printf(w, "warning: the listeners at %s are neither picked nor counted: no answer, or an older release\n", strings.Join(match.Missing, ", "))
+		cli.Printf(w, "warning: the listeners at %s are neither picked nor counted: no answer\n",
+			strings.Join(match.Missing, ", "))
 	}
 }

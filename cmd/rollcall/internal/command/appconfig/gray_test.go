@@ -77,22 +77,6 @@ func TestGray_RefusesBadInputWithoutAWrite(t *testing.T) {
 	require.Equal(t, "k2\n", outputOf(sh, "", "gray get cipher-a --jq .dataKey"))
 }
 
-func TestGray_LegacyNodeIsNamedAndGetsNoWrite(t *testing.T) {
-	t.Parallel()
-	sh := startMock(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasPrefix(r.URL.Path, "/nacos/") {
-			t.Error("called", r.URL)
-		}
-		http.NotFound(w, r)
-	}))
-	for _, line := range []string{
-		"gray set a --tag b", "gray list", "gray get a", "gray stop a", "listeners a", "set a --wait",
-		"restore a 1 --wait",
-	} {
-		require.ErrorContains(t, runLine(sh, "x", line).Err, "too old", line)
-	}
-}
-
 func TestGray_FindsLabelsInAnyOrder(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)

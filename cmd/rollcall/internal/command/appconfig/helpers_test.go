@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 	"rollcall/server"
 )
@@ -82,7 +82,7 @@ func configNamed(name string) naming.ServiceKey {
 	return naming.ServiceKey{Namespace: naming.DefaultNamespace, Group: naming.DefaultGroup, Name: name}
 }
 
-func checksum(content string) string { return client.NacosConfig{Content: content}.Checksum() }
+func checksum(content string) string { return admin.NacosConfig{Content: content}.Checksum() }
 
 // startSource starts a node that an import may read without a login, and returns its shell and its address.
 func startSource(t *testing.T) (clitest.Shell, string) {

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -34,7 +34,7 @@ JSON and YAML have the five newest previous versions with their contents; with -
 		Example: `  rollcall appconfig history shop.yaml
   rollcall appconfig history shop.yaml --all -o json`,
 		Options: cli.Output,
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			k, read := keyOf(t, args[0]), readHistory
 			table := t.Output == "table" || t.Wide()
 			if !all && !table {
@@ -56,10 +56,18 @@ JSON and YAML have the five newest previous versions with their contents; with -
 	return c
 }
 
-func readHistory(c *cobra.Command, cl *client.Admin, k naming.ServiceKey) ([]api.ConfigState, error) {
-	versions, err := cl.ConfigHistory(c.Context(), k)
-	if client.LacksRoute(err) {
-		return legacyHistory(c, cl, k)
+func readHistory(c *cobra.Command, cl *admin.Client, k naming.ServiceKey) ([]api.ConfigState, error) {
+	return cl.ConfigHistory(c.Context(), k)
+}
+
+// previousContents returns the newest previous versions with their contents.
+func previousContents(c *cobra.Command, cl *admin.Client, k naming.ServiceKey) ([]api.ConfigState, error) {
+	versions, err := cl.PreviousContents(c.Context(), k)
+	if err == nil && len(versions) == 0 {
+		_, err = cl.Config(c.Context(), k) // tells a mistyped name from a first version
+	}
+	for n := range versions {
+		versions[n].Position = n + 1
 	}
 	return versions, err
 }

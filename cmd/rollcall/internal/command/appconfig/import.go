@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/move/nacosimport"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -65,8 +65,11 @@ func (o *importCommand) check(_ *cobra.Command, args []string) error {
 	return o.source.Check(args[0])
 }
 
-func (o *importCommand) run(c *cobra.Command, cl *client.Admin, args []string) error {
+func (o *importCommand) run(c *cobra.Command, cl *admin.Client, args []string) error {
 	t := o.tool
+	if err := cl.CheckRollcall(c.Context()); err != nil {
+		return err
+	}
 	nacos, err := o.source.Open(t, c, args[0])
 	if err != nil {
 		return err
@@ -110,7 +113,7 @@ func (o *importCommand) run(c *cobra.Command, cl *client.Admin, args []string) e
 
 // warnOfReleasesHere mentions the gray releases that the imported configurations have at the target. It prints
 // nothing if the target cannot list them.
-func warnOfReleasesHere(c *cobra.Command, cl *client.Admin, namespace string, imported []naming.ServiceKey) {
+func warnOfReleasesHere(c *cobra.Command, cl *admin.Client, namespace string, imported []naming.ServiceKey) {
 	released, _ := cl.FindConfigs(c.Context(), api.ConfigsQuery{Namespace: namespace, Gray: true})
 	for _, s := range released {
 		if slices.ContainsFunc(imported, func(k naming.ServiceKey) bool { return k.Group == s.Group && k.Name == s.DataID }) {

@@ -9,6 +9,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/admin/admintest"
 )
 
 // Configurations follow those of another server, until somebody changes them here.
@@ -92,7 +93,7 @@ func TestConfigImport_Follow_CatchesUpUnlessTheContentWasChangedHere(t *testing.
 		_, err = to.ChangeConfig(ctx, shopConfig(id), change)
 		require.NoError(t, err)
 	}
-	require.NoError(t, to.RemoveConfig(ctx, shopConfig("deleted")))
+	require.NoError(t, admintest.Remove(ctx, to.Client, shopConfig("deleted")))
 	m.with(func() {
 		m.configs = map[string]string{"changed": "2", "edited": "2", "described": "2", "deleted": "2", "foreign": "2", "blank": ""}
 	})

@@ -14,9 +14,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/client"
+	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/cmd/rollcall/internal/command"
+	"rollcall/internal/admin"
+	"rollcall/internal/admin/admintest"
 )
 
 // TestImport_FromRealNacos runs both imports against the Nacos server at ROLLCALL_TEST_NACOS (host:port), and
@@ -45,15 +47,15 @@ func TestImport_FromRealNacos(t *testing.T) {
 	t.Log(out)
 	token, _, err := to.Login(t.Context(), "solo", user)
 	require.NoError(t, err)
-	_, err = to.WithToken(token).Configs(t.Context(), "shop")
+	_, err = to.WithToken(token).FindConfigs(t.Context(), api.ConfigsQuery{Namespace: "shop"})
 	require.NoError(t, err)
-	require.Error(t, to.WithToken(token).SetConfig(t.Context(), shopConfig("a"), "a", "", ""))
+	require.Error(t, admintest.Set(t.Context(), to.WithToken(token), shopConfig("a"), "a", ""))
 
 	began := time.Now()
 	r, stop := startLongImport(t, to.shell, user, configArgs("http://"+addr+"/nacos/", "--username", "solo", "--follow")...)
 	require.Eventually(t, func() bool { return strings.Contains(r.String(), "copied ") }, 10*time.Minute, 100*time.Millisecond, "%s", r)
 	t.Log("first copy:", time.Since(began))
-	all, err := to.Configs(t.Context(), "shop")
+	all, err := to.FindConfigs(t.Context(), api.ConfigsQuery{Namespace: "shop"})
 	require.NoError(t, err)
 	require.GreaterOrEqual(t, len(all), 12_000)
 	require.Contains(t, r.String(), "trial-gray in group DEFAULT_GROUP has a gray release for 127.0.0.9")
@@ -106,7 +108,7 @@ type realNacos struct{ addr, password string }
 // write publishes a configuration, for some clients if beta has addresses. Without a content it removes it.
 func (n realNacos) write(t *testing.T, id, content, beta string) {
 	t.Helper()
-	admin, err := client.NewAdmin(n.addr, "", "test")
+	admin, err := admin.New(n.addr, "", "test")
 	require.NoError(t, err)
 	token, _, err := admin.Login(t.Context(), "nacos", n.password)
 	require.NoError(t, err)

@@ -17,15 +17,15 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
 // importTarget is a node with a client and a shell of its administrator.
 type importTarget struct {
-	*client.Admin
+	*admin.Client
 	shell       clitest.Shell
 	addr, token string
 }
@@ -33,7 +33,7 @@ type importTarget struct {
 func startImportTarget(t *testing.T) importTarget {
 	t.Helper()
 	sh, node := clitest.Start(t)
-	return importTarget{Admin: node.Admin, shell: sh, addr: node.HTTPAddr(), token: node.Token}
+	return importTarget{Client: node.Admin, shell: sh, addr: node.HTTPAddr(), token: node.Token}
 }
 
 func shopConfig(id string) naming.ServiceKey {
@@ -73,7 +73,7 @@ func TestImport_NamesWhatIsWrongWithTheSource(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "export")
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
-	sh := startMock(t, http.NotFoundHandler())
+	sh, _ := clitest.Start(t)
 	old, v3 := new(mockNacos).start(t), (&mockNacos{v3: true}).start(t)
 	for _, c := range []struct {
 		password, args, want string
@@ -174,7 +174,7 @@ func TestNacosReader_ListsAndPollsThousands(t *testing.T) {
 			m.configs[fmt.Sprintf("c%04d", n)] = "x"
 		}
 		m.onPage = func() { change(m.configs) }
-		nacos, err := client.NewAdmin(m.start(t), "", "test")
+		nacos, err := admin.New(m.start(t), "", "test")
 		require.NoError(t, err)
 		nacos, err = nacos.WithNacosLogin(t.Context(), "shop", "secret")
 		require.NoError(t, err)

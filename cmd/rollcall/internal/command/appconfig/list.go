@@ -6,9 +6,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/input"
+	"rollcall/internal/admin"
 )
 
 // listCommand has the options of appconfig list.
@@ -50,7 +50,7 @@ func (l *listCommand) check(*cobra.Command, []string) error {
 	return nil
 }
 
-func (l *listCommand) run(c *cobra.Command, cl *client.Admin, _ []string) error {
+func (l *listCommand) run(c *cobra.Command, cl *admin.Client, _ []string) error {
 	t, q := l.tool, l.query
 	q.Namespace, q.Type = t.ListedNamespace(), parseType(q.Type)
 	what := "configuration"
@@ -61,9 +61,6 @@ func (l *listCommand) run(c *cobra.Command, cl *client.Admin, _ []string) error 
 		what += " that the filters select"
 	}
 	all, err := cl.FindConfigs(c.Context(), q)
-	if client.LacksRoute(err) {
-		all, err = legacyList(c, cl, q)
-	}
 	if err != nil {
 		return err
 	}

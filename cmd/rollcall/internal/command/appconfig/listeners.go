@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 )
 
 // listenersCommand has the options of appconfig listeners.
@@ -59,7 +59,7 @@ func (l *listenersCommand) check(c *cobra.Command, args []string) error {
 	return l.wait.check(c, args)
 }
 
-func (l *listenersCommand) run(c *cobra.Command, cl *client.Admin, args []string) error {
+func (l *listenersCommand) run(c *cobra.Command, cl *admin.Client, args []string) error {
 	t := l.tool
 	if l.address != "" {
 		return l.ofAddress(c, cl)
@@ -75,7 +75,7 @@ func (l *listenersCommand) run(c *cobra.Command, cl *client.Admin, args []string
 	}
 	list, err := cl.ConfigListeners(c.Context(), api.ConfigListenersQuery{ConfigName: api.ConfigNameOf(k), Pending: l.pending})
 	if err != nil {
-		return explainLegacyNode(err)
+		return err
 	}
 	switch {
 	case !list.Complete || *l.wait.limit > 0 || t.Structured():
@@ -88,7 +88,7 @@ func (l *listenersCommand) run(c *cobra.Command, cl *client.Admin, args []string
 	return cmp.Or(err, listenersUnknown(list.Missing, list.Uncertain, list.UnknownNodes))
 }
 
-func (l *listenersCommand) ofAddress(c *cobra.Command, cl *client.Admin) error {
+func (l *listenersCommand) ofAddress(c *cobra.Command, cl *admin.Client) error {
 	t := l.tool
 	q := api.AddressListenersQuery{Address: l.address, Namespace: api.AllNamespaces}
 	if c.Flags().Changed("namespace") {
@@ -96,7 +96,7 @@ func (l *listenersCommand) ofAddress(c *cobra.Command, cl *client.Admin) error {
 	}
 	list, err := cl.AddressListeners(c.Context(), q)
 	if err != nil {
-		return explainLegacyNode(err)
+		return err
 	}
 	group := namedGroup(t)
 	list.Items = slices.DeleteFunc(list.Items, func(x api.ConfigListener) bool {

@@ -33,7 +33,6 @@ func TestAppConfig_EachWriteMentionsLiveReleases(t *testing.T) {
 		{"set a", stays}, // unchanged
 		{"set a --keep-content --description d", stays},
 		{"rollback a --to 1", stays},
-		{"restore a 1", stays},
 		{"gray set a --tag y", "also has the gray release tag_x, and each client gets the first"},
 		{"set a", "the gray releases tag_x and tag_y"},
 		{"gray stop a tag_y", stays},
@@ -90,20 +89,6 @@ func TestConfigWait_ClaimsWhatWasChecked(t *testing.T) {
 	awaitOutput(t, sh, "listeners a --jq .current", "2")
 	require.Contains(t, notes("4", "set a --wait"), "a is confirmed by 1 of 1 listeners"+stays)
 	require.Contains(t, notes("canary", "gray set a --label zone=a --wait"), "1 of 1 listeners; 1 listener stays on the main content\n")
-
-	older := through(t, node, func(w http.ResponseWriter, body []byte) bool {
-		w.Header().Set("Content-Type", "application/json")
-		if bytes.Contains(body, []byte(`"md5"`)) {
-			w.WriteHeader(http.StatusBadRequest)
-			_, _ = io.WriteString(w, `{"code":"invalid","text":"unknown field body.configs.0.md5"}`)
-		} else {
-			_, _ = io.WriteString(w, `{"complete":true,"items":[{"dataId":"a","state":"confirmed","current":2}]}`)
-		}
-		return true
-	})
-	said := notes("5", "set a --wait"+older)
-	require.Contains(t, said, "to compare checksums: upgrade it\n2 of 2 listeners of a have the content that they should have\n")
-	require.NotContains(t, said, "confirmed by")
 }
 
 func TestConfigWait_FailsIfARestoreReusesItsNumber(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/admin/admintest"
 	"rollcall/naming"
 )
 
@@ -53,8 +53,8 @@ func TestAppConfigApply_Plan(t *testing.T) {
 		exits(t, sh, 0, "apply", "-n", "race", configDir(t, "G/a", "1"))
 		published := make(chan error, 1)
 		proxy := beforeApplying(t, node, func() {
-			published <- node.Admin.PublishConfig(t.Context(), naming.ServiceKey{Namespace: "race", Group: "G", Name: "a"},
-				client.ConfigDetails{Content: "3"})
+			published <- admintest.Publish(t.Context(), node.Admin, naming.ServiceKey{Namespace: "race", Group: "G", Name: "a"},
+				admintest.ConfigDetails{Content: "3"})
 		})
 		s := exits(t, sh, 1, "apply", "-n", "race", configDir(t, "G/a", "2", "G/b", "2"), "--server", proxy)
 		require.ErrorContains(t, s.Err, "G/a: planned changed (version 1), now changed (version 2)")

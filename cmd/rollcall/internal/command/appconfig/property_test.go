@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/admin/admintest"
 	"rollcall/internal/config/bundle"
 	"rollcall/naming"
 )
@@ -34,9 +34,9 @@ func TestAppConfigFiles_Properties(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w := &configWorld{T: t, Rand: rand.New(rand.NewPCG(seed, 0)), shell: sh.For(t), node: node, namespace: fmt.Sprint("p", seed)}
 			for range 6 {
-				require.NoError(t, node.Admin.PublishConfig(t.Context(), w.key(w.namespace), w.details()))
+				require.NoError(t, admintest.Publish(t.Context(), node.Admin, w.key(w.namespace), w.details()))
 			}
-			require.NoError(t, node.Admin.PublishConfig(t.Context(), w.key(w.namespace+"-other"), w.details()))
+			require.NoError(t, admintest.Publish(t.Context(), node.Admin, w.key(w.namespace+"-other"), w.details()))
 			w.exportThenApply()
 			for range 3 {
 				require.NoError(t, w.writer()())
@@ -57,7 +57,7 @@ type configWorld struct {
 
 // configSnapshot is all that is stored of a configuration.
 type configSnapshot struct {
-	client.ConfigDetails
+	admintest.ConfigDetails
 	number   int64
 	releases string
 }
@@ -71,9 +71,9 @@ func (w *configWorld) key(namespace string) naming.ServiceKey {
 	}
 }
 
-func (w *configWorld) details() client.ConfigDetails {
+func (w *configWorld) details() admintest.ConfigDetails {
 	text := func() string { return oneOf(w, "", "", "x", "null", "~", "说明: '1' #", "007") }
-	return client.ConfigDetails{
+	return admintest.ConfigDetails{
 		Content: fmt.Sprintf(oneOf(w, "%d", "\ufeff%d\r\n", "a\n%d\n\n", " 订单\x00%d"), w.IntN(3)), Type: oneOf(w, "text", "html"),
 		Description: text(), App: oneOf(w, "", "shop", "null"), Tags: oneOf(w, "", "a,b"), DataKey: oneOf(w, "", "", "k=="),
 		Use: text(), Effect: text(), Schema: text(),
@@ -88,7 +88,7 @@ func (w *configWorld) writer() func() error {
 func (w *configWorld) writerOf(k naming.ServiceKey, content string, gray bool) func() error {
 	return func() error {
 		if !gray {
-			return w.node.Admin.PublishConfig(w.Context(), k, client.ConfigDetails{Content: content, Type: "text"})
+			return admintest.Publish(w.Context(), w.node.Admin, k, admintest.ConfigDetails{Content: content, Type: "text"})
 		}
 		change := api.ConfigReleaseChange{Content: content, DataKey: new(""), Rule: api.ConfigRule{Tag: "blue"}}
 		_, err := w.node.Admin.SetRelease(w.Context(), k, change)
@@ -106,7 +106,7 @@ func (w *configWorld) snapshot(namespaces ...string) map[naming.ServiceKey]confi
 				k := naming.ServiceKey{Namespace: namespace, Group: s.Group, Name: s.DataID}
 				c, err := w.node.Admin.ReadConfig(w.Context(), k)
 				require.NoError(w, err)
-				one := configSnapshot{number: c.Number, ConfigDetails: client.ConfigDetails{
+				one := configSnapshot{number: c.Number, ConfigDetails: admintest.ConfigDetails{
 					Content: c.Content, Type: c.Type, Description: c.Description, App: c.App, Tags: c.Tags,
 					DataKey: c.DataKey, Use: c.Use, Effect: c.Effect, Schema: c.Schema,
 				}}
@@ -127,7 +127,7 @@ func (w *configWorld) exportThenApply() {
 	run("export", target)
 	if filepath.Ext(target) != ".zip" {
 		k := w.key(w.namespace)
-		require.NoError(w, w.node.Admin.PublishConfig(w.Context(), k, w.details()))
+		require.NoError(w, admintest.Publish(w.Context(), w.node.Admin, k, w.details()))
 		run(append([]string{"export", target, "--force"}, oneOf(w, []string{"--group", k.Group}, []string{"--name", k.Name})...)...)
 	}
 	before := w.snapshot(w.namespace)
@@ -144,7 +144,7 @@ func (w *configWorld) exportThenApply() {
 }
 
 // source writes files as a directory or a zip. A bare zip has no metadata, and may have a parent directory.
-func (w *configWorld) source(files map[naming.ServiceKey]client.ConfigDetails, bare bool) string {
+func (w *configWorld) source(files map[naming.ServiceKey]admintest.ConfigDetails, bare bool) string {
 	dir := w.TempDir()
 	root, err := os.OpenRoot(dir)
 	require.NoError(w, err)
@@ -179,10 +179,10 @@ func (w *configWorld) source(files map[naming.ServiceKey]client.ConfigDetails, b
 func (w *configWorld) applyRandomSource() {
 	snapshot := func() map[naming.ServiceKey]configSnapshot { return w.snapshot(w.namespace, w.namespace+"-other") }
 	before := snapshot()
-	files := make(map[naming.ServiceKey]client.ConfigDetails)
+	files := make(map[naming.ServiceKey]admintest.ConfigDetails)
 	for _, k := range slices.SortedFunc(maps.Keys(before), naming.ServiceKey.Compare) {
 		if k.Namespace == w.namespace && w.IntN(4) > 0 {
-			files[k] = oneOf(w, before[k].ConfigDetails, w.details(), w.details(), client.ConfigDetails{Content: " ", Type: "text"})
+			files[k] = oneOf(w, before[k].ConfigDetails, w.details(), w.details(), admintest.ConfigDetails{Content: " ", Type: "text"})
 		}
 	}
 	added := w.key(w.namespace)

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 )
 
 // Proposal returns the command proposal.
@@ -34,7 +34,7 @@ approved it. The commands of appconfig propose a change with --propose.
 
 // proposalArg returns the argument PROPOSAL. It completes those of all namespaces that are in a state; empty: in any.
 func proposalArg(t *cli.Tool, state string) []cli.Arg {
-	complete := func(ctx context.Context, cl *client.Admin, _ []string, _ string) ([]string, error) {
+	complete := func(ctx context.Context, cl *admin.Client, _ []string, _ string) ([]string, error) {
 		list, err := cl.Proposals(ctx, api.ProposalsQuery{Namespace: api.AllNamespaces, State: state})
 		return cli.NamesOf(list.Items, proposalID), err
 	}
@@ -53,14 +53,14 @@ your own proposals, and those whose configurations you may all read. Each is del
 		Example: `  rollcall proposal list -A
   rollcall proposal list -n prod --all`,
 		Options: cli.Namespace,
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			q, what := api.ProposalsQuery{Namespace: t.ListedNamespace()}, "proposal"
 			if !all {
 				q.State, what = api.ProposalOpen, "open proposal"
 			}
 			list, err := cl.Proposals(c.Context(), q)
 			if err != nil {
-				return explainLackOf("proposals", err)
+				return err
 			}
 			if len(list.Items) == 0 && !t.Structured() {
 				cli.Printf(c.ErrOrStderr(), "note: you can see no %s in %s\n", what, cli.ScopeText(q.Namespace, ""))
@@ -108,10 +108,10 @@ Characters that would be invisible or would control the terminal are shown as es
 -o json has the text as it is.`,
 		Example: `  rollcall proposal get k7m2qd4x
   rollcall proposal get k7m2qd4x --jq '.changes.items[].dataId'`,
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			r, err := cl.ReadProposal(c.Context(), api.ProposalQuery{ID: args[0]})
 			if err != nil {
-				return explainLackOf("proposals", err)
+				return err
 			}
 			return printReview(t, c, r)
 		},

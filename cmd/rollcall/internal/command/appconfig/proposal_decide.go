@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
@@ -51,16 +51,14 @@ func (a *approveCommand) check(c *cobra.Command, args []string) error {
 	return a.wait.check(c, args)
 }
 
-func (a *approveCommand) run(c *cobra.Command, cl *client.Admin, args []string) error {
+func (a *approveCommand) run(c *cobra.Command, cl *admin.Client, args []string) error {
 	id := args[0]
 	if err := a.beginWait(c, cl, id); err != nil {
-		return explainLackOf("proposals", err)
+		return err
 	}
 	r, err := cl.ApproveProposal(c.Context(), id, a.approval)
 	switch e, refused := errors.AsType[*api.Error](err); {
 	case err == nil:
-	case client.LacksRoute(err):
-		return explainLackOf("proposals", err)
 	case !refused || e.Code == api.CodeUnavailable:
 		return cli.WithNextStep(err, "Some changes may be published: "+hint.Proposal("get", id)+" shows them. Approving again writes the rest")
 	case e.Code == api.CodeForbidden && e.Field == "emergency":
@@ -85,7 +83,7 @@ func (a *approveCommand) run(c *cobra.Command, cl *client.Admin, args []string) 
 }
 
 // beginWait is [listenerWait.begin] for the configurations of a proposal.
-func (a *approveCommand) beginWait(c *cobra.Command, cl *client.Admin, id string) error {
+func (a *approveCommand) beginWait(c *cobra.Command, cl *admin.Client, id string) error {
 	if *a.wait.limit == 0 {
 		return nil
 	}
@@ -150,10 +148,10 @@ func newReject(t *cli.Tool) *cobra.Command {
 administrators may do that. After an interrupted approval, the changes that are written stay published.`,
 		Example: `  rollcall proposal reject k7m2qd4x
   rollcall proposal reject k7m2qd4x --note 'the database allows only 40 connections'`,
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			r, err := cl.RejectProposal(c.Context(), args[0], rejection)
 			if err != nil {
-				return explainLackOf("proposals", err)
+				return err
 			}
 			done, published := "rejected", "Nothing was published"
 			if r.Own && isWithdrawn(r.Proposal) {

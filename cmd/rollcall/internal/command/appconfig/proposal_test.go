@@ -87,7 +87,7 @@ func TestPropose_EveryWriteIsRefusedOrProposed(t *testing.T) {
 	versions := func() string { return outputOf(tm.dev, "", "list") + outputOf(tm.dev, "", "gray list") }
 	for _, c := range []struct{ line, approved string }{
 		{"rollback a.yaml --to 1", "published a.yaml as version 4"},
-		{"restore a.yaml --number 2", "published a.yaml as version 5"},
+		{"rollback a.yaml --to 2", "published a.yaml as version 5"},
 		{"gray set a.yaml --tag blue", "published gray release tag_blue of a.yaml as version 6"},
 		{"gray promote a.yaml", "published a.yaml as version 7"},
 		{"set d.yaml", "published d.yaml as version 1"},

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -75,7 +75,7 @@ func mentionApproval(c *cobra.Command, namespace string) {
 }
 
 // reportProposed prints a proposal that was just stored. result is the answer of the server, for JSON and YAML.
-func reportProposed(t *cli.Tool, c *cobra.Command, cl *client.Admin, p api.Proposal, result any) error {
+func reportProposed(t *cli.Tool, c *cobra.Command, cl *admin.Client, p api.Proposal, result any) error {
 	return t.PrintList(c, result, []string{p.ID}, func(w io.Writer) {
 		approver := "a second person"
 		open, _ := cl.Proposals(c.Context(), api.ProposalsQuery{Namespace: p.Namespace, State: api.ProposalOpen}) // only for the role
@@ -101,7 +101,7 @@ func printWithoutProposal(t *cli.Tool, c *cobra.Command, result any, fill func(i
 }
 
 // reportProposedPlan is [reportProposed] for an apply or an undo, which may have found nothing to change.
-func reportProposedPlan(t *cli.Tool, c *cobra.Command, cl *client.Admin, plan api.Imported) error {
+func reportProposedPlan(t *cli.Tool, c *cobra.Command, cl *admin.Client, plan api.Imported) error {
 	warnOf(c, plan)
 	if plan.Proposal == "" {
 		return t.PrintList(c, plan, nil, func(w io.Writer) { cli.Printf(w, "nothing was proposed, because nothing would change\n") })

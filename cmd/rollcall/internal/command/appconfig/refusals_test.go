@@ -97,8 +97,13 @@ func TestAppConfig_FullStore(t *testing.T) {
 	t.Run("dropped history", func(t *testing.T) {
 		exits(t, sh, 0, "remove", "0.txt")
 		exits(t, sh, 0, "apply", configDir(t, "2.txt", noise(600<<10)))
-		require.ErrorContains(t, exits(t, sh, 1, "restore", "0.txt", "1").Err, "was removed, and its previous versions are no longer kept")
-		require.ErrorContains(t, exits(t, sh, 1, "restore", "never", "1").Err, "if it was removed, its previous versions are no longer kept")
+		for name, want := range map[string]string{
+			"0.txt": "was removed, and its previous versions are no longer kept",
+			"never": "if it was removed, its previous versions are no longer kept",
+		} {
+			_, err := node.Admin.RestoreConfigVersion(t.Context(), configNamed(name), api.ConfigRestore{Position: new(int64(1))})
+			require.ErrorContains(t, err, want)
+		}
 	})
 }
 

@@ -3,8 +3,8 @@ package appconfig
 import (
 	"github.com/spf13/cobra"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 )
 
 func newRemove(t *cli.Tool) *cobra.Command {
@@ -16,12 +16,9 @@ func newRemove(t *cli.Tool) *cobra.Command {
 		Example: `  rollcall appconfig remove shop.yaml
   rollcall appconfig remove shop.yaml --group SHOP`,
 		Options: cli.Output,
-		Call: checkingNamespace(t, func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: checkingNamespace(t, func(c *cobra.Command, cl *admin.Client, args []string) error {
 			k := keyOf(t, args[0])
 			result, err := cl.DeleteConfig(c.Context(), k, w.options(c))
-			if client.LacksRoute(err) {
-				result, err = legacyRemove(c, cl, k)
-			}
 			if err != nil {
 				return err
 			}

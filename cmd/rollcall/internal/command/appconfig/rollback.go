@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
@@ -51,13 +51,9 @@ The command changes nothing and fails if somebody else publishes in the meantime
 	return c
 }
 
-func (r *rollbackCommand) run(c *cobra.Command, cl *client.Admin, args []string) error {
+func (r *rollbackCommand) run(c *cobra.Command, cl *admin.Client, args []string) error {
 	k := keyOf(r.tool, args[0])
 	history, err := cl.ConfigHistory(c.Context(), k)
-	if client.LacksRoute(err) {
-		return errors.New("this server is Nacos or an older release, which has no version numbers: upgrade the node, or use " +
-			hint.Config("restore", k) + " 1")
-	}
 	if err != nil {
 		return err
 	}
@@ -92,7 +88,7 @@ func (r *rollbackCommand) run(c *cobra.Command, cl *client.Admin, args []string)
 	if err != nil {
 		return err
 	}
-	result.Origin = r.to // a node of release 8d5923b sends none
+	result.Origin = r.to
 	if err := r.report(c, cl, "rolled back", k, result); err != nil {
 		return err
 	}

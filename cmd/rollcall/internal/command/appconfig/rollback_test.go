@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/admin/admintest"
 )
 
 func TestAppConfig_Rollback(t *testing.T) {
@@ -42,14 +43,12 @@ func TestAppConfig_Rollback(t *testing.T) {
 	rollback("", "to version 7, published as version 9", "v4")
 	rollback("", "to version 2", "v2")
 
-	out := expect(sh, "appconfig restore a 1", 0, "to version 9, published as version 11")
-	require.Contains(t, out, "rollcall appconfig rollback a -n public --to")
-	require.NotContains(t, sh.Run("appconfig", "--help").Out, "restore")
+	rollback("--to 9", "to version 9, published as version 11", "v4")
 
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: node.HTTPAddr()})
 	racing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "/restore") {
-			_ = node.Admin.SetConfig(r.Context(), configNamed("a"), "theirs", "", "") // the content is checked below
+			_ = admintest.Set(r.Context(), node.Admin, configNamed("a"), "theirs", "") // the content is checked below
 		}
 		proxy.ServeHTTP(w, r)
 	}))

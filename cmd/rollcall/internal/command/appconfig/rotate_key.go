@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 )
 
 func newRotateKey(t *cli.Tool) *cobra.Command {
@@ -25,7 +25,7 @@ or its node is interrupted, the nodes complete the work. Older backups keep the 
 			}
 			return nil
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			err := cl.ReplaceConfigKey(c.Context())
 			if cli.ChangeCutOff(err) {
 				return errors.New("the connection to the node ended without an answer, so the outcome is unknown. " +

@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -50,11 +50,11 @@ func givenScope(t *cli.Tool) (flags string) {
 }
 
 // callFunc is the Call of a [cli.Spec].
-type callFunc = func(c *cobra.Command, cl *client.Admin, args []string) error
+type callFunc = func(c *cobra.Command, cl *admin.Client, args []string) error
 
 // checkingNamespace returns a call that first applies [checkNamespaceID] to --namespace.
 func checkingNamespace(t *cli.Tool, write callFunc) callFunc {
-	return func(c *cobra.Command, cl *client.Admin, args []string) error {
+	return func(c *cobra.Command, cl *admin.Client, args []string) error {
 		if err := checkNamespaceID(c, cl, t.Namespace); err != nil {
 			return err
 		}
@@ -65,7 +65,7 @@ func checkingNamespace(t *cli.Tool, write callFunc) callFunc {
 // checkNamespaceID refuses an id that would start a new namespace although it is the display name of another
 // one, or differs from another id only in letter case. It only warns if the id may be in use already. It knows
 // only the namespaces that the caller may list, and passes if the server lists none.
-func checkNamespaceID(c *cobra.Command, cl *client.Admin, id string) error {
+func checkNamespaceID(c *cobra.Command, cl *admin.Client, id string) error {
 	if id == "" || id == naming.DefaultNamespace {
 		return nil
 	}

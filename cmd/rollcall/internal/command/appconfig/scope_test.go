@@ -28,8 +28,7 @@ func TestAppConfig_NamesItsScope(t *testing.T) {
 		{"appconfig gray set a --tag x", 0, where},
 		{"appconfig gray promote a", 0, where},
 		{"appconfig gray set b --tag x", 0, "gray stop b" + flags},
-		{"appconfig restore a --number 99", 1, "history a" + flags},
-		{"appconfig restore a 99", 1, "history a" + flags},
+		{"appconfig rollback a --to 99", 1, "history a" + flags},
 		{"appconfig get a --number 99", 1, "history a" + flags},
 		{"appconfig search nowhere --name a*", 1, where + " whose data id matches a*"},
 		{"appconfig listeners a", 0, where + " has no listeners"},
@@ -58,7 +57,7 @@ func TestAppConfig_NameOfANamespace_IsNoNewID(t *testing.T) {
 	sh, node := clitest.Start(t)
 	expect(sh, "namespace create 8f2a --name prod", 0, "")
 	for _, line := range []string{
-		"set a", "set a --dry-run", "remove a", "rollback a", "restore a 1", "gray set a --tag x", "gray promote a", "gray stop a",
+		"set a", "set a --dry-run", "remove a", "rollback a", "gray set a --tag x", "gray promote a", "gray stop a",
 		"syntax refuse", "apply " + configDir(t, "a", "1"), "import " + node.HTTPAddr(),
 	} {
 		expect(sh, "appconfig "+line+" -n prod", 1, "prod is the display name of the namespace 8f2a")
@@ -94,7 +93,6 @@ func TestAppConfig_MistakesInWrites_CallNoServer(t *testing.T) {
 		"set a file --keep-content --app shop":    "leave out the flag or file",
 		"set a --wait=11m":                        "the limit is 10m",
 		"rollback a --wait=11m":                   "the limit is 10m",
-		"restore a 1 --wait=11m":                  "the limit is 10m",
 		"gray stop a --wait=11m":                  "the limit is 10m",
 		"apply files --wait=11m":                  "the limit is 10m",
 		"import 127.0.0.1 --password-file secret": "needs --username",

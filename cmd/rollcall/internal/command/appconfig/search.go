@@ -1,7 +1,6 @@
 package appconfig
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -9,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 )
 
 // searchCommand has the options of appconfig search.
@@ -54,7 +53,7 @@ func (s *searchCommand) check(_ *cobra.Command, args []string) error {
 	return nil
 }
 
-func (s *searchCommand) run(c *cobra.Command, cl *client.Admin, args []string) error {
+func (s *searchCommand) run(c *cobra.Command, cl *admin.Client, args []string) error {
 	t := s.tool
 	in := api.ConfigSearchQuery{Namespace: api.AllNamespaces, Group: namedGroup(t), DataID: s.pattern, Page: api.Page{Size: api.MaxPageSize}}
 	if t.Given("namespace") {
@@ -62,8 +61,6 @@ func (s *searchCommand) run(c *cobra.Command, cl *client.Admin, args []string) e
 	}
 	found, err := s.fetch(c, cl, in, args[0])
 	switch {
-	case client.LacksRoute(err):
-		return errors.New("this server is Nacos or an older release, which cannot search: upgrade the node")
 	case err != nil:
 		return err
 	case len(found) > 0 || t.Structured():
@@ -79,7 +76,7 @@ func (s *searchCommand) run(c *cobra.Command, cl *client.Admin, args []string) e
 	return err
 }
 
-func (s *searchCommand) fetch(c *cobra.Command, cl *client.Admin, in api.ConfigSearchQuery, text string) ([]api.ConfigMatch, error) {
+func (s *searchCommand) fetch(c *cobra.Command, cl *admin.Client, in api.ConfigSearchQuery, text string) ([]api.ConfigMatch, error) {
 	found := []api.ConfigMatch{}
 	for match, err := range cl.SearchConfigs(c.Context(), in, api.ConfigSearch{Text: text, IgnoreCase: s.ignoreCase}) {
 		if err != nil {

@@ -4,15 +4,14 @@ import (
 	"slices"
 	"strings"
 
-	"rollcall/internal/config/contents"
-
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/input"
+	"rollcall/internal/admin"
 	"rollcall/internal/config/attribute"
+	"rollcall/internal/config/contents"
 	"rollcall/naming"
 )
 
@@ -88,7 +87,7 @@ func (p *setCommand) check(c *cobra.Command, args []string) error {
 	case kind == "" && word != "" && p.keepContent:
 		return unknownType(word)
 	case kind == "" && word != "":
-		// Release 7ef36c7 accepts any type. A typing error must not replace the stored type, and with it the syntax check.
+		// A typing error must not replace the stored type, and with it the syntax check.
 		cli.Printf(c.ErrOrStderr(), "warning: %v; --type is ignored\n", unknownType(word))
 	case p.keepContent && len(args) > 1:
 		return cli.Usagef("--keep-content reads no file: leave out the flag or %s", args[1])
@@ -98,7 +97,7 @@ func (p *setCommand) check(c *cobra.Command, args []string) error {
 	return p.wait.check(c, args)
 }
 
-func (p *setCommand) run(c *cobra.Command, cl *client.Admin, args []string) error {
+func (p *setCommand) run(c *cobra.Command, cl *admin.Client, args []string) error {
 	k, change := keyOf(p.tool, args[0]), p.change
 	change.ConfigWrite, change.NamespaceMode = p.options(c), true
 	if !p.keepContent {
@@ -111,7 +110,7 @@ func (p *setCommand) run(c *cobra.Command, cl *client.Admin, args []string) erro
 	if err := p.wait.begin(c, cl, k); err != nil {
 		return err
 	}
-	result, err := publish(c, cl, k, change)
+	result, err := cl.ChangeConfig(c.Context(), k, change)
 	if err != nil {
 		return err
 	}
@@ -119,7 +118,7 @@ func (p *setCommand) run(c *cobra.Command, cl *client.Admin, args []string) erro
 }
 
 // reportPublication prints the result of a publication with its syntax warning, and waits for the listeners.
-func (w *writeOptions) reportPublication(c *cobra.Command, cl *client.Admin, wait *listenerWait, k naming.ServiceKey, r api.ConfigChanged) error {
+func (w *writeOptions) reportPublication(c *cobra.Command, cl *admin.Client, wait *listenerWait, k naming.ServiceKey, r api.ConfigChanged) error {
 	if r.Warning != nil {
 		cli.Printf(c.ErrOrStderr(), "warning: %s: %s\n", k.Name, r.Warning.Text)
 	}

@@ -2,28 +2,26 @@ package appconfig_test
 
 import (
 	"encoding/json"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"testing"
-
-	"rollcall/internal/config/contents"
 
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/admin"
+	"rollcall/internal/admin/admintest"
+	"rollcall/internal/config/contents"
 	"rollcall/naming"
 )
 
 // configTool runs appconfig commands against a node of its own.
 type configTool struct {
 	shell clitest.Shell
-	admin *client.Admin
+	admin *admin.Client
 }
 
 func startConfigTool(t *testing.T) configTool {
@@ -46,9 +44,9 @@ func (c configTool) set(t *testing.T, name, content string, flags ...string) err
 	return err
 }
 
-func (c configTool) details(t *testing.T, name string) client.ConfigDetails {
+func (c configTool) details(t *testing.T, name string) admintest.ConfigDetails {
 	t.Helper()
-	d, err := c.admin.ConfigDetails(t.Context(), configNamed(name))
+	d, err := admintest.Read(t.Context(), c.admin, configNamed(name))
 	require.NoError(t, err)
 	return d
 }
@@ -76,7 +74,7 @@ func TestAppConfig_SetStoresBytesOrRefuses(t *testing.T) {
 		require.NoError(t, c.set(t, name, content), name)
 		got, err := c.run(t, "get", name)
 		require.NoError(t, err)
-		require.Equal(t, client.NacosConfig{Content: content}.Checksum(), client.NacosConfig{Content: got}.Checksum(), name)
+		require.Equal(t, admin.NacosConfig{Content: content}.Checksum(), admin.NacosConfig{Content: got}.Checksum(), name)
 	}
 }
 
@@ -102,20 +100,20 @@ func TestAppConfig_SetReadsTypes(t *testing.T) {
 	require.ErrorContains(t, err, "json")
 }
 
-func TestAppConfig_SetAndRestoreLoseNoField(t *testing.T) {
+func TestAppConfig_SetAndRollbackLoseNoField(t *testing.T) {
 	t.Parallel()
 	c := startConfigTool(t)
 	const name = "cipher-aes-db"
-	first := client.ConfigDetails{Content: "one", Type: "yaml", Description: "d", App: "shop", DataKey: "key1", Use: "u", Effect: "e", Schema: "s"}
-	second := client.ConfigDetails{Content: "two", Type: "json", Tags: "t", DataKey: "key2"}
-	require.NoError(t, c.admin.PublishConfig(t.Context(), configNamed(name), first))
-	require.NoError(t, c.admin.PublishConfig(t.Context(), configNamed(name), second))
+	first := admintest.ConfigDetails{Content: "one", Type: "yaml", Description: "d", App: "shop", DataKey: "key1", Use: "u", Effect: "e", Schema: "s"}
+	second := admintest.ConfigDetails{Content: "two", Type: "json", Tags: "t", DataKey: "key2"}
+	require.NoError(t, admintest.Publish(t.Context(), c.admin, configNamed(name), first))
+	require.NoError(t, admintest.Publish(t.Context(), c.admin, configNamed(name), second))
 	out, err := c.run(t, "history", name, "-o", "json")
 	require.NoError(t, err)
 	var history []api.ConfigState
 	require.NoError(t, json.Unmarshal([]byte(out), &history))
 	require.Equal(t, []string{"one", "d", "shop", "key1"}, []string{history[0].Content, history[0].Description, history[0].App, history[0].DataKey})
-	_, err = c.run(t, "restore", name, "1")
+	_, err = c.run(t, "rollback", name)
 	require.NoError(t, err)
 	require.Equal(t, first, c.details(t, name))
 
@@ -135,14 +133,14 @@ func TestAppConfig_NothingMatchedFails(t *testing.T) {
 	c := startConfigTool(t)
 	require.NoError(t, c.set(t, "a", "1"))
 	require.NoError(t, c.set(t, "b", "1", "--group", "G2"))
-	for _, args := range [][]string{{"get", "b"}, {"remove", "b"}, {"history", "b"}, {"restore", "b", "1"}} {
+	for _, args := range [][]string{{"get", "b"}, {"remove", "b"}, {"history", "b"}, {"rollback", "b"}} {
 		_, err := c.run(t, args...)
 		require.ErrorContains(t, err, "no configuration b in group DEFAULT_GROUP of namespace public", args)
 		require.NotErrorAs(t, err, new(cli.UsageError), args)
 	}
-	_, err := c.run(t, "restore", "a", "1")
+	_, err := c.run(t, "rollback", "a")
 	require.ErrorContains(t, err, "no previous version")
-	_, err = c.run(t, "restore", "a", "last")
+	_, err = c.run(t, "rollback", "a", "--to", "last")
 	require.ErrorAs(t, err, new(cli.UsageError))
 	out, err := c.run(t, "list", "--group", "G2")
 	require.NoError(t, err)
@@ -155,29 +153,9 @@ func TestAppConfig_NothingMatchedFails(t *testing.T) {
 	}
 	_, err = c.run(t, "remove", "a")
 	require.ErrorContains(t, err, "no configuration a")
-	_, err = c.run(t, "restore", "a", "2")
-	require.ErrorContains(t, err, "from 1 to 1")
-	_, err = c.run(t, "restore", "a", "1")
+	_, err = c.run(t, "rollback", "a", "--to", "3")
+	require.ErrorContains(t, err, "no version 3")
+	_, err = c.run(t, "rollback", "a")
 	require.NoError(t, err)
 	require.Equal(t, "1", c.details(t, "a").Content)
-}
-
-func TestAppConfig_RemoveAtServerWithOnlyNacosCalls(t *testing.T) {
-	t.Parallel()
-	var removed atomic.Bool
-	mux := http.NewServeMux()
-	mux.HandleFunc("DELETE /nacos/v2/cs/config", func(http.ResponseWriter, *http.Request) { removed.Store(true) })
-	mux.HandleFunc("GET /nacos/v2/cs/config", func(w http.ResponseWriter, _ *http.Request) {
-		if removed.Load() {
-			http.Error(w, `{"code":20004}`, http.StatusNotFound)
-			return
-		}
-		_, _ = w.Write([]byte(`{"code":0,"data":"1"}`))
-	})
-	c := configTool{shell: startMock(t, mux)}
-	_, err := c.run(t, "remove", "a")
-	require.NoError(t, err)
-	require.True(t, removed.Load())
-	_, err = c.run(t, "remove", "a")
-	require.ErrorContains(t, err, "no configuration a")
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 )
 
 func newSyntax(t *cli.Tool) *cobra.Command {
@@ -34,7 +34,7 @@ syntax error. Each namespace has its own mode, and only administrators can set i
 			}
 			return nil
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			setting, err := syntaxSetting(c, cl, t.Namespace, args)
 			if err != nil {
 				return err
@@ -49,7 +49,7 @@ syntax error. Each namespace has its own mode, and only administrators can set i
 }
 
 // syntaxSetting reads the mode of a namespace, or sets it to the argument.
-func syntaxSetting(c *cobra.Command, cl *client.Admin, namespace string, args []string) (api.SyntaxSetting, error) {
+func syntaxSetting(c *cobra.Command, cl *admin.Client, namespace string, args []string) (api.SyntaxSetting, error) {
 	if len(args) == 0 {
 		return cl.SyntaxMode(c.Context(), namespace)
 	}

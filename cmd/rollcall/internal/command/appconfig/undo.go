@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -26,7 +26,7 @@ type undoCommand struct {
 
 func newUndo(t *cli.Tool) *cobra.Command {
 	u := &undoCommand{Tool: t, wait: newListenerWait(t)}
-	complete := func(ctx context.Context, cl *client.Admin, _ []string, _ string) ([]string, error) {
+	complete := func(ctx context.Context, cl *admin.Client, _ []string, _ string) ([]string, error) {
 		list, err := cl.ConfigBatches(ctx, t.Namespace)
 		return cli.NamesOf(list.Items, batchID), err
 	}
@@ -70,7 +70,7 @@ func (u *undoCommand) check(c *cobra.Command, args []string) error {
 	return u.wait.check(c, args)
 }
 
-func (u *undoCommand) run(c *cobra.Command, cl *client.Admin, args []string) error {
+func (u *undoCommand) run(c *cobra.Command, cl *admin.Client, args []string) error {
 	if len(args) == 0 {
 		return u.list(c, cl)
 	}
@@ -92,7 +92,7 @@ func (u *undoCommand) run(c *cobra.Command, cl *client.Admin, args []string) err
 	}
 	if err != nil || u.query.DryRun {
 		plan.DryRun = u.query.DryRun
-		return reportImported(u.Tool, c, plan, explainLackOf("undo", err))
+		return reportImported(u.Tool, c, plan, err)
 	}
 	if plan.ApprovalRequired && !q.Propose {
 		return errNeedsApproval(c, plan.Namespace)
@@ -130,10 +130,10 @@ func (u *undoCommand) run(c *cobra.Command, cl *client.Admin, args []string) err
 	return u.wait.end(c, cl, versionsOf(result)...)
 }
 
-func (u *undoCommand) list(c *cobra.Command, cl *client.Admin) error {
+func (u *undoCommand) list(c *cobra.Command, cl *admin.Client) error {
 	list, err := cl.ConfigBatches(c.Context(), u.Namespace)
 	if err != nil {
-		return explainLackOf("undo", err)
+		return err
 	}
 	if len(list.Items) < list.Total {
 		cli.Printf(c.ErrOrStderr(), "note: these are the newest %d; rollcall appconfig history DATAID shows older ones\n", len(list.Items))

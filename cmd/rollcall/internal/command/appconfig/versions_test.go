@@ -2,12 +2,8 @@ package appconfig_test
 
 import (
 	"fmt"
-	"net/http"
 	"strings"
-	"sync/atomic"
 	"testing"
-
-	"rollcall/internal/config/contents"
 
 	"github.com/stretchr/testify/require"
 
@@ -29,13 +25,11 @@ func TestAppConfig_NumbersStayAndPositionsShift(t *testing.T) {
 	require.Equal(t, "v6,v5,v4,v3,v2\n", sh.Run("appconfig", "history", "a", "--jq", `map(.content) | join(",")`).Out)
 	require.Equal(t, "7\n", sh.Run("appconfig", "history", "a", "--all", "--jq", "length").Out)
 
-	expect(sh, "appconfig restore a --number 1 --note back", 0, "as version 8")
+	expect(sh, "appconfig rollback a --to 1 --note back", 0, "as version 8")
 	require.Equal(t, "v1", sh.Run("appconfig", "get", "a").Out)
-	expect(sh, "appconfig restore a 1", 0, "as version 9")
+	expect(sh, "appconfig rollback a --to 7", 0, "as version 9")
 	require.Equal(t, "v7", sh.Run("appconfig", "get", "a").Out)
 	require.Equal(t, "v2", sh.Run("appconfig", "get", "a", "--number", "2").Out)
-	expect(sh, "appconfig restore a", 2, "POSITION or with --number")
-	expect(sh, "appconfig restore a 1 --number 1", 2, "POSITION or with --number")
 	expect(sh, "appconfig remove a --if-number 0", 1, "it has version 9")
 	expect(sh, "appconfig remove a --dry-run", 0, "dry run")
 	expect(sh, "appconfig remove a --if-number 9 --note unused", 0, "removed a")
@@ -73,16 +67,4 @@ func TestAppConfig_Search(t *testing.T) {
 	expect(sh, "appconfig search db1 -n test", 1, "none of the configurations")
 	require.Equal(t, "0\n", sh.Run("appconfig", "search", "db2", "--jq", "length").Out)
 	require.Equal(t, "b\n", sh.Run("appconfig", "search", "DB1", "-n", "test", "-o", "name").Out)
-}
-
-func TestAppConfig_SetAtServerThatDropsUnknownCalls(t *testing.T) {
-	t.Parallel()
-	var size atomic.Int64
-	mux := http.NewServeMux()
-	mux.HandleFunc("PATCH /", func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
-	mux.HandleFunc("GET /nacos/v1/cs/configs", func(http.ResponseWriter, *http.Request) {})
-	mux.HandleFunc("POST /nacos/v2/cs/config", func(_ http.ResponseWriter, r *http.Request) { size.Store(int64(len(r.FormValue("content")))) })
-	sh := startMock(t, mux)
-	require.Contains(t, requireSet(t, sh, strings.Repeat("x", contents.MaxSize), "a"), "published a")
-	require.EqualValues(t, contents.MaxSize, size.Load())
 }

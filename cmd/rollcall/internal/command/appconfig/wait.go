@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/pause"
+	"rollcall/internal/admin"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
@@ -53,7 +53,7 @@ func (w *listenerWait) check(*cobra.Command, []string) error {
 }
 
 // begin fails if the wait cannot work, so that the change is not made in vain.
-func (w *listenerWait) begin(c *cobra.Command, cl *client.Admin, keys ...naming.ServiceKey) error {
+func (w *listenerWait) begin(c *cobra.Command, cl *admin.Client, keys ...naming.ServiceKey) error {
 	if *w.limit == 0 {
 		return nil
 	}
@@ -63,9 +63,6 @@ func (w *listenerWait) begin(c *cobra.Command, cl *client.Admin, keys ...naming.
 	}
 	if len(keys) > 0 {
 		p, err := cl.WaitForListeners(c.Context(), probe)
-		if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeNotFound || client.LacksRoute(err) {
-			return fmt.Errorf("nothing was changed, because the node is too old for --wait: upgrade it, or call one that is upgraded (%w)", err)
-		}
 		if err != nil {
 			return fmt.Errorf("nothing was changed, because --wait cannot read the listeners: %w", err)
 		}
@@ -86,7 +83,7 @@ func versionOf(change api.ConfigChanged) []api.ConfigVersion {
 }
 
 // end waits for the listeners of versions that are stored.
-func (w *listenerWait) end(c *cobra.Command, cl *client.Admin, versions ...api.ConfigVersion) error {
+func (w *listenerWait) end(c *cobra.Command, cl *admin.Client, versions ...api.ConfigVersion) error {
 	if *w.limit == 0 || len(versions) == 0 {
 		return nil
 	}
@@ -97,7 +94,7 @@ func (w *listenerWait) end(c *cobra.Command, cl *client.Admin, versions ...api.C
 }
 
 // await returns nil when the server has found that all listeners have confirmed the versions. It asks at least once.
-func (w *listenerWait) await(c *cobra.Command, cl *client.Admin, versions ...api.ConfigVersion) error {
+func (w *listenerWait) await(c *cobra.Command, cl *admin.Client, versions ...api.ConfigVersion) error {
 	deadline, request := time.Now().Add(*w.limit), api.ConfigWait{Configs: slices.Clone(versions)}
 	var failures []error
 	var last api.ConfigProgress // with the items that are pending
@@ -105,7 +102,7 @@ func (w *listenerWait) await(c *cobra.Command, cl *client.Admin, versions ...api
 	var confirmed []api.ConfigDelivery
 	for len(request.Configs) > 0 {
 		request.SinceMs = time.Since(w.began).Milliseconds()
-		p, err := askForProgress(c, cl, request)
+		p, err := cl.WaitForListeners(c.Context(), request)
 		refusal, refused := errors.AsType[*api.Error](err)
 		var text string
 		switch {
@@ -140,19 +137,6 @@ func (w *listenerWait) await(c *cobra.Command, cl *client.Admin, versions ...api
 		warnOfDeparted(c, cl, v.ConfigName)
 	}
 	return nil
-}
-
-// askForProgress makes one request of a wait. It repeats it without checksums for a node up to 0.4.0, which refuses them.
-func askForProgress(c *cobra.Command, cl *client.Admin, request api.ConfigWait) (api.ConfigProgress, error) {
-	p, err := cl.WaitForListeners(c.Context(), request)
-	if !cli.HasCode(err, api.CodeInvalid) {
-		return p, err
-	}
-	request.Configs = slices.Clone(request.Configs)
-	for n := range request.Configs {
-		request.Configs[n].MD5 = nil
-	}
-	return cl.WaitForListeners(c.Context(), request)
 }
 
 // passingRefusals can end at another node, or with the token that a restarted node has written.
@@ -200,7 +184,7 @@ func (w *listenerWait) record(c *cobra.Command, next *api.ConfigWait, p *api.Con
 
 // warnOfDeparted names the listeners that had left before the wait began, and that it has therefore not
 // waited for. They may be frozen, or have ended for good.
-func warnOfDeparted(c *cobra.Command, cl *client.Admin, name api.ConfigName) {
+func warnOfDeparted(c *cobra.Command, cl *admin.Client, name api.ConfigName) {
 	q := api.ConfigListenersQuery{
 		ConfigName: name, Pending: true, SinceMs: api.MaxListenerLookback.Milliseconds(), Page: api.Page{Size: namedListeners},
 	}

@@ -14,15 +14,13 @@ import (
 	"testing"
 	"time"
 
-	"rollcall/internal/problem"
-
-	"rollcall/internal/account"
-
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/account"
+	"rollcall/internal/problem"
 	"rollcall/internal/system/socket"
 	"rollcall/internal/testing/simulation"
 	"rollcall/internal/wire"
@@ -155,7 +153,7 @@ func TestConfigWait_ThreeNodes(t *testing.T) {
 			{"", "gray stop polled", "[2,2,2]", "3 of 3"},
 			{"4", "gray set polled --tag blue", "[2,2,5]", "1 of 1"},
 			{"", "gray promote polled", "[6,6,6]", "3 of 3"},
-			{"", "restore polled --number 1", "[7,7,7]", "3 of 3"},
+			{"", "rollback polled --to 1", "[7,7,7]", "3 of 3"},
 		} {
 			s := runLine(sh, step[0], step[1]+" --wait")
 			require.NoError(t, s.Err, step[1])

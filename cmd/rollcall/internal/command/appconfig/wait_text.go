@@ -24,14 +24,12 @@ func subjectOf(versions []api.ConfigVersion) string {
 // printConfirmed counts the listeners that have confirmed some versions, and those that get another content.
 func printConfirmed(w io.Writer, items []api.ConfigDelivery) {
 	var versions []api.ConfigVersion
-	own, others, older := 0, make(map[string]int), false
+	own, others := 0, make(map[string]int)
 	for _, item := range items {
 		versions = append(versions, item.ConfigVersion)
-		if item.Own == nil {
-			own, older = own+item.Current, true
-			continue
+		if item.Own != nil {
+			own += item.Own.Current
 		}
-		own += item.Own.Current
 		for _, a := range item.Others {
 			others[a.Release] += a.Current
 		}
@@ -41,9 +39,6 @@ func printConfirmed(w io.Writer, items []api.ConfigDelivery) {
 		name = items[0].DataID
 	}
 	switch {
-	case own > 0 && older:
-		cli.Printf(w, "warning: the node is too old to count listeners on a gray release apart, and to compare checksums: upgrade it\n")
-		cli.Printf(w, "%d of %[1]d listeners of %s have the content that they should have", own, name)
 	case own > 0:
 		cli.Printf(w, "%s confirmed by %d of %[2]d listeners", subjectOf(versions), own)
 	case len(others) > 0:

@@ -4,15 +4,13 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/internal/problem/verdict"
+	"rollcall/internal/admin"
 )
 
 // Node returns the command node.
@@ -37,20 +35,21 @@ func newNodeList(t *cli.Tool) *cobra.Command {
 The exit code is 1 if the cluster is failing: it accepts no persistent writes, or a node
 cannot decrypt stored data.`,
 		Example: "  rollcall node list\n  rollcall node list -o wide --watch",
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			nodes, err := cl.Nodes(c.Context())
-			if err == nil && verdict.LogsDiffer(nodes) { // a legacy node has not asked its peers again
-				var s status
-				s, err = clusterStatus(c.Context(), t)
-				nodes = s.Nodes
-			}
 			if err != nil {
 				return err
 			}
-			if err := t.Print(c.OutOrStdout(), nodes, func(w io.Writer) { writeNodes(w, nodes, t.Wide()) }); err != nil {
+			overview, err := cl.Overview(c.Context())
+			if err != nil {
 				return err
 			}
-			if word, why := judgeCluster(nodes); word == failing {
+			problems := nodeProblems(nodes, overview.Problems)
+			write := func(w io.Writer) { writeNodes(w, nodes, problems, t.Wide()) }
+			if err := t.Print(c.OutOrStdout(), nodes, write); err != nil {
+				return err
+			}
+			if word, why := clusterResult(nodes, problems); word == failing {
 				return fmt.Errorf("the cluster is failing: %s", why)
 			}
 			return nil
@@ -63,12 +62,11 @@ cannot decrypt stored data.`,
 func newNodeGet(t *cli.Tool) *cobra.Command {
 	return t.Command(cli.Spec{
 		Name:    "get",
-		Aliases: []string{"state"},
 		Args:    []cli.Arg{nodeArg(t).Optional()},
 		Short:   "Show the state of one node; default: the first node of --server",
 		Example: "  rollcall node get n2\n  rollcall node get --server n2:8848 --jq .version",
 		OneNode: true,
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			n, err := fetchNode(c.Context(), t, cl, args)
 			if err != nil {
 				return err
@@ -79,7 +77,7 @@ func newNodeGet(t *cli.Tool) *cobra.Command {
 }
 
 func nodeArg(t *cli.Tool) cli.Arg {
-	return cli.Arg{Name: "NODE", Complete: t.Completion(func(ctx context.Context, cl *client.Admin, _ []string, _ string) ([]string, error) {
+	return cli.Arg{Name: "NODE", Complete: t.Completion(func(ctx context.Context, cl *admin.Client, _ []string, _ string) ([]string, error) {
 		nodes, err := cl.Nodes(ctx)
 		return cli.NamesOf(nodes, nodeName), err
 	})}
@@ -88,7 +86,7 @@ func nodeArg(t *cli.Tool) cli.Arg {
 func nodeName(n api.NodeState) string { return n.Name }
 
 // fetchNode is [findNode] among the nodes that a server lists.
-func fetchNode(ctx context.Context, t *cli.Tool, cl *client.Admin, args []string) (api.NodeState, error) {
+func fetchNode(ctx context.Context, t *cli.Tool, cl *admin.Client, args []string) (api.NodeState, error) {
 	nodes, err := cl.Nodes(ctx)
 	if err != nil {
 		return api.NodeState{}, err
@@ -140,7 +138,7 @@ func nodeTable(wide bool) cli.Table[api.NodeState] {
 }
 
 // writeNodes writes the table of nodes, their problems, and the result for the cluster.
-func writeNodes(w io.Writer, nodes []api.NodeState, wide bool) {
+func writeNodes(w io.Writer, nodes []api.NodeState, problems []api.Problem, wide bool) {
 	nodeTable(wide).Write(w, wide, nodes)
 	for _, n := range nodes {
 		for _, why := range append([]string{n.NotReady}, n.Faults()...) {
@@ -155,10 +153,10 @@ func writeNodes(w io.Writer, nodes []api.NodeState, wide bool) {
 			cli.Printf(w, "(%s %s)\n", n.Name, n.Unreachable)
 		}
 	}
-	for _, why := range reasonsBeyondRows(nodes) {
+	for _, why := range reasonsBeyondRows(problems) {
 		cli.Printf(w, "(%s)\n", why)
 	}
-	word, why := judgeCluster(nodes)
+	word, why := clusterResult(nodes, problems)
 	cli.Printf(w, "%s: %s\n", word, why)
 }
 
@@ -240,26 +238,4 @@ func writeNode(w io.Writer, n api.NodeState) {
 		line("replica of "+h.Node, of)
 	}
 	line("gRPC connections", n.Connections)
-}
-
-// failing is the result for a cluster that cannot do its job.
-const failing = string(api.SeverityFailing)
-
-// judgeCluster judges a cluster as the node that answered sees it: ok, degraded or failing.
-func judgeCluster(nodes []api.NodeState) (word, why string) {
-	v := verdict.Of(nodes)
-	return v.Word, v.Why
-}
-
-// reasonsBeyondRows returns the problems of the cluster that neither a row of the node table nor the faults of a node show.
-func reasonsBeyondRows(nodes []api.NodeState) (texts []string) {
-	codes := []api.ProblemCode{
-		api.ProblemDeadVoter, api.ProblemNodeAhead, api.ProblemNodeLagging, api.ProblemNodesDisagree, api.ProblemNodeNoVote,
-	}
-	for _, p := range verdict.Of(nodes).Problems {
-		if slices.Contains(codes, p.Code) {
-			texts = append(texts, p.Text)
-		}
-	}
-	return texts
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/pause"
+	"rollcall/internal/admin"
 )
 
 // The nodes are asked this often before a copy counts as different. A node renews the states of the others
@@ -53,7 +53,7 @@ of the node that owns them. A copy is equal (=), changing (it follows changes th
 differs, or unknown. The exit code is 1 if a copy differs or a node does not respond. The states of other
 nodes can be up to three seconds old.`,
 		Example: "  rollcall node compare\n  rollcall node compare --jq .agree",
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			var samples [][]api.NodeState
 			var result comparison
 			for len(samples) < compareSamples {

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/internal/text/printable"
 )
 
@@ -32,7 +32,7 @@ func newNodeDrain(t *cli.Tool) *cobra.Command {
 ready, but serves each client until its SDK can move safely: up to 70s after it has connected.
 --wait returns when no gRPC client is left or about to come back. It lists those that stay.` + whichNode,
 		Example: "  rollcall node drain n2\n  rollcall node drain --server n2:8848 --wait 2m",
-	}, func(c *cobra.Command, cl *client.Admin) (string, error) {
+	}, func(c *cobra.Command, cl *admin.Client) (string, error) {
 		if err := cl.Drain(c.Context(), true); err != nil || *wait == 0 {
 			return "draining", err
 		}
@@ -54,7 +54,7 @@ ready, but serves each client until its SDK can move safely: up to 70s after it 
 }
 
 // connectedClients lists the first gRPC clients of a node, or none if the caller may not read them.
-func connectedClients(ctx context.Context, cl *client.Admin, node string) string {
+func connectedClients(ctx context.Context, cl *admin.Client, node string) string {
 	const shown = 3
 	page, _ := cl.Clients(ctx, api.ClientsQuery{Node: node})
 	var names []string
@@ -76,7 +76,7 @@ func newNodeUndrain(t *cli.Tool) *cobra.Command {
 		Short:   "Let a node accept clients again",
 		Long:    "Let a drained node accept clients again." + whichNode,
 		Example: "  rollcall node undrain n2\n  rollcall node undrain --server n2:8848",
-	}, func(c *cobra.Command, cl *client.Admin) (string, error) {
+	}, func(c *cobra.Command, cl *admin.Client) (string, error) {
 		state := "takes clients"
 		nodes, _ := cl.Nodes(c.Context()) // only for the answer: the caller may lack the permission to read
 		if slices.ContainsFunc(nodes, func(n api.NodeState) bool { return n.Self && !n.Draining }) {
@@ -96,7 +96,7 @@ and exits. First disable its automatic restart. Its data directory remains; a no
 with it joins the cluster again. --wait returns when the other nodes no longer count it.` + whichNode,
 		Example: "  rollcall node leave n2\n  rollcall node leave --server n2:8848 --wait --yes",
 		Options: cli.Yes,
-	}, func(c *cobra.Command, cl *client.Admin) (string, error) {
+	}, func(c *cobra.Command, cl *admin.Client) (string, error) {
 		if err := t.ConfirmOnTerminal(c, "This stops the node at "+t.Server+" and removes it from the cluster"); err != nil {
 			return "", err
 		}
@@ -137,7 +137,7 @@ drains and configurations fail until you run this command: a partitioned node st
 its clients. Make sure that the node is stopped.`,
 		Example: "  rollcall node remove n3\n  rollcall node remove n3 --server n1:8848 --yes",
 		Confirm: "This removes the node %s from the cluster",
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			if err := cl.RemoveNode(c.Context(), args[0]); err != nil {
 				return err
 			}
@@ -147,9 +147,9 @@ its clients. Make sure that the node is stopped.`,
 }
 
 // nodeAction returns a command that changes one node. call gets a client of that node, and returns its new state.
-func nodeAction(t *cli.Tool, s cli.Spec, call func(*cobra.Command, *client.Admin) (string, error)) *cobra.Command {
+func nodeAction(t *cli.Tool, s cli.Spec, call func(*cobra.Command, *admin.Client) (string, error)) *cobra.Command {
 	s.Args, s.OneNode = []cli.Arg{nodeArg(t).Optional()}, true
-	s.Call = func(c *cobra.Command, cl *client.Admin, args []string) (err error) {
+	s.Call = func(c *cobra.Command, cl *admin.Client, args []string) (err error) {
 		if len(args) > 0 {
 			cl, err = nodeClient(c.Context(), t, cl, args[0])
 			if err != nil {
@@ -174,7 +174,7 @@ func nodeAction(t *cli.Tool, s cli.Spec, call func(*cobra.Command, *client.Admin
 }
 
 // nodeClient returns a client of the node with a name, and sets t.Server to it. cl is a client of any node.
-func nodeClient(ctx context.Context, t *cli.Tool, cl *client.Admin, name string) (*client.Admin, error) {
+func nodeClient(ctx context.Context, t *cli.Tool, cl *admin.Client, name string) (*admin.Client, error) {
 	target, err := fetchNode(ctx, t, cl, []string{name})
 	switch {
 	case err != nil:
@@ -191,7 +191,7 @@ func nodeClient(ctx context.Context, t *cli.Tool, cl *client.Admin, name string)
 	nodes, err := cl.Nodes(ctx)
 	if err != nil {
 		err = fmt.Errorf("node %s: %w", target.Name, err)
-		if !target.Self && client.Lasting(err) {
+		if !target.Self && admin.Lasting(err) {
 			err = cli.WithNextStep(err, "this command calls that node itself: without credentials, run it on the machine of "+
 				target.Name+" with that node's data directory")
 		}
@@ -205,7 +205,7 @@ func nodeClient(ctx context.Context, t *cli.Tool, cl *client.Admin, name string)
 
 // witnesses returns clients of the other nodes that show the caller their state. The operator's token
 // is valid at its own node only.
-func witnesses(ctx context.Context, t *cli.Tool, nodes []api.NodeState) (found []*client.Admin) {
+func witnesses(ctx context.Context, t *cli.Tool, nodes []api.NodeState) (found []*admin.Client) {
 	for _, n := range nodes {
 		if n.Self || !responds(n) {
 			continue
@@ -222,7 +222,7 @@ func witnesses(ctx context.Context, t *cli.Tool, nodes []api.NodeState) (found [
 }
 
 // pendingLeave is for [cli.Env.Await]: it ends when another node neither counts nor reaches the node.
-func pendingLeave(witnesses []*client.Admin, name string) func(context.Context) (string, error) {
+func pendingLeave(witnesses []*admin.Client, name string) func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) {
 		for _, cl := range witnesses {
 			nodes, err := cl.Nodes(ctx)
@@ -239,7 +239,7 @@ func pendingLeave(witnesses []*client.Admin, name string) func(context.Context) 
 }
 
 // pendingStop is [pendingLeave] for a caller who may not ask other nodes.
-func pendingStop(cl *client.Admin, name string) func(context.Context) (string, error) {
+func pendingStop(cl *admin.Client, name string) func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) {
 		if !cli.IsTransportError(cl.Ready(ctx)) {
 			return name + " moves its clients", nil

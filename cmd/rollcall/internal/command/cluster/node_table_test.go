@@ -20,7 +20,7 @@ func TestNodeTable_SaysWhatIsWrong(t *testing.T) {
 		{Name: "n2", Role: "leader", ReadOnly: "disk full"},
 		{Name: "n3", Role: "follower", Stale: true},
 		{Name: "n4", Role: "unknown", Unreachable: "does not answer calls"},
-	}, true)
+	}, nil, true)
 	require.NoError(t, w.Flush())
 	for _, want := range []string{
 		`n1 +false +false +false +follower +false +3 +7 +2 +ok`, `n2 .* read-only`, `n3 .* stale`,
@@ -30,41 +30,44 @@ func TestNodeTable_SaysWhatIsWrong(t *testing.T) {
 	}
 }
 
-func TestJudgeCluster(t *testing.T) {
+func TestClusterResult_FollowsTheProblemsOfTheServer(t *testing.T) {
 	t.Parallel()
-	type nodes = []api.NodeState
-	dead := func(name string) api.NodeState { return api.NodeState{Name: name, Role: "unknown", Voter: true} }
-	for want, change := range map[string]func(n nodes){
-		"ok: the cluster has a quorum, and all nodes are ready":  func(nodes) {},
-		"degraded: the cluster has a quorum, but look at n3":     func(n nodes) { n[2] = dead("n3") },
-		"degraded: the cluster has a quorum, but look at n1":     func(n nodes) { n[0].ReadOnly = "full" },
-		"degraded: the cluster has a quorum, but look at n1, n2": func(n nodes) { n[0].Ready, n[1].Warnings = false, []string{"secret"} },
-		"failing: n2 cannot decrypt stored data":                 func(n nodes) { n[1].Undecryptable = "sealed" },
-		"failing: no leader; persistent writes fail":             func(n nodes) { n[0].NoLeader = "none is elected" },
-		"failing: no quorum, 1 of 3 voting nodes answer; persistent writes fail": func(n nodes) {
-			n[0].Leader, n[1], n[2] = "", dead("n2"), dead("n3")
-		},
-		"failing: 1 of 3 voting nodes can use their log; persistent writes fail": func(n nodes) { n[0].ReadOnly, n[2] = "full", dead("n3") },
-	} {
-		var all nodes
-		for _, name := range []string{"n1", "n2", "n3"} {
-			all = append(all, api.NodeState{Name: name, Self: name == "n1", Alive: true, Ready: true, Voter: true, Role: "follower", Leader: "n2"})
-		}
-		change(all)
-		word, why := judgeCluster(all)
-		require.Equal(t, want, word+": "+why)
+	type problems = []api.Problem
+	at := func(code api.ProblemCode, node string) api.Problem {
+		return api.Problem{Code: code, Severity: api.SeverityDegraded, Node: node, Text: string(code)}
 	}
+	noQuorum := api.Problem{Code: api.ProblemNoQuorum, Severity: api.SeverityFailing, Text: "no quorum"}
+	warning := api.Problem{Code: api.ProblemMixedVersions, Severity: api.SeverityWarning}
+	nodes := []api.NodeState{
+		{Name: "n1", Ready: true}, {Name: "n2"}, {Name: "n3", Ready: true, Unreachable: "does not answer calls"},
+	}
+	const ok, look = "ok: the cluster has a quorum, and all nodes are ready", "degraded: the cluster has a quorum, but look at "
+	for _, c := range []struct {
+		all  problems
+		want string
+	}{
+		{nil, ok},
+		{problems{warning}, ok},
+		{problems{at(api.ProblemNodeUnreachable, "n1"), at(api.ProblemNodeNotReady, "n1")}, ok},
+		{problems{at(api.ProblemNodeUnreachable, "n3"), at(api.ProblemNodeNotReady, "n2"), warning}, look + "n2, n3"},
+		{problems{at(api.ProblemNodeLagging, "n1"), at(api.ProblemNodeLagging, ""), at(api.ProblemNodeSecret, "n1")}, look + "n1"},
+		{problems{at(api.ProblemDeadVoter, "n2"), at(api.ProblemDataLost, "")}, "degraded: data-lost"},
+		{problems{noQuorum, at(api.ProblemDeadVoter, "n2")}, "failing: no quorum"},
+	} {
+		word, why := clusterResult(nodes, nodeProblems(nodes, c.all))
+		require.Equal(t, c.want, word+": "+why)
+	}
+	_, why := clusterResult([]api.NodeState{{Name: "n1"}, {Name: "n2", Removed: true}}, nil)
+	require.Contains(t, why, "all remaining nodes")
 }
 
-func TestNodeTable_GivesAReasonForEachNodeOfTheVerdict(t *testing.T) {
+func TestNodeTable_GivesTheReasonsThatNoRowShows(t *testing.T) {
 	t.Parallel()
-	var all []api.NodeState
-	for _, name := range []string{"n1", "n2", "n3"} {
-		all = append(all, api.NodeState{Name: name, Self: name == "n1", Alive: true, Ready: true, Voter: true, Role: "follower", Leader: "n1"})
-	}
-	all[1].Behind, all[2].Lag = []string{"n1"}, 1000
 	var out strings.Builder
-	writeNodes(&out, all, false)
-	require.Contains(t, out.String(), "(n2 lacks the latest ephemeral instances of n1)")
-	require.Contains(t, out.String(), "(n3 lags 1000 log entries behind the leader)")
+	writeNodes(&out, []api.NodeState{{Name: "n1"}, {Name: "n2"}}, []api.Problem{
+		{Code: api.ProblemNodeLagging, Node: "n1", Text: "n1 lags"},
+		{Code: api.ProblemNodeNotReady, Node: "n2", Text: "n2 is not ready"},
+	}, false)
+	require.Contains(t, out.String(), "(n1 lags)")
+	require.NotContains(t, out.String(), "n2 is not ready")
 }

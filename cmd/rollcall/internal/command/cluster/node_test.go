@@ -18,7 +18,7 @@ func TestNode_StandaloneListAndGet(t *testing.T) {
 	out = sh.OK("node", "get")
 	require.Regexp(t, `(?m)^role +leader$`, out)
 	require.Regexp(t, `(?m)^persistent data +ok$`, out)
-	require.Regexp(t, `(?m)^role +leader$`, sh.OK("node", "state"))
+	require.Regexp(t, `(?m)^role +leader$`, sh.OK("node", "get"))
 	require.ErrorContains(t, sh.Run("node", "get", "n9").Err, "knows no node [n9]")
 	require.ErrorContains(t, sh.Run("node", "remove", "n9").Err, "raft has no node n9")
 }

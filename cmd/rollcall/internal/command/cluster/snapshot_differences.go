@@ -15,9 +15,6 @@ const maxShown = 20
 
 // differencesTable lists what a restore changes; with wide all of it.
 func differencesTable(w io.Writer, done api.Restored, wide bool) {
-	if done.Differences == nil {
-		cli.Printf(w, "warning\tthis node only counts the changes: upgrade it to see their names\n")
-	}
 	var labels map[string]string
 	if done.DryRun {
 		labels = map[string]string{

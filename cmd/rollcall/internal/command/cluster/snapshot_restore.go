@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/input"
+	"rollcall/internal/admin"
 )
 
 func newSnapshotRestore(t *cli.Tool) *cobra.Command {
@@ -36,7 +36,7 @@ change. --secret-file decrypts it, and the cluster encrypts the data with its ow
 		Example: `  rollcall snapshot restore monday.snap --dry-run
   rollcall snapshot restore monday.snap --wait --yes`,
 		Options: cli.Yes,
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			secrets, err := secretOfBackup(c, secretFile)
 			if err != nil {
 				return err
@@ -84,7 +84,7 @@ change. --secret-file decrypts it, and the cluster encrypts the data with its ow
 }
 
 // confirmRestore shows a dry run, and asks whether to continue.
-func confirmRestore(t *cli.Tool, c *cobra.Command, cl *client.Admin, path string, file []byte, o api.RestoreOptions) error {
+func confirmRestore(t *cli.Tool, c *cobra.Command, cl *admin.Client, path string, file []byte, o api.RestoreOptions) error {
 	o.DryRun = true
 	preview, err := cl.RestoreSnapshotWith(c.Context(), bytes.NewReader(file), o)
 	if err != nil {
@@ -126,7 +126,7 @@ func restoredTable(w io.Writer, t *cli.Tool, path string, done api.Restored) {
 }
 
 // pendingRestore is for [cli.Env.Await]: it ends when every live node has applied the log as it was after the restore.
-func pendingRestore(cl *client.Admin) func(context.Context) (string, error) {
+func pendingRestore(cl *admin.Client) func(context.Context) (string, error) {
 	var index uint64
 	renewed := time.Now().Add(3 * compareInterval) // until then, the states of other nodes may be from before
 	return func(ctx context.Context) (string, error) {

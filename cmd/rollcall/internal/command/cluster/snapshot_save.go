@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/internal/system/durable"
 	"rollcall/server"
 )
@@ -37,7 +37,7 @@ verified and synced to disk. The name - is standard output.`,
 			}
 			return nil
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			fetch := func(w io.Writer) error { return cl.SaveSnapshot(c.Context(), w, stale) }
 			nodes, _ := cl.Nodes(c.Context()) // fetch reports a node that does not answer
 			if slices.ContainsFunc(nodes, func(n api.NodeState) bool { return n.Self && n.DataLost }) {

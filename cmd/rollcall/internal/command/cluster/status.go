@@ -15,15 +15,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 )
 
 const (
 	statusInterval = 250 * time.Millisecond // between two requests of --wait
 	statusTimeout  = 5 * time.Second        // of one of them
-	// legacyStateAge is how long a legacy node shows a stopped peer as ready.
-	legacyStateAge = 3 * time.Second
 )
 
 // Status returns the command status.
@@ -64,19 +62,13 @@ a replacement. It keeps asking while the server restarts.`,
 	return c
 }
 
-// status is an overview, which lacks services and counts unless it is complete.
-type status struct {
-	api.Overview
-	complete bool
-}
-
 // clusterStatus reads the token for each call, because a node makes a new one at its start.
-func clusterStatus(ctx context.Context, t *cli.Tool) (s status, err error) {
+func clusterStatus(ctx context.Context, t *cli.Tool) (api.Overview, error) {
 	cl, err := t.Client()
-	if err == nil {
-		s.Overview, s.complete, err = cl.Overview(ctx)
+	if err != nil {
+		return api.Overview{}, err
 	}
-	return s, err
+	return cl.Overview(ctx)
 }
 
 // awaitSafety asks until the cluster is safe in two answers in a row.
@@ -92,17 +84,14 @@ func awaitSafety(t *cli.Tool, c *cobra.Command, limit time.Duration) error {
 		s, err := clusterStatus(ctx, t)
 		cancel()
 		_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
-		lasting := client.Lasting(err) || untrusted || errors.Is(err, http.ErrSchemeMismatch)
+		lasting := admin.Lasting(err) || untrusted || errors.Is(err, http.ErrSchemeMismatch)
 		safeSince, refusedSince = heldSince(safeSince, asked, s.Safe), heldSince(refusedSince, asked, lasting)
-		hold, reason := statusInterval, s.Summary
-		if !s.complete {
-			hold = legacyStateAge
-		}
+		reason := s.Summary
 		if err != nil {
 			reason = err.Error()
 		}
 		switch {
-		case s.Safe && asked.Sub(safeSince) >= hold:
+		case s.Safe && asked.Sub(safeSince) >= statusInterval:
 			return printStatus(t, c, s)
 		case s.Safe:
 		case lasting && asked.Sub(refusedSince) >= statusTimeout:
@@ -138,27 +127,23 @@ func heldSince(since, now time.Time, holds bool) time.Time {
 	return since
 }
 
-func printStatus(t *cli.Tool, c *cobra.Command, s status) error {
+func printStatus(t *cli.Tool, c *cobra.Command, s api.Overview) error {
 	codes := cli.NamesOf(s.Problems, func(p api.Problem) string { return string(p.Code) })
-	return t.PrintList(c, s.Overview, codes, func(w io.Writer) {
+	return t.PrintList(c, s, codes, func(w io.Writer) {
 		cli.Printf(w, "%s\n", s.Summary)
 		listed := slices.Concat(s.Problems, s.Notices)
 		if len(listed) > 0 {
 			cli.Printf(w, "\n")
 		}
 		t.PrintProblems(w, listed)
-		statusNodes(t, w, s.Overview)
-		if !s.complete {
-			cli.Printf(w, "\nThe server runs an older release, which reports only on nodes.\n")
-			return
-		}
+		statusNodes(t, w, s)
 		n := s.Counts
 		cli.Printf(w, "\n%s, %s, %s, %s, %s\n", cli.Counted(n.Namespaces, "namespace"), cli.Counted(n.Services, "service"),
 			cli.Counted(n.Instances, "instance"), cli.Counted(n.Connections, "gRPC connection"), cli.Counted(n.Subscriptions, "subscription"))
 		if len(s.Missing) > 0 {
 			cli.Printf(w, "Subscriptions and health checks of %s are not counted.\n", strings.Join(s.Missing, ", "))
 		}
-		statusUsage(w, s.Overview)
+		statusUsage(w, s)
 	})
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/internal/problem"
 	"rollcall/naming"
 )
@@ -47,7 +47,7 @@ Mutes add up, and --for 0 without SUBJECT ends all of a code.`,
 			}
 			return nil
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			r, what := api.MuteRequest{Code: api.ProblemCode(args[0]), For: lasts.String()}, strings.Join(args, " of ")
 			if len(args) > 1 {
 				r.Namespace, r.Group, r.Subject = t.Namespace, t.Group, args[1]

@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/input"
+	"rollcall/internal/admin"
 )
 
 // Switch returns the command switch.
@@ -34,7 +34,7 @@ func newSwitchList(t *cli.Tool) *cobra.Command {
 		Short: "List the switches with value, default and description",
 		Example: `  rollcall switch list
   rollcall switch list --all -o json`,
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			list, err := cl.Switches(c.Context())
 			if err != nil {
 				return err
@@ -59,7 +59,7 @@ func newSwitchSet(t *cli.Tool) *cobra.Command {
 		Example: `  rollcall switch set check false
   rollcall switch set pushEnabled false --local --server n2`,
 		Check: func(*cobra.Command, []string) error { return checkLocal(t, local) },
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			s, err := cl.SetSwitch(c.Context(), args[0], api.SwitchChange{Value: args[1], Local: local})
 			if err != nil {
 				return cli.InvalidAsUsage(err)
@@ -81,7 +81,7 @@ func newSwitchReset(t *cli.Tool) *cobra.Command {
 		Example: `  rollcall switch reset check
   rollcall switch reset pushEnabled --local --server n2`,
 		Check: func(*cobra.Command, []string) error { return checkLocal(t, local) },
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			reset := cl.ResetSwitch
 			if local {
 				reset = cl.ResetLocalSwitch
@@ -98,7 +98,7 @@ func newSwitchReset(t *cli.Tool) *cobra.Command {
 }
 
 func switchArg(t *cli.Tool) cli.Arg {
-	return cli.Arg{Name: "SWITCH", Complete: t.Completion(func(ctx context.Context, cl *client.Admin, _ []string, _ string) ([]string, error) {
+	return cli.Arg{Name: "SWITCH", Complete: t.Completion(func(ctx context.Context, cl *admin.Client, _ []string, _ string) ([]string, error) {
 		list, err := cl.Switches(ctx)
 		return cli.NamesOf(slices.DeleteFunc(list.Items, func(s api.Switch) bool { return !s.Effect }), switchName), err
 	})}

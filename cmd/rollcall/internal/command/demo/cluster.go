@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/pause"
 	"rollcall/consistency/peernet"
+	"rollcall/internal/admin"
 	"rollcall/server"
 )
 
@@ -34,7 +34,7 @@ var errNodeExited = errors.New("a node did not start")
 // cluster is the running cluster of the demo.
 type cluster struct {
 	servers  []string      // HTTP addresses, in the order of the nodes
-	operator *client.Admin // calls the first node
+	operator *admin.Client // calls the first node
 }
 
 // nodeName returns a name that no real node should have. A fix that status prints calls the visitor's own cluster
@@ -106,11 +106,11 @@ func tryCluster(ctx context.Context, s *supervisor) (c cluster, err error) {
 func (c child) dataDir() string { return filepath.Join(c.Dir, c.Name) }
 
 // awaitNodes waits until all nodes are ready, and returns a client of the first.
-func awaitNodes(ctx context.Context, nodes []*process, servers []string) (*client.Admin, error) {
+func awaitNodes(ctx context.Context, nodes []*process, servers []string) (*admin.Client, error) {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	for {
-		operators, errs := make([]*client.Admin, len(nodes)), make([]error, len(nodes))
+		operators, errs := make([]*admin.Client, len(nodes)), make([]error, len(nodes))
 		for n, p := range nodes {
 			select {
 			case <-p.exited:
@@ -129,12 +129,12 @@ func awaitNodes(ctx context.Context, nodes []*process, servers []string) (*clien
 
 // readyOperator returns a client of a node that is ready and knows three voters. It calls the address only when the
 // node has written its token, because until then the port may be that of another program.
-func readyOperator(ctx context.Context, p *process, address string) (*client.Admin, error) {
+func readyOperator(ctx context.Context, p *process, address string) (*admin.Client, error) {
 	token := server.OperatorToken(p.dataDir(), address)
 	if token == "" {
 		return nil, fmt.Errorf("%s does not listen", p.Name)
 	}
-	operator, err := client.NewAdmin(address, token, "")
+	operator, err := admin.New(address, token, "")
 	if err != nil {
 		return nil, err
 	}

@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/input"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -57,16 +57,13 @@ shown to administrators only. Without --namespace, --data-id and SERVICE, all na
 			}
 			return auditScope(t, c, args, &q)
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			list, err := fetchAudit(c.Context(), cl, q, limit)
 			if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeInvalid {
 				return cli.Usage(err) // with the hint, which lists the kinds
 			}
 			if err != nil {
 				return err
-			}
-			if list.Total == 0 {
-				noteUnrecorded(c, cl)
 			}
 			if q.Service != "" && list.Total == 0 {
 				return fmt.Errorf("no recorded change of service %s in namespace %s matches: "+
@@ -89,7 +86,6 @@ shown to administrators only. Without --namespace, --data-id and SERVICE, all na
 	f.BoolVar(&operators, "operators", false, "leave out the routine changes of applications")
 	cli.CompleteFlag(c, "kind", cli.Words(api.AuditKinds()...))
 	t.Watchable(c)
-	acceptFollow(c)
 	t.AllNamespacesFlag(c)
 	return c
 }
@@ -135,7 +131,7 @@ func auditTime(flag, text string) (time.Time, error) {
 }
 
 // fetchAudit joins all pages, or the newest entries up to a limit that is not 0.
-func fetchAudit(ctx context.Context, cl *client.Admin, q api.AuditQuery, limit int) (api.List[api.AuditLine], error) {
+func fetchAudit(ctx context.Context, cl *admin.Client, q api.AuditQuery, limit int) (api.List[api.AuditLine], error) {
 	all := api.List[api.AuditLine]{Items: []api.AuditLine{}}
 	for {
 		q.Size = api.MaxPageSize
@@ -149,19 +145,6 @@ func fetchAudit(ctx context.Context, cl *client.Admin, q api.AuditQuery, limit i
 		all.Items, all.Total, q.After = append(all.Items, page.Items...), page.Total, page.Next
 		if page.Next == "" || len(all.Items) == limit {
 			return all, nil
-		}
-	}
-}
-
-// auditFormat is the data format that all nodes must read before changes are recorded.
-const auditFormat = 5
-
-// noteUnrecorded explains an empty audit during an upgrade.
-func noteUnrecorded(c *cobra.Command, cl *client.Admin) {
-	nodes, _ := cl.Nodes(c.Context()) // without them there is no note
-	for _, n := range nodes {
-		if n.Format != 0 && n.Format < auditFormat {
-			cli.Printf(c.ErrOrStderr(), "note: the upgrade is not finished: no change is recorded until node %s is upgraded\n", n.Name)
 		}
 	}
 }

@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 )
 
 // Console returns the command console.
@@ -20,7 +20,7 @@ func Console(env *cli.Env) *cobra.Command {
 		Long: `Print a link that opens the web console with all permissions. It works once, within ten
 minutes. Run the command on the machine of a node, where it can read the data directory.`,
 		Example: "  rollcall console\n  rollcall console --data-dir /var/lib/rollcall",
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			link, err := cl.ConsoleLink(c.Context())
 			if err != nil {
 				return fmt.Errorf("create a login link with the operator token of the data directory %s: %w", t.DataDir, err)

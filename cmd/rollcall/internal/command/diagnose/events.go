@@ -14,9 +14,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/input"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -56,7 +56,7 @@ func Events(env *cli.Env) *cobra.Command {
 			q, err = eventQuery(t, c, args, o)
 			return err
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			list, err := cl.AllEvents(c.Context(), q, o.limit)
 			if err != nil {
 				return err
@@ -75,7 +75,6 @@ func Events(env *cli.Env) *cobra.Command {
 	f.StringVar(&o.dataID, "data-id", "", "only events of this configuration in --namespace and --group, or with '*' of all configurations")
 	f.IntVar(&o.limit, "limit", 0, "only so many of the newest events; 0: all, or 20 with --watch and without --since")
 	f.BoolVarP(&o.follow, "watch", "w", false, "go on printing new events, until interrupted")
-	acceptFollow(c)
 	t.AllNamespacesFlag(c)
 	cli.CompleteFlag(c, "kind", cli.Words(eventKinds()...))
 	return c
@@ -92,7 +91,7 @@ func eventQuery(t *cli.Tool, c *cobra.Command, args []string, o eventOptions) (q
 	case o.limit < 0:
 		return q, cli.Usagef("limit is %d: it must be 0 or more", o.limit)
 	case o.follow && o.until != "":
-		return q, cli.Usagef("--watch (or --follow) has no end: leave out --until")
+		return q, cli.Usagef("--watch has no end: leave out --until")
 	case o.dataID != "" && len(args) > 0:
 		return q, cli.Usagef("a configuration has no service and no address: leave out %s or --data-id", args[0])
 	}
@@ -155,7 +154,7 @@ func parseMoment(option, text string) (time.Time, error) {
 	return time.Time{}, cli.Usagef("%s is %q: it must be an age such as 15m or 2d, or a time such as 2026-01-31T10:00:00Z", option, text)
 }
 
-func printEvents(t *cli.Tool, c *cobra.Command, cl *client.Admin, q api.EventQuery, list api.Events) error {
+func printEvents(t *cli.Tool, c *cobra.Command, cl *admin.Client, q api.EventQuery, list api.Events) error {
 	if len(list.Items) == 0 {
 		if err := knownToEvents(c, cl, q); err != nil {
 			return err
@@ -172,7 +171,7 @@ func printEvents(t *cli.Tool, c *cobra.Command, cl *client.Admin, q api.EventQue
 }
 
 // knownToEvents returns an error if the query names a service that does not exist and has no events at all.
-func knownToEvents(c *cobra.Command, cl *client.Admin, q api.EventQuery) error {
+func knownToEvents(c *cobra.Command, cl *admin.Client, q api.EventQuery) error {
 	if q.Service == "" {
 		return nil
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 )
 
 const (
@@ -23,16 +23,9 @@ const (
 	followOverlap  = 5 * time.Second // of two queries, because the clocks of nodes differ
 )
 
-// acceptFollow adds -f and --follow as hidden aliases of --watch, which the command must have.
-func acceptFollow(c *cobra.Command) {
-	alias := *c.Flags().Lookup("watch")
-	alias.Name, alias.Shorthand, alias.Hidden = "follow", "f", true
-	c.Flags().AddFlag(&alias)
-}
-
 // followEvents prints a list, then each new event. The stream has the events of only one node, so it serves
 // as the signal to query all nodes.
-func followEvents(t *cli.Tool, c *cobra.Command, cl *client.Admin, q api.EventQuery, list api.Events) error {
+func followEvents(t *cli.Tool, c *cobra.Command, cl *admin.Client, q api.EventQuery, list api.Events) error {
 	if len(list.Items) == 0 {
 		if err := knownToEvents(c, cl, q); err != nil { // it may be about to register
 			cli.Printf(c.ErrOrStderr(), "note: %v\n", err)

@@ -27,14 +27,14 @@ func TestEvents_ListAndFollow(t *testing.T) {
 	}
 	for want, args := range map[string][]string{
 		"did you mean orders": {"order"}, `kind is "gone"`: {"--kind", "gone"}, `since is "15"`: {"--since", "15"},
-		"must be ip or ip:port": {"127.0.0.1:99999"}, "leave out --until": {"-f", "--until", "1m"},
+		"must be ip or ip:port": {"127.0.0.1:99999"}, "leave out --until": {"-w", "--until", "1m"},
 	} {
 		_, err := events(args...)
 		require.ErrorContains(t, err, want)
 	}
 
 	var all []*clitest.Process
-	for _, flag := range []string{"--watch", "-w", "--follow", "-f"} {
+	for _, flag := range []string{"--watch", "-w"} {
 		p := sh.Start("events", "orders", flag, "--jq", ".kind")
 		clitest.Eventually(t, func() bool { return p.Out() == "registered\n" }, flag)
 		all = append(all, p)
@@ -48,5 +48,4 @@ func TestEvents_ListAndFollow(t *testing.T) {
 	}
 	clitest.Eventually(t, func() bool { return strings.Contains(table.Out(), "deregistered") })
 	require.Regexp(t, `^TIME +KIND .*\n.* registered .*\n.* deregistered .*\n$`, table.Stop().Out)
-	require.NotContains(t, sh.Expect("events --help", 0, "-w, --watch"), "--follow")
 }

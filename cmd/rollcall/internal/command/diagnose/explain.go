@@ -3,7 +3,6 @@ package diagnose
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/netip"
@@ -13,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/internal/text/selection"
 )
 
@@ -48,7 +47,7 @@ The exit code is 1 if the service or the address is unknown.`,
 			meanings, err = explainMeanings(t, c, args, q)
 			return err
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			all, err := explain(c.Context(), cl, meanings)
 			if err != nil {
 				return err
@@ -70,14 +69,13 @@ The exit code is 1 if the service or the address is unknown.`,
 
 // explain asks the server. A single argument can be the name of a service or an address: it tries the
 // likelier meaning first, and the other one if that is unknown.
-func explain(ctx context.Context, cl *client.Admin, meanings []api.ExplainQuery) (all api.Explanations, err error) {
+func explain(ctx context.Context, cl *admin.Client, meanings []api.ExplainQuery) (all api.Explanations, err error) {
 	for n, meaning := range meanings {
 		found, failure := cl.Explain(ctx, meaning)
-		if refused, ok := errors.AsType[*api.Error](failure); failure == nil {
+		if failure == nil {
 			return found, nil
-		} else if client.LacksRoute(failure) {
-			return all, fmt.Errorf("explain needs a node of this release: %w", failure)
-		} else if n == 0 && (!ok || refused.Code != api.CodeNotFound) {
+		}
+		if n == 0 && !cli.HasCode(failure, api.CodeNotFound) {
 			return all, failure
 		}
 		err = cmp.Or(err, failure)

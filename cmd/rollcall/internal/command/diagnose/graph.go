@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/internal/text/printable"
 	"rollcall/naming"
 )
@@ -38,7 +38,7 @@ that its connection publishes, else after its application, else after its addres
 			svc, err = t.Service(args[0])
 			return err
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			g, err := cl.Graph(c.Context(), api.GraphQuery{ServiceName: api.ServiceNameOf(svc), Depth: depth})
 			if err != nil {
 				return err

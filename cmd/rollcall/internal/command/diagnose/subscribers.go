@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
 )
@@ -37,7 +37,7 @@ func Subscribers(env *cli.Env) *cobra.Command {
 			svc, err = t.Service(args[0])
 			return err
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			if holding != "" {
 				return showHolders(t, c, cl, api.HoldersQuery{ServiceName: api.ServiceNameOf(svc), Address: holding})
 			}
@@ -57,7 +57,7 @@ func clientsMissing(nodes []string) error {
 	return fmt.Errorf("no answer from %s, so the clients there are missing: see rollcall node list", strings.Join(nodes, ", "))
 }
 
-func showSubscribers(t *cli.Tool, c *cobra.Command, cl *client.Admin, svc api.ServiceName) error {
+func showSubscribers(t *cli.Tool, c *cobra.Command, cl *admin.Client, svc api.ServiceName) error {
 	list, err := cl.Subscribers(c.Context(), svc)
 	if err != nil {
 		return err
@@ -107,7 +107,7 @@ func listState(current bool, behindMs int64) string {
 	}
 }
 
-func showHolders(t *cli.Tool, c *cobra.Command, cl *client.Admin, q api.HoldersQuery) error {
+func showHolders(t *cli.Tool, c *cobra.Command, cl *admin.Client, q api.HoldersQuery) error {
 	h, err := cl.Holders(c.Context(), q)
 	if err != nil {
 		return err

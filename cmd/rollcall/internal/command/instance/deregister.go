@@ -2,24 +2,18 @@ package instance
 
 import (
 	"cmp"
-	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/selector"
+	"rollcall/internal/admin"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
 )
-
-// ephemeralWarning is for `instance deregister --ephemeral`.
-const ephemeralWarning = "--ephemeral is deprecated: without it, `rollcall instance deregister` finds an instance of either kind, " +
-	"and fails if there is none"
 
 // deregistration is the JSON of instance deregister.
 type deregistration struct {
@@ -52,55 +46,37 @@ A living client may register its instance again; rollcall instance drain keeps i
 				}
 				args = append(args, cli.HostPort(i.IP, i.Port))
 			}
-			return deregisterSelected(t, c, args, i)
+			return deregisterSelected(t, c, args)
 		},
 	})
 	addressFlags(c, &i)
 	selector.SelectFlags(c)
 	c.Flag("cluster").Usage += "; with --ip the default is " + naming.DefaultCluster
-	c.Flags().BoolVar(&i.Ephemeral, "ephemeral", true, ephemeralWarning)
-	_ = c.Flags().MarkHidden("ephemeral") // MarkDeprecated would warn on standard output
 	return c
 }
 
-// deregisterSelected deregisters the instances of a command line. i has the values of the flags.
-func deregisterSelected(t *cli.Tool, c *cobra.Command, args []string, i naming.Instance) error {
+// deregisterSelected deregisters the instances of a command line.
+func deregisterSelected(t *cli.Tool, c *cobra.Command, args []string) error {
 	for _, text := range args[1:] {
-		a, err := selection.ParseInstance(text) // a forgotten port must not remove a whole host
-		if err != nil {
+		if _, err := selection.ParseInstance(text); err != nil { // a forgotten port must not remove a whole host
 			return cli.WithUsage(c, err)
-		}
-		if !c.Flags().Changed("ip") {
-			i.IP, i.Port = a.IP, a.Port
 		}
 	}
 	s, err := selector.Selection(t, c, args)
 	if err != nil {
 		return err
 	}
-	if s.Filter.Cluster != "" || c.Flags().Changed("ip") {
-		i.Cluster = cmp.Or(s.Filter.Cluster, i.Cluster)
-		s.Filter.Cluster = i.Cluster
-	}
-	single := len(args) == 2 && s.Filter.Selector == "" && !s.DryRun // legacy nodes can do that
-	if c.Flags().Changed("ephemeral") && !single {
-		return cli.Usagef("--ephemeral works only with one address: omit it")
+	if c.Flags().Changed("ip") {
+		s.Filter.Cluster = cmp.Or(s.Filter.Cluster, naming.DefaultCluster)
 	}
 	cl, err := t.Client()
 	if err != nil {
 		return err
 	}
-	if c.Flags().Changed("ephemeral") {
-		c.PrintErrln("warning:", ephemeralWarning)
-		return confirmDeregistered(t, c, s.Service, i, deregisterKind(c.Context(), cl, s.Service, i))
-	}
 	if err := confirmDeregistration(t, c, cl, s); err != nil {
 		return err
 	}
 	results, err := cl.RemoveInstances(c.Context(), api.InstanceTarget{InstanceFilter: s.Filter, DryRun: s.DryRun})
-	if client.LacksRoute(err) && single {
-		return confirmDeregistered(t, c, s.Service, i, deregisterHTTP(c.Context(), cl, s.Service, i))
-	}
 	if err != nil {
 		return err
 	}
@@ -108,7 +84,7 @@ func deregisterSelected(t *cli.Tool, c *cobra.Command, args []string, i naming.I
 }
 
 // confirmDeregistration asks before a deregistration. Scripts need --yes only for a selector.
-func confirmDeregistration(t *cli.Tool, c *cobra.Command, cl *client.Admin, s selector.Selected) error {
+func confirmDeregistration(t *cli.Tool, c *cobra.Command, cl *admin.Client, s selector.Selected) error {
 	switch {
 	case s.DryRun:
 		return nil
@@ -140,14 +116,7 @@ func printDeregistered(t *cli.Tool, c *cobra.Command, svc naming.ServiceKey, res
 	return err
 }
 
-func confirmDeregistered(t *cli.Tool, c *cobra.Command, svc naming.ServiceKey, i naming.Instance, err error) error {
-	if err != nil {
-		return err
-	}
-	return t.Confirm(c, "deregistered "+cli.HostPort(i.IP, i.Port)+" from "+svc.Grouped(), nil)
-}
-
-// deregisterStored deregisters an instance whose ip is invalid: an older release may have stored it.
+// deregisterStored deregisters an instance whose ip is invalid, which stored data may have.
 func deregisterStored(t *cli.Tool, c *cobra.Command, service string, i naming.Instance, invalid error) error {
 	s, err := selector.InstanceFilter(t, c, []string{service})
 	if err != nil {
@@ -158,28 +127,8 @@ func deregisterStored(t *cli.Tool, c *cobra.Command, service string, i naming.In
 	if err != nil || s.DryRun || s.Filter.Selector != "" {
 		return cli.Usage(invalid)
 	}
-	if err := deregisterHTTP(c.Context(), cl, s.Service, i); err != nil {
+	if err := cl.RemoveHTTPInstance(c.Context(), s.Service, i.Key()); err != nil {
 		return cli.Usage(invalid)
 	}
-	return confirmDeregistered(t, c, s.Service, i, nil)
-}
-
-// deregisterKind deregisters an instance unless it is of another kind than i.Ephemeral names. The server
-// can be Nacos, whose call succeeds without an instance.
-func deregisterKind(ctx context.Context, cl *client.Admin, svc naming.ServiceKey, i naming.Instance) error {
-	list, _ := cl.Instances(ctx, svc, i.Cluster, false) // the caller may have no permission to read
-	n := slices.IndexFunc(list.Hosts, func(h client.ListedInstance) bool { return h.IP == i.IP && h.Port == i.Port })
-	switch {
-	case n >= 0 && list.Hosts[n].Ephemeral != i.Ephemeral:
-		return fmt.Errorf("%s has ephemeral=%t and stays: repeat the command without --ephemeral", cli.HostPort(i.IP, i.Port), !i.Ephemeral)
-	case n >= 0 && cl.Ready(ctx) != nil:
-		return cl.DeregisterInstance(ctx, svc, i)
-	}
-	return deregisterHTTP(ctx, cl, svc, i)
-}
-
-// deregisterHTTP removes an instance that was registered over HTTP. Unlike [client.Admin.RemoveInstances], it works
-// at legacy nodes, accepts an invalid ip that is stored, and never removes the instance of a gRPC client.
-func deregisterHTTP(ctx context.Context, cl *client.Admin, svc naming.ServiceKey, i naming.Instance) error {
-	return cl.Deregister(ctx, svc, i.Key())
+	return t.Confirm(c, "deregistered "+cli.HostPort(i.IP, i.Port)+" from "+s.Service.Grouped(), nil)
 }

@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/selector"
+	"rollcall/internal/admin"
 	"rollcall/internal/protocol/copies"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
@@ -65,7 +65,7 @@ The exit status is also 1 if a subscriber may still have an instance; the instan
 			q.DrainTarget, err = drainTarget(t, c, args)
 			return err
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			result, err := cl.DrainInstances(c.Context(), q)
 			if err != nil {
 				return drainError(c, args, err)
@@ -101,7 +101,7 @@ func newUndrain(t *cli.Tool) *cobra.Command {
 			target, err = drainTarget(t, c, args)
 			return err
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			change, err := cl.UndrainInstances(c.Context(), target)
 			if err != nil {
 				return drainError(c, args, err)
@@ -152,12 +152,8 @@ func drainTarget(t *cli.Tool, c *cobra.Command, args []string) (api.DrainTarget,
 	return api.DrainTarget{InstanceFilter: s.Filter, DryRun: s.DryRun}, err
 }
 
-// drainError explains the error of a server that has no drains, and that for a service without an address.
+// drainError explains a lost connection, and the error for a service without an address.
 func drainError(c *cobra.Command, args []string, err error) error {
-	if client.LacksRoute(err) {
-		return fmt.Errorf("this server cannot drain instances: upgrade it, "+
-			"or disable the instance with PUT /nacos/v1/ns/instance?enabled=false: %w", err)
-	}
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return errors.New("the node closed the connection before it answered, so the outcome is unknown: repeat the command")
 	}
@@ -312,7 +308,7 @@ func drainObstacles(h api.DrainResult) (causes, advice string) {
 	}
 	note(len(h.Copies) > 0, fmt.Sprintf("copies from another registry were left out (%d)", len(h.Copies)), drainAtOrigin)
 	note(len(h.SilentNodes) > 0, "no answer from node "+strings.Join(h.SilentNodes, ", ")+", so its subscribers are unknown",
-		"start or remove a node that is down, or upgrade one of an older release: see rollcall node list")
+		"start or remove a node that is down: see rollcall node list")
 	for _, n := range h.UnknownNodes {
 		note(true, n.Text, "")
 	}

@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/selector"
+	"rollcall/internal/admin"
 )
 
 func newGet(t *cli.Tool) *cobra.Command {
@@ -27,7 +27,7 @@ func newGet(t *cli.Tool) *cobra.Command {
 			s, err = selector.Selection(t, c, args)
 			return err
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			list, err := s.Find(c.Context(), cl)
 			if err != nil {
 				return err

@@ -2,11 +2,7 @@ package instance_test
 
 import (
 	"context"
-	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
 	"net/netip"
-	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +12,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/protocol/namingform"
 	"rollcall/naming"
 	"rollcall/server"
 )
@@ -89,7 +86,7 @@ func TestInstanceCommands(t *testing.T) {
 		sh.Expect("instance set orders [0::1]:2 --enabled=false", 0, "disabled")
 		require.Regexp(t, `\[::1\]:2 +b +disabled +no .*disabled by `+clitest.User, sh.Expect("instance list orders", 0, ""))
 		type listing struct {
-			client.Listing
+			namingform.Listing
 			Instances []api.Instance
 		}
 		for options, want := range map[string][2]int{"": {2, 3}, "--healthy": {2, 2}, "--clusters b": {0, 1}, "-l zone!=west,!own": {1, 1}} {
@@ -143,26 +140,6 @@ func TestInstanceCommands_MistakesHaveOurOwnSentences(t *testing.T) {
 	} {
 		require.NotContains(t, sh.Expect("instance "+line, 2, want), "Param")
 	}
-}
-
-func TestInstanceCommands_WorkWithoutTheNewRoutes(t *testing.T) {
-	t.Parallel()
-	sh, n := start(t)
-	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: n.HTTPAddr()})
-	legacy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/rollcall/v1/instances" {
-			http.NotFound(w, r)
-			return
-		}
-		proxy.ServeHTTP(w, r)
-	}))
-	defer legacy.Close()
-	sh = sh.With("ROLLCALL_SERVER", legacy.URL)
-	sh.Expect("instance register a 127.0.0.1:1", 0, "registered")
-	sh.Expect("instance list a", 0, "127.0.0.1:1")
-	require.Len(t, clitest.JSON[client.Listing](sh, "instance list a").Hosts, 1)
-	sh.Expect("instance deregister a 127.0.0.1:1", 0, "deregistered")
-	sh.Expect("instance list a --state drained", 1, "older release")
 }
 
 func TestChangesWithoutEffect_SayUnchanged(t *testing.T) {

@@ -12,15 +12,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/selector"
+	"rollcall/internal/admin"
+	"rollcall/internal/protocol/namingform"
 )
 
 // listing is the JSON of instance list. Hosts is the list that clients get, so it lacks disabled and drained instances.
 type listing struct {
-	client.Listing
+	namingform.Listing
 	Instances []api.Instance `json:"instances"`
 
 	missing []string // the nodes that have not answered
@@ -49,7 +50,7 @@ With --all-namespaces, SERVICE is optional, and JSON has only "instances".`,
 			s.Filter.Cluster, s.Filter.State = clusters, state
 			return selector.CheckFilter(s.Filter)
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			if t.AllNamespaces {
 				return listAllNamespaces(t, c, cl, s, healthy)
 			}
@@ -85,13 +86,10 @@ func listedService(t *cli.Tool, c *cobra.Command, args []string) (s selector.Sel
 
 func isNarrowed(s selector.Selected) bool { return s.Filter.State+s.Filter.Selector != "" }
 
-func listInstances(t *cli.Tool, c *cobra.Command, cl *client.Admin, s selector.Selected, healthy bool) error {
+func listInstances(t *cli.Tool, c *cobra.Command, cl *admin.Client, s selector.Selected, healthy bool) error {
 	out, err := readListing(c.Context(), cl, s, healthy, t.Structured())
-	if client.LacksRoute(err) && !isNarrowed(s) {
-		return listHosts(t, c, cl, s, healthy)
-	}
 	if err != nil {
-		empty := client.Listing{Name: s.Service.Grouped(), Group: s.Service.Group, Clusters: s.Filter.Cluster, Hosts: []client.ListedInstance{}}
+		empty := namingform.Listing{Name: s.Service.Grouped(), Group: s.Service.Group, Clusters: s.Filter.Cluster, Hosts: []namingform.ListedInstance{}}
 		return t.FailWithEmpty(c, listing{Listing: empty, Instances: []api.Instance{}}, err)
 	}
 	if len(out.Instances) == 0 && !t.Structured() {
@@ -103,7 +101,7 @@ func listInstances(t *cli.Tool, c *cobra.Command, cl *client.Admin, s selector.S
 }
 
 // readListing reads the selected instances of one service, and with hosts also the list that clients get.
-func readListing(ctx context.Context, cl *client.Admin, s selector.Selected, healthy, hosts bool) (listing, error) {
+func readListing(ctx context.Context, cl *admin.Client, s selector.Selected, healthy, hosts bool) (listing, error) {
 	found, err := cl.FindInstances(ctx, s.Filter)
 	if err != nil {
 		return listing{}, err
@@ -115,7 +113,7 @@ func readListing(ctx context.Context, cl *client.Admin, s selector.Selected, hea
 		}
 	}
 	// Both lists keep only the instances that pass the filters of the other.
-	hostKey := func(h client.ListedInstance) string { return h.Cluster + " " + hostAddress(h) }
+	hostKey := func(h namingform.ListedInstance) string { return h.Cluster + " " + hostAddress(h) }
 	key := func(i api.Instance) string { return i.Cluster + " " + i.Address }
 	if healthy {
 		out.Instances = keepAmong(out.Instances, key, cli.NamesOf(out.Hosts, hostKey))
@@ -138,20 +136,6 @@ func addressesOf(list []api.Instance) []string {
 
 func warnOfMissingHeartbeats(c *cobra.Command, missing []string) {
 	cli.WarnOfMissing(c, missing, "some times of heartbeats may be missing")
-}
-
-// listHosts lists the enabled instances at Nacos or a legacy node, which show no others.
-func listHosts(t *cli.Tool, c *cobra.Command, cl *client.Admin, s selector.Selected, healthy bool) error {
-	list, err := cl.Instances(c.Context(), s.Service, s.Filter.Cluster, healthy)
-	if err != nil {
-		return err
-	}
-	what := "enabled instance of " + s.Service.Grouped()
-	if s.Filter.Cluster != "" || healthy {
-		what += " that passes --clusters and --healthy"
-	}
-	t.NoteEmpty(c, len(list.Hosts), what)
-	return printHosts(t, c, list)
 }
 
 func stateTable() cli.Table[api.Instance] {
@@ -194,7 +178,7 @@ func weightText(i api.Instance) string {
 }
 
 // printHosts prints a list as clients get it.
-func printHosts(t *cli.Tool, c *cobra.Command, list client.Listing) error {
+func printHosts(t *cli.Tool, c *cobra.Command, list namingform.Listing) error {
 	return t.PrintList(c, list, cli.NamesOf(list.Hosts, hostAddress), func(w io.Writer) {
 		hostTable().Write(w, t.Wide(), list.Hosts)
 		if list.ReachedProtection {
@@ -203,16 +187,16 @@ func printHosts(t *cli.Tool, c *cobra.Command, list client.Listing) error {
 	})
 }
 
-func hostAddress(h client.ListedInstance) string { return cli.HostPort(h.IP, h.Port) }
+func hostAddress(h namingform.ListedInstance) string { return cli.HostPort(h.IP, h.Port) }
 
-func hostTable() cli.Table[client.ListedInstance] {
-	return cli.Table[client.ListedInstance]{
-		{Header: "ADDRESS", Cell: func(h client.ListedInstance) any { return hostAddress(h) }},
-		{Header: "CLUSTER", Cell: func(h client.ListedInstance) any { return h.Cluster }},
-		{Header: "HEALTHY", Cell: func(h client.ListedInstance) any { return h.Healthy }},
-		{Header: "WEIGHT", Cell: func(h client.ListedInstance) any { return h.Weight }},
-		{Header: "EPHEMERAL", Cell: func(h client.ListedInstance) any { return h.Ephemeral }},
-		{Header: "METADATA", Cell: func(h client.ListedInstance) any { return selector.MetadataText(h.Metadata) }},
+func hostTable() cli.Table[namingform.ListedInstance] {
+	return cli.Table[namingform.ListedInstance]{
+		{Header: "ADDRESS", Cell: func(h namingform.ListedInstance) any { return hostAddress(h) }},
+		{Header: "CLUSTER", Cell: func(h namingform.ListedInstance) any { return h.Cluster }},
+		{Header: "HEALTHY", Cell: func(h namingform.ListedInstance) any { return h.Healthy }},
+		{Header: "WEIGHT", Cell: func(h namingform.ListedInstance) any { return h.Weight }},
+		{Header: "EPHEMERAL", Cell: func(h namingform.ListedInstance) any { return h.Ephemeral }},
+		{Header: "METADATA", Cell: func(h namingform.ListedInstance) any { return selector.MetadataText(h.Metadata) }},
 	}
 }
 

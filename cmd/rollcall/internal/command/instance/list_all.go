@@ -1,7 +1,6 @@
 package instance
 
 import (
-	"errors"
 	"io"
 	"slices"
 
@@ -9,21 +8,18 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/selector"
+	"rollcall/internal/admin"
 )
 
 // parallelServices is the number of services whose instances are read at the same time.
 const parallelServices = 8
 
 // listAllNamespaces lists the instances of all services that the caller may read, or of those with the selected name.
-func listAllNamespaces(t *cli.Tool, c *cobra.Command, cl *client.Admin, s selector.Selected, healthy bool) error {
+func listAllNamespaces(t *cli.Tool, c *cobra.Command, cl *admin.Client, s selector.Selected, healthy bool) error {
 	q := api.ServicesQuery{Namespace: api.AllNamespaces, Group: s.Service.Group, Search: s.Service.Name}
 	services, err := cl.FindServices(c.Context(), q, 0)
-	if client.LacksRoute(err) {
-		return errors.New("this server is Nacos or an older release, which lack --all-namespaces: leave it out, or upgrade the node")
-	}
 	if err != nil {
 		return err
 	}

@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/selector"
+	"rollcall/internal/admin"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
 )
@@ -45,13 +45,10 @@ A registration replaces all values; rollcall instance set changes single ones.`,
 			svc, err = t.Service(args[0])
 			return err
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			result, err := cl.AddInstance(c.Context(), api.ServiceNameOf(svc), api.Registration{
 				Address: cli.HostPort(i.IP, i.Port), Cluster: i.Cluster, Weight: &i.Weight, Ephemeral: &i.Ephemeral, Metadata: i.Metadata,
 			})
-			if client.LacksRoute(err) {
-				err = cl.Register(c.Context(), svc, i)
-			}
 			if err != nil {
 				return cli.InvalidAsUsage(err)
 			}
@@ -144,14 +141,14 @@ func warnOfOverride(c *cobra.Command, i api.Instance) {
 }
 
 // sendHeartbeats runs until the command is interrupted, and then deregisters the instance.
-func sendHeartbeats(t *cli.Tool, c *cobra.Command, cl *client.Admin, svc naming.ServiceKey, i naming.Instance) error {
+func sendHeartbeats(t *cli.Tool, c *cobra.Command, cl *admin.Client, svc naming.ServiceKey, i naming.Instance) error {
 	interval := naming.DefaultBeatInterval
 	for {
 		select {
 		case <-c.Context().Done():
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Context()), naming.DefaultBeatInterval)
 			defer cancel()
-			return deregisterHTTP(ctx, cl, svc, i)
+			return cl.RemoveHTTPInstance(ctx, svc, i.Key())
 		case <-time.After(interval):
 		}
 		next, err := cl.Beat(c.Context(), svc, i)

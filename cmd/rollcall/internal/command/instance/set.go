@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/selector"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -46,7 +46,7 @@ If the change is invalid for one instance, none is changed.`,
 			s, err = selector.Selection(t, c, args)
 			return err
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			results, err := cl.ChangeInstances(c.Context(), api.InstanceTarget{InstanceFilter: s.Filter, DryRun: s.DryRun}, change)
 			if err != nil {
 				return cli.InvalidAsUsage(err)

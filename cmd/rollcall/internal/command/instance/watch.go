@@ -14,6 +14,8 @@ import (
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/selector"
+	"rollcall/internal/admin"
+	"rollcall/internal/protocol/namingform"
 	"rollcall/internal/text/address"
 	"rollcall/naming"
 )
@@ -32,7 +34,7 @@ func Watch(env *cli.Env) *cobra.Command {
 		Options: cli.Output | cli.Scope,
 		Check:   selector.Service(t, &svc),
 		Run: func(c *cobra.Command, _ []string) error {
-			if err := watchStream(t, c, svc, clusters); !errors.Is(err, client.ErrNoStream) {
+			if err := watchStream(t, c, svc, clusters); !errors.Is(err, admin.ErrNotRollcall) {
 				return err
 			}
 			return watchSubscription(t, c, svc, clusters)
@@ -44,16 +46,16 @@ func Watch(env *cli.Env) *cobra.Command {
 
 // watchStream follows a service through the HTTP port.
 func watchStream(t *cli.Tool, c *cobra.Command, svc naming.ServiceKey, clusters string) error {
-	var last client.Listing
+	var last namingform.Listing
 	query := api.StreamQuery{Topics: api.ServiceTopic(svc.Namespace, svc.Group, svc.Name), Clusters: clusters}
 	for update, err := range t.Follow(c.Context(), query) {
-		if errors.Is(err, client.ErrInterrupted) {
+		if errors.Is(err, admin.ErrInterrupted) {
 			cli.Printf(c.ErrOrStderr(), "warning: %v; reconnecting\n", err)
 			continue
 		} else if err != nil {
 			return err
 		}
-		var list client.Listing
+		var list namingform.Listing
 		if err := json.Unmarshal(update.List, &list); err != nil {
 			return fmt.Errorf("decode the list of %s: %w", svc.Grouped(), err)
 		}
@@ -69,15 +71,15 @@ func watchStream(t *cli.Tool, c *cobra.Command, svc naming.ServiceKey, clusters 
 	return nil
 }
 
-// watchSubscription follows a service as an SDK does, for Nacos and for releases without a stream.
+// watchSubscription follows a service as an SDK does, for Nacos.
 func watchSubscription(t *cli.Tool, c *cobra.Command, svc naming.ServiceKey, clusters string) error {
-	admin, err := t.Anonymous()
+	anonymous, err := t.Anonymous()
 	if err != nil {
 		return err
 	}
 	cfg := client.DefaultConfig()
 	cfg.Servers, cfg.Namespace = []string{t.Server}, svc.Namespace
-	cfg.Token, cfg.TokenFile, err = t.Token(c.Context(), admin)
+	cfg.Token, cfg.TokenFile, err = t.Token(c.Context(), anonymous)
 	if err != nil {
 		return err
 	}
@@ -98,14 +100,18 @@ func watchSubscription(t *cli.Tool, c *cobra.Command, svc naming.ServiceKey, clu
 		case <-c.Context().Done():
 			err = c.Context().Err()
 		case change := <-sub.Changes():
-			err = printService(t, c, client.ListingOf(change.Service, clusters))
+			s := change.Service
+			list := namingform.ListingOf(s.Key, s.Instances)
+			list.LastRefTimeMs, list.CacheMs, list.ReachedProtection = s.LastRefTimeMs, s.CacheMs, s.ReachedProtection
+			list.Clusters = clusters
+			err = printService(t, c, list)
 		}
 	}
 	return err
 }
 
 // printService prints one list of a watched service.
-func printService(t *cli.Tool, c *cobra.Command, s client.Listing) error {
+func printService(t *cli.Tool, c *cobra.Command, s namingform.Listing) error {
 	if t.Structured() {
 		return t.PrintRecord(c.OutOrStdout(), s)
 	}

@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/admin"
 )
 
 func TestWatch_NeedsOnlyHTTPAndReconnects(t *testing.T) {
@@ -44,13 +44,13 @@ func TestWatch_NeedsOnlyHTTPAndReconnects(t *testing.T) {
 func TestWatch_ServerWithoutAStreamIsRecognized(t *testing.T) {
 	t.Parallel()
 	for _, status := range []int{http.StatusOK, http.StatusForbidden, http.StatusNotFound} {
-		old := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "<html>", status) }))
-		admin, err := client.NewAdmin(old.URL, "", "test")
+		other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "<html>", status) }))
+		cl, err := admin.New(other.URL, "", "test")
 		require.NoError(t, err)
-		for _, err = range admin.Stream(t.Context(), "nodes") {
+		for _, err = range cl.Stream(t.Context(), "nodes") {
 			require.Error(t, err)
 		}
-		require.ErrorIs(t, err, client.ErrNoStream)
-		old.Close()
+		require.ErrorIs(t, err, admin.ErrNotRollcall)
+		other.Close()
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/protocol/namingform"
 )
 
 func TestWatch_OneInstanceIsSingular(t *testing.T) {
@@ -16,6 +16,6 @@ func TestWatch_OneInstanceIsSingular(t *testing.T) {
 	var out strings.Builder
 	c := new(cobra.Command)
 	c.SetOut(&out)
-	require.NoError(t, printService(&cli.Tool{Env: new(cli.Env), Output: "table"}, c, client.Listing{Hosts: make([]client.ListedInstance, 1)}))
+	require.NoError(t, printService(&cli.Tool{Env: new(cli.Env), Output: "table"}, c, namingform.Listing{Hosts: make([]namingform.ListedInstance, 1)}))
 	require.Contains(t, out.String(), "  1 instance\n")
 }

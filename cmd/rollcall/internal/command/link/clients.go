@@ -7,9 +7,9 @@ import (
 	"io"
 	"slices"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/move/link"
+	"rollcall/internal/admin"
 	"rollcall/internal/protocol/copies"
 	"rollcall/internal/protocol/nacos"
 	"rollcall/internal/text/address"
@@ -23,7 +23,7 @@ type remaining struct {
 
 // remainingClients asks the nodes that the user has named, and the members of their cluster. It returns nil if the
 // other side is Rollcall.
-func (o *command) remainingClients(ctx context.Context, admin *client.Admin) *remaining {
+func (o *command) remainingClients(ctx context.Context, admin *admin.Client) *remaining {
 	there := o.cfg.Sides[link.There]
 	if !there.Nacos {
 		return nil

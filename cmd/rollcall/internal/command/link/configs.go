@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/move/link"
 	"rollcall/cmd/rollcall/internal/move/linkconfig"
+	"rollcall/internal/admin"
 )
 
 const followFlag = "follow-configs"
@@ -20,7 +20,7 @@ func (o *command) configs(c *cobra.Command) linkconfig.Config {
 		Servers: there.Servers, OneWay: o.cfg.OneWay, Problems: o.cfg.Problems, Print: o.cfg.Print,
 		Here:   o.cfg.Sides[link.Here].String(),
 		Follow: o.follow || there.Nacos && !c.Flags().Changed(followFlag),
-		Connect: func(ctx context.Context) (admins [2]*client.Admin, err error) {
+		Connect: func(ctx context.Context) (admins [2]*admin.Client, err error) {
 			for side, r := range o.cfg.Sides {
 				if admins[side], err = o.reach(ctx, r); err != nil {
 					break
@@ -33,7 +33,7 @@ func (o *command) configs(c *cobra.Command) linkconfig.Config {
 
 // reach returns a client of a node of a side that answers, with the credentials of the link. The order is random,
 // so that a node which answers but fails is not chosen every time.
-func (o *command) reach(ctx context.Context, r link.Registry) (admin *client.Admin, err error) {
+func (o *command) reach(ctx context.Context, r link.Registry) (admin *admin.Client, err error) {
 	for _, n := range rand.Perm(len(r.Servers)) {
 		if admin, err = o.tool.Admin(r.Servers[n]); err != nil {
 			return nil, err

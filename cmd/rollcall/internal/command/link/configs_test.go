@@ -3,12 +3,12 @@ package link_test
 import (
 	"testing"
 
-	"rollcall/internal/account"
-
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/account"
+	"rollcall/internal/admin/admintest"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
 )
@@ -22,8 +22,8 @@ func TestLink_TwoSites_FollowConfigurationsOnlyOnRequest(t *testing.T) {
 		text, _ := s.node.Admin.Config(t.Context(), k)
 		return text
 	}
-	require.NoError(t, there.node.Admin.SetConfig(t.Context(), app, "a", "text", ""))
-	require.NoError(t, here.node.Admin.SetConfig(t.Context(), mapping, "orders", "text", ""))
+	require.NoError(t, admintest.Set(t.Context(), there.node.Admin, app, "a", "text"))
+	require.NoError(t, admintest.Set(t.Context(), here.node.Admin, mapping, "orders", "text"))
 	there.register(t, "shop", "orders", 80, 1)
 	other := clitest.StoppedServer() + "," + there.address
 
@@ -42,7 +42,7 @@ func TestLink_AllNamespaces_IncludesThoseWithOnlyConfigurations(t *testing.T) {
 	here, there := startSite(t), startSite(t)
 	require.NoError(t, there.node.Admin.Grant(t.Context(), "link", account.RoleWriter, true))
 	app := naming.ServiceKey{Namespace: "ghost", Group: "G", Name: "app.txt"}
-	require.NoError(t, there.node.Admin.SetConfig(t.Context(), app, "a", "text", ""))
+	require.NoError(t, admintest.Set(t.Context(), there.node.Admin, app, "a", "text"))
 	here.Expect(linkTo(there.address, "--all-namespaces --follow-configs --check"), 1, "namespace ghost: missing here")
 }
 
@@ -50,16 +50,16 @@ func TestLink_Conflict_IsShownToOperatorsAndStallsNoRollout(t *testing.T) {
 	t.Parallel()
 	here, there, ctx := startSite(t), startSite(t), t.Context()
 	app := naming.ServiceKey{Namespace: "shop", Group: "G", Name: "app.txt"}
-	require.NoError(t, there.node.Admin.SetConfig(ctx, app, "a", "text", ""))
-	require.NoError(t, here.node.Admin.SetConfig(ctx, app, "b", "text", ""))
-	status := func() api.Overview { o, _, _ := here.node.Admin.Overview(ctx); return o }
+	require.NoError(t, admintest.Set(ctx, there.node.Admin, app, "a", "text"))
+	require.NoError(t, admintest.Set(ctx, here.node.Admin, app, "b", "text"))
+	status := func() api.Overview { o, _ := here.node.Admin.Overview(ctx); return o }
 	p := here.startLink(there.address, "-n shop --follow-configs --listen 127.0.0.1:0")
 	require.Equal(t, "app.txt", problemtest.Await(t, status, "link-incomplete").DataID)
 	require.NoError(t, here.node.Admin.AddRule(ctx, "bank", api.Rule{Resource: "bank:*:*", Action: "rw"}))
 	require.NoError(t, here.node.Admin.AddUser(ctx, "banker", "", "", []string{"bank"}, true))
 	token, err := here.node.Admin.AddSecret(ctx, "banker")
 	require.NoError(t, err)
-	_, _, err = here.node.Admin.WithToken(token).Overview(ctx)
+	_, err = here.node.Admin.WithToken(token).Overview(ctx)
 	require.ErrorContains(t, err, "no role of this user allows")
 	for query, want := range map[string]int{"": 503, "?only=sides": 200, "?only=typo": 400} {
 		clitest.Eventually(t, func() bool { got, _ := get(t, monitorOf(p)+"/readyz"+query); return got == want }, query)
@@ -70,10 +70,10 @@ func TestLink_UnderApproval_ReportsTheRefusal(t *testing.T) {
 	t.Parallel()
 	here, there, ctx := startSite(t), startSite(t), t.Context()
 	app := naming.ServiceKey{Namespace: "shop", Group: "G", Name: "app.txt"}
-	require.NoError(t, there.node.Admin.SetConfig(ctx, app, "a", "text", ""))
+	require.NoError(t, admintest.Set(ctx, there.node.Admin, app, "a", "text"))
 	_, err := here.node.Admin.CreateNamespace(ctx, "shop", api.NamespaceChange{Approvers: new(account.RoleAdmin)})
 	require.NoError(t, err)
 	here.startLink(there.address, "-n shop --follow-configs")
-	status := func() api.Overview { o, _, _ := here.node.Admin.Overview(ctx); return o }
+	status := func() api.Overview { o, _ := here.node.Admin.Overview(ctx); return o }
 	require.Contains(t, problemtest.Await(t, status, "link-incomplete").Text, "need approval: turn approval off until the move is over")
 }

@@ -11,8 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/move/link"
+	"rollcall/internal/admin"
 	"rollcall/internal/protocol/nacos"
 	"rollcall/internal/text/address"
 )
@@ -21,10 +22,10 @@ var errItself = errors.New("a cluster cannot be linked to itself; name the other
 
 // connect completes the sides of the configuration, and returns a client of each with its credentials. It fails
 // if a side does not answer, refuses the password, or cannot be linked.
-func (o *command) connect(c *cobra.Command) (admins [2]*client.Admin, err error) {
+func (o *command) connect(c *cobra.Command) (admins [2]*admin.Client, err error) {
 	ctx, t := c.Context(), o.tool
 	here, there := &o.cfg.Sides[link.Here], &o.cfg.Sides[link.There]
-	var ids [2]client.Identity
+	var ids [2]admin.Identity
 
 	anonymous, err := t.Anonymous()
 	if err != nil {
@@ -46,10 +47,10 @@ func (o *command) connect(c *cobra.Command) (admins [2]*client.Admin, err error)
 		return admins, err
 	}
 	if !ids[link.Here].Node.IsValid() {
-		if _, err := admins[link.Here].Session(ctx); err != nil && !client.LacksRoute(err) {
+		if _, err := admins[link.Here].Session(ctx); err != nil && !errors.Is(err, admin.ErrNotRollcall) {
 			return admins, err
 		}
-		return admins, fmt.Errorf("%s is no Rollcall node: name the Rollcall cluster with --server, and the other registry as the argument", t.Server)
+		return admins, cli.WithNextStep(anonymous.NotRollcall("without a proof"), "Name the other registry as the argument.")
 	}
 
 	var server string
@@ -91,7 +92,7 @@ func (o *command) connect(c *cobra.Command) (admins [2]*client.Admin, err error)
 
 // operatorToken returns a function that reads the operator's token again, which a node replaces at each start.
 // As at the start of the link, the node must first prove that it has the token.
-func (o *command) operatorToken(node *client.Admin) func(context.Context) (string, error) {
+func (o *command) operatorToken(node *admin.Client) func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) {
 		token, _, err := o.tool.Token(ctx, node)
 		if err == nil && token == "" {
@@ -103,7 +104,7 @@ func (o *command) operatorToken(node *client.Admin) func(context.Context) (strin
 
 // sameCluster reports whether two Rollcall nodes are members of one cluster. Neither sign suffices alone: a cluster
 // that was restored from a backup has the key of another, and nodes in containers may have equal names and addresses.
-func sameCluster(ctx context.Context, admins [2]*client.Admin) bool {
+func sameCluster(ctx context.Context, admins [2]*admin.Client) bool {
 	var keys [2][]byte
 	for side, admin := range admins {
 		id, _ := admin.Identify(ctx) // a cluster makes its key for the first caller with credentials
@@ -129,7 +130,7 @@ func sameCluster(ctx context.Context, admins [2]*client.Admin) bool {
 }
 
 // adaptToVersion selects the protocol of a Nacos server, and refuses to write to one without batches.
-func (o *command) adaptToVersion(ctx context.Context, admin *client.Admin, server string) error {
+func (o *command) adaptToVersion(ctx context.Context, admin *admin.Client, server string) error {
 	state, _ := nacos.New(admin.CallNacos).State(ctx) // Nacos 3 does not tell
 	o.cfg.Sides[link.There].Legacy = state.Before(2)
 	if !o.cfg.OneWay && !o.check && state.LacksBatches() {

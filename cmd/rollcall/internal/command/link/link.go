@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/move/link"
 	"rollcall/cmd/rollcall/internal/move/linkconfig"
 	"rollcall/cmd/rollcall/internal/move/migrate"
 	"rollcall/cmd/rollcall/internal/move/nacosimport"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -161,7 +161,7 @@ func (o *command) run(c *cobra.Command, _ []string) error {
 	return nil
 }
 
-func (o *command) compare(c *cobra.Command, configs linkconfig.Config, there *client.Admin) error {
+func (o *command) compare(c *cobra.Command, configs linkconfig.Config, there *admin.Client) error {
 	var r struct {
 		link.Comparison
 		Configs []linkconfig.Difference `json:"configDifferences"`

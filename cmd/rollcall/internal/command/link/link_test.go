@@ -10,14 +10,13 @@ import (
 	"testing"
 	"time"
 
-	"rollcall/internal/account"
-
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/cmd/rollcall/internal/move/link"
+	"rollcall/internal/account"
 	"rollcall/naming"
 )
 
@@ -207,7 +206,7 @@ func TestLink_RefusesWhatCannotWork(t *testing.T) {
 	here.Expect("link "+other, 1, "name a user with --username")
 	here.Expect("link "+clitest.StoppedServer(), 1, "no answer from")
 	here.Expect("link "+old.URL, 1, "is Nacos 2.0.4, which cannot take copies: add --one-way")
-	here.Expect("link "+other+" --server "+old.URL, 1, "is no Rollcall node")
+	here.Expect("link "+other+" --server "+old.URL, 1, "is not a Rollcall node")
 	here.Expect("link "+newLine(t, here.node).address, 1, "cannot be linked to itself")
 	for line, want := range map[string]string{
 		own:                               "cannot be linked to itself",

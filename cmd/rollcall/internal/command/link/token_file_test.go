@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/admin/admintest"
 	"rollcall/internal/testing/providertest"
 	"rollcall/naming"
 	"rollcall/server"
@@ -49,7 +50,7 @@ func TestLink_ReadsTheOperatorTokenAgainAfterARestart(t *testing.T) {
 	require.NoError(t, here.node.Close())
 	here.node = start()
 	app := naming.ServiceKey{Namespace: "shop", Group: "G", Name: "app.txt"}
-	require.NoError(t, there.node.Admin.SetConfig(t.Context(), app, "a", "text", ""))
+	require.NoError(t, admintest.Set(t.Context(), there.node.Admin, app, "a", "text"))
 	there.register(t, "shop", "orders", 81, 1)
 	clitest.Eventually(t, func() bool {
 		content, _ := here.node.Admin.Config(t.Context(), app)

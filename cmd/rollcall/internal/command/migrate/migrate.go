@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/move/migrate"
 	"rollcall/cmd/rollcall/internal/move/nacosimport"
+	"rollcall/internal/admin"
 	"rollcall/internal/text/hint"
 )
 
@@ -105,7 +105,7 @@ func (o *options) check(c *cobra.Command, _ []string) error {
 	return o.source.Check(cmp.Or(o.from, o.to))
 }
 
-func (o *options) run(c *cobra.Command, cl *client.Admin, _ []string) error {
+func (o *options) run(c *cobra.Command, cl *admin.Client, _ []string) error {
 	t, address := o.tool, cmp.Or(o.from, o.to)
 	nacos, err := o.source.Open(t, c, address)
 	if err != nil {

@@ -2,18 +2,15 @@ package migrate_test
 
 import (
 	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/crypto/bcrypt"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/admin"
+	"rollcall/internal/admin/admintest"
 	"rollcall/naming"
 )
 
@@ -27,7 +24,7 @@ func TestMigrate_CopiesAllNamespaces_AndCatchesUp(t *testing.T) {
 	from.OK("namespace", "add", "test", "--name", "Test")
 	from.write("POST", "instance", "") // in a namespace that was never created
 	from.list("/v1/cs/configs*", `{"tenant":"ghost"}`)
-	require.NoError(t, from.Admin.SetConfig(t.Context(), naming.ServiceKey{Namespace: "ghost", Group: "g", Name: "a"}, "1", "", ""))
+	require.NoError(t, admintest.Set(t.Context(), from.Admin, naming.ServiceKey{Namespace: "ghost", Group: "g", Name: "a"}, "1", ""))
 	for _, name := range []string{"changed", "edited", "gone"} {
 		from.setConfig(name, "1")
 	}
@@ -189,7 +186,7 @@ func TestMigrate_FirstUsers_DoNotLockTheOperatorOut(t *testing.T) {
 	require.Equal(t, 3, copied(plan))
 	done, _ := operator.migrate(0, "--from", from.url)
 	require.Equal(t, 3, copied(done))
-	plain, err := client.NewAdmin(node.HTTPAddr(), "", "test")
+	plain, err := admin.New(node.HTTPAddr(), "", "test")
 	require.NoError(t, err)
 	_, _, err = plain.Login(t.Context(), "b", "secret")
 	require.NoError(t, err)
@@ -234,19 +231,6 @@ func TestMigrate_Back_ReplacesConfigurations_AndNamesWhatCannotReturn(t *testing
 	}
 	rule, _ := to.posts.Load("POST /v1/auth/permissions")
 	require.Equal(t, "action=r&resource=%3A%2A%3A%2A&role=ops", rule)
-}
-
-func TestMigrate_NodeOfAnOlderRelease_NeedsAnUpgrade(t *testing.T) {
-	t.Parallel()
-	from, to := startNacos(t), startSide(t)
-	from.write("POST", "instance", lasting)
-	node := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: to.HTTPAddr()})
-	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		r.URL.Path = strings.Replace(r.URL.Path, "/limits", "/unknown", 1)
-		node.ServeHTTP(w, r)
-	}))
-	t.Cleanup(older.Close)
-	to.Expect("migrate --from "+from.url+" --server "+older.URL, 1, "upgrade the Rollcall nodes")
 }
 
 func TestMigrate_Back_KeepsWhatWasChangedOnlyAtNacos(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/input"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -34,7 +34,7 @@ func newList(t *cli.Tool) *cobra.Command {
 		Short: "List namespaces with their services, instances and configurations",
 		Example: `  rollcall namespace list
   rollcall namespace list --jq '.items[] | select(.limitUsed > 0.8) | .id'`,
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			list, err := cl.Namespaces(c.Context())
 			if err != nil {
 				return err
@@ -90,7 +90,7 @@ func newAdd(t *cli.Tool) *cobra.Command {
 		Example: `  rollcall namespace add shop
   rollcall namespace add shop-test --name "Shop (test)" --description "reset every night"`,
 		Check: checkID,
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			n, err := cl.CreateNamespace(c.Context(), args[0], flags.change(c))
 			if err != nil {
 				return err
@@ -117,7 +117,7 @@ approves it: see rollcall proposal. This applies to administrators and applicati
   rollcall namespace set public --production
   rollcall namespace set prod --approvers ops --approval-except SENTINEL_GROUP`,
 		Check: checkID,
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			before, _ := cl.Namespaces(c.Context()) // only for the verb: the caller may lack permission to read
 			n, err := cl.ChangeNamespace(c.Context(), args[0], flags.change(c))
 			if err != nil {
@@ -184,7 +184,7 @@ func newRemove(t *cli.Tool) *cobra.Command {
   rollcall namespace remove shop-test --yes`,
 		Options: cli.Yes,
 		Check:   checkID,
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			if !t.Yes { // a mistyped id needs no confirmation
 				list, err := cl.Namespaces(c.Context())
 				if err != nil {

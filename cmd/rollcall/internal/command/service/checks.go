@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -42,7 +42,7 @@ Name a service that is called get, set or probe with its group: DEFAULT_GROUP@@g
 			}
 			return nil
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			all, err := cl.Checks(c.Context(), svc)
 			if err != nil {
 				return err

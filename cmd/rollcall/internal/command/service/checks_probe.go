@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/selector"
+	"rollcall/internal/admin"
 )
 
 func newChecksProbe(t *cli.Tool) *cobra.Command {
@@ -28,7 +28,7 @@ changes no health. The command exits with 1 unless every probe has passed.`,
 			s, err = selector.InstanceFilter(t, c, args)
 			return err
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			probes, err := cl.Probe(c.Context(), s.Filter)
 			if err != nil {
 				return err

@@ -10,10 +10,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/selector"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -27,7 +27,7 @@ func newChecksGet(t *cli.Tool) *cobra.Command {
 		Example: `  rollcall checks get db
   rollcall checks get db --cluster east -o yaml`,
 		Check: selector.Service(t, &svc),
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			list, err := cl.CheckSettings(c.Context(), api.ClusterName{ServiceName: api.ServiceNameOf(svc), Cluster: cluster})
 			if err != nil {
 				return cli.InvalidAsUsage(err)
@@ -58,7 +58,7 @@ An empty value or 0 selects the default.`,
 			svc, err = t.Service(args[0])
 			return err
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			s, err := cl.ChangeCheck(c.Context(), api.ClusterName{ServiceName: api.ServiceNameOf(svc), Cluster: cluster}, change)
 			if err != nil {
 				return cli.InvalidAsUsage(err)

@@ -6,29 +6,30 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/input"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
+
+// maxNames limits the field Services of a [listing].
+const maxNames = 1000
 
 // lister is the command service list with its options.
 type lister struct {
 	*cli.Tool
 	search, state, sort string
-	page, size          int
 }
 
 // listing is the result of service list.
 type listing struct {
-	// Count and Services are about one group, the default one without --group, and one page of it.
+	// Count and Services are about one group, the default one without --group.
 	Count    int      `json:"count"`
 	Services []string `json:"services"`
 
@@ -55,16 +56,13 @@ func newList(t *cli.Tool) *cobra.Command {
 			q, err = l.query(c)
 			return err
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error { return l.run(c, cl, q) },
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error { return l.run(c, cl, q) },
 	})
 	f := c.Flags()
 	f.StringVar(&l.search, "search", "",
 		"only services with this part of a name, with an instance at this IP or IP:PORT, or with this key=value in metadata")
 	cli.StringFlag(f, input.Word, &l.state, "state", "", "only services in this state: "+strings.Join(api.ServiceStates(), ", "))
 	cli.StringFlag(f, input.Word, &l.sort, "sort", api.SortName, "order: "+strings.Join(api.ServiceSorts(), ", "))
-	f.IntVar(&l.page, "page", 1, "show only this page, from 1")
-	f.IntVar(&l.size, "size", 1000, "show only one page, of this many services")
-	f.Lookup("page").Hidden, f.Lookup("size").Hidden = true, true
 	for name, values := range map[string][]string{"state": api.ServiceStates(), "sort": api.ServiceSorts()} {
 		cli.CompleteFlag(c, name, cli.Words(values...))
 	}
@@ -81,8 +79,6 @@ func (l *lister) query(c *cobra.Command) (api.ServicesQuery, error) {
 		q.Group = cmp.Or(l.Group, naming.DefaultGroup)
 	}
 	switch {
-	case l.page < 0 || l.size < 0:
-		return q, cli.Usagef("page is %d and size is %d: they must be 0 or more", l.page, l.size)
 	case c.Flags().Changed("search") && strings.TrimSpace(l.search) == "":
 		return q, cli.Usagef("search is %q: it must be a part of a name, an IP, an IP:PORT or key=value", l.search)
 	case c.Flags().Changed("state") && !slices.Contains(api.ServiceStates(), l.state):
@@ -93,77 +89,50 @@ func (l *lister) query(c *cobra.Command) (api.ServicesQuery, error) {
 	return q, nil
 }
 
-func (l *lister) run(c *cobra.Command, cl *client.Admin, q api.ServicesQuery) error {
-	limit := 0
-	if c.Flags().Changed("page") || c.Flags().Changed("size") {
-		limit = l.pageEnd()
-	}
-	list, err := l.fetch(c.Context(), cl, q, limit)
-	if client.LacksRoute(err) {
+func (l *lister) run(c *cobra.Command, cl *admin.Client, q api.ServicesQuery) error {
+	list, err := l.fetch(c.Context(), cl, q)
+	if errors.Is(err, admin.ErrNotRollcall) {
 		list, err = l.fetchFromNacos(c.Context(), cl, q)
 	}
 	if err != nil {
 		return l.FailWithEmpty(c, listing{Services: []string{}, Items: []api.ServiceRow{}}, err)
-	}
-	if limit > 0 {
-		list.Items = l.pageOf(list.Items)
 	}
 	cli.WarnOfMissing(c, list.Missing, "the subscribers there are not counted")
 	if list.Total == 0 && !l.Structured() {
 		cli.Printf(c.ErrOrStderr(), "note: %s\n", whyNoServices(q, list.groups))
 	}
 	names := cli.NamesOf(list.Items, func(row api.ServiceRow) string { return l.RelativeName(row.Group, row.Service) })
-	return l.PrintList(c, list, names, func(w io.Writer) {
-		l.table(&list).Write(w, l.Wide(), list.Items)
-		if len(list.Items) < list.Total {
-			cli.Printf(w, "(%d of %d; --page and --size show more)\n", len(list.Items), list.Total)
-		}
-	})
+	return l.PrintList(c, list, names, func(w io.Writer) { l.table(&list).Write(w, l.Wide(), list.Items) })
 }
 
-// pageEnd returns the number of services up to the end of the page.
-// It is at least 1, because 0 would mean all.
-func (l *lister) pageEnd() int {
-	size := max(l.size, 1)
-	return min(max(l.page, 1), math.MaxInt/size) * size
-}
-
-func (l *lister) pageOf(rows []api.ServiceRow) []api.ServiceRow {
-	skipped := max(l.page, 1) - 1 // as in Nacos, page 0 is the first
-	if l.size == 0 || skipped > len(rows)/l.size {
-		return rows[:0]
-	}
-	rows = rows[skipped*l.size:]
-	return rows[:min(len(rows), l.size)]
-}
-
-func (l *lister) fetch(ctx context.Context, cl *client.Admin, q api.ServicesQuery, limit int) (listing, error) {
-	found, err := cl.FindServices(ctx, q, limit)
+func (l *lister) fetch(ctx context.Context, cl *admin.Client, q api.ServicesQuery) (listing, error) {
+	found, err := cl.FindServices(ctx, q, 0)
 	list := listing{Items: found.Items, Total: found.Total, Counts: new(found.Counts), Missing: found.Missing, groups: found.Groups}
 	if err != nil || !l.Structured() {
 		return list, err
 	}
 	if q.Group == "" && !slices.Equal(found.Groups, []string{naming.DefaultGroup}) {
 		q.Group = naming.DefaultGroup
-		found, err = cl.FindServices(ctx, q, l.pageEnd())
+		found, err = cl.FindServices(ctx, q, maxNames)
 		if refused, ok := errors.AsType[*api.Error](err); ok && refused.Code == api.CodeForbidden { // the caller reads only other groups
 			err = nil
 		}
 	}
-	list.Count, list.Services = found.Total, cli.NamesOf(l.pageOf(found.Items), func(row api.ServiceRow) string { return row.Service })
+	first := found.Items[:min(len(found.Items), maxNames)]
+	list.Count, list.Services = found.Total, cli.NamesOf(first, func(row api.ServiceRow) string { return row.Service })
 	return list, err
 }
 
-// fetchFromNacos reads the lists that Nacos and legacy nodes have.
-func (l *lister) fetchFromNacos(ctx context.Context, cl *client.Admin, q api.ServicesQuery) (list listing, err error) {
+// fetchFromNacos reads the lists that Nacos has.
+func (l *lister) fetchFromNacos(ctx context.Context, cl *admin.Client, q api.ServicesQuery) (list listing, err error) {
 	group := cmp.Or(q.Group, naming.DefaultGroup)
-	names, count, err := cl.Services(ctx, l.Namespace, group, l.page, l.size)
+	names, count, err := cl.Services(ctx, l.Namespace, group, 1, maxNames)
 	if err != nil {
 		return list, err
 	}
 	if q.Search != "" || q.State != "" || q.Sort != api.SortName || l.AllNamespaces {
-		return list, errors.New("this server is Nacos or an older release, which lack --search, --state, --sort and --all-namespaces: " +
-			"leave them out, or upgrade the node")
+		return list, errors.New("this server is Nacos, which lacks --search, --state, --sort and --all-namespaces: " +
+			"leave them out")
 	}
 	list.Count, list.Services = count, append([]string{}, names...)
 	if list.Items, err = cl.NacosServices(ctx, q.Namespace); err != nil { // the catalog may be turned off, or need other permissions

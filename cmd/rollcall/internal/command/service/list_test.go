@@ -29,52 +29,41 @@ func startWithServices(t *testing.T) (clitest.Shell, *clitest.Node) {
 	return sh, n
 }
 
-// requireServiceListAsReleased checks the fields count and services, which are about one group and one page.
-func requireServiceListAsReleased(t *testing.T, sh clitest.Shell) {
+// requireServiceList checks the fields count and services, which are about one group.
+func requireServiceList(t *testing.T, sh clitest.Shell) {
 	t.Helper()
 	for options, want := range map[string]string{
-		"":                  `[2,["billing","orders"]]`,
-		"--group jobs":      `[1,["mail"]]`,
-		"--page 2 --size 1": `[2,["orders"]]`,
-		"--page 3 --size 1": `[2,[]]`,
-		"--group none":      `[0,[]]`,
+		"":             `[2,["billing","orders"]]`,
+		"--group jobs": `[1,["mail"]]`,
+		"--group none": `[0,[]]`,
 	} {
 		require.JSONEq(t, want, sh.Expect("service list --jq [.count,.services] "+options, 0, ""), options)
 	}
 	require.Equal(t, "billing\norders\njobs@@mail\n", sh.Expect("service list -o name", 0, ""))
 	require.Regexp(t, `orders +DEFAULT_GROUP +2/2`, sh.Expect("service list", 0, "mail"))
-	sh.Expect("service list --size 1 --page 3", 0, "(1 of 3;")
 	sh.Expect("service list -n shpo", 1, "public")
 }
 
 func TestServiceList_ListsAllGroupsAndSearches(t *testing.T) {
 	t.Parallel()
 	sh, _ := startWithServices(t)
-	requireServiceListAsReleased(t, sh)
+	requireServiceList(t, sh)
 	require.Equal(t, "orders\njobs@@mail\n", sh.Expect("service list --search 127.0.0.2 -o name", 0, ""))
 	require.Regexp(t, `shop +cart`, sh.Expect("service list --search 127.0.0.2:80 -A", 0, ""))
-	require.Equal(t, "orders\n", sh.Expect("service list --sort instances --size 1 -o name", 0, ""))
+	require.Regexp(t, "^orders\n", sh.Expect("service list --sort instances -o name", 0, ""))
 	require.Len(t, clitest.JSON[api.List[api.ServiceRow]](sh, "service list").Items, 3)
 	sh.Expect("service list --state unhealthy", 0, "has no service in the state unhealthy")
 	sh.Expect("service list --group job", 0, "its groups are DEFAULT_GROUP, jobs")
 	sh.Expect("service list -n shpo", 1, "the namespaces are shop, public")
-	sh.Expect("service list --page 9223372036854775807", 0, "(0 of 3;")
-	for _, options := range []string{"--state sick", "--sort age", "--search=", "--size -1"} {
+	for _, options := range []string{"--state sick", "--sort age", "--search="} {
 		sh.Expect("service list "+options, 2, "must be")
 	}
-	require.Equal(t, sh.OK("service", "list", "-o", "name", "--page", "1"), sh.OK("service", "list", "-o", "name", "--page", "0"))
-	require.JSONEq(t, "[true,0]", sh.OK("service", "list", "--size", "0", "--jq", "[.count>0,(.services|length)]"))
 }
 
 func TestServiceList_CountsCoverAllGroups(t *testing.T) {
 	t.Parallel()
 	sh, _ := startWithServices(t)
 	require.JSONEq(t, "[3,3,2]", sh.Expect("service list --jq [.counts.all,.total,.count]", 0, ""))
-}
-
-func TestServiceList_HelpHidesPaging(t *testing.T) {
-	t.Parallel()
-	require.NotRegexp(t, "--page|--size", clitest.New(t).Expect("service list --help", 0, "--search"))
 }
 
 func TestServiceList_ServerWithOnlyTheListsOfNacos(t *testing.T) {
@@ -93,8 +82,8 @@ func TestServiceList_ServerWithOnlyTheListsOfNacos(t *testing.T) {
 		return s.URL
 	}
 	sh = sh.With("ROLLCALL_SERVER", without("/rollcall/"))
-	requireServiceListAsReleased(t, sh)
-	sh.Expect("service list --search 127.0.0.2", 1, "upgrade the node")
+	requireServiceList(t, sh)
+	sh.Expect("service list --search 127.0.0.2", 1, "this server is Nacos")
 	sh = sh.With("ROLLCALL_SERVER", without("/rollcall/", "/nacos/v1/ns/catalog/"))
 	require.Equal(t, "billing\norders\n", sh.Expect("service list -o name", 0, ""))
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/selector"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -36,7 +36,7 @@ func newRemove(t *cli.Tool) *cobra.Command {
   rollcall service remove orders --namespace test --yes`,
 		Options: cli.Yes,
 		Check:   selector.Service(t, &svc),
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			// Ask only if it can work. A caller may have permission to write but not to read.
 			s, err := cl.Service(c.Context(), api.ServiceNameOf(svc))
 			if e, ok := errors.AsType[*api.Error](err); err != nil && (!ok || e.Code != api.CodeForbidden) {
@@ -70,7 +70,7 @@ It also takes the service out of the problem link-gone.`,
 		Example: `  rollcall service dismiss orders
   rollcall service dismiss orders --namespace test`,
 		Check: selector.Service(t, &svc),
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			if err := cl.DismissOutage(c.Context(), api.ServiceNameOf(svc)); err != nil {
 				return err
 			}

@@ -9,10 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/selector"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -25,7 +25,7 @@ func newGet(t *cli.Tool) *cobra.Command {
 		Example: `  rollcall service get orders
   rollcall service get orders --jq .protected`,
 		Check: selector.Service(t, &svc),
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			s, err := cl.Service(c.Context(), api.ServiceNameOf(svc))
 			if err != nil {
 				return err
@@ -64,7 +64,7 @@ func newSet(t *cli.Tool) *cobra.Command {
 			svc, err = t.Service(args[0])
 			return err
 		},
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			s, err := cl.ChangeService(c.Context(), api.ServiceNameOf(svc), change)
 			if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeNotFound {
 				return fmt.Errorf("%w\n--create creates it", err)

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 )
 
 // Command returns the command webhook.
@@ -37,7 +37,7 @@ func newList(t *cli.Tool) *cobra.Command {
 		Name:    "list",
 		Short:   "List the webhooks with their backlog, last success and last error",
 		Example: "  rollcall webhook list\n  rollcall webhook list -o wide",
-		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			all, err := cl.Webhooks(c.Context())
 			if err != nil {
 				return err
@@ -74,7 +74,7 @@ func timeText(at time.Time) string {
 }
 
 func newTest(t *cli.Tool) *cobra.Command {
-	names := t.Completion(func(ctx context.Context, cl *client.Admin, _ []string, _ string) ([]string, error) {
+	names := t.Completion(func(ctx context.Context, cl *admin.Client, _ []string, _ string) ([]string, error) {
 		all, err := cl.Webhooks(ctx)
 		return cli.NamesOf(all, nameOf), err
 	})
@@ -85,7 +85,7 @@ func newTest(t *cli.Tool) *cobra.Command {
 		Long: `Have each node send one test message, because any of them can become the leader, which sends the real ones.
 The exit code is 1 unless the receiver confirms all.`,
 		Example: "  rollcall webhook test shop-team\n  rollcall webhook test shop-team -o json",
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			results, err := cl.TestWebhook(c.Context(), args[0])
 			if err != nil {
 				return err

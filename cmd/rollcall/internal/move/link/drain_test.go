@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/move/link"
+	"rollcall/internal/admin"
 	"rollcall/internal/protocol/copies"
 	"rollcall/internal/wire"
 	"rollcall/naming"
@@ -21,7 +21,7 @@ import (
 // drain drains port 1 of the service orders.
 func (s site) drain(t *testing.T, wait string) api.DrainResult {
 	t.Helper()
-	admin, err := client.NewAdmin(s.Addr(), "", "test")
+	admin, err := admin.New(s.Addr(), "", "test")
 	require.NoError(t, err)
 	q := api.DrainQuery{Wait: wait}
 	q.Service, q.Address = "orders", "127.0.0.1:1"

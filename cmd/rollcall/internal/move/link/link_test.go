@@ -19,6 +19,7 @@ import (
 	"rollcall/client"
 	"rollcall/client/clienttest"
 	"rollcall/cmd/rollcall/internal/move/link"
+	"rollcall/internal/admin"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/internal/protocol/copies"
 	"rollcall/internal/wire"
@@ -86,8 +87,8 @@ func (s site) await(t testing.TB, service, want string) {
 }
 
 func (s site) status() (o api.Overview) {
-	if admin, err := client.NewAdmin(s.Addr(), "", "test"); err == nil {
-		o, _, _ = admin.Overview(context.Background()) // an empty one counts as no answer
+	if admin, err := admin.New(s.Addr(), "", "test"); err == nil {
+		o, _ = admin.Overview(context.Background()) // an empty one counts as no answer
 	}
 	return o
 }
@@ -324,7 +325,7 @@ func TestRun_NodeWithoutCopies_IsRefused(t *testing.T) {
 		})
 		err := link.Run(t.Context(), cfg)
 		require.ErrorContains(t, err, s.Addr())
-		require.ErrorContains(t, err, "upgrade all its nodes")
+		require.ErrorContains(t, err, "does not accept copies")
 		s.Rewrite(nil)
 	}
 	cfg.Sides[link.There].Nacos = true

@@ -41,7 +41,7 @@ const (
 )
 
 var (
-	errNoCopies = errors.New("its cluster does not support copies: upgrade all its nodes to this release, and start those that are down")
+	errNoCopies = errors.New("it does not accept copies: check that the address leads to a Rollcall node")
 	errSwitched = errors.New("the address now leads to Rollcall: give the link the addresses of the Nacos nodes, not a name that you switch")
 )
 

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/move/link"
 	"rollcall/cmd/rollcall/internal/pause"
+	"rollcall/internal/admin"
 	"rollcall/internal/protocol/quirks"
 	"rollcall/naming"
 )
@@ -66,7 +66,7 @@ func (c Config) compare(ctx context.Context, byNamespace map[string]readers, key
 		name := "configuration " + k.Name + " in group " + k.Group + " of namespace " + k.Namespace
 		both, err := byNamespace[k.Namespace].read(ctx, k)
 		text := c.difference(k, [2]string{both[link.Here].Content, both[link.There].Content})
-		if errors.Is(err, client.ErrConfigRefused) {
+		if errors.Is(err, admin.ErrConfigRefused) {
 			text = err.Error()
 		} else if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, explain(err))

@@ -10,11 +10,12 @@ import (
 	"strings"
 	"time"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/move/link"
 	"rollcall/cmd/rollcall/internal/move/nacosimport"
 	"rollcall/cmd/rollcall/internal/pause"
+	"rollcall/internal/admin"
 	"rollcall/internal/problem"
+	"rollcall/internal/protocol/namingform"
 	"rollcall/internal/protocol/quirks"
 	"rollcall/naming"
 )
@@ -23,7 +24,7 @@ import (
 const metadataWait = 30 * time.Second
 
 var (
-	errNoNames    = fmt.Errorf("%w: it is no list of Dubbo applications", client.ErrConfigRefused)
+	errNoNames    = fmt.Errorf("%w: it is no list of Dubbo applications", admin.ErrConfigRefused)
 	errNoMetadata = errors.New("neither side has it in this namespace, which must be that of Dubbo's metadata center too")
 )
 
@@ -37,7 +38,7 @@ type metadata struct {
 type wait struct{ since, retryAt time.Time }
 
 // exchange is the session for the configurations of Dubbo.
-func (t *Task) exchange(ctx context.Context, admins [2]*client.Admin, done func()) error {
+func (t *Task) exchange(ctx context.Context, admins [2]*admin.Client, done func()) error {
 	lists := t.cfg.newReaders(admins, t.namespace).inGroup(quirks.DubboMappingGroup)
 	for ctx.Err() == nil {
 		began := time.Now()
@@ -79,7 +80,7 @@ func (t *Task) mergeAll(ctx context.Context, r readers, stamps map[naming.Servic
 		}
 		sums, err := t.merge(ctx, r, k)
 		switch {
-		case errors.Is(err, client.ErrConfigRefused):
+		case errors.Is(err, admin.ErrConfigRefused):
 			m := merged{stamps: s, refused: true}
 			if !errors.Is(err, errNoNames) || s == [2]string{} {
 				m.retryAt = time.Now().Add(longestPause)
@@ -172,7 +173,7 @@ func (t *Task) awaitMetadata(ctx context.Context, m metadata) bool {
 }
 
 // retryMetadata creates the metadata that BeforeCopy has left, for as long as an instance needs it.
-func (t *Task) retryMetadata(ctx context.Context, r readers, here *client.Admin) error {
+func (t *Task) retryMetadata(ctx context.Context, r readers, here *admin.Client) error {
 	t.mu.Lock()
 	missing := maps.Clone(t.missing)
 	t.mu.Unlock()
@@ -184,7 +185,7 @@ func (t *Task) retryMetadata(ctx context.Context, r readers, here *client.Admin)
 		err := r.createMetadata(ctx, m)
 		switch {
 		case err == nil:
-		case !errors.Is(err, errNoMetadata) && !errors.Is(err, client.ErrConfigRefused):
+		case !errors.Is(err, errNoMetadata) && !errors.Is(err, admin.ErrConfigRefused):
 			return fmt.Errorf("%s in group %s: %w", m.key.Name, m.key.Group, err)
 		case time.Since(w.since) < metadataWait:
 			continue
@@ -206,9 +207,9 @@ func (t *Task) retryMetadata(ctx context.Context, r readers, here *client.Admin)
 }
 
 // needed reports whether an instance may still have the revision. The list here has the instances of both sides.
-func (m metadata) needed(ctx context.Context, here *client.Admin) bool {
+func (m metadata) needed(ctx context.Context, here *admin.Client) bool {
 	list, err := here.Instances(ctx, m.service, "", false)
-	return err != nil || slices.ContainsFunc(list.Hosts, func(i client.ListedInstance) bool {
+	return err != nil || slices.ContainsFunc(list.Hosts, func(i namingform.ListedInstance) bool {
 		k, remote := quirks.DubboMetadataOf(m.service, &naming.Instance{Metadata: i.Metadata})
 		return remote && k == m.key
 	})

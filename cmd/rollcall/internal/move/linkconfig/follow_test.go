@@ -13,6 +13,7 @@ import (
 	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/cmd/rollcall/internal/move/link"
 	"rollcall/cmd/rollcall/internal/move/linkconfig"
+	"rollcall/internal/admin/admintest"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
@@ -25,7 +26,7 @@ func (p *pair) play(k naming.ServiceKey, changes string) {
 		name, content, _ := strings.Cut(change, "=")
 		side := map[string]link.Side{"here": link.Here, "there": link.There}[name]
 		if content == "" {
-			require.NoError(p.t, p.nodes[side].Admin.RemoveConfig(p.t.Context(), k))
+			require.NoError(p.t, admintest.Remove(p.t.Context(), p.nodes[side].Admin, k))
 		} else {
 			p.set(side, k, content)
 		}

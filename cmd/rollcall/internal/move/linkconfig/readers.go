@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/move/link"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -15,11 +15,11 @@ type readers [2]reader
 
 // reader reaches one side. Errors have its address, because both sites show them, and "here" is wrong at one.
 type reader struct {
-	*client.NacosReader
+	*admin.NacosReader
 	address string
 }
 
-func (c Config) newReaders(admins [2]*client.Admin, namespace string) readers {
+func (c Config) newReaders(admins [2]*admin.Client, namespace string) readers {
 	return readers{
 		link.Here:  {admins[link.Here].NacosReader(namespace), c.Here},
 		link.There: {admins[link.There].NacosReader(namespace), c.there()},
@@ -33,7 +33,7 @@ func (r readers) inGroup(group string) readers {
 	return r
 }
 
-func (r reader) read(ctx context.Context, k naming.ServiceKey) (client.NacosConfig, error) {
+func (r reader) read(ctx context.Context, k naming.ServiceKey) (admin.NacosConfig, error) {
 	c, err := r.Read(ctx, k)
 	if err != nil {
 		err = fmt.Errorf("%w (at %s)", err, r.address)
@@ -62,7 +62,7 @@ func (r readers) list(ctx context.Context) (map[naming.ServiceKey][2]string, err
 // same reports whether two stamps prove equal contents.
 func same(stamps [2]string) bool { return stamps[0] != "" && stamps[0] == stamps[1] }
 
-func (r readers) read(ctx context.Context, k naming.ServiceKey) (both [2]client.NacosConfig, err error) {
+func (r readers) read(ctx context.Context, k naming.ServiceKey) (both [2]admin.NacosConfig, err error) {
 	for side, reader := range r {
 		if both[side], err = reader.read(ctx, k); err != nil {
 			return both, err
@@ -72,7 +72,7 @@ func (r readers) read(ctx context.Context, k naming.ServiceKey) (both [2]client.
 }
 
 // write publishes with compare-and-set. It returns false and no error if another writer came first.
-func (r readers) write(ctx context.Context, to link.Side, k naming.ServiceKey, c client.NacosConfig, before string) (bool, error) {
+func (r readers) write(ctx context.Context, to link.Side, k naming.ServiceKey, c admin.NacosConfig, before string) (bool, error) {
 	failure := r[to].CompareAndSet(ctx, k, c, before)
 	if failure == nil {
 		return true, nil

@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/move/link"
 	"rollcall/cmd/rollcall/internal/move/nacosimport"
 	"rollcall/cmd/rollcall/internal/pause"
+	"rollcall/internal/admin"
 	"rollcall/internal/problem"
 	"rollcall/internal/protocol/quirks"
 	"rollcall/naming"
@@ -21,7 +21,7 @@ import (
 // Config is the configuration of the tasks of a link.
 type Config struct {
 	// Connect returns a client of each side, with its credentials, at a node that answers. It is called again after a failure.
-	Connect func(context.Context) ([2]*client.Admin, error)
+	Connect func(context.Context) ([2]*admin.Client, error)
 	// Servers are the valid addresses of the other side.
 	Servers []string
 	// Here has the addresses of this side, for errors.
@@ -100,7 +100,7 @@ func (t *Task) Ready() error {
 }
 
 // session works with one pair of clients until it fails or ctx ends. It calls done after each round.
-type session func(ctx context.Context, admins [2]*client.Admin, done func()) error
+type session func(ctx context.Context, admins [2]*admin.Client, done func()) error
 
 // repeat runs sessions until ctx ends, and stores the result of each round in state.
 func (t *Task) repeat(ctx context.Context, what string, state *error, run session) {
@@ -126,7 +126,7 @@ func (t *Task) repeat(ctx context.Context, what string, state *error, run sessio
 
 // explain adds the next step to a refusal.
 func explain(err error) error {
-	if errors.Is(err, client.ErrNotAllowed) {
+	if errors.Is(err, admin.ErrNotAllowed) {
 		return fmt.Errorf("%w; the users of the link need permission for the configurations at both sides", err)
 	}
 	return err
@@ -141,7 +141,7 @@ func (t *Task) follow(ctx context.Context) {
 	var i *nacosimport.Importer
 	var f *nacosimport.Follower
 	what := "follow the configurations from " + t.cfg.there() + " to " + t.cfg.Here
-	t.repeat(ctx, what, &t.followErr, func(ctx context.Context, admins [2]*client.Admin, done func()) error {
+	t.repeat(ctx, what, &t.followErr, func(ctx context.Context, admins [2]*admin.Client, done func()) error {
 		if i == nil {
 			i = nacosimport.NewImporter(admins[link.There], t.cfg.Servers[0], admins[link.Here], t.namespace, t.note)
 			i.Follows, i.Mirrors, i.Skip, i.Log = true, true, quirks.WrittenByDubbo, t.log
@@ -171,7 +171,7 @@ func (t *Task) follow(ctx context.Context) {
 }
 
 // catchUp is the first round of an importer.
-func (t *Task) catchUp(ctx context.Context, i *nacosimport.Importer, source *client.Admin) error {
+func (t *Task) catchUp(ctx context.Context, i *nacosimport.Importer, source *admin.Client) error {
 	keys, err := i.Outdated(ctx)
 	if err != nil {
 		return err

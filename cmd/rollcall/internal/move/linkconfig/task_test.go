@@ -14,11 +14,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/cmd/rollcall/internal/move/link"
 	"rollcall/cmd/rollcall/internal/move/linkconfig"
 	"rollcall/cmd/rollcall/internal/move/nacosimport"
+	"rollcall/internal/admin"
+	"rollcall/internal/admin/admintest"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
 )
@@ -53,8 +54,8 @@ func newPair(t *testing.T) *pair {
 	}}
 	log, status := problemtest.Part()
 	p.cfg.Problems, p.status = log.Table, status
-	p.cfg.Connect = func(context.Context) ([2]*client.Admin, error) {
-		return [2]*client.Admin{p.nodes[0].Admin, p.nodes[1].Admin}, nil
+	p.cfg.Connect = func(context.Context) ([2]*admin.Client, error) {
+		return [2]*admin.Client{p.nodes[0].Admin, p.nodes[1].Admin}, nil
 	}
 	return p
 }
@@ -80,7 +81,7 @@ func (p *pair) ready(task *linkconfig.Task) *linkconfig.Task {
 
 func (p *pair) set(side link.Side, k naming.ServiceKey, content string) {
 	p.t.Helper()
-	require.NoError(p.t, p.nodes[side].Admin.SetConfig(p.t.Context(), k, content, "text", ""))
+	require.NoError(p.t, admintest.Set(p.t.Context(), p.nodes[side].Admin, k, content, "text"))
 }
 
 func (p *pair) get(side link.Side, k naming.ServiceKey) string {
@@ -110,11 +111,11 @@ func (p *pair) behind(handle func(w http.ResponseWriter, r *http.Request, node h
 	node.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { handle(w, r, node) }))
 	p.t.Cleanup(proxy.Close)
-	there, err := client.NewAdmin(proxy.URL, p.nodes[link.There].Token, "test")
+	there, err := admin.New(proxy.URL, p.nodes[link.There].Token, "test")
 	require.NoError(p.t, err)
 	cfg := p.cfg
-	cfg.Connect = func(context.Context) ([2]*client.Admin, error) {
-		return [2]*client.Admin{p.nodes[link.Here].Admin, there}, nil
+	cfg.Connect = func(context.Context) ([2]*admin.Client, error) {
+		return [2]*admin.Client{p.nodes[link.Here].Admin, there}, nil
 	}
 	return cfg
 }
@@ -138,7 +139,7 @@ func TestTask_CatchesUpWithAnImportFromAnyAddress(t *testing.T) {
 	p.set(link.Here, key("dubbo", "I:::provider:app"), "pid 1")
 	p.set(link.There, key("dubbo", "I:::provider:app"), "pid 2")
 	for _, k := range []naming.ServiceKey{gone, mapping, metadata} {
-		require.NoError(t, p.nodes[link.There].Admin.RemoveConfig(ctx, k))
+		require.NoError(t, admintest.Remove(ctx, p.nodes[link.There].Admin, k))
 	}
 	require.Equal(t, []string{"changed: the contents differ", "edited: the contents differ", "gone: missing there", "I: missing there"}, p.check())
 
@@ -162,12 +163,12 @@ func TestTask_SourceLosesItsData_UntilEachCopyIsBackOrRemoved(t *testing.T) {
 	for _, k := range []naming.ServiceKey{back, removed} {
 		p.set(link.There, k, "a")
 		require.NoError(t, i.CopyAll(ctx, []naming.ServiceKey{k}))
-		require.NoError(t, there.RemoveConfig(ctx, k))
+		require.NoError(t, admintest.Remove(ctx, there, k))
 	}
 	p.start(p.cfg)
 	require.Contains(t, problemtest.Await(t, p.status, "link-incomplete").Text, "lacks most configurations")
 	p.set(link.There, back, "a")
-	require.NoError(t, here.RemoveConfig(ctx, removed))
+	require.NoError(t, admintest.Remove(ctx, here, removed))
 	problemtest.AwaitEnd(t, p.status, "link-incomplete")
 }
 
@@ -240,7 +241,7 @@ func TestTask_Dubbo_GoesBothWays(t *testing.T) {
 	require.Equal(t, []string{"other.yaml: missing here"}, p.check())
 	require.Contains(t, p.printed(), "other.yaml in group mapping is left out")
 	require.Equal(t, "other.yaml", problemtest.Await(t, p.status, "link-incomplete").DataID)
-	require.NoError(t, p.nodes[link.There].Admin.RemoveConfig(t.Context(), key("mapping", "other.yaml")))
+	require.NoError(t, admintest.Remove(t.Context(), p.nodes[link.There].Admin, key("mapping", "other.yaml")))
 	problemtest.AwaitEnd(t, p.status, "link-incomplete")
 	require.Empty(t, p.get(link.Here, key("G", "app.yaml")))
 
@@ -265,7 +266,7 @@ func TestTask_OneWay_WritesNothingThere(t *testing.T) {
 	p.ready(p.start(p.cfg)).BeforeCopy(t.Context(), key("G", "app"), remoteInstance(), link.There)
 	require.Equal(t, "a,b", p.get(link.Here, mapping))
 	require.Equal(t, "b", p.get(link.There, mapping))
-	there, err := p.nodes[link.There].Admin.Configs(t.Context(), "shop")
+	there, err := p.nodes[link.There].Admin.FindConfigs(t.Context(), api.ConfigsQuery{Namespace: "shop"})
 	require.NoError(t, err)
 	require.Len(t, there, 1)
 	require.Empty(t, p.check())

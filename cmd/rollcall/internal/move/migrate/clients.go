@@ -46,6 +46,6 @@ func (r *run) checkClients(ctx context.Context) {
 
 // mayRefuseClients reports whether Rollcall does not observe clients. It is false for a caller that may not see that.
 func (r *run) mayRefuseClients(ctx context.Context) bool {
-	overview, _, err := r.here.Overview(ctx)
+	overview, err := r.here.Overview(ctx)
 	return !denied(err) && !slices.ContainsFunc(overview.Notices, func(p api.Problem) bool { return p.Code == api.ProblemAuthObserve })
 }

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/move/nacosimport"
+	"rollcall/internal/admin"
 	"rollcall/internal/protocol/quirks"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
@@ -144,7 +144,7 @@ func (r *run) returnConfigs(ctx context.Context, namespace string) {
 	}
 }
 
-func (r *run) returnConfig(ctx context.Context, from, to *client.NacosReader, k naming.ServiceKey) error {
+func (r *run) returnConfig(ctx context.Context, from, to *admin.NacosReader, k naming.ServiceKey) error {
 	s := configSubject(k)
 	want, err := from.Read(ctx, k)
 	if err != nil || want.Content == "" { // it was removed meanwhile

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/move/nacosimport"
+	"rollcall/internal/admin"
 	"rollcall/internal/protocol/nacos"
 	"rollcall/internal/protocol/quirks"
 	"rollcall/internal/text/hint"
@@ -16,7 +16,7 @@ import (
 
 // mayReplace reports whether the content at Nacos, which has the checksum sum, gives way to a different one here.
 // It tells the user in either case.
-func (r *run) mayReplace(ctx context.Context, to *client.NacosReader, k naming.ServiceKey, sum string) (bool, error) {
+func (r *run) mayReplace(ctx context.Context, to *admin.NacosReader, k naming.ServiceKey, sum string) (bool, error) {
 	s, name := configSubject(k), k.Group+"/"+k.Name
 	chosen := slices.ContainsFunc(r.ReplaceConfigs, func(pattern string) bool {
 		matches, _ := path.Match(pattern, name) // the command has checked it
@@ -44,7 +44,7 @@ func (r *run) mayReplace(ctx context.Context, to *client.NacosReader, k naming.S
 
 // conflict returns why the content at Nacos may be an edit that Rollcall lacks. The reason is empty if Rollcall has
 // replaced that content since the last import. It compares no times, because the servers have different clocks.
-func (r *run) conflict(ctx context.Context, to *client.NacosReader, k naming.ServiceKey, sum string) (string, error) {
+func (r *run) conflict(ctx context.Context, to *admin.NacosReader, k naming.ServiceKey, sum string) (string, error) {
 	history, err := r.Rollcall.ConfigHistory(ctx, k)
 	if err != nil {
 		return "", err

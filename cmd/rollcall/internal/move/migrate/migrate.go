@@ -10,10 +10,11 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/pause"
 	"rollcall/consistency"
+	"rollcall/internal/admin"
+	"rollcall/internal/protocol/httpcall"
 	"rollcall/internal/protocol/nacos"
 )
 
@@ -30,7 +31,7 @@ const (
 
 // Migration copies the stored data between a Nacos server and Rollcall.
 type Migration struct {
-	Nacos, Rollcall               *client.Admin
+	Nacos, Rollcall               *admin.Client
 	NacosAddress, RollcallAddress string
 	Back                          bool     // from Rollcall to Nacos
 	Namespace                     string   // empty: all, and the users
@@ -107,12 +108,10 @@ func (r *run) connect(ctx context.Context) (err error) {
 		return err
 	}
 	r.limits, err = r.Rollcall.Limits(ctx)
-	if lacksEndpoint(err) {
-		return fmt.Errorf("%s runs an older release than this command: upgrade the Rollcall nodes", r.RollcallAddress)
-	} else if err != nil {
+	if err != nil {
 		return err
 	}
-	r.here = &registry{Admin: r.Rollcall, api: nacos.New(r.Rollcall.CallNacos), address: r.RollcallAddress, rollcall: true}
+	r.here = &registry{Client: r.Rollcall, api: nacos.New(r.Rollcall.CallNacos), address: r.RollcallAddress, rollcall: true}
 	r.nacos, err = openNacos(ctx, r.Nacos, r.NacosAddress)
 	r.source, r.target = r.nacos, r.here
 	if r.Back {
@@ -121,14 +120,9 @@ func (r *run) connect(ctx context.Context) (err error) {
 	return err
 }
 
-// lacksEndpoint reports whether a call has failed because a node runs an older release.
-func lacksEndpoint(err error) bool {
-	return cli.HasCode(err, api.CodeNotFound) || client.LacksRoute(err)
-}
-
 // denied reports whether a server has refused a call for its credentials.
 func denied(err error) bool {
-	return errors.Is(err, client.ErrNotAllowed) || cli.HasCode(err, api.CodeForbidden, api.CodeUnauthenticated)
+	return errors.Is(err, admin.ErrNotAllowed) || cli.HasCode(err, api.CodeForbidden, api.CodeUnauthenticated)
 }
 
 // pass walks all data. The users are last, because the first one ends the access of callers without credentials.
@@ -229,7 +223,7 @@ func (r *run) unreadable(s Subject, err error) {
 
 // abortIfUnanswered ends the run if a server does not answer, because each further call would wait for its timeout.
 func (r *run) abortIfUnanswered(err error) {
-	if _, unanswered := errors.AsType[*client.NoAnswerError](err); unanswered {
+	if _, unanswered := errors.AsType[*httpcall.NoAnswerError](err); unanswered {
 		r.abort(err)
 	}
 }

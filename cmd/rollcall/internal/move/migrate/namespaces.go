@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"rollcall/client"
+	"rollcall/internal/admin"
 	"rollcall/internal/protocol/nacos"
 	"rollcall/naming"
 )
@@ -113,9 +113,9 @@ func (r *run) isUnused(ctx context.Context, id string) bool {
 
 // NamespacesOfConfigs returns the ids of the namespaces in which a server has configurations, whether or not they were
 // created. It may return others too, and reads all configurations of Nacos 2.
-func NamespacesOfConfigs(ctx context.Context, admin *client.Admin, address string) (ids []string, err error) {
+func NamespacesOfConfigs(ctx context.Context, admin *admin.Client, address string) (ids []string, err error) {
 	// Rollcall is asked first, because it would refuse and report a writer's call of the Nacos admin API.
-	if ids, err := (&registry{Admin: admin}).namespacesOfRollcall(ctx); err == nil {
+	if ids, err := (&registry{Client: admin}).namespacesOfRollcall(ctx); err == nil {
 		return ids, nil
 	}
 	g, err := openNacos(ctx, admin, address)

@@ -4,22 +4,22 @@ import (
 	"context"
 	"fmt"
 
-	"rollcall/client"
+	"rollcall/internal/admin"
 	"rollcall/internal/protocol/nacos"
 	"rollcall/naming"
 )
 
 // registry is one side of a migration.
 type registry struct {
-	*client.Admin
+	*admin.Client
 	api      *nacos.Client
 	address  string
 	rollcall bool
 }
 
 // openNacos finds out which endpoints a server has.
-func openNacos(ctx context.Context, admin *client.Admin, address string) (*registry, error) {
-	g := &registry{Admin: admin, api: nacos.New(admin.CallNacos), address: address}
+func openNacos(ctx context.Context, admin *admin.Client, address string) (*registry, error) {
+	g := &registry{Client: admin, api: nacos.New(admin.CallNacos), address: address}
 	if _, err := g.api.Namespaces(ctx); err != nil {
 		return nil, fmt.Errorf("read the namespaces of the Nacos server: %w", err)
 	}

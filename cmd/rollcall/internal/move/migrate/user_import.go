@@ -7,17 +7,16 @@ import (
 	"slices"
 	"strings"
 
-	"rollcall/internal/account"
-
 	"golang.org/x/crypto/bcrypt"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/account"
+	"rollcall/internal/admin"
 )
 
 // ImportUsers copies the accounts of a Nacos server. It calls note for what it renames or leaves out.
-func ImportUsers(ctx context.Context, from client.NacosAccounts, to *client.Admin, note func(string, ...any)) (UserResult, error) {
+func ImportUsers(ctx context.Context, from admin.NacosAccounts, to *admin.Client, note func(string, ...any)) (UserResult, error) {
 	i := &userImport{from: from, to: to, note: note}
 	err := i.run(ctx)
 	return i.result, err
@@ -25,8 +24,8 @@ func ImportUsers(ctx context.Context, from client.NacosAccounts, to *client.Admi
 
 // userImport copies the accounts of a Nacos server.
 type userImport struct {
-	from   client.NacosAccounts
-	to     *client.Admin
+	from   admin.NacosAccounts
+	to     *admin.Client
 	note   func(format string, args ...any)
 	users  []api.User // here, before the import
 	roles  []api.Role // the same

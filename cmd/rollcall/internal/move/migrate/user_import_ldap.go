@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/client"
+	"rollcall/internal/admin"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
@@ -17,11 +17,8 @@ import (
 const ldapPrefix = "LDAP_"
 
 // findDirectories returns the names of the LDAP providers.
-func findDirectories(ctx context.Context, to *client.Admin) (names []string, _ error) {
+func findDirectories(ctx context.Context, to *admin.Client) (names []string, _ error) {
 	all, err := to.Providers(ctx)
-	if client.LacksRoute(err) {
-		return nil, nil
-	}
 	for _, p := range all {
 		if p.Type == api.ProviderLDAP {
 			names = append(names, p.Name)

@@ -8,9 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/cmd/rollcall/internal/move/migrate"
+	"rollcall/internal/admin"
 	"rollcall/internal/testing/providertest"
 )
 
@@ -19,7 +19,7 @@ func TestImportUsers_UsersOfLDAP_AreReplacedByBindings(t *testing.T) {
 	sh, n := clitest.Start(t, clitest.WithProviders(t, providertest.NewDirectory(t).Settings("dir")))
 	sh.OK("role", "allow", "bound", "r", "test:*:*")
 	sh.OK("role", "bind", "bound", "--provider", "dir", "--group", "testers")
-	var nacos client.NacosAccounts
+	var nacos admin.NacosAccounts
 	require.NoError(t, json.Unmarshal([]byte(`{
 		"Users": [{"username": "LDAP_eve"}, {"username": "LDAP_Tom O'Neil"}, {"username": "LDAP_a*"}, {"username": "LDAP_root"}],
 		"Roles": [{"username": "LDAP_eve", "role": "ROLE_ADMIN"}, {"username": "LDAP_Tom O'Neil", "role": "team"}, {"username": "LDAP_a*", "role": "team"}],

@@ -7,10 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"rollcall/internal/account"
-
 	"rollcall/api"
-	"rollcall/client"
+	"rollcall/internal/account"
+	"rollcall/internal/admin"
 	"rollcall/naming"
 )
 
@@ -19,7 +18,7 @@ type accountSync struct {
 	*run
 	base *baseline
 
-	there  client.NacosAccounts
+	there  admin.NacosAccounts
 	hashes map[string]string   // of each user there; empty: unknown
 	grants map[string][]string // the roles of each user there
 	users  map[string]api.User // here, before the pass
@@ -153,10 +152,10 @@ func (a *accountSync) knownRoles() map[string]string {
 }
 
 // accounts returns the accounts of a Nacos server; none if it lacks the plugin for them.
-func (g *registry) accounts(ctx context.Context) (client.NacosAccounts, error) {
+func (g *registry) accounts(ctx context.Context) (admin.NacosAccounts, error) {
 	accounts, err := g.Nacos(ctx)
 	if errors.Is(err, errors.ErrUnsupported) && len(accounts.Users) == 0 {
-		return client.NacosAccounts{}, nil
+		return admin.NacosAccounts{}, nil
 	}
 	return accounts, err
 }
@@ -199,7 +198,7 @@ func (a *accountSync) importUsers(ctx context.Context) error {
 
 // withoutVoidRules returns the accounts without the rules for "public" of Nacos 2.x, which allow nothing there. Leaving them
 // out is no difference.
-func (r *run) withoutVoidRules(accounts client.NacosAccounts) client.NacosAccounts {
+func (r *run) withoutVoidRules(accounts admin.NacosAccounts) admin.NacosAccounts {
 	all := accounts.Permissions
 	accounts.Permissions = nil
 	for _, p := range all {

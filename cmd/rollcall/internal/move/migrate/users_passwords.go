@@ -8,9 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"rollcall/internal/account"
-
 	"rollcall/api"
+	"rollcall/internal/account"
 	"rollcall/internal/text/hint"
 )
 
@@ -28,7 +27,7 @@ func (a *accountSync) readPasswords(ctx context.Context) error {
 	}
 	if a.nacos.rollcall {
 		there, err := a.Nacos.Baseline(ctx, api.BaselineQuery{})
-		if err != nil && !lacksEndpoint(err) {
+		if err != nil {
 			return err
 		}
 		a.passwordsThere = there.Passwords

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"rollcall/client"
+	"rollcall/internal/admin"
 	"rollcall/internal/problem"
 	"rollcall/naming"
 )
@@ -41,7 +41,7 @@ func (i *Importer) wholeNamespace() problem.Subject {
 // reportCopy reports why a copy differs from its source. err is that of the transfer.
 func (i *Importer) reportCopy(k naming.ServiceKey, was, now imported, err error) {
 	var changed, refused error
-	if line := fmt.Errorf("%s in group %s %s", k.Name, k.Group, now.fault); errors.Is(err, client.ErrChangedHere) {
+	if line := fmt.Errorf("%s in group %s %s", k.Name, k.Group, now.fault); errors.Is(err, admin.ErrChangedHere) {
 		changed = line
 	} else if now.fault != "" {
 		refused = line
@@ -84,7 +84,7 @@ func (f *Follower) reviewBetas(ctx context.Context) error {
 
 // Review ends the conditions that no copy would end: those of gray releases that are over, and of orphans that are
 // back at the source or were removed here. A link calls it between rounds. It does nothing until the next list.
-func (f *Follower) Review(ctx context.Context, source *client.Admin) error {
+func (f *Follower) Review(ctx context.Context, source *admin.Client) error {
 	if f.Releases+len(f.orphans) == 0 || f.reviewed.Equal(f.nextList) {
 		return nil
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/client"
+	"rollcall/internal/admin"
 	"rollcall/internal/protocol/nacos"
 	"rollcall/naming"
 )
@@ -48,7 +48,7 @@ func (i *Importer) history(ctx context.Context, k naming.ServiceKey) (h history,
 	all, err := i.to.ConfigHistory(ctx, k)
 	e, ok := errors.AsType[*api.Error](err)
 	refused := ok && e.Code != api.CodeUnavailable && e.Code != api.CodeInternal
-	if client.LacksRoute(err) || refused {
+	if refused {
 		return h, nil // it is new, or the copy reports the refusal
 	}
 	for _, s := range all {
@@ -108,7 +108,7 @@ func (i *Importer) lastCopy(ctx context.Context, k naming.ServiceKey) (string, e
 		return last.MD5, nil
 	}
 	sum, _, err := nacos.FindPrevious(ctx, i.from, k, func(sum string) bool { return sum == last.MD5 })
-	if errors.Is(err, client.ErrConfigRefused) {
+	if errors.Is(err, admin.ErrConfigRefused) {
 		return "", nil
 	}
 	return sum, err

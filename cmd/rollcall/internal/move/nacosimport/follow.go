@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/pause"
+	"rollcall/internal/admin"
 	"rollcall/internal/problem"
 	"rollcall/naming"
 )
@@ -65,7 +65,7 @@ func (i *Importer) Follow(ctx context.Context) error {
 			continue
 		case errors.Is(err, ErrNeedsApproval):
 			return err
-		case errors.Is(err, client.ErrNotAllowed):
+		case errors.Is(err, admin.ErrNotAllowed):
 			denials++
 			if denials == maxDenials {
 				return err

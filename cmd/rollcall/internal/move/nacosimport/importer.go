@@ -12,12 +12,11 @@ import (
 	"sync"
 	"time"
 
-	"rollcall/internal/config/contents"
-
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/pause"
+	"rollcall/internal/admin"
+	"rollcall/internal/config/contents"
 	"rollcall/internal/problem"
 	"rollcall/internal/protocol/quirks"
 	"rollcall/internal/text/address"
@@ -41,8 +40,8 @@ type Importer struct {
 	Gone     int // known configurations that the last list lacks
 	Releases int // that NameReleases has named
 
-	from      *client.NacosReader
-	to        *client.Admin
+	from      *admin.NacosReader
+	to        *admin.Client
 	namespace string
 	marks     []string // the notes for the addresses of the source; it writes the first
 	verbose   bool     // it reports each copy, and not only each removal
@@ -64,7 +63,7 @@ type Importer struct {
 
 // NewImporter returns an importer from the Nacos server at the address server, which [Source.Open] has accepted.
 // note prints one line; several goroutines call it.
-func NewImporter(from *client.Admin, server string, to *client.Admin, namespace string, note func(string, ...any)) *Importer {
+func NewImporter(from *admin.Client, server string, to *admin.Client, namespace string, note func(string, ...any)) *Importer {
 	i := &Importer{namespace: namespace, note: note, known: make(map[naming.ServiceKey]imported)}
 	i.orphans = make(map[naming.ServiceKey]*problem.Kind)
 	i.ownAt, i.equalAt = make(map[naming.ServiceKey]int64), make(map[naming.ServiceKey]int64)
@@ -80,7 +79,7 @@ func (i *Importer) AddAddress(server string) {
 }
 
 // Use replaces the clients, to continue at other nodes after a failure. The next round must begin with a list.
-func (i *Importer) Use(from, to *client.Admin) { i.from, i.to = from.NacosReader(i.namespace), to }
+func (i *Importer) Use(from, to *admin.Client) { i.from, i.to = from.NacosReader(i.namespace), to }
 
 func (i *Importer) skips(k naming.ServiceKey) bool { return i.Skip != nil && i.Skip(k) }
 
@@ -116,9 +115,9 @@ const (
 
 // NameReleases names the gray releases that only a node of Rollcall can list: all but those for addresses
 // of the listed configurations, which copy names.
-func (i *Importer) NameReleases(ctx context.Context, source *client.Admin, listed []naming.ServiceKey) error {
+func (i *Importer) NameReleases(ctx context.Context, source *admin.Client, listed []naming.ServiceKey) error {
 	all, err := source.ConfigReleases(ctx, api.ConfigReleasesQuery{Namespace: i.namespace, Group: i.Group})
-	if refusal, rollcall := errors.AsType[*api.Error](err); rollcall && refusal.Code != api.CodeNotFound && !client.LacksRoute(err) {
+	if refusal, rollcall := errors.AsType[*api.Error](err); rollcall && refusal.Code != api.CodeNotFound {
 		return fmt.Errorf("list the gray releases of the source: %w", err)
 	}
 	if _, unanswered := errors.AsType[*url.Error](err); unanswered { // no failure: a proxy before Nacos may drop unknown paths
@@ -178,13 +177,13 @@ func (i *Importer) copy(ctx context.Context, k naming.ServiceKey) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	switch {
-	case errors.Is(err, client.ErrChangedHere):
+	case errors.Is(err, admin.ErrChangedHere):
 		now.fault, now.conflict = "stays as it is: "+err.Error(), true
 	case errors.Is(err, ErrNeedsApproval) && i.Log == nil: // a link goes on, and reports a condition
 		return err
-	case errors.Is(err, client.ErrConfigRefused), errors.Is(err, ErrNeedsApproval):
+	case errors.Is(err, admin.ErrConfigRefused), errors.Is(err, ErrNeedsApproval):
 		now.fault = "is " + err.Error()
-	case errors.Is(err, client.ErrNotAllowed) && was.adopted: // a list omits what the user may not read
+	case errors.Is(err, admin.ErrNotAllowed) && was.adopted: // a list omits what the user may not read
 		line := fmt.Errorf("%s in group %s stays as it is: %w", k.Name, k.Group, err)
 		i.report(problem.LinkConfigRefused, subject(k, sourceOrphan), line, true, "reason", err)
 		now, i.orphans[k] = imported{}, problem.LinkConfigRefused
@@ -213,7 +212,7 @@ func (i *Importer) transfer(ctx context.Context, k naming.ServiceKey, was import
 			return was, err
 		}
 		now, err := i.attempt(ctx, k, was, h)
-		if !errors.Is(err, client.ErrChangedHere) || now.conflict || !i.Follows || n == importAttempts {
+		if !errors.Is(err, admin.ErrChangedHere) || now.conflict || !i.Follows || n == importAttempts {
 			return now, err
 		}
 		pause.For(ctx, time.Duration(n)*attemptPause) // this node may not have the other write yet
@@ -232,7 +231,7 @@ func (i *Importer) attempt(ctx context.Context, k naming.ServiceKey, was importe
 	case err != nil:
 		return now, err
 	case from.DataID != "" && strings.TrimSpace(from.Content) == "":
-		return now, fmt.Errorf("%w: it is empty, and clients take an empty content for none. Write a comment into it", client.ErrConfigRefused)
+		return now, fmt.Errorf("%w: it is empty, and clients take an empty content for none. Write a comment into it", admin.ErrConfigRefused)
 	case len(h.versions) > 0 && now.here.sum == now.sum:
 		i.mu.Lock()
 		defer i.mu.Unlock()
@@ -243,7 +242,7 @@ func (i *Importer) attempt(ctx context.Context, k naming.ServiceKey, was importe
 	case len(h.versions) > 0 && !quirks.IsDubboMapping(k):
 		if ok, err := i.replaceable(ctx, k, h, was, now.sum); !ok {
 			now.conflict = err == nil
-			return now, cmp.Or(err, client.ErrChangedHere)
+			return now, cmp.Or(err, admin.ErrChangedHere)
 		}
 		base = now.here.sum
 	}
@@ -264,7 +263,7 @@ func (i *Importer) attempt(ctx context.Context, k naming.ServiceKey, was importe
 }
 
 // write copies a configuration, or in a dry run only checks the copy. It reports whether anything changes.
-func (i *Importer) write(ctx context.Context, k naming.ServiceKey, from client.NacosConfig, base string) (bool, error) {
+func (i *Importer) write(ctx context.Context, k naming.ServiceKey, from admin.NacosConfig, base string) (bool, error) {
 	if !i.DryRun {
 		changed, err := i.to.CopyConfig(ctx, k, from, base)
 		if cli.LacksApproval(err) {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/problem"
 	"rollcall/internal/protocol/quirks"
@@ -56,8 +55,6 @@ func (i *Importer) listHere(ctx context.Context) error {
 	all, err := i.to.FindConfigs(ctx, api.ConfigsQuery{Namespace: i.namespace, Group: i.Group})
 	i.here, i.listedHereAt = nil, time.Now()
 	switch {
-	case client.LacksRoute(err):
-		return nil
 	case cli.HasCode(err, api.CodeForbidden, api.CodeUnauthenticated) && len(i.known) == 0:
 		return nil // the next copy reports the refusal
 	case err != nil:

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/admin"
 )
 
 // Source has the options with which both imports reach a Nacos server.
@@ -23,7 +23,7 @@ func (s *Source) Check(server string) error {
 	if NamesFile(server) {
 		return cli.Usagef("%q looks like a file, and files are not read: name a running Nacos server, such as http://host:8848/nacos", server)
 	}
-	if _, err := client.NewAdmin(server, "", ""); err != nil {
+	if _, err := admin.New(server, "", ""); err != nil {
 		return cli.Usage(err)
 	}
 	if s.User == "" && s.PasswordFile != "" {
@@ -33,11 +33,11 @@ func (s *Source) Check(server string) error {
 }
 
 // Open returns a client of the Nacos server, logged in unless there is no user. It includes [Source.Check].
-func (s *Source) Open(t *cli.Tool, c *cobra.Command, server string) (*client.Admin, error) {
+func (s *Source) Open(t *cli.Tool, c *cobra.Command, server string) (*admin.Client, error) {
 	if err := s.Check(server); err != nil {
 		return nil, err
 	}
-	nacos, err := client.NewAdmin(server, "", t.Version)
+	nacos, err := admin.New(server, "", t.Version)
 	if err != nil || s.User == "" {
 		return nacos, err
 	}
@@ -50,7 +50,7 @@ func (s *Source) Open(t *cli.Tool, c *cobra.Command, server string) (*client.Adm
 
 // Explain adds the next step to a refusal of the Nacos server. permission is what the user needs there.
 func (s *Source) Explain(err error, permission string) error {
-	if !errors.Is(err, client.ErrNotAllowed) {
+	if !errors.Is(err, admin.ErrNotAllowed) {
 		return err
 	}
 	reason := strings.TrimRight(err.Error(), ".!") // Nacos ends its sentences

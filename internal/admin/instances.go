@@ -1,0 +1,130 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"time"
+
+	"rollcall/api"
+	"rollcall/internal/protocol/namingform"
+	"rollcall/naming"
+)
+
+// Instances returns the enabled instances of a service; clusters is a comma separated list,
+// empty for all.
+func (c *Client) Instances(ctx context.Context, svc naming.ServiceKey, clusters string, healthyOnly bool) (namingform.Listing, error) {
+	var s namingform.Listing
+	err := c.call(ctx, http.MethodGet, "/nacos"+namingform.PathList, namingform.List(svc, naming.Filter{Clusters: clusters, HealthyOnly: healthyOnly}), &s)
+	return s, err
+}
+
+// Instance returns an instance with the overrides of operators, also a disabled one.
+func (c *Client) Instance(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) (namingform.ListedInstance, error) {
+	var answer struct{ Data namingform.ListedInstance }
+	err := c.call(ctx, http.MethodGet, "/nacos/v3/admin/ns/instance", namingform.Address(svc, k), &answer)
+	return answer.Data, err
+}
+
+// Register registers an instance over HTTP. An ephemeral instance expires without calls of
+// Beat.
+func (c *Client) Register(ctx context.Context, svc naming.ServiceKey, i naming.Instance) error {
+	if err := namingform.CheckEncoding(i.Metadata); err != nil {
+		return err
+	}
+	return c.call(ctx, http.MethodPost, "/nacos"+namingform.PathInstance, namingform.Instance(svc, i), nil)
+}
+
+// RemoveHTTPInstance removes an instance that was registered over HTTP, and fails if there is none. Unlike
+// [Client.RemoveInstances], it accepts a stored ip that is invalid, and never removes the instance of a gRPC client.
+func (c *Client) RemoveHTTPInstance(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) error {
+	return c.call(ctx, http.MethodDelete, "/rollcall/v1/instance", namingform.Address(svc, k), nil)
+}
+
+// Beat sends a heartbeat for an ephemeral instance, which also registers an unknown one. It
+// returns the time until the next heartbeat.
+func (c *Client) Beat(ctx context.Context, svc naming.ServiceKey, i naming.Instance) (time.Duration, error) {
+	if err := namingform.CheckEncoding(i.Metadata); err != nil {
+		return 0, err
+	}
+	q := namingform.Service(svc)
+	q.Set("beat", namingform.Heartbeat(svc, i, i.BeatInterval(naming.DefaultBeatInterval)))
+	var answer struct {
+		IntervalMs int64 `json:"clientBeatInterval"`
+	}
+	err := c.call(ctx, http.MethodPut, "/nacos"+namingform.PathBeat, q, &answer)
+	return time.Duration(answer.IntervalMs) * time.Millisecond, err
+}
+
+// FindInstances returns the instances of a service that pass a filter, from all pages, also disabled and
+// drained ones. An unknown service is an [*api.Error] with [api.CodeNotFound]. Only Rollcall supports it.
+func (c *Client) FindInstances(ctx context.Context, f api.InstanceFilter) (api.List[api.Instance], error) {
+	return everyPage[api.Instance](ctx, c, "instances", func(p api.Page) any {
+		return api.InstanceQuery{InstanceFilter: f, Page: p, Consistent: c.consistent}
+	})
+}
+
+// AddInstance registers an instance like [Client.Register], and returns it with the override that it has.
+// Only Rollcall supports it.
+func (c *Client) AddInstance(ctx context.Context, svc api.ServiceName, r api.Registration) (api.InstanceResult, error) {
+	if err := namingform.CheckEncoding(r.Metadata); err != nil {
+		return api.InstanceResult{}, err
+	}
+	return callAPI[api.InstanceResult](ctx, c, http.MethodPost, "instances", svc, r)
+}
+
+// ChangeInstances changes instances. A change that is invalid for one changes none. If only some writes
+// fail, their results have the errors.
+func (c *Client) ChangeInstances(ctx context.Context, t api.InstanceTarget, change api.InstanceChange) (api.InstanceResults, error) {
+	if err := checkKeyEncoding(change.Metadata); err != nil {
+		return api.InstanceResults{}, err
+	}
+	return callBulk[api.InstanceResults](ctx, c, http.MethodPatch, "instances", t, change)
+}
+
+// Overrides returns the overrides of a service, those of absent instances included. Only Rollcall supports it.
+func (c *Client) Overrides(ctx context.Context, svc api.ServiceName) (api.List[api.AddressOverride], error) {
+	return callAPI[api.List[api.AddressOverride]](ctx, c, http.MethodGet, "overrides", svc, nil)
+}
+
+// ReplaceOverride replaces the override of an address. If no instance is registered there, the override waits for one.
+// Only Rollcall supports it.
+func (c *Client) ReplaceOverride(ctx context.Context, svc api.ServiceName, o api.AddressOverride) error {
+	if err := namingform.CheckEncoding(o.Override.Metadata); err != nil {
+		return err
+	}
+	_, err := callAPI[struct{}](ctx, c, http.MethodPut, "overrides", svc, o)
+	return err
+}
+
+// checkKeyEncoding refuses texts that JSON would alter.
+func checkKeyEncoding(metadata map[string]*string) error {
+	texts := make(map[string]string, len(metadata))
+	for key, value := range metadata {
+		texts[key] = *cmp.Or(value, new(string))
+	}
+	return namingform.CheckEncoding(texts)
+}
+
+// RemoveInstances deregisters instances of any kind. If only some removals fail, their results have the errors.
+func (c *Client) RemoveInstances(ctx context.Context, t api.InstanceTarget) (api.InstanceResults, error) {
+	return callBulk[api.InstanceResults](ctx, c, http.MethodDelete, "instances", t, nil)
+}
+
+// DrainInstances takes instances out of traffic, and waits until no subscriber has them or the waiting time
+// has passed. Check the field Complete of the result. Only Rollcall supports it.
+func (c *Client) DrainInstances(ctx context.Context, q api.DrainQuery) (api.DrainResult, error) {
+	wait, err := time.ParseDuration(q.Wait)
+	if err != nil {
+		wait = api.DefaultDrainWait
+	}
+	settle, _ := time.ParseDuration(q.Settle) // the server refuses invalid durations
+	ctx, cancel := context.WithTimeout(ctx, min(max(wait, 0), api.MaxDrainWait)+min(max(settle, 0), api.MaxDrainWait)+3*apiTimeout)
+	defer cancel()
+	return callAPI[api.DrainResult](ctx, c, http.MethodPost, "instances/drain", q, nil)
+}
+
+// UndrainInstances ends the drains of instances. The result lists only those that were drained.
+func (c *Client) UndrainInstances(ctx context.Context, target api.DrainTarget) (api.DrainChange, error) {
+	return callAPI[api.DrainChange](ctx, c, http.MethodDelete, "instances/drain", target, nil)
+}
