@@ -39,7 +39,7 @@ linters:
           allow: [$gostd]
         naming-tests:
           files: ["${config-path}/naming/*_test.go"]
-          deny: &above-naming
+          deny:
             - {pkg: rollcall/consistency, desc: imports only point down}
             - {pkg: rollcall/distro, desc: imports only point down}
             - {pkg: rollcall/raftstore, desc: imports only point down}
@@ -100,7 +100,7 @@ linters:
         client:
           list-mode: lax
           files: ["${config-path}/client/**.go", "!${config-path}/client/clienttest/**.go", "!$test"]
-          allow: [rollcall/api$, rollcall/client/internal/, rollcall/internal/, rollcall/naming$, rollcall/internal/wire$]
+          allow: [rollcall/api$, rollcall/client/internal/, rollcall/internal/, rollcall/naming$]
           deny:
             - {pkg: rollcall/, desc: "the client knows api, naming and Nacos's formats only"}
         # Every application links these packages.
@@ -119,12 +119,7 @@ linters:
             - {pkg: rollcall/client$, desc: the tests of client use it}
             - {pkg: rollcall/consistency, desc: a node is run through package server}
             - {pkg: rollcall/push, desc: a node is run through package server}
-            - {pkg: rollcall/server/internal/frontend/httpapi, desc: a node is run through package server}
-            - {pkg: rollcall/server/internal/frontend/grpcapi, desc: a node is run through package server}
             - {pkg: rollcall/cmd, desc: imports only point down}
-        wire:
-          files: ["${config-path}/internal/wire/**.go", "!$test"]
-          deny: *above-naming
         yaml:
           files: [$all]
           deny:
@@ -136,19 +131,17 @@ linters:
             - $all
             - "!$test"
             - "!${config-path}/server/*.go"
-            - "!${config-path}/server/internal/cluster/peers/*.go"
+            - "!${config-path}/server/internal/cluster/{peers,backup}/*.go"
             - "!${config-path}/distro/**.go"
             - "!${config-path}/raftstore/**.go"
             # The bare limit of persistent writes is the library without the store.
             - "!${config-path}/cmd/rollcall/internal/bench/limit.go"
           deny:
-            - {pkg: rollcall/distro, desc: only server and server/internal/cluster/peers use the stores directly}
-            - {pkg: rollcall/raftstore, desc: only server and server/internal/cluster/peers use the stores directly}
+            - {pkg: rollcall/distro, desc: only server, peers and backup use the stores directly}
+            - {pkg: rollcall/raftstore, desc: only server, peers and backup use the stores directly}
         # Below package server there are two layers: the front ends, and everything that they call.
         front-ends:
           files:
-            - "${config-path}/server/internal/frontend/httpapi/**.go"
-            - "${config-path}/server/internal/frontend/grpcapi/**.go"
             - "${config-path}/server/internal/frontend/**.go"
           deny:
             - {pkg: rollcall/server$, desc: imports only point down}
@@ -164,25 +157,24 @@ linters:
           files:
             - "${config-path}/server/**.go"
             - "!${config-path}/server/*.go"
-            - "!${config-path}/server/internal/frontend/httpapi/**.go"
-            - "!${config-path}/server/internal/frontend/grpcapi/**.go"
             - "!${config-path}/server/internal/frontend/**.go"
+            - "!${config-path}/server/internal/cluster/backup/data.go"
+            - "!${config-path}/server/internal/cluster/backup/file.go"
           deny:
             - {pkg: rollcall/server$, desc: imports only point down}
-            - {pkg: rollcall/server/internal/frontend/httpapi, desc: a use case knows no front end}
-            - {pkg: rollcall/server/internal/frontend/grpcapi, desc: a use case knows no front end}
             - {pkg: rollcall/server/internal/frontend, desc: a use case knows no front end}
             - {pkg: rollcall/server/internal/cluster/peers$, desc: call other nodes through fanout or this package's own interface}
             - {pkg: rollcall/client, desc: imports only point down}
             - {pkg: rollcall/cmd, desc: imports only point down}
         protocols:
           files:
-            - "${config-path}/server/{registry,presence,appconfig}/*.go"
-            - "${config-path}/server/internal/{cluster,config,drain,instances,monitor}/**.go"
+            - "${config-path}/server/internal/service/{registry,presence,drain,instances}/*.go"
+            - "${config-path}/server/internal/{cluster,config,monitor}/**.go"
+            - "!${config-path}/server/internal/cluster/peers/**.go"
+            - "!${config-path}/server/internal/monitor/{webhook,process}/*.go"
           deny:
             - {pkg: net/http, desc: statuses belong to the front ends}
             - {pkg: rollcall/internal/wire, desc: formats and codes belong to the front ends}
-            - {pkg: rollcall/server/internal/frontend/nacostext, desc: only the front ends translate errors}
         presence:
           files: ["${config-path}/server/internal/service/presence/*.go"]
           deny:

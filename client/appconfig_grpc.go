@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -47,7 +48,7 @@ func (s *grpcSession) config(ctx context.Context, k naming.ServiceKey) (AppConfi
 		return a, busyIf(err, http.StatusBadRequest)
 	}
 	var in struct{ Content, ContentType wire.Str }
-	if err := wire.Unmarshal(answer.body, &in); err != nil || in.Content == "" {
+	if err := json.Unmarshal(answer.body, &in); err != nil || in.Content == "" {
 		return a, errors.Join(fmt.Errorf("the answer to %s has no content", wire.TypeConfigQuery), err)
 	}
 	a.Content, a.Type = string(in.Content), string(in.ContentType)
@@ -71,7 +72,7 @@ func (s *grpcSession) listen(ctx context.Context, k naming.ServiceKey, md5 strin
 		return false, err
 	}
 	var in struct{ ChangedConfigs []struct{} }
-	err = wire.Unmarshal(answer.body, &in)
+	err = json.Unmarshal(answer.body, &in)
 	return len(in.ChangedConfigs) > 0, err
 }
 
@@ -89,7 +90,7 @@ func listenRequest(k naming.ServiceKey, md5 string, on bool) request {
 // configNotice handles the notice that a configuration has changed.
 func (s *grpcSession) configNotice(body []byte) error {
 	var name wire.ConfigName
-	err := wire.Unmarshal(body, &name)
+	err := json.Unmarshal(body, &name)
 	s.client.redo.configChanged(name.Key())
 	return err
 }

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -134,7 +135,7 @@ func (s *grpcSession) services(ctx context.Context, group string, page, size int
 		Count wire.Int   `json:"count"`
 		Names []wire.Str `json:"serviceNames"`
 	}
-	if err := wire.Unmarshal(answer.body, &list); err != nil {
+	if err := json.Unmarshal(answer.body, &list); err != nil {
 		return nil, 0, fmt.Errorf("decode the answer to %s: %w", wire.TypeServiceList, err)
 	}
 	return texts(list.Names), int(list.Count), nil

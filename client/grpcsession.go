@@ -126,7 +126,7 @@ func (s *grpcSession) check(ctx context.Context) error {
 		ConnectionID wire.Str  `json:"connectionId"`
 		Negotiates   wire.Bool `json:"supportAbilityNegotiation"`
 	}
-	if err := wire.Unmarshal(answer.body, &head); err != nil {
+	if err := json.Unmarshal(answer.body, &head); err != nil {
 		return fmt.Errorf("decode the answer to %s: %w", wire.TypeServerCheck, err)
 	}
 	if s.id = string(head.ConnectionID); !head.Negotiates.Value {
@@ -342,7 +342,7 @@ func (s *grpcSession) acked(body []byte) error {
 	var ack struct {
 		Abilities map[string]wire.Bool `json:"abilityTable"`
 	}
-	err := wire.Unmarshal(body, &ack)
+	err := json.Unmarshal(body, &ack)
 	select {
 	case <-s.ackedCh: // a repetition, or from a server that does not negotiate
 		return err
@@ -361,7 +361,7 @@ func (s *grpcSession) reset(body []byte) error {
 		IP   wire.Str `json:"serverIp"`
 		Port wire.Int `json:"serverPort"`
 	}
-	if err := wire.Unmarshal(body, &to); err != nil {
+	if err := json.Unmarshal(body, &to); err != nil {
 		return err
 	}
 	select {

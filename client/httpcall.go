@@ -3,6 +3,7 @@ package client
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -90,7 +91,7 @@ func (c *Client) send(ctx context.Context, s server, method, path string, q url.
 	case *rawCall:
 		into.Answer = answer
 	default:
-		if err := wire.Unmarshal(answer.Body, into); err != nil {
+		if err := json.Unmarshal(answer.Body, into); err != nil {
 			return fmt.Errorf("decode the answer of %s to %s %s: %w", s, method, path, err)
 		}
 	}
@@ -114,7 +115,7 @@ func newRefusal(s server, request string, status int, text []byte) *ServerError 
 		Message wire.Str `json:"message"`
 		Data    wire.Str `json:"data"`
 	}
-	if wire.Unmarshal(text, &result) == nil && result.Code != 0 {
+	if json.Unmarshal(text, &result) == nil && result.Code != 0 {
 		e.Code, e.Message = int(result.Code), string(result.Message)
 		if result.Data != "" {
 			e.Message += ": " + string(result.Data)

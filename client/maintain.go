@@ -201,7 +201,7 @@ func (c *Client) callResult(ctx context.Context, to server, method, path string,
 	if into == nil {
 		return nil
 	}
-	if err := wire.Unmarshal(result.Data, into); err != nil {
+	if err := json.Unmarshal(result.Data, into); err != nil {
 		return fmt.Errorf("decode the answer of %s to %s %s: %w", to, method, path, err)
 	}
 	return nil

@@ -91,7 +91,7 @@ func (u *udpReceiver) datagram(b []byte) (answer []byte, err error) {
 		Data wire.Str `json:"data"`
 		Seq  wire.Str `json:"lastRefTime"`
 	}
-	if err := wire.Unmarshal(b, &push); err != nil {
+	if err := json.Unmarshal(b, &push); err != nil {
 		return nil, err
 	}
 	ack := map[string]string{"type": "unknown-ack", "lastRefTime": string(push.Seq), "data": ""}

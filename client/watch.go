@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -254,7 +255,7 @@ func (c *Client) watched(number uint64, typ string, body []byte) error {
 		Contexts []change `json:"contexts"`
 		change
 	}
-	if err := wire.Unmarshal(body, &update); err != nil {
+	if err := json.Unmarshal(body, &update); err != nil {
 		return err
 	}
 	changes := update.Contexts

@@ -35,11 +35,11 @@ func TestAppConfig_Upgrade(t *testing.T) {
 		publishConfig(t, n, "app.yaml", fmt.Sprint("a: ", k+1))
 	}
 	shows("app.yaml", "a: 3")
-	for k, n := range c.Nodes { // each restore moves the next version to the third place
-		n.RequireTool(t, "appconfig", "restore", "app.yaml", "3")
+	for k, n := range c.Nodes {
+		n.RequireTool(t, "appconfig", "rollback", "app.yaml", "--to", fmt.Sprint(k+1))
 		shows("app.yaml", fmt.Sprint("a: ", k))
 		require.NotContains(t, n.RequireTool(t, "appconfig", "list"), "removed.yaml")
 	}
-	leader.RequireTool(t, "appconfig", "restore", "removed.yaml", "1")
+	leader.RequireTool(t, "appconfig", "rollback", "removed.yaml")
 	shows("removed.yaml", "b: 0")
 }

@@ -181,3 +181,25 @@ func TestSecret_RecordedPacketsChangeNothing(t *testing.T) {
 		always(t, 200*time.Millisecond, func() error { return errors.Join(complete(), shown()) })
 	}
 }
+
+// A gossip key of 16 bytes stands for its SHA-256, as docs/reference/old-upgrades.md says.
+func TestSecret_GossipKeyOfTheLastRelease_ConvertsToAFile(t *testing.T) {
+	previous := PreviousBuild(t)
+	t.Parallel()
+	const key, derived = "MDEyMzQ1Njc4OWFiY2RlZg==", "n59REfeyengfHx3d5evC3St5a/xzZcnCi1SOVkF2kp8="
+	c := StartCluster(t, 3, WithProgram(previous), WithoutSecret(), WithEnv("ROLLCALL_GOSSIP_KEY="+key))
+	publishConfig(t, c.await(t), "app.yaml", "a: 1")
+	for _, n := range c.Nodes {
+		n.Stop(t)
+		n.program = ""
+		require.Error(t, n.Start(), "it must not ignore the key")
+		n.env, n.open, n.secret = nil, false, derived
+		require.NoError(t, n.Start())
+		eventually(t, secs(30), func() error {
+			if r := readConfig(t, n, "app.yaml"); r.Body != "a: 1" {
+				return fmt.Errorf("%s: %d %s", n.name, r.Status, r.Body)
+			}
+			return nil
+		})
+	}
+}

@@ -349,7 +349,7 @@ var codes = []Code{
 	},
 	{
 		"setting", notice,
-		"a setting is deprecated or doubtful, or a password is weak",
+		"a setting is doubtful, or a password is weak",
 		"change the setting as the message advises, or run `rollcall user password`",
 	},
 	{

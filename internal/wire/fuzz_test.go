@@ -78,7 +78,7 @@ func FuzzAppendString(f *testing.F) {
 			require.Equal(t, s, back)
 		}
 		var lenient wire.Str
-		require.NoError(t, wire.Unmarshal(got, &lenient))
+		require.NoError(t, json.Unmarshal(got, &lenient))
 		require.Equal(t, back, string(lenient))
 	})
 }
@@ -188,34 +188,34 @@ func FuzzRequests(f *testing.F) {
 			bare      wire.Instance
 		)
 		var instances []*wire.Instance
-		if wire.Unmarshal(body, &single) == nil {
+		if json.Unmarshal(body, &single) == nil {
 			requireText(t, single.Key().Namespace, single.Key().Group, single.Key().Name, string(single.Type))
 			require.NotEmpty(t, single.Key().Namespace)
 			if single.Instance != nil {
 				instances = append(instances, single.Instance)
 			}
 		}
-		if wire.Unmarshal(body, &batch) == nil && batch.Instances != nil {
+		if json.Unmarshal(body, &batch) == nil && batch.Instances != nil {
 			instances = append(instances, *batch.Instances...)
 		}
-		if wire.Unmarshal(body, &bare) == nil {
+		if json.Unmarshal(body, &bare) == nil {
 			instances = append(instances, &bare)
 		}
-		if wire.Unmarshal(body, &query) == nil {
+		if json.Unmarshal(body, &query) == nil {
 			requireText(t, string(query.Cluster))
 		}
-		if wire.Unmarshal(body, &list) == nil {
+		if json.Unmarshal(body, &list) == nil {
 			requireText(t, list.Key().Name)
 		}
-		if wire.Unmarshal(body, &subscribe) == nil {
+		if json.Unmarshal(body, &subscribe) == nil {
 			requireText(t, string(subscribe.Clusters))
 		}
-		if wire.Unmarshal(body, &setup) == nil {
+		if json.Unmarshal(body, &setup) == nil {
 			for k, v := range setup.Labels {
 				requireText(t, k, string(v))
 			}
 		}
-		if wire.Unmarshal(body, &ack) == nil && ack.Seq() != 0 {
+		if json.Unmarshal(body, &ack) == nil && ack.Seq() != 0 {
 			require.Equal(t, strings.TrimLeft(string(ack.RequestID), "0"), strconv.FormatUint(ack.Seq(), 10))
 		}
 		for _, i := range instances {
@@ -251,7 +251,7 @@ func requireShown(t *testing.T, i *naming.Instance) {
 				Ephemeral bool
 			}
 		}
-		require.NoError(t, wire.Unmarshal(raw, &shown), "%s", raw)
+		require.NoError(t, json.Unmarshal(raw, &shown), "%s", raw)
 		require.Len(t, shown.Hosts, 1)
 		back := shown.Hosts[0].Naming(shown.Hosts[0].Ephemeral)
 		if i.ID == "" {

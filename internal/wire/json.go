@@ -89,9 +89,6 @@ func AppendMetadata(b []byte, m map[string]string) []byte {
 	return append(b, '}')
 }
 
-// Unmarshal reads a client's JSON into v.
-func Unmarshal(data []byte, v any) error { return json.Unmarshal(data, v) }
-
 // These types accept the variants of JSON that clients send.
 type (
 	// Str accepts strings, numbers and booleans; null is "".

@@ -153,7 +153,7 @@ func TestLenientTypes(t *testing.T) {
 		`{"M":{"a":"b","n":1,"t":true,"f":1.50,"gone":null,"":""}}`: {M: wire.Metadata{"a": "b", "n": "1", "t": "true", "f": "1.50", "": ""}},
 	} {
 		var got lenient
-		require.NoError(t, wire.Unmarshal([]byte(in), &got), in)
+		require.NoError(t, json.Unmarshal([]byte(in), &got), in)
 		require.Equal(t, want, got, in)
 	}
 }
@@ -187,7 +187,7 @@ func TestLenientTypes_Refusals(t *testing.T) {
 		`{"M":{"` + strings.Repeat("é", 100) + `":[]}}`: strings.Repeat("é", 32) + "...",
 	} {
 		var got lenient
-		require.ErrorContains(t, wire.Unmarshal([]byte(in), &got), says, in)
+		require.ErrorContains(t, json.Unmarshal([]byte(in), &got), says, in)
 	}
 }
 

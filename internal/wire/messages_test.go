@@ -1,6 +1,7 @@
 package wire_test
 
 import (
+	"encoding/json"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -52,7 +53,7 @@ func TestServiceName_Key(t *testing.T) {
 		`{"namespace":"a","serviceName":"g@@s","groupName":"g2"}`: {Namespace: "a", Group: "g2", Name: "g@@s"},
 	} {
 		var n wire.ServiceName
-		require.NoError(t, wire.Unmarshal([]byte(in), &n))
+		require.NoError(t, json.Unmarshal([]byte(in), &n))
 		require.Equal(t, want, n.Key(), in)
 	}
 }
@@ -68,7 +69,7 @@ func TestInstance_Naming(t *testing.T) {
 		`{"metadata":{}}`: {Cluster: "DEFAULT", Weight: 1, Healthy: true, Enabled: true, Ephemeral: true},
 	} {
 		var i wire.Instance
-		require.NoError(t, wire.Unmarshal([]byte(in), &i))
+		require.NoError(t, json.Unmarshal([]byte(in), &i))
 		require.Equal(t, want, *i.Naming(true), in)
 		want.Ephemeral = false
 		require.Equal(t, want, *i.Naming(false), "the request decides")
@@ -93,7 +94,7 @@ func TestAck(t *testing.T) {
 		`{"resultCode":200,"requestId":null,"message":{"deep":[1]}}`: {0, true},
 	} {
 		var a wire.Ack
-		require.NoError(t, wire.Unmarshal([]byte(in), &a))
+		require.NoError(t, json.Unmarshal([]byte(in), &a))
 		require.Equal(t, want.seq, a.Seq(), in)
 		require.Equal(t, want.ok, a.OK(), in)
 	}
@@ -101,11 +102,11 @@ func TestAck(t *testing.T) {
 
 func TestConnectionSetup(t *testing.T) {
 	var s wire.ConnectionSetupRequest
-	require.NoError(t, wire.Unmarshal([]byte(`{"clientVersion":"v","labels":{"module":"naming","n":1},"abilityTable":{}}`), &s))
+	require.NoError(t, json.Unmarshal([]byte(`{"clientVersion":"v","labels":{"module":"naming","n":1},"abilityTable":{}}`), &s))
 	require.Equal(t, wire.Str("naming"), s.Labels["module"])
 	require.NotNil(t, s.AbilityTable, "an empty table counts")
 	s = wire.ConnectionSetupRequest{}
-	require.NoError(t, wire.Unmarshal([]byte(`{"labels":null,"abilityTable":null,"clientAbilities":{}}`), &s))
+	require.NoError(t, json.Unmarshal([]byte(`{"labels":null,"abilityTable":null,"clientAbilities":{}}`), &s))
 	require.Nil(t, s.AbilityTable)
 	require.Nil(t, s.Labels)
 }

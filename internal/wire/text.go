@@ -25,7 +25,7 @@ func (e *TextError) Error() string {
 	return "the field '" + e.Field + "' is not valid UTF-8"
 }
 
-// UnmarshalRequest is [Unmarshal] for a server. It returns a [*TextError] where Unmarshal would
+// UnmarshalRequest is [json.Unmarshal] for a server. It returns a [*TextError] where Unmarshal would
 // replace characters, and refuses JSON with more entries than its size justifies.
 func UnmarshalRequest(data []byte, v any) error {
 	if err := entries.Check(data); err != nil {

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"encoding/json"
 	"slices"
 	"strconv"
 
@@ -44,7 +45,7 @@ func DatagramAck(b []byte) (seq uint64, push, ok bool) {
 		Type        Str `json:"type"`
 		LastRefTime Str `json:"lastRefTime"`
 	}
-	if err := Unmarshal(b, &ack); err != nil || ack.Type == "" {
+	if err := json.Unmarshal(b, &ack); err != nil || ack.Type == "" {
 		return 0, false, false
 	}
 	n, err := strconv.ParseUint(string(ack.LastRefTime), 10, 64)

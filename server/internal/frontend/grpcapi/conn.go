@@ -3,6 +3,7 @@ package grpcapi
 import (
 	"context"
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -435,7 +436,7 @@ func (c *conn) read(ss grpc.ServerStream, began time.Time) {
 			}
 			continue
 		}
-		if err := wire.Unmarshal(p.JSON(), &ack); err != nil {
+		if err := json.Unmarshal(p.JSON(), &ack); err != nil {
 			c.server.log.Debug("unreadable message on the stream", "conn", c.id, "type", p.Type, "err", err)
 			continue
 		}
@@ -477,7 +478,7 @@ func (c *conn) handleSetup(p *wire.Payload) {
 	var setup wire.ConnectionSetupRequest
 	err := entries.Check(p.JSON())
 	if err == nil {
-		err = wire.Unmarshal(p.JSON(), &setup)
+		err = json.Unmarshal(p.JSON(), &setup)
 	}
 	if err != nil {
 		c.server.log.Debug("unreadable connection setup", "conn", c.id, "err", err)

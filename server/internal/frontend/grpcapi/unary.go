@@ -3,6 +3,7 @@ package grpcapi
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"strings"
 
@@ -65,7 +66,7 @@ func (c *call) audit(name, about string, outcome error) {
 func (c *call) describe() access.Description {
 	var named wire.AnyRequest
 	if c.permission != access.WriteConfig { // which names no service, and can be large
-		_ = wire.Unmarshal(c.payload.JSON(), &named) // an unreadable request names no service
+		_ = json.Unmarshal(c.payload.JSON(), &named) // an unreadable request names no service
 	}
 	return access.Description{Name: cmp.Or(c.name, c.payload.Type), Agent: c.agent(), Service: named.Key(), About: c.about}
 }

@@ -111,7 +111,6 @@ export const phrases: Record<string, string> = {
   '%s has %s: the limit is %s. Shorten it': '{1:word}超过上限 {3}，请缩减',
   'content has %s: the limit is %s. Divide it into several configurations': '配置内容超过 {2} 字节的上限，请拆分为多个配置',
   '%s is not UTF-8: line %s has another encoding, %s': '{1} 的第 {2} 行不是 UTF-8 编码（可能是 GBK），请另存为 UTF-8',
-  '%s is not UTF-8 text%s': '{1} 不是 UTF-8 文本文件',
   '%s has more than %s bytes, which is the limit. Divide it': '{1} 超过 {2} 字节的上限，请拆分',
   'type is %s: it must be one of %s. Correct it in .metadata.yml': '格式 {1} 无效，请在 `.metadata.yml` 中改为 `{2}` 之一',
   'the import has this configuration twice: remove one of them': '该配置出现了两次，请删除其中一个',
