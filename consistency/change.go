@@ -25,9 +25,6 @@ type Change struct {
 	Source Source
 }
 
-// RecordKey returns the key of a changed record.
-func (c Change) RecordKey() RecordKey { return RecordKey{c.Collection, c.Service, c.Name} }
-
 // ChangeVersion identifies a change among those of its key, equally on all nodes.
 type ChangeVersion struct {
 	Version

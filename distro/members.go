@@ -20,16 +20,16 @@ import (
 )
 
 var (
-	// ErrNotMember means that no living node has that name.
-	ErrNotMember = errors.New("not an alive member")
-	// ErrNotRunning means that the membership is not started or is closed.
-	ErrNotRunning = errors.New("membership is not running")
-	// ErrTooLarge means that a message is larger than MaxMessage.
-	ErrTooLarge = errors.New("message too large")
+	// errNotMember means that no living node has that name.
+	errNotMember = errors.New("not an alive member")
+	// errNotRunning means that the membership is not started or is closed.
+	errNotRunning = errors.New("membership is not running")
+	// errTooLarge means that a message is larger than maxMessage.
+	errTooLarge = errors.New("message too large")
 )
 
-// MaxMessage is the largest payload of Send, in bytes.
-const MaxMessage = 16 << 20
+// maxMessage is the largest payload of Send, in bytes.
+const maxMessage = 16 << 20
 
 // sendsPerPeer limits the concurrent messages to one node. It bounds the memory and the
 // goroutines for a node that does not read.
@@ -83,7 +83,7 @@ type Members struct {
 	changed   []string           // names with a pending event, each once
 	evidence  evidence
 	conflicts map[string]conflict // not logged yet
-	refused   *ConflictError      // the other nodes refuse this node; nil if they do not
+	refused   *conflictError      // the other nodes refuse this node; nil if they do not
 	confirmed bool                // the other nodes have accepted this node's name
 	stray     error               // an address of Join belongs to another cluster; nil if none did in the last round
 }
@@ -173,13 +173,13 @@ func (m *Members) Listen(fn func(Event)) { m.listeners = append(m.listeners, fn)
 func (m *Members) Receive(fn func(from string, payload []byte)) { m.receive = fn }
 
 // Start starts gossip and waits up to JoinTimeout for the first attempt to join. If no
-// node answers, it returns nil and tries again until Close. A *ConflictError means that
+// node answers, it returns nil and tries again until Close. A *conflictError means that
 // another living node has this node's name. After an error call Close.
 func (m *Members) Start() error {
 	m.mu.Lock()
 	if m.phase != created {
 		m.mu.Unlock()
-		return ErrNotRunning
+		return errNotRunning
 	}
 	m.phase = started
 	m.mu.Unlock()
@@ -198,7 +198,7 @@ func (m *Members) Start() error {
 	case <-m.joinedCh:
 	case <-timer.C:
 	case <-m.ctx.Done():
-		return ErrNotRunning
+		return errNotRunning
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -303,14 +303,14 @@ func (m *Members) leave() {
 	}
 }
 
-// Ready returns nil between Start and Close. It returns a *ConflictError while the other
+// Ready returns nil between Start and Close. It returns a *conflictError while the other
 // nodes refuse this one because of its name, and an error while this node has found no other
 // one, and a node of another cluster at an address of Join.
 func (m *Members) Ready() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.phase != started || m.list == nil {
-		return ErrNotRunning
+		return errNotRunning
 	}
 	if m.refused != nil {
 		return m.refused
@@ -393,7 +393,7 @@ func (m *Members) update(fn func(*Member), wait time.Duration) error {
 	m.mu.Lock()
 	if m.phase == closed {
 		m.mu.Unlock()
-		return ErrNotRunning
+		return errNotRunning
 	}
 	m.self = self
 	m.refreshLocked()
@@ -410,8 +410,8 @@ func (m *Members) update(fn func(*Member), wait time.Duration) error {
 // ends or for SendTimeout. It does not wait for an acknowledgement, and messages can arrive
 // in another order. The caller can reuse the payload after the return.
 func (m *Members) Send(ctx context.Context, name string, payload []byte) error {
-	if len(payload) > MaxMessage {
-		return fmt.Errorf("send to %s: %w: %d bytes", name, ErrTooLarge, len(payload))
+	if len(payload) > maxMessage {
+		return fmt.Errorf("send to %s: %w: %d bytes", name, errTooLarge, len(payload))
 	}
 	err := m.send(ctx, name, kindMessage, payload)
 	m.metrics.sent(len(payload), err)
@@ -423,11 +423,11 @@ func (m *Members) send(ctx context.Context, name string, k kind, payload []byte)
 	list, self, other := m.list, m.self, m.others[name]
 	if list == nil || m.phase == closed {
 		m.mu.Unlock()
-		return ErrNotRunning
+		return errNotRunning
 	}
 	if other == nil || !other.Alive {
 		m.mu.Unlock()
-		return fmt.Errorf("send to %s: %w", name, ErrNotMember)
+		return fmt.Errorf("send to %s: %w", name, errNotMember)
 	}
 	to := &memberlist.Node{Name: name, Addr: net.ParseIP(other.IP), Port: uint16(other.GossipPort)}
 	sends := other.sends
@@ -440,7 +440,7 @@ func (m *Members) send(ctx context.Context, name string, k kind, payload []byte)
 	case <-ctx.Done():
 		return fmt.Errorf("send to %s: %w", name, ctx.Err())
 	case <-m.ctx.Done():
-		return ErrNotRunning
+		return errNotRunning
 	}
 	message := envelope{k, self.Name, self.Boot, payload}.encode()
 	result := make(chan error, 1)
@@ -450,7 +450,7 @@ func (m *Members) send(ctx context.Context, name string, k kind, payload []byte)
 		<-sends
 	}) {
 		<-sends
-		return ErrNotRunning
+		return errNotRunning
 	}
 	select {
 	case err := <-result:

@@ -117,7 +117,7 @@ func BenchmarkMembers_Membership(b *testing.B) {
 		knows(3, 4)
 
 		third.mu.Lock()
-		third.refused = &ConflictError{} // so it sends no leave message
+		third.refused = &conflictError{} // so it sends no leave message
 		third.mu.Unlock()
 		began = time.Now()
 		require.NoError(b, third.Close())

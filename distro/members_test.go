@@ -61,21 +61,21 @@ func TestMembers_StartIsInTimeWithoutOthers(t *testing.T) {
 		n := start(t, cfg)
 		require.NoError(t, n.Ready())
 		require.Equal(t, []string{"n1"}, n.names())
-		require.ErrorIs(t, n.Start(), ErrNotRunning)
+		require.ErrorIs(t, n.Start(), errNotRunning)
 	})
 }
 
 func TestMembers_LifeCycle(t *testing.T) {
 	t.Parallel()
 	n := open(t, fast("n1", 1))
-	require.ErrorIs(t, n.Ready(), ErrNotRunning)
-	require.ErrorIs(t, n.Send(t.Context(), "n2", nil), ErrNotRunning)
+	require.ErrorIs(t, n.Ready(), errNotRunning)
+	require.ErrorIs(t, n.Send(t.Context(), "n2", nil), errNotRunning)
 	require.NotZero(t, n.Self().GossipPort)
 	require.NoError(t, n.Close())
 	require.NoError(t, n.Close())
-	require.ErrorIs(t, n.Start(), ErrNotRunning)
-	require.ErrorIs(t, n.Ready(), ErrNotRunning)
-	require.ErrorIs(t, n.Update(func(*Member) {}), ErrNotRunning)
+	require.ErrorIs(t, n.Start(), errNotRunning)
+	require.ErrorIs(t, n.Ready(), errNotRunning)
+	require.ErrorIs(t, n.Update(func(*Member) {}), errNotRunning)
 }
 
 func TestMembers_LeaveIsToldApartFromDeath(t *testing.T) {
@@ -89,7 +89,7 @@ func TestMembers_LeaveIsToldApartFromDeath(t *testing.T) {
 		gone, ok := nodes[0].Get("n3")
 		require.True(t, ok)
 		require.False(t, gone.Alive)
-		require.ErrorIs(t, nodes[0].Send(t.Context(), "n3", nil), ErrNotMember)
+		require.ErrorIs(t, nodes[0].Send(t.Context(), "n3", nil), errNotMember)
 	})
 }
 
@@ -112,7 +112,7 @@ func TestMembers_SameNameAtNewAddress(t *testing.T) {
 		net, nodes := three(t)
 		nodes[2].crash(t)
 		again := start(t, inMemory("n3", 33, net.add()))
-		var refused *ConflictError
+		var refused *conflictError
 		require.ErrorAs(t, again.Ready(), &refused, "the others do not know yet that the previous one is dead")
 		require.False(t, refused.Answers)
 		require.Equal(t, []string{"10.0.0.4:7847", "10.0.0.3:7847"}, []string{refused.Mine, refused.Theirs})
@@ -140,9 +140,9 @@ func TestMembers_TakenNameIsRefused(t *testing.T) {
 		agree(t, soon, nodes...)
 		second := open(t, inMemory("n2", 22, net.add()))
 		err := second.Start()
-		var conflict *ConflictError
+		var conflict *conflictError
 		require.ErrorAs(t, err, &conflict)
-		require.Equal(t, &ConflictError{Name: "n2", Mine: "10.0.0.3:7847", Theirs: "10.0.0.2:7847", Answers: true}, conflict)
+		require.Equal(t, &conflictError{Name: "n2", Mine: "10.0.0.3:7847", Theirs: "10.0.0.2:7847", Answers: true}, conflict)
 		require.ErrorContains(t, err, "10.0.0.2:7847")
 		require.ErrorContains(t, err, "10.0.0.3:7847")
 		require.ErrorAs(t, second.Ready(), &conflict)
@@ -178,7 +178,7 @@ func TestMembers_ReplacedNodeIsRefused(t *testing.T) {
 		agree(t, soon, nodes[0], nodes[1], place)
 		require.NoError(t, nodes[2].Ready(), "nobody refuses it yet")
 		net.heal()
-		var refused *ConflictError
+		var refused *conflictError
 		eventually(t, func() bool { return errors.As(nodes[2].Ready(), &refused) })
 		require.Equal(t, "10.0.0.4:7847", refused.Theirs)
 		eventually(t, func() bool { return place.Ready() == nil })
@@ -436,8 +436,8 @@ func TestMembers_ThousandMessagesArrive(t *testing.T) {
 	}
 	dialed, _ := connections(first.streams)
 	require.Equal(t, 1, dialed, "one connection carries all")
-	require.ErrorIs(t, first.Send(t.Context(), "n2", make([]byte, MaxMessage+1)), ErrTooLarge)
-	require.ErrorIs(t, first.Send(t.Context(), "n1", nil), ErrNotMember)
+	require.ErrorIs(t, first.Send(t.Context(), "n2", make([]byte, maxMessage+1)), errTooLarge)
+	require.ErrorIs(t, first.Send(t.Context(), "n1", nil), errNotMember)
 }
 
 func TestMembers_LargeMessage(t *testing.T) {
@@ -451,8 +451,8 @@ func TestMembers_LargeMessage(t *testing.T) {
 	require.NoError(t, first.Start())
 	require.NoError(t, second.Start())
 	agree(t, soon, first, second)
-	require.NoError(t, first.Send(t.Context(), "n2", make([]byte, MaxMessage)))
-	require.Equal(t, MaxMessage, <-gotCh)
+	require.NoError(t, first.Send(t.Context(), "n2", make([]byte, maxMessage)))
+	require.Equal(t, maxMessage, <-gotCh)
 }
 
 // A peer that does not read blocks neither Send nor Close.

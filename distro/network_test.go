@@ -244,7 +244,7 @@ func start(t *testing.T, cfg MembersConfig) *node {
 func (n *node) crash(t *testing.T) {
 	t.Helper()
 	n.Members.mu.Lock()
-	n.refused = &ConflictError{}
+	n.refused = &conflictError{}
 	n.Members.mu.Unlock()
 	require.NoError(t, n.Close())
 }

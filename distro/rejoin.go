@@ -31,16 +31,16 @@ type conflict struct {
 	boot         uint64 // of the other one
 }
 
-// ConflictError means that another node uses this node's name, and that the other nodes
+// conflictError means that another node uses this node's name, and that the other nodes
 // accept that one.
-type ConflictError struct {
+type conflictError struct {
 	Name         string
 	Mine, Theirs string // gossip addresses
 	Answers      bool   // the other one is alive; otherwise its death may not be detected yet
 }
 
 // Error returns a message with both addresses.
-func (e *ConflictError) Error() string {
+func (e *conflictError) Error() string {
 	if e.Answers {
 		return fmt.Sprintf("the node name %s is taken: this node is at %s, another living node is at %s; give one of them another name", e.Name, e.Mine, e.Theirs)
 	}
@@ -367,7 +367,7 @@ func (m *Members) evaluate(found evidence, answered int) time.Duration {
 	m.mu.Unlock()
 	confirmedNow := found.confirmed && !found.selfJoin
 	alone := len(m.Alive()) == 1
-	var refused *ConflictError
+	var refused *conflictError
 	switch {
 	case found.claim == nil && !confirmedNow && !alone,
 		found.claim != nil && confirmedBefore && answered == 0:
@@ -376,7 +376,7 @@ func (m *Members) evaluate(found evidence, answered int) time.Duration {
 		// The other nodes accept this node and refuse the other one, or there are no other
 		// nodes.
 	default:
-		refused = &ConflictError{Name: self.Name, Mine: self.gossip(), Theirs: found.claim.other}
+		refused = &conflictError{Name: self.Name, Mine: self.gossip(), Theirs: found.claim.other}
 		// If two nodes start at the same time, the older one keeps the name. The address breaks a tie.
 		otherIsOlder := cmp.Or(cmp.Compare(found.claim.boot, self.Boot), cmp.Compare(refused.Theirs, refused.Mine)) < 0
 		if confirmedBefore || otherIsOlder {

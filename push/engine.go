@@ -2,7 +2,6 @@ package push
 
 import (
 	"hash/maphash"
-	"maps"
 	"runtime"
 	"slices"
 	"sync"
@@ -201,13 +200,6 @@ func (e *Engine) SubscribedBy(id string) (services []naming.ServiceKey, client C
 	}
 	slices.SortFunc(services, naming.ServiceKey.Compare)
 	return services, client
-}
-
-// SubscribedServices returns the services that have a subscription, in no particular order.
-func (e *Engine) SubscribedServices() []naming.ServiceKey {
-	e.mu.RLock()
-	defer e.mu.RUnlock()
-	return slices.Collect(maps.Keys(e.topics))
 }
 
 // HasSubscribers reports whether the service has a subscriber.

@@ -39,8 +39,8 @@ func (s *Store) Save(w io.Writer) (Backup, error) {
 	}
 	defer func() { _ = content.Close() }()
 	out := &notingWriter{out: w}
-	b, err := Inspect(io.TeeReader(content, out))
-	if err = cmp.Or(out.err, err); err != nil { // to Inspect, a failed write looks like a truncated file
+	b, err := inspect(io.TeeReader(content, out))
+	if err = cmp.Or(out.err, err); err != nil { // to inspect, a failed write looks like a truncated file
 		return Backup{}, fmt.Errorf("save a snapshot: %w", err)
 	}
 	return b, nil
@@ -89,9 +89,9 @@ func (s *Store) readTable() io.ReadCloser {
 	return read
 }
 
-// Inspect reads and verifies a whole backup and describes its content. The error is a
+// inspect reads and verifies a whole backup and describes its content. The error is a
 // *naming.InvalidError if this program cannot use the file.
-func Inspect(r io.Reader) (Backup, error) {
+func inspect(r io.Reader) (Backup, error) {
 	i, size, err := readBackup(r)
 	if err != nil {
 		return Backup{}, err

@@ -33,7 +33,7 @@ func inspectCost(content []byte) (uint64, error) {
 	file = append(file, sum[:]...)
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	_, err := Inspect(bytes.NewReader(file))
+	_, err := inspect(bytes.NewReader(file))
 	runtime.ReadMemStats(&after)
 	return after.TotalAlloc - before.TotalAlloc, err
 }

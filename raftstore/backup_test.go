@@ -43,7 +43,7 @@ func TestBackup_SaveAndInspect(t *testing.T) {
 				Bytes: b.Bytes, Format: 1, Index: b.Index, Time: b.Time, Cluster: b.Cluster,
 				Services: 10, Instances: 20, Records: map[string]int{"settings": 4, "overrides": 4, "switches": 1}, Namespaces: map[string]int{"public": 10},
 			}, b)
-			again, err := Inspect(bytes.NewReader(file))
+			again, err := inspect(bytes.NewReader(file))
 			require.NoError(t, err)
 			require.Equal(t, b, again)
 		}
@@ -53,7 +53,7 @@ func TestBackup_SaveAndInspect(t *testing.T) {
 		for _, n := range []int{20, len(files[0]) / 2, len(files[0]) - 1} {
 			damaged := bytes.Clone(files[0])
 			damaged[n] ^= 1
-			_, err := Inspect(bytes.NewReader(damaged))
+			_, err := inspect(bytes.NewReader(damaged))
 			require.ErrorContains(t, err, "the backup is damaged")
 			_, _, err = c.leader().DryRun(bytes.NewReader(damaged[:n]))
 			require.ErrorContains(t, err, "the backup is damaged")
@@ -69,7 +69,7 @@ func TestBackup_SaveAndInspect(t *testing.T) {
 			string(ofNewerFormat(t, files[0])): "start that version",
 			string(append(files[0], " "...)):   "behind the checksum",
 		} {
-			_, err := Inspect(strings.NewReader(content))
+			_, err := inspect(strings.NewReader(content))
 			var invalid *naming.InvalidError
 			require.ErrorAs(t, err, &invalid)
 			require.Equal(t, "snapshot", invalid.Field)
@@ -187,7 +187,7 @@ func TestBackup_OfANodeWithoutTheOthers(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, index, b.Index)
 		require.Equal(t, 10, b.Services)
-		again, err := Inspect(&out)
+		again, err := inspect(&out)
 		require.NoError(t, err)
 		require.Equal(t, b, again)
 	})

@@ -12,7 +12,8 @@ type BackupFile struct {
 	image  *image
 }
 
-// ReadBackup reads and verifies a whole backup. Its errors are those of [Inspect].
+// ReadBackup reads and verifies a whole backup. The error is a *naming.InvalidError if this program cannot
+// use the file.
 func ReadBackup(r io.Reader) (*BackupFile, error) {
 	i, size, err := readBackup(r)
 	if err != nil {

@@ -166,7 +166,7 @@ func TestExport_UnconfirmedWrites(t *testing.T) {
 		position, err := Export(dir, committedOnly, &file)
 		require.NoError(t, err)
 		require.Equal(t, Position{Term: 2, Index: uint64(last), Unconfirmed: 2}, position)
-		b, err := Inspect(&file)
+		b, err := inspect(&file)
 		require.NoError(t, err)
 		require.Equal(t, last-1, b.Records["switches"])
 	}

@@ -85,11 +85,9 @@ type ConfigContent struct {
 	Tag                         string // of the gray release; omitted if empty
 }
 
-// Answer returns the answer to a query.
-func (c ConfigContent) Answer() *Payload { return c.AnswerWith(AppendString(nil, c.Content)) }
-
-// AnswerWith is [ConfigContent.Answer] for a content that is a JSON string already. It is not copied.
-func (c ConfigContent) AnswerWith(content []byte) *Payload {
+// Answer returns the answer to a query. In place of c.Content it takes the content as a JSON string, which it does
+// not copy.
+func (c ConfigContent) Answer(content []byte) *Payload {
 	const head = `{"resultCode":200,"errorCode":0,"content":`
 	b := append(c.appendAttributes(append(make([]byte, 0, 256), head...)), `,"success":true}`...)
 	return &Payload{Type: TypeConfigQueryAnswer, Body: [][]byte{b[:len(head)], content, b[len(head):]}}

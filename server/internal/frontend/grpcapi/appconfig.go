@@ -62,7 +62,7 @@ func (s *Server) configQuery(ctx context.Context, c *call, body []byte) *wire.Pa
 	if !c.tested.Load() { // some of the tested SDKs cannot read a tag as text
 		content.Tag = url.QueryEscape(config.Rule.Tag)
 	}
-	return content.AnswerWith(config.EncodedContent(wire.AppendString))
+	return content.Answer(config.EncodedContent(wire.AppendString))
 }
 
 // servedConfig tells the watcher what the client has read, unless the query named a release by its tag.

@@ -12,7 +12,6 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/problem/message"
 	"rollcall/internal/problem/problemtest"
-	"rollcall/internal/problem/verdict"
 	"rollcall/naming"
 )
 
@@ -24,7 +23,7 @@ func TestTracker_ALossBeginsAfterAMinute_AndEndsWithTheArrivals(t *testing.T) {
 			for _, found := range n1.Incidents() {
 				all = append(all, message.Problem(found.Code, message.Plain("text"), nil))
 			}
-			return verdict.Summarize(nil, 0, all)
+			return api.Overview{Summary: "answered", Problems: all}
 		}
 		f.deploy()
 		f.crash(1, 2)
