@@ -64,8 +64,7 @@
 //
 // # Goroutines
 //
-//   - The dispatcher, started by [Engine.Start] and stopped by [Engine.Close], merges
-//     changes and runs all timers.
+//   - The dispatcher, [Engine.Run], merges changes and runs all timers.
 //
 // # Decisions
 //

@@ -10,7 +10,7 @@ type Failure struct {
 	Denied  bool // the client may no longer read the service. Without either, a push was refused or not acknowledged
 }
 
-// ListenFailures adds a receiver of failures; call it before Start. fn must not block.
+// ListenFailures adds a receiver of failures; call it before Run. fn must not block.
 func (e *Engine) ListenFailures(fn func(Failure)) { e.failures = append(e.failures, fn) }
 
 func (e *Engine) report(x *subscription, f Failure) {

@@ -42,7 +42,7 @@ type Kind struct {
 	// The name of a service or configuration precedes the text.
 	Text, Fix string
 	// TextCode and FixCode are the codes of their messages; empty: condition.NAME and fix.condition.NAME.
-	// The messages of release 0.4.0 keep their codes, and have {node} for {nodes}.
+	// Kinds that share a remedy share its code.
 	TextCode, FixCode string
 
 	Log   string     // the message of the log line

@@ -58,7 +58,7 @@
 // # Goroutines
 //
 //   - One renews credentials, and reports the clients that have lost access.
-//   - The acceptor, started by [Server.Start], and those of the gRPC library.
+//   - The acceptor, [Server.Run], and those of the gRPC library.
 //   - For each stream: the library's handler goroutine writes, and one goroutine reads. Both
 //     end with the stream, and [Server.Close] waits for them. Another goroutine reads the
 //     setup and ends, because its stack grows and would stay in memory with the reader.

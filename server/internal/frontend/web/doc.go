@@ -16,5 +16,5 @@
 //
 // # Goroutines
 //
-// One accepts connections, started by [Server.Start]; net/http adds its own.
+// [Server.Run] accepts connections; net/http adds its own.
 package web

@@ -8,7 +8,7 @@ type Notice struct {
 	Result string // of this node's last probe
 }
 
-// Listen adds a receiver of notices; call it before Start. fn must not block or call the checker.
+// Listen adds a receiver of notices; call it before Run. fn must not block or call the checker.
 func (c *Checker) Listen(fn func(Notice)) { c.listeners = append(c.listeners, fn) }
 
 // noticeLocked reports an event of the judge for each instance of a target.

@@ -53,5 +53,5 @@
 //
 // # Goroutines
 //
-//   - One deletes settings and overrides that have expired (Registry.Start).
+//   - One deletes settings and overrides that have expired ([Registry.Run]).
 package registry

@@ -9,8 +9,8 @@ import (
 	"rollcall/internal/testing/providertest"
 )
 
-// With one address, the SDK of release 0.4.0 presents a new token only when its connection ends.
-func TestRevocation_LegacySDKWithAnExpiredJWT_IsMadeToReconnect(t *testing.T) {
+// Some clients present a new token only when their connection ends.
+func TestRevocation_ClientWithAnExpiredJWT_IsMadeToReconnect(t *testing.T) {
 	t.Parallel()
 	issuer := providertest.NewIssuer(t)
 	n := StartNode(t, WithArgs("--providers-file", providertest.File(t, issuer.Workloads("apps"))))

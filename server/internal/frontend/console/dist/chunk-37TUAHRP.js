@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-Q6FQRVWX.js";import"./chunk-WKV6DED5.js";import"./chunk-FYNDG2QS.js";import"./chunk-M5JTW22C.js";import"./chunk-BOKIM6VR.js";import"./chunk-UXYBXJHM.js";import"./chunk-VGKNCINZ.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
