@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -49,6 +50,7 @@ type node struct {
 	transport *raft.InmemTransport
 	peer      Peer // its last known state
 	running   bool
+	format    uint32 // the newest one that it claims to read; zero: that of this program
 	cut       bool
 }
 
@@ -261,7 +263,7 @@ func (p *peersOf) Peers() []Peer {
 			}
 			o.peer = Peer{
 				Name: o.name, ID: st.ID, Addr: st.Addr, Expect: o.expect, HasState: st.HasState,
-				ReadOnly: st.ReadOnly != nil, Format: st.Format, DataLost: o.DataLost(),
+				ReadOnly: st.ReadOnly != nil, Format: cmp.Or(o.format, st.Format), DataLost: o.DataLost(),
 			}
 		}
 		if o.peer.ID != "" {

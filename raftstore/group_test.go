@@ -57,3 +57,11 @@ func TestUpdate_OnlyAnApprovalRecordHasItsFormat(t *testing.T) {
 	require.NoError(t, err)
 	require.EqualValues(t, approvalFormat, read.format)
 }
+
+func TestFormat_MemberThatHasNotReported_ReadsWhatTheLastReleaseReads(t *testing.T) {
+	t.Parallel()
+	s := ready(t, start(t, testConfig(t.TempDir())))
+	require.NoError(t, s.raft.AddNonvoter("down", "down/n2/127.0.0.1:1", 0, wait).Error())
+	require.NoError(t, s.checkMembers(oldestMemberFormat))
+	require.ErrorContains(t, s.checkMembers(oldestMemberFormat+1), "cannot read this write, upgrade the node first")
+}

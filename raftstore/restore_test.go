@@ -169,22 +169,24 @@ func TestRestore_ConcurrentWritesWaitForIt(t *testing.T) {
 func TestRestore_IsRefusedBeforeAnyChange(t *testing.T) {
 	t.Parallel()
 	file, _ := largeBackup(t)
-	t.Run("a member of an older release", func(t *testing.T) {
-		s := ready(t, start(t, testConfig(t.TempDir())))
-		require.NoError(t, s.raft.AddNonvoter("old", "old/n2/127.0.0.1:1", 0, wait).Error())
-		_, _, err := s.Restore(t.Context(), bytes.NewReader(file))
-		require.ErrorContains(t, err, "upgrade the node first")
-		_, _, err = s.DryRun(bytes.NewReader(file))
-		require.ErrorContains(t, err, "upgrade the node first")
-		require.Empty(t, values(s.table))
-	})
-	t.Run("at a follower, whose leader may be of an older release", func(t *testing.T) {
+	t.Run("a member that cannot read it", func(t *testing.T) {
 		c := startCluster(t, 3, patient)
-		follower := c.follower()
-		require.NoError(t, c.leader().raft.AddNonvoter("old", "old/n4/127.0.0.1:1", 0, wait).Error())
-		c.eventually(func() bool { return len(follower.servers()) == 4 })
-		_, _, err := follower.Restore(t.Context(), bytes.NewReader(file))
-		require.ErrorContains(t, err, "upgrade the node first")
+		older := c.follower()
+		c.mu.Lock()
+		older.format = 1
+		c.mu.Unlock()
+		for _, n := range c.nodes {
+			if n == older {
+				continue
+			}
+			s := n.Store
+			c.eventually(func() bool { return s.checkMembers(restoreFormat) != nil })
+			_, _, err := s.Restore(t.Context(), bytes.NewReader(file))
+			require.ErrorContains(t, err, "upgrade the node first")
+			_, _, err = s.DryRun(bytes.NewReader(file))
+			require.ErrorContains(t, err, "upgrade the node first")
+			require.Empty(t, values(s.table))
+		}
 	})
 	t.Run("too little space", func(t *testing.T) {
 		s := ready(t, start(t, testConfig(t.TempDir()), withDiskOf(minFreeBytes+uint64(len(file)))))

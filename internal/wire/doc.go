@@ -1,7 +1,7 @@
 // Package wire reads and writes Nacos's formats: the gRPC payload, the JSON of HTTP, gRPC and
 // UDP, and the error codes. The front ends and the SDK share it. It has no state and does no I/O.
 //
-// The types of Rollcall's own API are in package api; deprecated.go keeps their former names.
+// The types of Rollcall's own API are in package api.
 // The protocol between nodes is private to server/internal/cluster/peers.
 //
 // # Formats

@@ -45,10 +45,10 @@ func TestCluster_AsksNoNodeThatGossipHasLost(t *testing.T) {
 func TestCluster_AskNamesTheCause(t *testing.T) {
 	t.Parallel()
 	for want, failure := range map[string]error{
-		"node n2 is down, or its peer port is not reachable":              fmt.Errorf("%w: connection refused", consistency.ErrUnreachable),
-		"node n2 did not answer in time: context deadline exceeded":       callError("n2", status.Error(codes.DeadlineExceeded, "x")),
-		"node n2 runs an older release: upgrade it":                       callError("n2", status.Error(codes.Unimplemented, "x")),
-		"node n2 runs an older release and cannot answer (x): upgrade it": callError("n2", status.Error(codes.Unknown, "x")),
+		"node n2 is down, or its peer port is not reachable":        fmt.Errorf("%w: connection refused", consistency.ErrUnreachable),
+		"node n2 did not answer in time: context deadline exceeded": callError("n2", status.Error(codes.DeadlineExceeded, "x")),
+		"node n2 runs an older release: upgrade it":                 callError("n2", status.Error(codes.Unimplemented, "x")),
+		"node n2: x": callError("n2", status.Error(codes.Unknown, "x")),
 	} {
 		caller := callFunc(func(context.Context, string, string, proto.Message, proto.Message) error { return failure })
 		c := newCluster(nodes{"n2": {Name: "n2", Alive: true}}, caller, leader{}, nil, problem.NewReporter(nil))

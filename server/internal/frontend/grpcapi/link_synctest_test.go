@@ -139,11 +139,5 @@ func TestLinkReport_Silence_IsAWarningOnlyAfterAnAcceptedReport(t *testing.T) {
 		require.Equal(t, api.SeverityWarning, problemtest.Await(t, n.status, "link-silent").Severity)
 		require.Zero(t, n.report(t, c, "shop", ""))
 		problemtest.AwaitEnd(t, n.status, "link-silent")
-		require.NoError(t, c.Close())
-
-		n.link(t, "")
-		older := problemtest.Await(t, n.status, "link-silent")
-		require.Equal(t, api.SeverityNotice, older.Severity)
-		require.Contains(t, older.Text, "older release")
 	})
 }

@@ -35,6 +35,8 @@ type noServices struct{ Registry }
 
 func (noServices) Service(naming.ServiceKey) (naming.Service, bool) { return naming.Service{}, false }
 
+func (noServices) PublishesAddress(naming.ServiceKey, string, int) bool { return false }
+
 // Every reader of parameters answers or refuses with an error of its own.
 func FuzzReaders(f *testing.F) {
 	for _, s := range []string{

@@ -14,7 +14,7 @@ func TestAppConfigCheck_NamesFileLineAndColumn(t *testing.T) {
 	t.Chdir(t.TempDir())
 	sh := withoutServer(t)
 	for name, content := range map[string]string{
-		"good.yml": "\uFEFFa: ${x}\r\n", "bad.yaml": "a: 1\na: 2\n", "tab.yaml": "a:\t1\n", "bad.xml": "<a>\x1b</a>", "notes.txt": "{",
+		"good.yml": "\uFEFFa: ${x}\r\n", "bad.yaml": "a: 1\na: 2\n", "tag.yaml": "a: !x 1\n", "bad.xml": "<a>\x1b</a>", "notes.txt": "{",
 	} {
 		require.NoError(t, os.WriteFile(name, []byte(content), 0o600))
 	}
@@ -25,8 +25,8 @@ func TestAppConfigCheck_NamesFileLineAndColumn(t *testing.T) {
 	}{
 		{[]string{"good.yml", "notes.txt"}, 0, "good.yml: valid yaml\nnotes.txt: not checked"},
 		{[]string{"bad.yaml", "good.yml"}, 1, "bad.yaml:2:1: the key is already defined in line 1\ngood.yml: valid"},
-		{[]string{"tab.yaml"}, 0, "tab.yaml:1:3: warning: Spring Boot cannot load this: a tab"},
-		{[]string{"tab.yaml", "--jq", ".[0] | .warning and (.broken | not)"}, 0, "true\n"},
+		{[]string{"tag.yaml"}, 0, "tag.yaml:1:4: warning: Spring Boot cannot load this: "},
+		{[]string{"tag.yaml", "--jq", ".[0] | .warning and (.broken | not)"}, 0, "true\n"},
 		{[]string{"bad.xml"}, 1, "bad.xml:1:"},
 		{[]string{"absent.yaml"}, 1, "absent.yaml"},
 		{[]string{"notes.txt"}, 1, "not checked"},
