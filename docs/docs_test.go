@@ -47,7 +47,7 @@ func TestArchitecture_NamesExist(t *testing.T) {
 			declaration = regexp.MustCompile(`(?m)^func \(\w+ \*?` + name[2] + `\) ` + name[3] + `\(`)
 		}
 		found := false
-		for _, code := range read(t, "../"+name[1]+"/*.go", "../*/internal/"+name[1]+"/*.go", "../server/internal/*/"+name[1]+"/*.go", "../internal/"+name[1]+"/*.go") {
+		for _, code := range read(t, "../"+name[1]+"/*.go", "../*/internal/"+name[1]+"/*.go", "../cmd/*/internal/"+name[1]+"/*.go", "../server/internal/*/"+name[1]+"/*.go", "../internal/"+name[1]+"/*.go") {
 			found = found || declaration.MatchString(code)
 		}
 		require.True(t, found, name[0])

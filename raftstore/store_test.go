@@ -164,7 +164,9 @@ func TestStore_CloseWithWritesUnderWay(t *testing.T) {
 			}
 		})
 	}
-	require.Eventually(t, func() bool { return acknowledged[0].Load() > 5 }, wait, tick)
+	for n := range acknowledged {
+		require.Eventually(t, func() bool { return acknowledged[n].Load() > 5 }, wait, tick)
+	}
 	require.NoError(t, s.Close())
 	writers.Wait()
 	outcomes.Range(func(_, v any) bool {

@@ -37,6 +37,8 @@ func (noServices) Service(naming.ServiceKey) (naming.Service, bool) { return nam
 
 func (noServices) PublishesAddress(naming.ServiceKey, string, int) bool { return false }
 
+func (noServices) InstancesAt(naming.ServiceKey, string, int) []*naming.Instance { return nil }
+
 // Every reader of parameters answers or refuses with an error of its own.
 func FuzzReaders(f *testing.F) {
 	for _, s := range []string{
