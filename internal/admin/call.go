@@ -53,12 +53,16 @@ func (c *Client) call(ctx context.Context, method, path string, q url.Values, in
 	if answer.Status != http.StatusOK {
 		return c.refusalOf(path, answer.Status, answer.Header, text)
 	}
-	if raw, ok := into.(*[]byte); ok {
+	raw, undecoded := into.(*[]byte)
+	if !undecoded && isPage(text) && strings.HasPrefix(path, ownAPI) {
+		return c.notRollcall(answer.Status, "a web page")
+	}
+	if err := c.confirmSuccess(ctx, path); err != nil {
+		return err
+	}
+	if undecoded {
 		*raw = text
 		return nil
-	}
-	if isPage(text) && strings.HasPrefix(path, ownAPI) {
-		return c.notRollcall(answer.Status, "a web page")
 	}
 	if isPage(text) {
 		return fmt.Errorf("%s answered with a web page instead of data: %s", c.base.Host, c.pathAdvice())
@@ -119,6 +123,10 @@ func (c *Client) stream(ctx context.Context, method, path string, q url.Values, 
 	if strings.HasPrefix(answer.Header.Get("Content-Type"), "text/html") {
 		_ = answer.Body.Close()
 		return nil, c.notRollcall(answer.StatusCode, "a web page")
+	}
+	if err := c.confirmSuccess(ctx, path); err != nil {
+		_ = answer.Body.Close()
+		return nil, err
 	}
 	return answer, nil
 }

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"rollcall/internal/protocol/httpcall"
@@ -26,6 +27,7 @@ type Client struct {
 	token      string
 	file       *httpcall.TokenFile // replaces token; nil: none
 	consistent bool                // see Consistent
+	confirmed  *atomic.Bool        // see confirmSuccess; shared by the copies of a client
 }
 
 // New returns a Client for a server, given as [scheme://]host[:port][/context]. For a URL without a port it
@@ -36,6 +38,7 @@ func New(server, token, version string) (*Client, error) {
 		return nil, fmt.Errorf("server is %w", err)
 	}
 	c := &Client{at: at, base: &url.URL{Scheme: at.Scheme, Host: at.HostPort()}, agent: "Rollcall:v" + version, token: token}
+	c.confirmed = new(atomic.Bool)
 	if at.Web {
 		c.base.Host = strings.TrimSuffix(c.base.Host, ":"+strconv.Itoa(at.Port))
 	}

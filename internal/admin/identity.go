@@ -10,9 +10,11 @@ import (
 	"net/http/httptrace"
 	"net/netip"
 	"net/url"
+	"strings"
 
 	"rollcall/api"
 	"rollcall/internal/protocol/httpcall"
+	"rollcall/internal/text/address"
 )
 
 // Identity is what a server has proved about itself. It is empty unless the server is a Rollcall node.
@@ -66,5 +68,20 @@ func (c *Client) CheckRollcall(ctx context.Context) error {
 	if _, unanswered := errors.AsType[*httpcall.NoAnswerError](err); unanswered || errors.Is(err, ErrNotRollcall) {
 		return err
 	}
+	return nil
+}
+
+// confirmSuccess returns [ErrNotRollcall] if the server has accepted a call of Rollcall's own API only because it
+// accepts every path, as some gateways do. A client asks once.
+func (c *Client) confirmSuccess(ctx context.Context, path string) error {
+	if c.confirmed.Load() || strings.HasPrefix(path, address.DefaultPath+"/") {
+		return nil
+	}
+	var proof api.Proof
+	answer, err := httpcall.Form(ctx, c.http, c.agent, "", http.MethodGet, *c.url(ownAPI + "proof"), url.Values{"nonce": {rand.Text()}})
+	if err == nil && answer.Status == http.StatusOK && (json.Unmarshal(answer.Body, &proof) != nil || proof.Address == "") {
+		return c.notRollcall(answer.Status, "200 OK for every path")
+	}
+	c.confirmed.Store(true)
 	return nil
 }

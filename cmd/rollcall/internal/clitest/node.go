@@ -1,6 +1,7 @@
 package clitest
 
 import (
+	"encoding/json"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/api"
 	"rollcall/internal/account"
 	"rollcall/internal/admin"
 	"rollcall/internal/problem"
@@ -64,6 +66,19 @@ func SilentServer(t *testing.T) string {
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = l.Close() })
 	return l.Addr().String()
+}
+
+// MockNode starts a server that passes for a node, and returns its address. The handler gets all other requests.
+func MockNode(t *testing.T, handler http.HandlerFunc) string {
+	t.Helper()
+	routes := http.NewServeMux()
+	routes.Handle("/", handler)
+	routes.HandleFunc("/rollcall/v1/proof", func(w http.ResponseWriter, r *http.Request) {
+		_ = json.NewEncoder(w).Encode(api.Proof{Address: r.Host})
+	})
+	s := httptest.NewServer(routes)
+	t.Cleanup(s.Close)
+	return s.Listener.Addr().String()
 }
 
 // StoppedServer returns the address of a server that has stopped.

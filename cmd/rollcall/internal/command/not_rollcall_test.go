@@ -68,6 +68,23 @@ func TestCommands_AtNacos_FailWithOneError(t *testing.T) {
 	sh.Expect("service list", 0, "orders")
 }
 
+func TestCommands_AtAServerThatAcceptsEverything_ReportNoSuccess(t *testing.T) {
+	t.Parallel()
+	for _, answer := range []string{`{"code":0,"message":"success","data":null}`, "{}", "ok", "", "<html></html>"} {
+		gateway := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprint(w, answer) }))
+		t.Cleanup(gateway.Close)
+		sh := clitest.New(t).With("ROLLCALL_SERVER", gateway.URL).Input("a: 1")
+		for _, line := range []string{
+			"status", "healthcheck", "node list", "node drain", "user remove anna --yes", "namespace add shop",
+			"instance register orders 127.0.0.1:80", "instance deregister orders 127.0.0.1:80", "appconfig get a", "appconfig set a",
+		} {
+			r := sh.Run(strings.Fields(line)...)
+			require.ErrorContains(t, r.Err, "is not a Rollcall node", "%s: %q", line, answer)
+			require.Empty(t, r.Out, line)
+		}
+	}
+}
+
 func TestCommands_OtherFailures_DoNotDenyTheNode(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)

@@ -81,16 +81,15 @@ func TestAppConfigFiles_FaultyServers(t *testing.T) {
 	for _, args := range [][]string{{"export", filepath.Join(parent, "out")}, {"apply", files}, {"diff", files}} {
 		require.ErrorContains(t, exits(t, sh, 1, append(args, "--server", other.URL)...).Err, "is not a Rollcall node")
 	}
-	cut := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	cut := clitest.MockNode(t, func(w http.ResponseWriter, r *http.Request) {
 		answer := "PK\x03\x04"
 		if r.URL.Query().Has("dryRun") {
 			answer = "{}"
 		}
 		_, _ = w.Write([]byte(answer))
-	}))
-	defer cut.Close()
-	require.ErrorContains(t, exits(t, sh, 1, "export", filepath.Join(parent, "out.zip"), "--server", cut.URL).Err, "was not written")
-	require.ErrorContains(t, exits(t, sh, 1, "apply", files, "--server", cut.URL).Err, "outcome unknown")
+	})
+	require.ErrorContains(t, exits(t, sh, 1, "export", filepath.Join(parent, "out.zip"), "--server", cut).Err, "was not written")
+	require.ErrorContains(t, exits(t, sh, 1, "apply", files, "--server", cut).Err, "outcome unknown")
 	entries, err := os.ReadDir(parent)
 	require.NoError(t, err)
 	require.Empty(t, entries)

@@ -139,7 +139,7 @@ func TestProposalGet_ShowsAllPagesAndHidesNothing(t *testing.T) {
 		}}},
 		"b": {Items: []api.ProposedChange{{Encrypted: true, Diff: &api.ConfigDiff{}}, {}}},
 	}
-	sh := startMock(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	sh := clitest.New(t).With("ROLLCALL_SERVER", clitest.MockNode(t, func(w http.ResponseWriter, r *http.Request) {
 		_ = json.NewEncoder(w).Encode(api.ProposalReview{Proposal: p, Changes: pages[r.FormValue("after")]})
 	}))
 	shown := sh.OK("proposal", "get", p.ID)

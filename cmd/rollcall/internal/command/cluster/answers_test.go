@@ -3,7 +3,6 @@ package cluster_test
 import (
 	"encoding/json"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -29,11 +28,10 @@ func TestLocalSwitch_ConcernsOneNamedNode(t *testing.T) {
 
 func TestNodeUndrain_SaysUnchanged(t *testing.T) {
 	t.Parallel()
-	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	node := clitest.MockNode(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/nodes") {
 			_ = json.NewEncoder(w).Encode(api.Nodes{Nodes: []api.NodeState{{Name: "n1", Self: true, Alive: true}}})
 		}
-	}))
-	t.Cleanup(node.Close)
-	clitest.New(t).Expect("node undrain n1 --server "+node.URL, 0, "n1 unchanged: takes clients")
+	})
+	clitest.New(t).Expect("node undrain n1 --server "+node, 0, "n1 unchanged: takes clients")
 }

@@ -3,7 +3,6 @@ package cluster_test
 import (
 	"encoding/json"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -61,13 +60,11 @@ func TestNodeRemove_AsksOnlyOnATerminal(t *testing.T) {
 func mockNode(t *testing.T, nodes func() []api.NodeState) (address string, writes *atomic.Int32) {
 	t.Helper()
 	writes = new(atomic.Int32)
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	return clitest.MockNode(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet {
 			writes.Add(1)
 		} else if strings.HasSuffix(r.URL.Path, "/nodes") {
 			_ = json.NewEncoder(w).Encode(api.Nodes{Nodes: nodes()})
 		}
-	}))
-	t.Cleanup(s.Close)
-	return s.Listener.Addr().String(), writes
+	}), writes
 }
