@@ -171,7 +171,7 @@ linters:
             - "${config-path}/server/internal/service/{registry,presence,drain,instances}/*.go"
             - "${config-path}/server/internal/{cluster,config,monitor}/**.go"
             - "!${config-path}/server/internal/cluster/peers/**.go"
-            - "!${config-path}/server/internal/monitor/{webhook,process}/*.go"
+            - "!${config-path}/server/internal/monitor/{webhook,process,alarmtest}/*.go"
           deny:
             - {pkg: net/http, desc: statuses belong to the front ends}
             - {pkg: rollcall/internal/wire, desc: formats and codes belong to the front ends}

@@ -6,7 +6,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/naming"
-	//nolint:depguard // the test checks what a client sees
 )
 
 func TestInvalidError_ReachesAPeerWhole(t *testing.T) {

@@ -28,15 +28,16 @@ type legacyValue struct {
 
 func isLegacy(value []byte) bool { return !bytes.HasPrefix(value, []byte(mark)) }
 
-func (s *Store) legacyCipher() (c cipher.AEAD, key []byte, err error) {
-	if key, err = s.keys.Derive(Collection); err == nil {
-		c, err = newCipher(key)
+func (s *Store) legacyCipher() (cipher.AEAD, error) {
+	key, err := s.keys.Derive(Collection)
+	if err != nil {
+		return nil, err
 	}
-	return c, key, err
+	return newCipher(key)
 }
 
 func (s *Store) legacyHead(r consistency.Record) (*head, error) {
-	c, _, err := s.legacyCipher()
+	c, err := s.legacyCipher()
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +59,7 @@ func openLegacyHead(c cipher.AEAD, r consistency.Record) (*head, error) {
 
 // decodeLegacy returns the versions of a record whose head opens, numbered from the oldest.
 func (s *Store) decodeLegacy(r consistency.Record) ([]*Version, error) {
-	c, _, err := s.legacyCipher()
+	c, err := s.legacyCipher()
 	if err != nil {
 		return nil, err
 	}

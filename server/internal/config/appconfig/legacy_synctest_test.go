@@ -31,7 +31,7 @@ func (s *Store) storeLegacy(t *testing.T, k naming.ServiceKey, changes ...string
 	}
 	text, err := json.Marshal(value)
 	require.NoError(t, err)
-	c, _, err := s.legacyCipher()
+	c, err := s.legacyCipher()
 	require.NoError(t, err)
 	key := recordKey(k)
 	sealed := c.Seal(nil, nil, binary.BigEndian.AppendUint64(checksum[:], uint64(value.ModifiedMs)), []byte(key.Name))

@@ -63,7 +63,7 @@ func TestLegacy_RecordAboveTheSizeOfAWriteIsConvertedInSteps(t *testing.T) {
 		value := legacyValue{Config{Content: "3"}, []Config{{Content: noise(1200 << 10)}, {Content: noise(1200 << 10)}}}
 		text, err := json.Marshal(value)
 		require.NoError(t, err)
-		c, _, err := s.legacyCipher()
+		c, err := s.legacyCipher()
 		require.NoError(t, err)
 		key, checksum := recordKey(id("a")), gray.SumOf("3")
 		sealed := c.Seal(nil, nil, append(checksum[:], make([]byte, 8)...), []byte(key.Name))
