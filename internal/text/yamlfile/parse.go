@@ -68,8 +68,8 @@ func (v Value) checkEmptied(n *yaml.Node) error {
 }
 
 // syntaxAdvice mentions the previous line, because the parser often notices a mistake only in the next one.
-const syntaxAdvice = "; write this line and the one before as `key: value`, with plain spaces " +
-	"(no tabs or no-break spaces), and put a value with special characters in quotes"
+const syntaxAdvice = "; write this line and the one before as `key: value`, with a plain colon and plain spaces " +
+	"(no full-width colon, tabs or no-break spaces), and put a value with special characters in quotes"
 
 // explain returns the errors of the library with the file and their lines.
 func (v Value) explain(err error) error {
@@ -102,10 +102,10 @@ func (v Value) explain(err error) error {
 // withoutValues rewords the messages of the library that quote a value or name a Go type. It has no codes for them.
 func withoutValues(message string) string {
 	for _, m := range [][2]string{
-		{`^field (.*) not found in type .*`, `unknown key "$1"`},
+		{`^field (.*) not found in type .*`, `unknown key "$1"; correct its spelling or its indentation, or remove it`},
 		{`^cannot construct .* into (\[\])?string$`, "expected a single value; put one with brackets in quotes"},
 		{`^cannot construct .* into time.Duration$`, "expected a duration with a unit, such as 3s"},
-		{`^cannot construct .* into .*`, "expected `key: value`, with a space after the colon"},
+		{`^cannot construct .* into .*`, "expected `key: value` lines, each with a space after the colon (no full-width colon or no-break space)"},
 		{`^cannot construct .*`, "the value has the wrong type"},
 		{`^unknown anchor .*`, "unknown anchor; put a value that begins with * in quotes"},
 	} {

@@ -68,7 +68,7 @@ func TestMembers_OfASecretFile_QuotesNothing(t *testing.T) {
 	root, err := Parse("f.yaml", "# a secret\nhidden\n")
 	require.NoError(t, err)
 	_, err = root.Members()
-	require.EqualError(t, err, "f.yaml, line 2: expected `key: value`, with a space after the colon")
+	require.EqualError(t, err, "f.yaml, line 2: expected `key: value` lines, each with a space after the colon (no full-width colon or no-break space)")
 }
 
 func FuzzParse(f *testing.F) {

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -98,17 +97,16 @@ func TruthValueHint(c *cobra.Command) string {
 // flagError returns a mistake in the flags of a command, with the nearest name for an unknown one.
 func flagError(c *cobra.Command, err error) error {
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && len(unknown.GetSpecifiedName()) > 1 {
-		var names, hidden []string
+		if removal := settings.Removal(unknown.GetSpecifiedName()); removal != "" {
+			return Usagef("%w; %s", err, removal)
+		}
+		var names []string
 		c.Flags().VisitAll(func(f *pflag.Flag) {
-			switch {
-			case !f.Hidden:
+			if !f.Hidden {
 				names = append(names, "--"+f.Name)
-			case f.Shorthand != "" && c.LocalNonPersistentFlags().Lookup(f.Name) != nil: // a previous spelling
-				hidden = append(hidden, "--"+f.Name)
 			}
 		})
-		typed := "--" + unknown.GetSpecifiedName()
-		return WithUsage(c, fmt.Errorf("%w%s", err, cmp.Or(input.DidYouMean(typed, names), input.DidYouMean(typed, hidden))))
+		return WithUsage(c, fmt.Errorf("%w%s", err, input.DidYouMean("--"+unknown.GetSpecifiedName(), names)))
 	}
 	return WithUsage(c, err)
 }

@@ -112,8 +112,9 @@ func TestCommandTree_UnknownWordPointsToItsCommand(t *testing.T) {
 	sh := clitest.New(t)
 	for line, meant := range map[string]string{
 		"user get anna": "list", "namespace get x": "list", "switch get x": "list", "appconfig show x": "get or list", "ca show": "rollcall ca",
-		"backup": "snapshot save", "restore": "snapshot restore", "drain": "instance drain or node drain", "rollback x": "appconfig rollback",
+		"backup": "snapshot save", "restore": "appconfig rollback or snapshot restore", "drain": "instance drain or node drain", "rollback x": "appconfig rollback",
 		"configs": "appconfig", "start": "server", "snapshot backup": "save", "appconfig promote x": "gray promote",
+		"appconfig restore x": "rollback", "node state": "get", "role deny x": "revoke",
 	} {
 		sh.Expect(line, 2, "did you mean "+meant+"?")
 	}

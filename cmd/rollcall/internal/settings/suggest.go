@@ -10,6 +10,9 @@ import (
 // suggestSetting returns the advice for an unknown key or variable: the nearest setting as spell
 // writes it, if one is near.
 func suggestSetting(unknown string, spell func(Setting) string) string {
+	if removal := Removal(unknown); removal != "" {
+		return removal
+	}
 	const advice = "`rollcall settings defaults` lists all settings"
 	letters := strings.NewReplacer("-", "", "_", "", ".", "", " ", "").Replace
 	all := All()

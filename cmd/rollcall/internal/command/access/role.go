@@ -107,9 +107,10 @@ func newRoleAllow(t *cli.Tool) *cobra.Command {
 
 func newRoleRevoke(t *cli.Tool) *cobra.Command {
 	return t.Command(cli.Spec{
-		Name:  "revoke",
-		Args:  ruleArgs(t),
-		Short: "Remove a rule from a role",
+		Name:     "revoke",
+		Keywords: []string{"deny"},
+		Args:     ruleArgs(t),
+		Short:    "Remove a rule from a role",
 		Long: `Remove a rule from a role, given as "role list" shows it. Rules only allow, so this command cannot
 make an exception from a wider rule. It fails if the role has no such rule, or keeps the permission.`,
 		Example: `  rollcall role revoke shop rw 'public:*:*'

@@ -28,7 +28,7 @@ func newRollback(t *cli.Tool) *cobra.Command {
 		Name:     "rollback",
 		Args:     []cli.Arg{dataIDArg(t)},
 		Short:    "Roll a configuration back to a previous version",
-		Keywords: []string{"revert"},
+		Keywords: []string{"revert", "restore"},
 		Long: `Publish the content and the attributes of a previous version as a new version. rollcall appconfig history
 lists the versions.
 

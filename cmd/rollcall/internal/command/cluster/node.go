@@ -44,6 +44,7 @@ cannot decrypt stored data.`,
 			if err != nil {
 				return err
 			}
+			markSilent(nodes, overview.Nodes)
 			problems := nodeProblems(nodes, overview.Problems)
 			write := func(w io.Writer) { writeNodes(w, nodes, problems, t.Wide()) }
 			if err := t.Print(c.OutOrStdout(), nodes, write); err != nil {
@@ -61,11 +62,12 @@ cannot decrypt stored data.`,
 
 func newNodeGet(t *cli.Tool) *cobra.Command {
 	return t.Command(cli.Spec{
-		Name:    "get",
-		Args:    []cli.Arg{nodeArg(t).Optional()},
-		Short:   "Show the state of one node; default: the first node of --server",
-		Example: "  rollcall node get n2\n  rollcall node get --server n2:8848 --jq .version",
-		OneNode: true,
+		Name:     "get",
+		Args:     []cli.Arg{nodeArg(t).Optional()},
+		Keywords: []string{"state"},
+		Short:    "Show the state of one node; default: the first node of --server",
+		Example:  "  rollcall node get n2\n  rollcall node get --server n2:8848 --jq .version",
+		OneNode:  true,
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			n, err := fetchNode(c.Context(), t, cl, args)
 			if err != nil {

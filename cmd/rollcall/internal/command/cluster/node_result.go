@@ -14,6 +14,16 @@ const (
 	degraded = string(api.SeverityDegraded)
 )
 
+// markSilent corrects the states of nodes, which can be some seconds old, for those that have just failed to answer a survey.
+func markSilent(nodes, surveyed []api.NodeState) {
+	for _, now := range surveyed {
+		at := slices.IndexFunc(nodes, func(n api.NodeState) bool { return n.Name == now.Name })
+		if at >= 0 && responds(nodes[at]) && !responds(now) {
+			nodes[at] = now
+		}
+	}
+}
+
 // nodeProblems returns the problems of an overview that decide the result of a list of nodes, worst first. It leaves
 // out those that the list would give no reason for, such as a closed port between two peers; status shows them.
 func nodeProblems(nodes []api.NodeState, all []api.Problem) (out []api.Problem) {

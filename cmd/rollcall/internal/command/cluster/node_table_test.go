@@ -71,3 +71,14 @@ func TestNodeTable_GivesTheReasonsThatNoRowShows(t *testing.T) {
 	require.Contains(t, out.String(), "(n1 lags)")
 	require.NotContains(t, out.String(), "n2 is not ready")
 }
+
+func TestNodeList_RowOfANodeThatHasJustFailed_IsNotReady(t *testing.T) {
+	t.Parallel()
+	ready := func(name string) api.NodeState {
+		return api.NodeState{Name: name, Alive: true, Ready: true, Role: "follower"}
+	}
+	nodes := []api.NodeState{ready("n1"), ready("n2")}
+	markSilent(nodes, []api.NodeState{ready("n1"), {Name: "n2", Alive: true, Role: "unknown"}, {Name: "n3", Role: "unknown"}})
+	require.Equal(t, "ready", nodeCondition(nodes[0]))
+	require.Equal(t, "unreachable", nodeCondition(nodes[1]))
+}

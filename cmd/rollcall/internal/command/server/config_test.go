@@ -8,6 +8,7 @@ import (
 	"encoding/pem"
 	"math/big"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -105,5 +106,24 @@ func TestServer_Help_BeginsWithCommonSettingsAndEndsWithTimers(t *testing.T) {
 		require.Len(t, flags, 1+len(settings.All()))
 		require.Greater(t, strings.Index(help, "\nHeartbeats and connections:\n"), strings.Index(help, "\nLimits:\n"))
 		require.Contains(t, help, "\nLimits:\n      --")
+	}
+}
+
+func TestConfigValidate_RemovedSetting_NamesItsReplacement(t *testing.T) {
+	t.Parallel()
+	for key, replacement := range map[string]string{
+		"gossip-key":   "do not delete its value, which encrypts stored data: convert it for --secret-file",
+		"grace-silent": "use --grace", "push.max": "use --push-cpu", "push.quiet": "use --push-cpu",
+	} {
+		flag, file := strings.ReplaceAll(key, ".", "-"), filepath.Join(t.TempDir(), "rollcall.yaml")
+		require.NoError(t, os.WriteFile(file, []byte(strings.ReplaceAll(key, ".", ":\n  ")+": 1s"), 0o600))
+		sh, variable := clitest.New(t), settings.EnvPrefix+strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+		for _, err := range []error{
+			sh.Run("settings", "validate", "--"+flag, "1s").Err,
+			sh.Run("settings", "validate", "--config", file).Err,
+			sh.With(variable, "1s").Run("settings", "validate").Err,
+		} {
+			require.ErrorContains(t, err, "it was removed in 0.7.0; "+replacement)
+		}
 	}
 }
