@@ -37,6 +37,9 @@ func (c *Client) Login(ctx context.Context, name, password string) (token string
 	if refused, ok := errors.AsType[*refusedError](err); ok && wrongLogin(refused) {
 		refused.text, refused.advice = strings.Replace(refused.text, unknownUser, "wrong user or password.", 1), ""
 	}
+	if err == nil && answer.Token == "" {
+		err = c.unexpectedAnswer()
+	}
 	return answer.Token, answer.TTL, err
 }
 

@@ -71,7 +71,7 @@ func (c *Client) call(ctx context.Context, method, path string, q url.Values, in
 		return nil
 	}
 	if err := json.Unmarshal(text, into); err != nil {
-		return fmt.Errorf("decode the answer of %s: %w", c.base.Host, err)
+		return fmt.Errorf("%w (%w)", c.unexpectedAnswer(), err)
 	}
 	return nil
 }

@@ -155,6 +155,11 @@ func authenticationReason(message string) string {
 // isPage reports whether an answer is HTML or XML, which no call of the API returns.
 func isPage(text []byte) bool { return bytes.HasPrefix(bytes.TrimSpace(text), []byte("<")) }
 
+// unexpectedAnswer returns the error for a success whose content is not that of the call.
+func (c *Client) unexpectedAnswer() error {
+	return fmt.Errorf("the answer of %s is not that of Rollcall or Nacos: %s", c.base.Host, c.pathAdvice())
+}
+
 // pathAdvice returns the next step after a call that the server does not know.
 func (c *Client) pathAdvice() string {
 	if c.at.Path != address.DefaultPath {

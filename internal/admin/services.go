@@ -132,10 +132,15 @@ func (c *Client) Checks(ctx context.Context, svc naming.ServiceKey) (api.Checks,
 // services. The first page is 1.
 func (c *Client) Services(ctx context.Context, namespace, group string, page, size int) (names []string, count int, err error) {
 	var list struct {
-		Count int      `json:"count"`
+		Count *int     `json:"count"`
 		Doms  []string `json:"doms"`
 	}
 	q := namingform.Page(namespace, group, page, size)
-	err = c.call(ctx, http.MethodGet, "/nacos"+namingform.PathServices, q, &list)
-	return list.Doms, list.Count, err
+	if err := c.call(ctx, http.MethodGet, "/nacos"+namingform.PathServices, q, &list); err != nil {
+		return nil, 0, err
+	}
+	if list.Count == nil {
+		return nil, 0, c.unexpectedAnswer()
+	}
+	return list.Doms, *list.Count, nil
 }

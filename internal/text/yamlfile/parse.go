@@ -67,9 +67,9 @@ func (v Value) checkEmptied(n *yaml.Node) error {
 	return nil
 }
 
-// syntaxAdvice mentions the previous line, because the parser often notices a mistake only in the next one.
-const syntaxAdvice = "; write this line and the one before as `key: value`, with a plain colon and plain spaces " +
-	"(no full-width colon, tabs or no-break spaces), and put a value with special characters in quotes"
+// syntaxAdvice mentions earlier lines, because the parser often notices a mistake only at the next key.
+const syntaxAdvice = "; check this line and those before it: indent them evenly, write `key: value` with a plain colon " +
+	"and plain spaces (no full-width colon, tabs or no-break spaces), and put a value with special characters in quotes"
 
 // explain returns the errors of the library with the file and their lines.
 func (v Value) explain(err error) error {
@@ -83,7 +83,7 @@ func (v Value) explain(err error) error {
 	}
 	errs := make([]error, len(faults))
 	for n, fault := range faults {
-		message := printable.Text(withoutValues(fault.Message))
+		message := strings.ReplaceAll(printable.Text(withoutValues(fault.Message)), "\u00a0", `\u00a0`)
 		if fault.ContextMsg != "" && fault.ContextMark.Line != fault.Mark.Line {
 			message += fmt.Sprintf(" %s in line %d", fault.ContextMsg, fault.ContextMark.Line)
 		}

@@ -44,7 +44,7 @@ func TestDecode_ReadsValuesAsWritten(t *testing.T) {
 func TestDecode_Mistake_HasPlaceButNoValueOrGoType(t *testing.T) {
 	for text, want := range map[string]string{
 		"a:\n---\n---\nbase:":            "line 3: a second YAML document",
-		"a:\n\tname: x":                  "line 2: found character that cannot start any token; write this line",
+		"a:\n\tname: x":                  "line 2: found character that cannot start any token; check this line and those before it",
 		"a:\n  name: !hidden":            "line 2: a value begins with ! or &",
 		"a:\n  name: &hidden":            "line 2: a value begins with ! or &",
 		"a:\n  name: *hidden":            "line 2: unknown anchor",
@@ -54,6 +54,7 @@ func TestDecode_Mistake_HasPlaceButNoValueOrGoType(t *testing.T) {
 		"a: !hidden x":                   "line 1: expected `key: value`",
 		"a:\n  name: x\n  name: y":       `line 3: mapping key "name" already defined at line 2`,
 		"a:\n  nzme: hidden":             `line 2: unknown key "nzme"`,
+		"a:\n  name\u00a0: hidden":       `line 2: unknown key "name\u00a0"`,
 		"a: {name: [hidden]}":            "line 1: expected a single value",
 		"a: {servers: {x: hidden}}":      "line 1: expected a single value",
 		"a: {plain: hidden, timeout: 3}": "true or false\nf.yaml, line 1: expected a duration with a unit",

@@ -82,6 +82,9 @@ func TestCommands_AtAServerThatAcceptsEverything_ReportNoSuccess(t *testing.T) {
 			require.ErrorContains(t, r.Err, "is not a Rollcall node", "%s: %q", line, answer)
 			require.Empty(t, r.Out, line)
 		}
+		for _, line := range []string{"service list", "login anna --password-file -"} { // they work with Nacos too
+			sh.Expect(line, 1, "check the port and the context path")
+		}
 	}
 }
 

@@ -35,3 +35,17 @@ func TestNodeUndrain_SaysUnchanged(t *testing.T) {
 	})
 	clitest.New(t).Expect("node undrain n1 --server "+node, 0, "n1 unchanged: takes clients")
 }
+
+func TestNodeList_RowsAndResult_ComeFromOneSurvey(t *testing.T) {
+	t.Parallel()
+	cached := api.NodeState{Name: "n1", Alive: true, Role: "unknown"}
+	surveyed := api.NodeState{Name: "n1", Alive: true, Ready: true, Voter: true, Role: "leader"}
+	node := clitest.MockNode(t, func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/nodes") {
+			_ = json.NewEncoder(w).Encode(api.Nodes{Nodes: []api.NodeState{cached}})
+			return
+		}
+		_ = json.NewEncoder(w).Encode(api.Overview{Nodes: []api.NodeState{surveyed}})
+	})
+	require.Regexp(t, `n1 +ready +leader.*\nok: `, clitest.New(t).OK("node", "list", "--server", node))
+}

@@ -36,16 +36,11 @@ The exit code is 1 if the cluster is failing: it accepts no persistent writes, o
 cannot decrypt stored data.`,
 		Example: "  rollcall node list\n  rollcall node list -o wide --watch",
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
-			nodes, err := cl.Nodes(c.Context())
-			if err != nil {
-				return err
-			}
 			overview, err := cl.Overview(c.Context())
 			if err != nil {
 				return err
 			}
-			markSilent(nodes, overview.Nodes)
-			problems := nodeProblems(nodes, overview.Problems)
+			nodes, problems := overview.Nodes, nodeProblems(overview.Problems)
 			write := func(w io.Writer) { writeNodes(w, nodes, problems, t.Wide()) }
 			if err := t.Print(c.OutOrStdout(), nodes, write); err != nil {
 				return err

@@ -14,33 +14,11 @@ const (
 	degraded = string(api.SeverityDegraded)
 )
 
-// markSilent corrects the states of nodes, which can be some seconds old, for those that have just failed to answer a survey.
-func markSilent(nodes, surveyed []api.NodeState) {
-	for _, now := range surveyed {
-		at := slices.IndexFunc(nodes, func(n api.NodeState) bool { return n.Name == now.Name })
-		if at >= 0 && responds(nodes[at]) && !responds(now) {
-			nodes[at] = now
-		}
-	}
-}
-
-// nodeProblems returns the problems of an overview that decide the result of a list of nodes, worst first. It leaves
-// out those that the list would give no reason for, such as a closed port between two peers; status shows them.
-func nodeProblems(nodes []api.NodeState, all []api.Problem) (out []api.Problem) {
-	for _, p := range all {
-		var row api.NodeState
-		if at := slices.IndexFunc(nodes, func(n api.NodeState) bool { return n.Name == p.Node }); at >= 0 {
-			row = nodes[at]
-		}
-		switch {
-		case p.Severity != api.SeverityFailing && p.Severity != api.SeverityDegraded:
-		case p.Code == api.ProblemNodeUnreachable && row.Unreachable == "":
-		case p.Code == api.ProblemNodeNotReady && row.Ready && !row.Draining:
-		default:
-			out = append(out, p)
-		}
-	}
-	return out
+// nodeProblems returns the problems of an overview that decide the result of a list of nodes, worst first.
+func nodeProblems(all []api.Problem) []api.Problem {
+	return slices.DeleteFunc(slices.Clone(all), func(p api.Problem) bool {
+		return p.Severity != api.SeverityFailing && p.Severity != api.SeverityDegraded
+	})
 }
 
 // clusterResult sums up the result of [nodeProblems] as ok, degraded or failing.

@@ -48,13 +48,12 @@ func TestClusterResult_FollowsTheProblemsOfTheServer(t *testing.T) {
 	}{
 		{nil, ok},
 		{problems{warning}, ok},
-		{problems{at(api.ProblemNodeUnreachable, "n1"), at(api.ProblemNodeNotReady, "n1")}, ok},
 		{problems{at(api.ProblemNodeUnreachable, "n3"), at(api.ProblemNodeNotReady, "n2"), warning}, look + "n2, n3"},
 		{problems{at(api.ProblemNodeLagging, "n1"), at(api.ProblemNodeLagging, ""), at(api.ProblemNodeSecret, "n1")}, look + "n1"},
 		{problems{at(api.ProblemDeadVoter, "n2"), at(api.ProblemDataLost, "")}, "degraded: data-lost"},
 		{problems{noQuorum, at(api.ProblemDeadVoter, "n2")}, "failing: no quorum"},
 	} {
-		word, why := clusterResult(nodes, nodeProblems(nodes, c.all))
+		word, why := clusterResult(nodes, nodeProblems(c.all))
 		require.Equal(t, c.want, word+": "+why)
 	}
 	_, why := clusterResult([]api.NodeState{{Name: "n1"}, {Name: "n2", Removed: true}}, nil)
@@ -70,15 +69,4 @@ func TestNodeTable_GivesTheReasonsThatNoRowShows(t *testing.T) {
 	}, false)
 	require.Contains(t, out.String(), "(n1 lags)")
 	require.NotContains(t, out.String(), "n2 is not ready")
-}
-
-func TestNodeList_RowOfANodeThatHasJustFailed_IsNotReady(t *testing.T) {
-	t.Parallel()
-	ready := func(name string) api.NodeState {
-		return api.NodeState{Name: name, Alive: true, Ready: true, Role: "follower"}
-	}
-	nodes := []api.NodeState{ready("n1"), ready("n2")}
-	markSilent(nodes, []api.NodeState{ready("n1"), {Name: "n2", Alive: true, Role: "unknown"}, {Name: "n3", Role: "unknown"}})
-	require.Equal(t, "ready", nodeCondition(nodes[0]))
-	require.Equal(t, "unreachable", nodeCondition(nodes[1]))
 }
