@@ -254,7 +254,7 @@ func TestNginx_Untrusted_IsNotLocal(t *testing.T) {
 	// The node answers nginx's header and closes. A request that arrived after that would reset the connection.
 	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", tcp.Addr())
 	require.NoError(t, err)
-	defer conn.Close()
+	t.Cleanup(func() { _ = conn.Close() })
 	require.NoError(t, conn.SetDeadline(time.Now().Add(time.Minute)))
 	status, err := bufio.NewReader(conn).ReadString('\n')
 	require.NoError(t, err)
