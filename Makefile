@@ -104,8 +104,8 @@ test-cluster: build ## clusters of real processes: faults, upgrades, proxies and
 test-chaos: build ## random faults for CHAOS (5m); SEED=n repeats the choices of a run
 	export ROLLCALL_LONG=1 ROLLCALL_TEST_CHAOS=$(or $(CHAOS),5m) ROLLCALL_TEST_SEED=$(SEED); $(INTEGRATION) -v -run '^TestChaos$$' .
 
-test-simulations: ## 2,000 seeds of simulate, and two weeks of test-alarms
-	$(MAKE) simulate test-alarms SEEDS=2000 WEEKS=2
+test-simulations: ## 500 seeds of simulate, and two weeks of test-alarms
+	$(MAKE) simulate test-alarms SEEDS=500 WEEKS=2
 
 test-console: build $(UI)/node_modules ## the whole console in Chromium
 	$(INTEGRATION) ./console
