@@ -24,7 +24,7 @@ func long(t *testing.T) {
 	}
 }
 
-// onlyAtFullSize skips a test that needs the whole machine for minutes, or waits for ten minutes of real time.
+// onlyAtFullSize skips a test that takes too many minutes for the release check.
 func onlyAtFullSize(t *testing.T) {
 	t.Helper()
 	if !fullSize() {

@@ -89,7 +89,7 @@ func (c *tieCounts) changed(t *testing.T, n *Node, service string, version int64
 // Three of four Spring processes crash on a publication. Status warns, and its command restores the content.
 // Then a gray release ends two of three processes of another application on the same hosts.
 func TestRuntimes_Incident(t *testing.T) {
-	long(t)
+	onlyAtFullSize(t)
 	program := installConfigProgram(t, "spring", "2023.0.3.4")
 	c := StartCluster(t, 3, WithArgs("--move-rate", "0"))
 	n, proxy := c.Nodes[0], &Cluster{Nodes: []*Node{startMoveBalancer(t, c.Nodes).front}}

@@ -15,7 +15,7 @@ import (
 
 // TestRuntimes_WrongPassword requires the messages that docs/reference/security.md lists for a wrong password.
 func TestRuntimes_WrongPassword(t *testing.T) {
-	long(t)
+	onlyAtFullSize(t)
 	for _, c := range []struct{ client, version, message string }{
 		{"java", "1.4.7", "user not found!"},
 		{"java", "2.5.1", "user not found!"},

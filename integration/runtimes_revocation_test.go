@@ -26,7 +26,7 @@ import (
 // Leavers stop receiving in time. Meanwhile, idle SDKs with one-minute tokens get each change for ten minutes, also
 // across a routine rotation of the signing key, and keep their instances.
 func TestRuntimes_Revocation(t *testing.T) {
-	long(t)
+	onlyAtFullSize(t)
 	c := startRevocation(t, WithArgs("--token-ttl", "1m"))
 	tokenFile := textFile(t, "")
 	replaceToken := func() {
