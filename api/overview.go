@@ -43,7 +43,7 @@ type Problem struct {
 	Text     string      `json:"text"`   // its words may change
 	Remedy   string      `json:"remedy"` // the next step
 
-	// Text and Remedy for programs.
+	// TextMessage and RemedyMessage are Text and Remedy in machine-readable form.
 	TextMessage   EncodedMessage `json:"textMessage,omitempty"`
 	RemedyMessage EncodedMessage `json:"remedyMessage,omitempty"`
 

@@ -23,7 +23,7 @@ func (c *Client) ReadRelease(ctx context.Context, k naming.ServiceKey, name stri
 	return callAPI[api.ConfigState](ctx, c, http.MethodGet, "config/release", api.ConfigReleaseName{ConfigName: api.ConfigNameOf(k), Release: name}, nil)
 }
 
-// SetRelease publishes a content for the clients that a rule selects.
+// SetRelease publishes content for the clients that a rule selects.
 func (c *Client) SetRelease(ctx context.Context, k naming.ServiceKey, change api.ConfigReleaseChange) (api.ConfigReleaseChanged, error) {
 	err := cmp.Or(checkUTF8("content", &change.Content), checkUTF8("dataKey", change.DataKey), checkUTF8("note", &change.Note), checkUTF8("labels", &change.Rule.Labels))
 	if err != nil {

@@ -67,7 +67,7 @@ func checkUTF8(name string, text *string) error {
 	return nil
 }
 
-// RestoreConfigVersion publishes a former version again, with all its fields.
+// RestoreConfigVersion republishes an earlier version, with all its fields.
 func (c *Client) RestoreConfigVersion(ctx context.Context, k naming.ServiceKey, r api.ConfigRestore) (api.ConfigChanged, error) {
 	if err := checkUTF8("note", &r.Note); err != nil {
 		return api.ConfigChanged{}, err

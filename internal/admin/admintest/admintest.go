@@ -43,7 +43,7 @@ func Publish(ctx context.Context, cl *admin.Client, k naming.ServiceKey, d Confi
 	return cl.CallNacos(ctx, http.MethodPost, configPath, form, nil)
 }
 
-// Set publishes a content with a type, which may be empty.
+// Set publishes a configuration. Its type may be empty.
 func Set(ctx context.Context, cl *admin.Client, k naming.ServiceKey, content, contentType string) error {
 	return Publish(ctx, cl, k, ConfigDetails{Content: content, Type: contentType})
 }

@@ -18,7 +18,7 @@ func Types() []string {
 // MaxSize is the size of the largest content in bytes.
 const MaxSize = 2 << 20
 
-// CheckSize refuses a content that is larger than [MaxSize].
+// CheckSize rejects content that is larger than [MaxSize].
 func CheckSize(content string) error {
 	if len(content) > MaxSize {
 		return invalid("content has %d bytes: the limit is %d. Divide it into several configurations", len(content), MaxSize)
@@ -29,7 +29,7 @@ func CheckSize(content string) error {
 // MaxPacked is the size of the largest content after [Compress].
 const MaxPacked = 1<<20 - 4<<10
 
-// CheckText refuses a content that is too large, blank or not UTF-8.
+// CheckText rejects content that is too large, blank or not UTF-8.
 func CheckText(content string) error {
 	if err := CheckSize(content); err != nil {
 		return err
@@ -46,7 +46,7 @@ func CheckText(content string) error {
 	return nil
 }
 
-// Check refuses a content that no node would publish, whatever its syntax.
+// Check rejects content that no node would publish, whatever its syntax.
 func Check(content string) error {
 	if err := CheckText(content); err != nil {
 		return err

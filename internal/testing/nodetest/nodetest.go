@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// WithLinger is a test for clienttest.Start whose node keeps the instances of a lost connection for another time.
+// WithLinger wraps the testing.TB that is passed to clienttest.Start. It sets how long the node keeps the instances
+// of a closed connection.
 type WithLinger struct {
 	testing.TB
 	Linger time.Duration
