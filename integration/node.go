@@ -330,7 +330,8 @@ func (n *Node) Restart(tb testing.TB) {
 	require.NoError(tb, n.start())
 }
 
-// Pause stops the process with SIGSTOP: its sockets stay open and answer nothing.
+// Pause stops the process with SIGSTOP: its sockets stay open and answer nothing. A simulation freezes only
+// the sockets, so the node's timers keep running.
 func (n *Node) Pause(tb testing.TB) {
 	tb.Helper()
 	n.signal(tb, syscall.SIGSTOP)

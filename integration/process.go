@@ -90,11 +90,18 @@ func (n *Node) simulate(args []string) (*process, error) {
 	out := outputUntil{&n.log, p.exited}
 	go func() { exit(program.Run(ctx, program.Call{Args: args, Env: n.env, Home: home, Out: out, Err: out})) }()
 	p.signal = func(sig os.Signal) error {
-		defer terminate()
 		switch sig {
+		case syscall.SIGSTOP:
+			simulation.Current().Freeze(host, portsOf(port)...)
+			return nil
+		case syscall.SIGCONT:
+			simulation.Current().Thaw(host, portsOf(port)...)
+			return nil
 		case syscall.SIGTERM:
+			terminate()
 			return nil
 		case syscall.SIGKILL:
+			defer terminate()
 			defer exit(-1)
 			synctest.Wait() // nothing writes while the files are copied
 			return detach(link, n.dataDir)

@@ -15,6 +15,7 @@ type endpoint struct {
 	addr            netip.AddrPort
 	changed         *sync.Cond // wakes the calls that wait
 	closed          bool
+	frozen          bool // only for listeners and UDP sockets; a connection follows its owner
 	readBy, writeBy time.Time
 }
 

@@ -61,10 +61,10 @@ func (n *Network) Heal() {
 func (n *Network) Crash(host string, ports ...int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	owns := func(a netip.AddrPort) bool { return a.Addr().String() == host && slices.Contains(ports, int(a.Port())) }
+	owns := ownedBy(host, ports)
 	for addr, l := range n.listeners {
 		if owns(addr) {
-			l.crashed = true
+			l.crashed, l.frozen = true, false
 			delete(n.listeners, addr)
 		}
 	}
@@ -78,6 +78,11 @@ func (n *Network) Crash(host string, ports ...int) {
 			c.closeLocked()
 		}
 	}
+}
+
+// ownedBy returns a test for the addresses of one process.
+func ownedBy(host string, ports []int) func(netip.AddrPort) bool {
+	return func(a netip.AddrPort) bool { return a.Addr().String() == host && slices.Contains(ports, int(a.Port())) }
 }
 
 // connectedLocked reports whether TCP works, which needs both directions.
@@ -167,6 +172,8 @@ func (n *Network) connect(owner *listener, to netip.AddrPort) (net.Conn, error) 
 	switch {
 	case !n.connectedLocked(from, to.Addr()):
 		return nil, nil
+	case owner.isFrozenLocked(), owner != nil && l.isFrozenLocked():
+		return nil, nil // a handshake between nodes must not wait, or the clock would stand still
 	case l == nil, crashed:
 		return nil, opError("dial", to, os.NewSyscallError("connect", syscall.ECONNREFUSED))
 	}

@@ -73,6 +73,9 @@ func run(t *testing.T, test func(*testing.T), program string, args ...string) {
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	require.Contains(t, string(out), "--- PASS: "+t.Name()+" ")
+	if testing.Verbose() {
+		t.Logf("%s", out)
+	}
 }
 
 func runBubble(t *testing.T, test func(*testing.T)) {

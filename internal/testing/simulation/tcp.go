@@ -35,7 +35,7 @@ func (l *listener) Addr() net.Addr { return net.TCPAddrFromAddrPort(l.addr) }
 func (l *listener) Accept() (net.Conn, error) {
 	l.network.mu.Lock()
 	defer l.network.mu.Unlock()
-	if err := l.awaitLocked("accept", &l.readBy, func() bool { return len(l.backlog) > 0 }); err != nil {
+	if err := l.awaitLocked("accept", &l.readBy, func() bool { return len(l.backlog) > 0 && !l.frozen }); err != nil {
 		return nil, err
 	}
 	c := l.backlog[0]
@@ -76,7 +76,8 @@ func (c *conn) LocalAddr() net.Addr { return net.TCPAddrFromAddrPort(c.addr) }
 func (c *conn) RemoteAddr() net.Addr { return c.peer.LocalAddr() }
 
 func (c *conn) connectedLocked() bool {
-	return c.network.connectedLocked(c.addr.Addr(), c.peer.addr.Addr())
+	frozen := c.owner.isFrozenLocked() || c.peer.owner.isFrozenLocked()
+	return !frozen && c.network.connectedLocked(c.addr.Addr(), c.peer.addr.Addr())
 }
 
 func (c *conn) readableLocked() bool {

@@ -36,7 +36,7 @@ func (c *packetConn) LocalAddr() net.Addr { return net.UDPAddrFromAddrPort(c.add
 func (c *packetConn) ReadFrom(b []byte) (int, net.Addr, error) {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
-	if err := c.awaitLocked("read", &c.readBy, func() bool { return len(c.inbox) > 0 }); err != nil {
+	if err := c.awaitLocked("read", &c.readBy, func() bool { return len(c.inbox) > 0 && !c.frozen }); err != nil {
 		return 0, nil, err
 	}
 	d := c.inbox[0]
@@ -55,7 +55,7 @@ func (c *packetConn) WriteTo(b []byte, addr net.Addr) (int, error) {
 	n := c.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	receiver, open := n.sockets[to], n.sockets[c.addr] == c
+	receiver, open := n.sockets[to], n.sockets[c.addr] == c && !c.frozen
 	if receiver != nil && open && !n.dropped[[2]netip.Addr{c.addr.Addr(), to.Addr()}] {
 		receiver.inbox = append(receiver.inbox, datagram{slices.Clone(b), c.LocalAddr()})
 		receiver.changed.Broadcast()

@@ -1,0 +1,47 @@
+package simulation
+
+// Freeze stands for a pause of the process that listens on these ports. Its connections hold their data in both
+// directions, and so do new connections of clients. Other nodes cannot connect to it. Datagrams to it wait, and those
+// from it are dropped.
+//
+// Goroutines cannot be stopped, so the timers of the process keep running, and it cannot tell that it was paused.
+func (n *Network) Freeze(host string, ports ...int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.setFrozenLocked(host, ports, true)
+}
+
+// Thaw ends a freeze. It discards the unread data of clients that have closed their connections meanwhile, as a node
+// that has noticed its pause drops abandoned requests.
+func (n *Network) Thaw(host string, ports ...int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	owns := ownedBy(host, ports)
+	for c := range n.conns {
+		abandoned := c.peer.owner == nil && c.peer.closed
+		if abandoned && c.owner.isFrozenLocked() && owns(c.owner.addr) {
+			c.inbox, c.unread = []segment{{}}, 0
+		}
+		c.changed.Broadcast()
+	}
+	n.setFrozenLocked(host, ports, false)
+}
+
+func (n *Network) setFrozenLocked(host string, ports []int, frozen bool) {
+	owns := ownedBy(host, ports)
+	for addr, l := range n.listeners {
+		if owns(addr) {
+			l.frozen = frozen
+			l.changed.Broadcast()
+		}
+	}
+	for addr, s := range n.sockets {
+		if owns(addr) {
+			s.frozen = frozen
+			s.changed.Broadcast()
+		}
+	}
+}
+
+// isFrozenLocked accepts nil, which is the owner of a client's connection.
+func (l *listener) isFrozenLocked() bool { return l != nil && l.frozen }
