@@ -21,7 +21,7 @@ import (
 
 // Network is a network of virtual hosts: each node has a network namespace with an address,
 // all on one bridge that the test can reach. Connections between nodes can be broken. It
-// needs root, ip and iptables, except in a simulation, which can only partition whole hosts.
+// needs root, ip and iptables, except in a simulation, which can only partition hosts and TCP ports.
 type Network struct {
 	tag   string // in all names
 	third int    // of the addresses 10.213.third.n
@@ -231,6 +231,11 @@ func (n *Network) drop(tb testing.TB, from string, to *Node) {
 // another node, in both directions, like a firewall.
 func (n *Network) ClosePort(tb testing.TB, protocol string, node *Node, port int, other *Node) {
 	tb.Helper()
+	if simulation.Active() {
+		require.Equal(tb, "tcp", protocol, "a simulation closes only TCP ports")
+		simulation.Current().Block(other.host, net.JoinHostPort(node.host, strconv.Itoa(port)))
+		return
+	}
 	for _, end := range []string{"--dport", "--sport"} {
 		at, from := node, other
 		if end == "--sport" {

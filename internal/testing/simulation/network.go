@@ -29,13 +29,21 @@ type Network struct {
 	sockets   map[netip.AddrPort]*packetConn
 	conns     map[*conn]bool
 	dropped   map[[2]netip.Addr]bool // by source and destination
+	blocked   map[route]bool
 	lastPort  uint16
+}
+
+// route is the way from a host to a TCP port.
+type route struct {
+	from netip.Addr
+	to   netip.AddrPort
 }
 
 func newNetwork() *Network {
 	return &Network{
 		listeners: make(map[netip.AddrPort]*listener), sockets: make(map[netip.AddrPort]*packetConn),
-		conns: make(map[*conn]bool), dropped: make(map[[2]netip.Addr]bool), lastPort: firstPort,
+		conns: make(map[*conn]bool), dropped: make(map[[2]netip.Addr]bool), blocked: make(map[route]bool),
+		lastPort: firstPort,
 	}
 }
 
@@ -46,11 +54,19 @@ func (n *Network) Drop(from, to string) {
 	n.dropped[[2]netip.Addr{netip.MustParseAddr(from), netip.MustParseAddr(to)}] = true
 }
 
+// Block partitions an IP address from one TCP port, which is given as ip:port.
+func (n *Network) Block(from, to string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.blocked[route{netip.MustParseAddr(from), netip.MustParseAddrPort(to)}] = true
+}
+
 // Heal ends all partitions.
 func (n *Network) Heal() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	clear(n.dropped)
+	clear(n.blocked)
 	for c := range n.conns {
 		c.changed.Broadcast()
 	}
@@ -86,8 +102,11 @@ func ownedBy(host string, ports []int) func(netip.AddrPort) bool {
 }
 
 // connectedLocked reports whether TCP works, which needs both directions.
-func (n *Network) connectedLocked(a, b netip.Addr) bool {
-	return !n.dropped[[2]netip.Addr{a, b}] && !n.dropped[[2]netip.Addr{b, a}]
+func (n *Network) connectedLocked(a, b netip.AddrPort) bool {
+	passes := func(from, to netip.AddrPort) bool {
+		return !n.dropped[[2]netip.Addr{from.Addr(), to.Addr()}] && !n.blocked[route{from.Addr(), to}]
+	}
+	return passes(a, b) && passes(b, a)
 }
 
 // resolve knows no name but localhost. A socket without a host is on loopback too.
@@ -170,7 +189,7 @@ func (n *Network) connect(owner *listener, to netip.AddrPort) (net.Conn, error) 
 	}
 	l, crashed := n.listeners[to], owner != nil && owner.crashed
 	switch {
-	case !n.connectedLocked(from, to.Addr()):
+	case !n.connectedLocked(netip.AddrPortFrom(from, 0), to):
 		return nil, nil
 	case owner.isFrozenLocked(), owner != nil && l.isFrozenLocked():
 		return nil, nil // a handshake between nodes must not wait, or the clock would stand still

@@ -77,7 +77,7 @@ func (c *conn) RemoteAddr() net.Addr { return c.peer.LocalAddr() }
 
 func (c *conn) connectedLocked() bool {
 	frozen := c.owner.isFrozenLocked() || c.peer.owner.isFrozenLocked()
-	return !frozen && c.network.connectedLocked(c.addr.Addr(), c.peer.addr.Addr())
+	return !frozen && c.network.connectedLocked(c.addr, c.peer.addr)
 }
 
 func (c *conn) readableLocked() bool {
