@@ -78,7 +78,7 @@ test-race-core: ## the stores and push with the race detector
 	$(RACE) ./consistency/... ./distro ./raftstore ./push
 
 test-integration: build ## simulated clusters, the Go SDKs of Nacos, and two failovers of real processes
-	$(INTEGRATION) -short . ./compat ./wire ./fleet ./manual ./soak ./benchplot ./benchtables
+	$(INTEGRATION) -short . ./lifecycle ./compat ./wire ./fleet ./manual ./soak ./benchplot ./benchtables
 	$(INTEGRATION) -run '^Test(Cluster_AcknowledgedWritesSurviveKillsOfTheLeader|Ephemeral_KilledNodeIsNotSeen)$$' .
 
 test-browser: build $(UI)/node_modules ## one short pass through the console in Chromium
@@ -104,8 +104,9 @@ test-cluster: build ## clusters of real processes: faults, upgrades, proxies and
 test-chaos: build ## random faults for CHAOS (5m); SEED=n repeats the choices of a run
 	export ROLLCALL_LONG=1 ROLLCALL_TEST_CHAOS=$(or $(CHAOS),5m) ROLLCALL_TEST_SEED=$(SEED); $(INTEGRATION) -v -run '^TestChaos$$' .
 
-test-simulations: ## 500 seeds of simulate, and two weeks of test-alarms
+test-simulations: ## 500 seeds of simulate, 10 of simulate-nodes, and two weeks of test-alarms
 	$(MAKE) simulate test-alarms SEEDS=500 WEEKS=2
+	$(MAKE) simulate-nodes SEEDS=10
 
 test-console: build $(UI)/node_modules ## the whole console in Chromium
 	$(INTEGRATION) ./console

@@ -6,6 +6,7 @@
 // like SDKs. [Network] gives each node a host of its own in a network namespace.
 // [Cluster.Check] requires that all nodes agree and that no acknowledged write is lost.
 // TestClaims makes faults, and verifies each success of a wait or of status against clients.
+// Package lifecycle combines faults, and checks that no deregistered instance returns and no living one leaves.
 //
 // # What runs where
 //

@@ -1,10 +1,14 @@
 # Long tests and benchmarks that belong to no tier. docs/contribute/development.md says which change calls for which.
 # The Makefile includes this file.
 
-.PHONY: simulate test-alarms test-full-size soak fuzz test-nacos test-nacos-client test-differential console-screenshots
+.PHONY: simulate simulate-nodes test-alarms test-full-size soak fuzz test-nacos test-nacos-client test-differential console-screenshots
 simulate: ## simulate the replication of ephemeral data and pushes with SEEDS (10000) seeds, from FIRST (1)
 	GOGC=400 ROLLCALL_SIM_SEEDS=$(or $(SEEDS),10000) ROLLCALL_SIM_FIRST=$(or $(FIRST),1) \
 	  $(TEST) -count=1 -timeout 0 -run '^TestSimulate$$' ./distro/internal/replica ./push
+
+simulate-nodes: ## check the lists of three simulated nodes under faults with SEEDS (100) seeds, from FIRST (1)
+	cd integration && ROLLCALL_SIM_SEEDS=$(or $(SEEDS),100) ROLLCALL_SIM_FIRST=$(or $(FIRST),1) \
+	  $(TEST) -count=1 -timeout 0 ./lifecycle
 
 test-alarms: ## count false and missing alarms in WEEKS (100) simulated weeks
 	GOGC=400 ROLLCALL_SIM_WEEKS=$(or $(WEEKS),100) $(TEST) -count=1 -timeout 0 -v ./server/internal/monitor/alarmtest
