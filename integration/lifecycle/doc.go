@@ -9,7 +9,7 @@
 //   - After 5 s without faults, each node has received all requests. It lists each living instance with its newest
 //     metadata, also if the predecessor was disabled.
 //
-// The exemptions are in judge_test.go, each in a function of its own.
+// Each exemption is a function of the judge. The judge also derives when a node must have received a request.
 //
 // # Environment
 //

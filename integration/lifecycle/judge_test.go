@@ -189,6 +189,9 @@ func (j *judge) brokenRule(a *address, earlier []*life, p *life, l list) string 
 	if a.overlapping && len(earlier) > 0 && j.quietFrom(firstSent(earlier[len(earlier)-1].deregistrations)) >= l.sent {
 		return "successor left a list with its predecessor"
 	}
+	if j.moveUnknown(p, l, func(g *gap) bool { return !g.byNode }) {
+		return "living instance closed its connection, and left a list before its move arrived"
+	}
 	return "living instance left a list"
 }
 
@@ -211,8 +214,13 @@ func (j *judge) brokenMetadataRule(a *address, earlier []*life, p *life, l list)
 // reconnectedLate reports whether the client has exceeded its grace period, and the node need not have received a
 // registration since.
 func (j *judge) reconnectedLate(p *life, l list) bool {
+	return j.moveUnknown(p, l, func(g *gap) bool { return g.to > j.endOfGrace(g) })
+}
+
+// moveUnknown reports whether the node need not have received a registration since one of the selected gaps.
+func (j *judge) moveUnknown(p *life, l list, selected func(*gap) bool) bool {
 	return slices.ContainsFunc(p.gaps, func(g *gap) bool {
-		if g.from > l.done || g.to <= j.endOfGrace(g) {
+		if g.from > l.done || !selected(g) {
 			return false
 		}
 		return !slices.ContainsFunc(p.registrations, func(r *request) bool { return r.done >= g.to && j.has(l, r) })
