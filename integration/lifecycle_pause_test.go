@@ -5,6 +5,9 @@ import (
 	"net/http"
 	"slices"
 	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 // These tests need real processes, because a simulated node cannot notice that it was paused.
@@ -61,20 +64,24 @@ func TestLifecycle_ForwardedRequestsUndoNothingWhenTheirNodeResumes(t *testing.T
 func TestLifecycle_ResumedNodeBringsNoDeregisteredInstanceBack(t *testing.T) {
 	t.Parallel()
 	s := startStage(t, WithArgs("--move-rate=0"))
-	ports, conns := portRange(stagePort, 10), map[int]*Conn{}
-	for _, port := range ports {
-		conns[port] = s.publish(s.n3, port)
+	for round := range 3 { // whether the node syncs before it sees its connections closed is a race
+		ports, conns := portRange(stagePort+100*round, 30), map[int]*Conn{}
+		for _, port := range ports {
+			conns[port] = s.publish(s.n3, port)
+		}
+		s.awaitLists(s.Nodes, ports...)
+		s.n3.Pause(t)
+		pause(t, secs(5))
+		for port, conn := range conns {
+			conn.Close()
+			s.withdraw(s.publish(s.n2, port), port)
+		}
+		s.awaitLists(s.Nodes[:2])
+		pause(t, secs(3))
+		s.n3.Resume(t)
+		for end := time.Now().Add(secs(5)); time.Now().Before(end); pause(t, 5*time.Millisecond) { // a return is brief
+			require.NoError(t, s.lists(s.Nodes[:2])())
+		}
+		s.awaitLists(s.Nodes)
 	}
-	s.awaitLists(s.Nodes, ports...)
-	s.n3.Pause(t)
-	pause(t, secs(5))
-	for port, conn := range conns {
-		conn.Close()
-		s.withdraw(s.publish(s.n2, port), port)
-	}
-	s.awaitLists(s.Nodes[:2])
-	pause(t, secs(3))
-	s.n3.Resume(t)
-	always(t, secs(12), s.lists(s.Nodes[:2]))
-	s.awaitLists(s.Nodes)
 }
