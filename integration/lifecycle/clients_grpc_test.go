@@ -36,7 +36,6 @@ func (p *process) runGRPC(ctx, lifetime context.Context) {
 	if g.conn != nil && g.oneIn(6) {
 		g.disconnect("moves", false)
 	}
-	g.endGap()
 	g.write(ctx, "deregisters", &g.life.deregistrations, "deregisterInstance")
 	if g.conn != nil {
 		g.conn.Close()
@@ -86,7 +85,9 @@ func (g *grpcProcess) act(ctx context.Context) {
 
 func (g *grpcProcess) register(ctx context.Context) {
 	g.write(ctx, "registers", &g.life.registrations, "registerInstance")
-	g.endGap()
+	if g.gap != nil {
+		g.gap.to, g.gap = g.now(), nil
+	}
 }
 
 // write repeats a request on new connections until it is acknowledged.
@@ -155,10 +156,4 @@ func (g *grpcProcess) disconnect(why string, byNode bool) {
 	g.log("%s, and closes its connection to %s", why, nodeName(g.node))
 	g.conn.Close()
 	g.conn, g.node = nil, g.otherNode(g.node)
-}
-
-func (g *grpcProcess) endGap() {
-	if g.gap != nil {
-		g.gap.to, g.gap = g.now(), nil
-	}
 }

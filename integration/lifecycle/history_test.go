@@ -58,7 +58,7 @@ func firstSent(requests []*request) moment {
 	return requests[0].sent
 }
 
-// gap lasts from the loss of a gRPC connection until the client has registered again, or begins to deregister.
+// gap lasts from the loss of a gRPC connection until the client has registered again, which can be never.
 type gap struct {
 	node     int
 	from, to moment

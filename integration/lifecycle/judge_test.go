@@ -214,7 +214,8 @@ func (j *judge) brokenMetadataRule(a *address, earlier []*life, p *life, l list)
 // reconnectedLate reports whether the client has exceeded its grace period, and the node need not have received a
 // registration since.
 func (j *judge) reconnectedLate(p *life, l list) bool {
-	return j.moveUnknown(p, l, func(g *gap) bool { return g.to > j.endOfGrace(g) })
+	ended := firstSent(p.deregistrations)
+	return j.moveUnknown(p, l, func(g *gap) bool { return min(g.to, ended) > j.endOfGrace(g) })
 }
 
 // moveUnknown reports whether the node need not have received a registration since one of the selected gaps.
