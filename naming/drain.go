@@ -45,8 +45,9 @@ type Drained struct {
 	By     string    `json:"by,omitempty"`   // user@ip, or the ip alone without a login
 	Reason string    `json:"reason,omitempty"`
 
-	Starts  []string `json:"starts,omitempty"`  // the values of [MetaStart] at the time of the drain
-	Enabled *bool    `json:"enabled,omitempty"` // the value of the override after the drain
+	Stamp   Stamp    `json:"stamp,omitempty,string"` // Since by the clock of the cluster; see [Override.For]
+	Starts  []string `json:"starts,omitempty"`       // the values of [MetaStart] at the time of the drain
+	Enabled *bool    `json:"enabled,omitempty"`      // the value of the override after the drain
 }
 
 // Drain returns the drain of an override, which may be nil. It returns nil if there is none, or if

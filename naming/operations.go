@@ -14,9 +14,10 @@ type Change struct {
 
 	// The registry sets the following fields of an [Override], and ignores them in a request, except [ByMigrate].
 
-	By      string    `json:"by,omitempty"`      // the author of the last change, as user@ip or ip; empty: unknown
-	At      time.Time `json:"at,omitzero"`       // the time of the last change; zero: unknown
-	Drained *Drained  `json:"drained,omitempty"` // read it with [Override.Drain]
+	By      string    `json:"by,omitempty"`           // the author of the last change, as user@ip or ip; empty: unknown
+	At      time.Time `json:"at,omitzero"`            // the time of the last change; zero: unknown
+	Stamp   Stamp     `json:"stamp,omitempty,string"` // the same by the clock of the cluster; see [Override.For]
+	Drained *Drained  `json:"drained,omitempty"`      // read it with [Override.Drain]
 }
 
 // SettingsChange is an operator's change of the settings of a service. It replaces the

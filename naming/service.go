@@ -153,6 +153,7 @@ type Service struct {
 	Settings  *Settings                 // nil: none
 	Clusters  map[string]*Cluster       // by name; may be nil
 	Instances []*Instance               // sorted by key, without duplicates; shared, do not change
+	Lives     []Life                    // of Instances; nil if none has a predecessor that has ended
 	Overrides map[InstanceKey]*Override // may be nil, and may have keys without an instance
 	// Verdicts is like Overrides. It omits a passed check unless the instance is registered as
 	// unhealthy, and then has only its field Healthy.
