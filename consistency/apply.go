@@ -15,7 +15,9 @@ type Write struct {
 	Source Source
 	Quiet  bool // every client sees what it saw before
 
-	before *naming.Instance // set by Apply
+	// Set by Apply.
+	before  *naming.Instance
+	newLife bool
 }
 
 // Apply makes all writes at once: readers see none of them or all. Then it emits the changes, and
@@ -49,10 +51,13 @@ func (d *DataStore) Apply(writes []Write) {
 	d.mu.Unlock()
 	for n := 0; n < len(writes) && len(d.watchers) > 0; n++ {
 		w := &writes[n]
-		d.emit(Change{
-			Key: w.Key, Before: w.before, After: w.Instance,
+		c := Change{
+			Key: w.Key, Before: w.before, After: w.Instance, Life: w.Life,
 			Version: ChangeVersion{w.Version, w.Step}, Cause: w.Cause, Actor: w.Actor, Source: w.Source,
-		})
+		}
+		if w.newLife || c.differs() {
+			d.announce(c)
+		}
 		w.before = nil
 	}
 	for _, c := range notices {
@@ -89,18 +94,18 @@ func (d *DataStore) applyLocked(group []Write) {
 			n = found
 		}
 		if n >= 0 {
-			group[g].before = records[n].instance
+			group[g].before, group[g].newLife = records[n].instance, records[n].life != c.Life
 		}
 		switch {
 		case n >= 0 && c.Instance == nil && at == nil:
 			records = slices.Delete(records, n, n+1)
 		case n >= 0: // where others stand does not change
-			records[n] = record{c.Instance, c.Version}
+			records[n] = c.record()
 		case c.Instance != nil:
 			if at != nil {
 				at[c.Key.Instance] = len(records)
 			}
-			records = append(records, record{c.Instance, c.Version})
+			records = append(records, c.record())
 		}
 	}
 	records = slices.DeleteFunc(records, func(r record) bool { return r.instance == nil })

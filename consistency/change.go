@@ -12,6 +12,7 @@ import (
 type Change struct {
 	Key                            // of an instance; of a record only Service is set
 	Before, After *naming.Instance // as published, without override and verdict; nil: absent
+	Life          naming.Life      // of an ephemeral After; a new life is a change, even with an equal instance
 
 	Collection, Name string // of a record; empty for an instance
 	Old, New         []byte // nil: absent. Some collections hold password hashes and sealed keys.
@@ -78,9 +79,17 @@ func (d *DataStore) SetSource(s Source) { d.source.Store(uint32(s)) }
 
 // emit passes a change to the watchers unless its two sides are equal. It reports whether they differ.
 func (d *DataStore) emit(c Change) bool {
-	if sameInstance(c.Before, c.After) && sameValue(c.Old, c.New) {
+	if !c.differs() {
 		return false
 	}
+	d.announce(c)
+	return true
+}
+
+func (c *Change) differs() bool { return !sameInstance(c.Before, c.After) || !sameValue(c.Old, c.New) }
+
+// announce passes a change to the watchers.
+func (d *DataStore) announce(c Change) {
 	if c.Collection == "" && c.Source != SourceSnapshot {
 		c.attribute()
 	}
@@ -88,7 +97,6 @@ func (d *DataStore) emit(c Change) bool {
 	for _, fn := range d.watchers {
 		fn(c)
 	}
-	return true
 }
 
 // sameInstance reports whether two instances are equal or both absent.

@@ -57,7 +57,15 @@ type service struct {
 type record struct {
 	instance *naming.Instance
 	version  Version
+	life     naming.Life
 }
+
+func (r record) datum(svc naming.ServiceKey, publisher string) Datum {
+	return Datum{Key{svc, publisher, r.instance.Key()}, r.version, r.instance, r.life}
+}
+
+// hasPredecessor reports whether an earlier process at the address is known to have ended.
+func (r record) hasPredecessor() bool { return r.life.Left != 0 || r.life.Restarted != 0 }
 
 // comparePrecedence implements [Datum.ComparePrecedence].
 func (r record) comparePrecedence(o record) int {
@@ -160,15 +168,12 @@ func (d *DataStore) Service(k naming.ServiceKey) (naming.Service, bool) {
 		}
 		return a.comparePrecedence(b)
 	})
-	out.Instances = make([]*naming.Instance, 0, len(rows))
-	for n, r := range rows {
-		if n == 0 || r.instance.Key() != rows[n-1].instance.Key() {
-			out.Instances = append(out.Instances, r.instance)
-		}
-	}
+	published := len(rows)
+	rows = slices.CompactFunc(rows, func(a, b record) bool { return a.instance.Key() == b.instance.Key() })
+	out.Instances, out.Lives = columnsOf(rows)
 	// Writers do not search for addresses with several publishers. The first reader that finds one sets the flag,
 	// and from then on Publish notifies the listeners even of an equal publication.
-	if len(out.Instances) < len(rows) && !doubled {
+	if len(rows) < published && !doubled {
 		d.mu.Lock()
 		s.doubled = true
 		moved := s.revision != revision || d.services[k] != s
@@ -178,6 +183,21 @@ func (d *DataStore) Service(k naming.ServiceKey) (naming.Service, bool) {
 		}
 	}
 	return out, true
+}
+
+// columnsOf returns the instances of records, and their lives as [naming.Service] has them.
+func columnsOf(rows []record) (instances []*naming.Instance, lives []naming.Life) {
+	instances = make([]*naming.Instance, len(rows))
+	if slices.ContainsFunc(rows, record.hasPredecessor) {
+		lives = make([]naming.Life, len(rows))
+	}
+	for n, r := range rows {
+		instances[n] = r.instance
+		if lives != nil {
+			lives[n] = r.life
+		}
+	}
+	return instances, lives
 }
 
 // Stat returns facts about a service in constant time.
@@ -291,7 +311,7 @@ func (d *DataStore) Datums() ([]Datum, []Record) {
 func recordsOf(instances []*naming.Instance, v Version) []record {
 	records := make([]record, 0, len(instances))
 	if len(instances) == 1 {
-		return append(records, record{instances[0], v})
+		return append(records, record{instance: instances[0], version: v})
 	}
 	at := make(map[naming.InstanceKey]int, len(instances))
 	for _, i := range instances {
@@ -300,7 +320,7 @@ func recordsOf(instances []*naming.Instance, v Version) []record {
 			continue
 		}
 		at[i.Key()] = len(records)
-		records = append(records, record{i, v})
+		records = append(records, record{instance: i, version: v})
 	}
 	return records
 }

@@ -74,7 +74,7 @@ func (d *DataStore) AtAddress(svc naming.ServiceKey, ip string, port int) []Datu
 	var out []Datum
 	s.candidates(naming.Address(naming.CanonicalHost(ip), port), s.connections+s.respelled > 0, func(publisher string, r record) {
 		if i := r.instance; i.Port == port && naming.SameHost(i.IP, ip) {
-			out = append(out, Datum{Key: Key{Service: svc, Publisher: publisher, Instance: i.Key()}, Version: r.version, Instance: i})
+			out = append(out, r.datum(svc, publisher))
 		}
 	})
 	slices.SortFunc(out, byInstance)
@@ -96,7 +96,7 @@ func (d *DataStore) Matching(svc naming.ServiceKey, fits func(*naming.Instance) 
 	var out []Datum
 	s.candidates("", true, func(publisher string, r record) {
 		if fits(r.instance) {
-			out = append(out, Datum{Key: Key{Service: s.key, Publisher: publisher, Instance: r.instance.Key()}, Version: r.version, Instance: r.instance})
+			out = append(out, r.datum(s.key, publisher))
 		}
 	})
 	slices.SortFunc(out, byInstance)
@@ -123,7 +123,7 @@ func (d *DataStore) ServiceAt(svc naming.ServiceKey, k naming.InstanceKey) (nami
 	out.Settings, out.Clusters = s.settings, only(s.clusters, k.Cluster)
 	out.Overrides, out.Verdicts = only(s.overrides, k), only(s.verdicts, k)
 	if shown.instance != nil {
-		out.Instances = []*naming.Instance{shown.instance}
+		out.Instances, out.Lives = columnsOf([]record{shown})
 		out.Verdicts = s.withPassedChecks(out.Verdicts, []record{shown})
 	}
 	return out, true
@@ -144,7 +144,7 @@ func (r *Router) ServiceAt(svc naming.ServiceKey, k naming.InstanceKey) (naming.
 		return s, true
 	}
 	e, okE := r.ephemeral.ServiceAt(svc, k)
-	s.Instances = e.Instances
+	s.Instances, s.Overrides = e.Instances, overridesFor(&e, s.Overrides)
 	return s, ok || okE
 }
 

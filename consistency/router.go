@@ -42,7 +42,8 @@ func (r *Router) Publish(ctx context.Context, ephemeral bool, p Publication) err
 }
 
 // Service joins what both stores hold of a service. ok is false when neither
-// holds anything. Where both have one address, the persistent instance is shown.
+// holds anything. Where both have one address, the persistent instance is shown. The result lacks what
+// overrides say about earlier processes; see [naming.Override.For].
 func (r *Router) Service(k naming.ServiceKey) (s naming.Service, ok bool) {
 	p, okP := r.persistent.Service(k)
 	e, okE := r.ephemeral.Service(k)
@@ -52,6 +53,7 @@ func (r *Router) Service(k naming.ServiceKey) (s naming.Service, ok bool) {
 	case !okP:
 		return e, okE
 	}
+	p.Overrides = overridesFor(&e, p.Overrides)
 	if len(p.Instances) == 0 {
 		p.Instances = e.Instances
 		return p, true
@@ -60,6 +62,29 @@ func (r *Router) Service(k naming.ServiceKey) (s naming.Service, ok bool) {
 	slices.SortStableFunc(rows, func(a, b *naming.Instance) int { return a.Key().Compare(b.Key()) })
 	p.Instances = slices.CompactFunc(rows, func(a, b *naming.Instance) bool { return a.Key() == b.Key() })
 	return p, true
+}
+
+// overridesFor reduces overrides to what applies to the instances of the ephemeral store. It changes the map.
+func overridesFor(
+	ephemeral *naming.Service, overrides map[naming.InstanceKey]*naming.Override,
+) map[naming.InstanceKey]*naming.Override {
+	for k, o := range overrides {
+		n, listed := slices.BinarySearchFunc(ephemeral.Instances, k, func(i *naming.Instance, k naming.InstanceKey) int {
+			return i.Key().Compare(k)
+		})
+		if !listed {
+			continue
+		}
+		var life naming.Life
+		if ephemeral.Lives != nil {
+			life = ephemeral.Lives[n]
+		}
+		overrides[k] = o.For(ephemeral.Instances[n], life)
+		if overrides[k] == nil {
+			delete(overrides, k)
+		}
+	}
+	return overrides
 }
 
 // Stat joins the facts of both stores. Kind is the kind of instances that the service accepts now.

@@ -89,7 +89,17 @@ type Ephemeral interface {
 	Store
 	// Lose says that a client is gone: its connection closed, or its heartbeats expired. Its
 	// instances stay listed for some time, so that it can come back, here or elsewhere.
-	Lose(svc naming.ServiceKey, publisher string, stay time.Duration, cause Cause)
+	Lose(svc naming.ServiceKey, publisher string, loss Loss)
+	// Registered is Published for a connection to this node. It includes the instances that are not listed until
+	// their client has shown that it is alive.
+	Registered(svc naming.ServiceKey, connection string) []*naming.Instance
+	// Stamp returns the time of an arrival by the clock that the nodes share.
+	Stamp(a Arrival) naming.Stamp
+	// Life returns the life that a client would continue if it reconnected and registered an address now. Do not call
+	// it from a watcher or listener.
+	Life(svc naming.ServiceKey, k naming.InstanceKey) naming.Life
+	// HasLegacyPeer reports whether a peer runs release 0.6.0, which ignores [naming.Life].
+	HasLegacyPeer() bool
 	// MarkUnhealthy says that an HTTP client has sent no heartbeats for so long that its instance is
 	// to be marked unhealthy.
 	MarkUnhealthy(svc naming.ServiceKey, publisher string)
@@ -103,6 +113,15 @@ type Ephemeral interface {
 	// again: the last run of this node crashed without leaving a usable journal, and no other node
 	// has been running for longer than within.
 	LostState(within time.Duration) bool
+}
+
+// Loss describes a client that is gone without a deregistration.
+type Loss struct {
+	Cause Cause
+	Stay  time.Duration // how long its instances stay listed
+	// ReturnWithin is set if the client has closed its connection. If it opens no other one in this time, its process
+	// counts as ended.
+	ReturnWithin time.Duration
 }
 
 // ProbeTarget is an ephemeral instance to which this node may open a connection.

@@ -5,6 +5,7 @@ import (
 	"os"
 	"time"
 
+	"rollcall/distro/internal/replica"
 	"rollcall/internal/system/durable"
 )
 
@@ -18,16 +19,21 @@ const bootInterval = time.Minute
 // NextBoot returns the number of this start of a node: the present time in milliseconds, later
 // than all times of the last run.
 func NextBoot(file string) (uint64, error) {
-	var last, ahead int64
-	if b, err := os.ReadFile(file); err == nil {
-		_, _ = fmt.Sscan(string(b), &last, &ahead) // what cannot be read counts as zero
-	}
+	last, ahead := readBoot(file)
 	now := time.Now().UnixMilli()
 	boot := now + ahead
 	if boot <= last {
 		boot = last + 2*bootInterval.Milliseconds()
 	}
 	return uint64(boot), writeBoot(durable.WriteLine, file, boot, boot-now) //nolint:gosec // not negative
+}
+
+// readBoot returns the values of the file. What cannot be read counts as zero.
+func readBoot(file string) (ms, aheadMs int64) {
+	if b, err := os.ReadFile(file); err == nil {
+		_, _ = fmt.Sscan(string(b), &ms, &aheadMs)
+	}
+	return ms, aheadMs
 }
 
 func writeBoot(write func(string, []byte) error, file string, ms, ahead int64) error {
@@ -43,11 +49,18 @@ func (s *Store) TimeMs() int64 {
 	return s.now().Add(time.Duration(s.ahead.Load())).UnixMilli()
 }
 
+// timeUnsaved reports whether the file of NextBoot is due. A new offset is saved at once, because the next run judges
+// the age of its journal by it.
+func (s *Store) timeUnsaved() bool {
+	moved := time.Duration(s.ahead.Load()) - s.savedAhead
+	return s.now().Sub(s.savedAt) >= bootInterval || moved.Abs() > replica.Tick
+}
+
 // saveTime writes the file of NextBoot.
 func (s *Store) saveTime() error {
-	s.savedAt = s.now()
+	s.savedAt, s.savedAhead = s.now(), time.Duration(s.ahead.Load())
 	if s.cfg.BootFile == "" {
 		return nil
 	}
-	return writeBoot(durable.WriteUnsynced, s.cfg.BootFile, s.TimeMs(), time.Duration(s.ahead.Load()).Milliseconds())
+	return writeBoot(durable.WriteUnsynced, s.cfg.BootFile, s.TimeMs(), s.savedAhead.Milliseconds())
 }

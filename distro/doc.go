@@ -1,7 +1,7 @@
 // Package distro holds the ephemeral instances of the cluster: always available, converging.
 //
 // [Members] knows the nodes and carries messages between them. [Store] replicates the
-// instances; the protocol is in package replica.
+// instances; the protocol is in package replica, and package lifecycle decides which of them are listed.
 //
 // # Invariants
 //

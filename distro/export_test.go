@@ -4,8 +4,9 @@ import (
 	"rollcall/naming"
 )
 
-// NoClients ignores what the store finds out.
+// NoClients ignores what the store finds out, and answers for every connection.
 type NoClients struct{}
 
 func (NoClients) Adopt(naming.ServiceKey, string, *naming.Instance) {}
+func (NoClients) Ask(_ string, alive func())                        { go alive() }
 func (NoClients) Restart()                                          {}

@@ -95,7 +95,7 @@ func (s *Store) tick() {
 	if s.journal != nil {
 		s.journal.wake()
 	}
-	if s.now().Sub(s.savedAt) >= bootInterval {
+	if s.timeUnsaved() {
 		problem.ClockUnsaved.Set(s.log, problem.Self(), s.saveTime())
 	}
 	if !s.loaded.Load() && time.Since(s.begin) > loadTimeout {

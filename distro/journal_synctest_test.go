@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/distro/internal/replica"
 	"rollcall/internal/problem"
 
 	"github.com/stretchr/testify/require"
@@ -64,7 +65,7 @@ func TestJournal_AfterACrash(t *testing.T) {
 			require.Equal(t, c.listed == 0, startWithFile(t, next.onDisk(t)).LostState(0), "%s, after a second crash", name)
 			require.NoError(t, next.Close())
 		}
-		time.Sleep(maxJournalAge)
+		time.Sleep(replica.MaxJournalAge)
 		require.Empty(t, startWithFile(t, whole).list("s"), "the file is too old")
 		require.Len(t, startWithFile(t, r.onDisk(t)).list("s"), 2, "an idle node keeps its file current")
 	})
@@ -90,7 +91,7 @@ func TestJournal_AFailingDiskStopsNoRegistration_AndLeavesNoOldFile(t *testing.T
 		r.onDisk(t)
 		obstacle := r.cfg.File + ".new"
 		require.NoError(t, os.MkdirAll(filepath.Join(obstacle, "content"), 0o700))
-		time.Sleep(time.Minute) // the end of the grace period needs a rewrite
+		time.Sleep(time.Minute + replica.DefaultConfig().Memory) // dropping the log of the last run needs a rewrite
 		r.register(t, "s", "b", host(2))
 		require.Empty(t, r.onDisk(t))
 		require.NoError(t, os.RemoveAll(obstacle))
@@ -99,9 +100,9 @@ func TestJournal_AFailingDiskStopsNoRegistration_AndLeavesNoOldFile(t *testing.T
 	})
 }
 
-// Each file is that of a node n1 that was shut down with one instance.
+// Each file is that of a node n1 that was shut down with one instance. That of 0.7.0 has a deregistration too.
 func TestStore_ReadsTheFileOfEachRelease(t *testing.T) {
-	for _, release := range []string{"0.5.0", "0.6.0"} {
+	for _, release := range []string{"0.5.0", "0.6.0", "0.7.0"} {
 		b, err := os.ReadFile(filepath.Join("testdata", "instances-"+release))
 		require.NoError(t, err)
 		r := startWithFile(t, b)

@@ -1,7 +1,6 @@
 package distro
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -12,9 +11,6 @@ import (
 	"rollcall/distro/internal/replica"
 	"rollcall/internal/problem"
 )
-
-// maxJournalAge is the age beyond which a journal says too little about the instances of the cluster.
-const maxJournalAge = 10 * time.Minute
 
 // restore loads the instances of the last run, and finds out how that run has ended.
 func (s *Store) restore() {
@@ -40,7 +36,7 @@ func (s *Store) restore() {
 	}
 }
 
-// restoreJournal loads all logs after a blackout. Otherwise it loads those of this node if that was shut down.
+// restoreJournal loads the logs of a recent journal. They are merged with what the peers have.
 func (s *Store) restoreJournal(b []byte) error {
 	records, shutDown, err := readJournal(b)
 	s.crashed = !shutDown
@@ -51,14 +47,11 @@ func (s *Store) restoreJournal(b []byte) error {
 	if err != nil {
 		return err
 	}
-	now, grace := time.UnixMilli(s.TimeMs()), cmp.Or(s.cfg.StoppedGrace, s.cfg.Grace, replica.DefaultConfig().Grace)
-	// A peer has all instances if it has run beside this node, or for so long that all clients are back.
-	peerHasAll := s.peerRunsSince(last.Time()) || s.peerRunsSince(now.Add(-grace))
-	s.restored = !peerHasAll && now.Sub(last.Time()) < maxJournalAge
-	if !s.restored && !shutDown {
+	s.restored = time.UnixMilli(s.TimeMs()).Sub(last.Time()) < replica.MaxJournalAge
+	if !s.restored && (s.cfg.Members != nil || !shutDown) { // a standalone node has missed no deregistration
 		return nil
 	}
-	return s.core.Restore(s.now(), records, s.restored)
+	return s.core.Restore(s.now(), records)
 }
 
 // peerRunsSince reports whether a living peer was started before a time of the shared clock.

@@ -69,30 +69,33 @@ type Clients interface {
 	// Restart gives every HTTP client a full period before it expires: another node has joined
 	// that may have received its heartbeats.
 	Restart()
+	// Ask calls alive, on another goroutine, when the client of a connection has sent something after this call.
+	Ask(connection string, alive func())
 }
 
 // Store is the ephemeral store of one node; it implements [consistency.Ephemeral].
 type Store struct {
-	cfg      Config
-	clients  Clients // set by Start
-	log      *problem.Reporter
-	data     *consistency.DataStore
-	metrics  *storeMetrics
-	begin    time.Time
-	state    atomic.Int32 // created, started, closed
-	crashed  bool         // the last run did; set by Start
-	restored bool         // all logs were loaded from its journal; set by Start
-	journal  *journal     // nil: there is no file
-	loaded   atomic.Bool
-	sharers  atomic.Pointer[sharers]
-	draining atomic.Bool
-	ahead    atomic.Int64 // see [replica.Core.Ahead]
-	savedAt  time.Time    // the boot file was written; only tick uses it
-	inbox    inbox
-	proofCh  chan Member // members whose death may be proven
-	ctx      context.Context
-	cancel   context.CancelFunc
-	wg       sync.WaitGroup
+	cfg        Config
+	clients    Clients // set by Start
+	log        *problem.Reporter
+	data       *consistency.DataStore
+	metrics    *storeMetrics
+	begin      time.Time
+	state      atomic.Int32 // created, started, closed
+	crashed    bool         // the last run did; set by Start
+	restored   bool         // the logs were loaded from its journal; set by Start
+	journal    *journal     // nil: there is no file
+	loaded     atomic.Bool
+	sharers    atomic.Pointer[sharers]
+	draining   atomic.Bool
+	ahead      atomic.Int64  // see [replica.Core.Ahead]
+	savedAt    time.Time     // the boot file was written; only tick uses it
+	savedAhead time.Duration // the offset in it
+	inbox      inbox
+	proofCh    chan Member // members whose death may be proven
+	ctx        context.Context
+	cancel     context.CancelFunc
+	wg         sync.WaitGroup
 
 	mu      sync.Mutex
 	core    *replica.Core
@@ -128,6 +131,8 @@ func New(cfg Config, log *problem.Reporter) (*Store, error) {
 	}
 	core.StoppedGrace = cfg.StoppedGrace
 	core.Overloaded = cfg.Overloaded
+	_, aheadMs := readBoot(cfg.BootFile)
+	core.Ahead = time.Duration(aheadMs) * time.Millisecond
 	if cfg.File != "" {
 		s.journal = &journal{path: cfg.File, next: s.nextRecord, wakeCh: make(chan struct{}, 1)}
 		s.data.Listen(func(consistency.ServiceChanged) { s.journal.wake() })
@@ -143,8 +148,10 @@ func New(cfg Config, log *problem.Reporter) (*Store, error) {
 	return s, nil
 }
 
-// now returns the wall time at the start plus the time since then, so it does not jump.
-func (s *Store) now() time.Time { return s.begin.Round(0).Add(time.Since(s.begin)) }
+func (s *Store) now() time.Time { return s.steady(time.Now()) }
+
+// steady returns the wall time at the start plus the time from then until t, so it does not jump.
+func (s *Store) steady(t time.Time) time.Time { return s.begin.Round(0).Add(t.Sub(s.begin)) }
 
 // Start makes the store accept writes. It is ready once it has the data of the other nodes.
 func (s *Store) Start(clients Clients) error {
@@ -255,7 +262,11 @@ func (s *Store) do(call func(now time.Time)) {
 			s.log.Info("data of the other nodes is complete", "peers", len(s.senders), "services", services, "instances", instances)
 		}
 	}
+	questions := s.core.Questions()
 	s.mu.Unlock()
+	for _, q := range questions {
+		s.clients.Ask(q.Connection, func() { _ = s.write(s.ctx, func(now time.Time) { s.core.Confirm(now, q) }) })
+	}
 }
 
 // write is do for a change, which is refused unless the store runs.
@@ -269,12 +280,56 @@ func (s *Store) write(ctx context.Context, change func(now time.Time)) error {
 
 // Publish implements [consistency.Store].
 func (s *Store) Publish(ctx context.Context, p consistency.Publication) error {
-	return s.write(ctx, func(now time.Time) { s.core.Publish(now, p) })
+	a := consistency.ArrivalOf(ctx)
+	return s.write(ctx, func(now time.Time) {
+		p.Stamp = s.stampLocked(now, a)
+		if !a.Opened.IsZero() {
+			p.Opened = s.core.Stamp(now, now.Sub(s.steady(a.Opened)))
+		}
+		s.core.Publish(now, p)
+	})
+}
+
+// Stamp implements [consistency.Ephemeral].
+func (s *Store) Stamp(a consistency.Arrival) (stamp naming.Stamp) {
+	s.do(func(now time.Time) { stamp = s.stampLocked(now, a) })
+	return stamp
+}
+
+func (s *Store) stampLocked(now time.Time, a consistency.Arrival) naming.Stamp {
+	switch {
+	case a.Stamp != 0:
+		return a.Stamp
+	case a.Received.IsZero():
+		return s.core.Stamp(now, 0)
+	}
+	return s.core.Stamp(now, now.Sub(s.steady(a.Received)))
+}
+
+// Registered implements [consistency.Ephemeral].
+func (s *Store) Registered(svc naming.ServiceKey, connection string) []*naming.Instance {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.core.Registered(svc, connection)
+}
+
+// Life implements [consistency.Ephemeral].
+func (s *Store) Life(svc naming.ServiceKey, k naming.InstanceKey) naming.Life {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.core.Life(s.now(), svc, k)
+}
+
+// HasLegacyPeer implements [consistency.Ephemeral].
+func (s *Store) HasLegacyPeer() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.core.HasLegacyPeer()
 }
 
 // Lose implements [consistency.Ephemeral].
-func (s *Store) Lose(svc naming.ServiceKey, publisher string, stay time.Duration, cause consistency.Cause) {
-	_ = s.write(s.ctx, func(now time.Time) { s.core.Lose(now, svc, publisher, stay, cause) })
+func (s *Store) Lose(svc naming.ServiceKey, publisher string, loss consistency.Loss) {
+	_ = s.write(s.ctx, func(now time.Time) { s.core.Lose(now, svc, publisher, loss) })
 }
 
 // MarkUnhealthy implements [consistency.Ephemeral].

@@ -21,6 +21,7 @@ import (
 	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
 	"rollcall/raftstore"
+	"rollcall/server/internal/service/presence"
 )
 
 // startPair returns two started nodes of one simulated cluster.
@@ -145,7 +146,7 @@ func TestNode_PartsOfACluster(t *testing.T) {
 		require.ElementsMatch(t, []string{leader.HTTPAddr(), follower.HTTPAddr()}, slices.Collect(maps.Keys(owned)))
 		lost, i := naming.ServiceKey{Namespace: "public", Group: "DEFAULT_GROUP", Name: "lost"}, naming.NewInstance("10.0.0.1", 80)
 		require.NoError(t, follower.registry.Register(t.Context(), lost, "connection", &i))
-		follower.registry.ConnectionLost("connection", []naming.ServiceKey{lost}, false)
+		follower.registry.ConnectionLost("connection", []naming.ServiceKey{lost}, presence.Disconnect{})
 		const timeouts = `{"preserved.heart.beat.interval":"500","preserved.heart.beat.timeout":"1000","preserved.ip.delete.timeout":"2000"}`
 		for _, ip := range owned {
 			for _, service := range []string{"silent", "alive"} {

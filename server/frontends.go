@@ -55,7 +55,7 @@ func (n *Node) newGRPC(u *useCases) *grpcapi.Server {
 	cfg := n.cfg.grpc(u.tls)
 	cfg.Links = links.NewBoard(u.fanout)
 	cfg.Published, cfg.Closed = n.router.Store(true).Published, u.recipients.Closed
-	cfg.Admission, cfg.Restarted = n.admission, u.ranBefore
+	cfg.Admission, cfg.Timers, cfg.Restarted = n.admission, u.timers, u.ranBefore
 	cfg.Stagger = stagger.New(u.fanout, func() (string, time.Time) {
 		state := n.persistent.State()
 		return state.LeaderName, state.FirstElected
@@ -115,8 +115,8 @@ func (n *Node) newBackend(u *useCases, f *nacosFrontEnds, d *diagnosis) *adminap
 }
 
 // newWebServers returns the server of the main port, and that of the console if it has its own port.
-func (n *Node) newWebServers(tls *access.TLS, nacosAPI web.FrontEnd, backend *adminapi.Backend) (mainPort, consolePort *web.Server) {
-	ownAPI := adminapi.New(access.NewGate(n.guard, n.registry, backend))
+func (n *Node) newWebServers(u *useCases, nacosAPI web.FrontEnd, backend *adminapi.Backend) (mainPort, consolePort *web.Server) {
+	ownAPI, tls := adminapi.New(access.NewGate(n.guard, n.registry, backend)), u.tls
 	if n.cfg.TLSCert != "" {
 		n.files = append(n.files, reloadable{"certificate", tls.Reload})
 	}
@@ -124,6 +124,7 @@ func (n *Node) newWebServers(tls *access.TLS, nacosAPI web.FrontEnd, backend *ad
 		n.files = append(n.files, reloadable{"client CA", tls.ReloadClientCA})
 	}
 	cfg := web.Config{ShutdownTimeout: n.cfg.ShutdownTimeout / 2, TLS: tls, ContextPath: n.cfg.contextPath(), Proxies: n.cfg.proxies()}
+	cfg.Timers = u.timers
 	cfg.ClientAddressHeader, cfg.RequireProxyProtocol = n.cfg.ClientAddressHeader, n.cfg.ProxyProtocol == proxyRequire
 	frontEnds := []web.FrontEnd{nacosAPI, ownAPI}
 	if n.cfg.consoleOnMainPort() {

@@ -107,6 +107,7 @@ func (n *Node) build(levels *process.LogLevels) error {
 		return err
 	}
 	f := n.newNacosFrontEnds(u, levels)
+	n.presence.Connect(f.grpc.Ask)
 	d := n.newDiagnosis(u, f)
 	n.connect(u, d)
 	n.addUseCases(u, f)
@@ -201,7 +202,7 @@ func (n *Node) addFrontEnds(u *useCases, f *nacosFrontEnds, d *diagnosis) error 
 	n.run("problems", d.overview.Latest.Run)
 	n.run("webhooks", webhooks.Run)
 
-	n.addWebServers(n.newWebServers(u.tls, f.http.FrontEnd(), backend))
+	n.addWebServers(n.newWebServers(u, f.http.FrontEnd(), backend))
 	if n.cfg.DNS != "" {
 		n.dns, err = n.newDNS()
 		if err != nil {

@@ -20,6 +20,7 @@ import (
 	"rollcall/internal/system/socket"
 	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
+	"rollcall/server/internal/service/presence"
 )
 
 // startTrio returns three started nodes of one simulated cluster, the leader first.
@@ -164,13 +165,13 @@ func TestStream_EveryNodeEmitsEachCause(t *testing.T) {
 		connect(second, "closed", "c0", 81)
 		connect(second, "closed", "c1", 80)
 		wait(t, func() bool { return leader.hosts("closed")+third.hosts("closed") == 4 })
-		second.registry.ConnectionLost("c1", []naming.ServiceKey{svc("closed")}, false)
+		second.registry.ConnectionLost("c1", []naming.ServiceKey{svc("closed")}, presence.Disconnect{})
 		lost := emitted("closed", consistency.CauseConnectionClosed, second.cfg.Node)
 		require.NoError(t, third.registry.ChangeInstance(ctx, svc("closed"), lost.Instance, naming.Change{Enabled: new(false)}))
 		var override naming.Override
 		require.NoError(t, json.Unmarshal(emitted("closed", consistency.CauseOperator, "ann@127.0.0.9").New, &override))
 		require.NotZero(t, override.At)
-		require.Equal(t, naming.Override{Enabled: new(false), By: "ann@127.0.0.9", At: override.At}, override)
+		require.Equal(t, naming.Override{Enabled: new(false), By: "ann@127.0.0.9", At: override.At, Stamp: override.Stamp}, override)
 
 		require.NoError(t, third.registry.CreateService(ctx, svc("grpc"), naming.Settings{}))
 		connect(second, "grpc", "c2", 80)
@@ -182,7 +183,7 @@ func TestStream_EveryNodeEmitsEachCause(t *testing.T) {
 
 		connect(second, "moved", "c3", 80)
 		emitted("moved", consistency.CauseRegistered, "c3")
-		second.registry.ConnectionLost("c3", []naming.ServiceKey{svc("moved")}, true)
+		second.registry.ConnectionLost("c3", []naming.ServiceKey{svc("moved")}, presence.Disconnect{Moved: true})
 		connect(third, "moved", "c4", 80)
 		require.Equal(t, "c3", emitted("moved", consistency.CauseRegisteredElsewhere, second.cfg.Node).Publisher)
 

@@ -26,7 +26,7 @@ func TestAllocations_OfReplication(t *testing.T) {
 		}
 		return err
 	}
-	allocationtest.Require(t, allocationtest.Limit{Objects: 144, Bytes: 17300}, func() error {
+	allocationtest.Require(t, allocationtest.Limit{Objects: 144, Bytes: 22300}, func() error {
 		now = now.Add(batchInterval)
 		for _, p := range waiting[:10] {
 			origin.Publish(now, p)

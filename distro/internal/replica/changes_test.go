@@ -96,7 +96,7 @@ func TestChanges_AnAdoptedHTTPClientExpiresAtAllNodes(t *testing.T) {
 	g.die("n4", Left)
 	g.pass(grace + time.Second)
 	g.requireRemoved(consistency.CauseNodeLost, func() {
-		g.cores["n2"].Lose(g.now, serviceKey("s"), host(1).Key().Address(), 0, consistency.CauseNodeLost)
+		g.cores["n2"].Lose(g.now, serviceKey("s"), host(1).Key().Address(), consistency.Loss{Cause: consistency.CauseNodeLost})
 		g.pass(time.Second)
 	}, "n1", "n2", "n3")
 }

@@ -51,19 +51,16 @@ func TestCopy_DoesNotHideALivingRegistration(t *testing.T) {
 	require.Equal(t, 2, *notices, "one at each node")
 }
 
-func TestCopy_ReplacesAnOrphanAndKeepsItsGracePeriod(t *testing.T) {
+func TestCopy_IsListedOnlyAfterTheGracePeriodOfAnOrphan(t *testing.T) {
 	g := groupOf(t, asIs, "n1", "n2", "n3")
 	g.publish("n3", "own", host(1))
 	g.pass(time.Second)
 	g.die("n3", Left)
 	g.publish("n1", "link", copyOf(host(1)))
-	g.pass(time.Second)
-	g.lists(copyOf(host(1)))
-	g.publish("n1", "link")
-	g.always(grace-2*time.Second, 1, "n1", "n2")
+	g.always(grace-time.Second, 1, "n1", "n2")
 	g.lists(host(1))
-	g.pass(3 * time.Second)
-	require.Zero(t, g.shows("n1"))
+	g.always(3*time.Second, 1, "n1", "n2")
+	g.lists(copyOf(host(1)))
 }
 
 // A link keeps its connection while an instance moves here and back.
@@ -118,6 +115,7 @@ func TestCopy_ThatIsWithdrawnAfterAQuickReconnectDoesNotReturn(t *testing.T) {
 			g := groupOf(t, asIs, "n1", "n2", "n3")
 			g.publish("n3", "before", copyOf(host(1)))
 			g.pass(time.Second)
+			g.mute["before"] = true
 			for _, step := range steps {
 				step(g)
 				g.always(time.Second, 1, g.names...)
@@ -227,17 +225,23 @@ func TestCopy_Simulation(t *testing.T) {
 	}
 }
 
-// The new node of a link sees only the listed copies of its earlier connection, and one orphan hides the other.
-func TestCopy_OfTwoLinksAtALostNodeEndsWithTheListedOne(t *testing.T) {
-	g := groupOf(t, asIs, "n1", "n2", "n3")
-	for _, link := range []string{"first", "second"} {
-		g.publish("n3", link, copyOf(host(1)))
-		g.pass(time.Second)
+// A link withdraws its copies in the name of its earlier connection. Those of another link stay.
+func TestCopy_WithdrawnForAnEarlierConnection_EndsOnlyThatCopy(t *testing.T) {
+	for name, lose := range map[string]func(*group){"unnoticed": func(*group) {}, "node lost": func(g *group) { g.die("n3", Left) }} {
+		t.Run(name, func(t *testing.T) {
+			g := groupOf(t, asIs, "n1", "n2", "n3")
+			for _, link := range []string{"first", "second"} {
+				g.publish("n3", link, copyOf(host(1)))
+				g.pass(2 * time.Second)
+			}
+			g.mute["first"], g.mute["second"] = true, true
+			lose(g)
+			g.pass(time.Second)
+			g.publish("n1", "first")
+			g.always(time.Second, 1, g.names...)
+			g.publish("n1", "second")
+			g.pass(time.Second)
+			g.always(grace, 0, g.names...)
+		})
 	}
-	g.die("n3", Left)
-	g.pass(time.Second)
-	g.publish("n1", "first")
-	g.publish("n1", "second")
-	g.pass(time.Second)
-	g.always(grace, 0, "n1", "n2")
 }

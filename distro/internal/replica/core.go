@@ -1,13 +1,13 @@
 package replica
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
 	"github.com/google/btree"
 
 	"rollcall/consistency"
+	"rollcall/distro/internal/lifecycle"
 	"rollcall/naming"
 )
 
@@ -37,19 +37,27 @@ type Config struct {
 	// the core.
 	Adopt func(svc naming.ServiceKey, publisher string, i *naming.Instance)
 
-	Tombstones int // that are kept at least
-	PartSize   int // bytes of entries in one message; its receiver is blocked for some ms
+	// Ahead is how far the clock that the nodes share was ahead of this node's own in its last run.
+	Ahead time.Duration
+	// Memory is how long tombstones and ended logs are kept, to cover the entries that turn up late.
+	Memory time.Duration
+
+	PartSize int // bytes of entries in one message; its receiver is blocked for some ms
 }
 
 // DefaultGrace is the default of [Config].Grace.
 const DefaultGrace = 30 * time.Second
+
+// MaxJournalAge is the age beyond which a journal must not be restored in a cluster. Peers remember deregistrations
+// for that time plus the longest isolation, in which the node may have missed them before it stopped.
+const MaxJournalAge = 10 * time.Minute
 
 // DefaultConfig returns the settings of production. Simulations use smaller ones.
 func DefaultConfig() Config {
 	return Config{
 		Contact: func() bool { return true }, Wake: func(string) {}, Owns: func(string) bool { return true },
 		Adopt: func(naming.ServiceKey, string, *naming.Instance) {},
-		Grace: DefaultGrace, Tombstones: 1000, PartSize: 64 << 10,
+		Grace: DefaultGrace, Memory: MaxJournalAge + isolationGraces*DefaultGrace, PartSize: 64 << 10,
 	}
 }
 
@@ -76,7 +84,9 @@ type Core struct {
 	logs     map[Origin]*log
 	ordered  []*log          // the same, the oldest first
 	dropped  map[Origin]bool // dead origins whose logs are no longer needed
-	ended    []Origin        // the latest of these whose process is known to have ended
+
+	doubted   map[string][]*entry // of this node, by the connection whose answer is awaited
+	questions []Question          // that have not been handed out
 
 	peers    map[string]*peer
 	alive    []*peer
@@ -92,35 +102,13 @@ type Core struct {
 
 	begun   time.Time
 	loaded  bool   // this node has what its peers had when it started, or has waited long enough
+	serving bool   // it has been loaded and in contact with a leader
+	synced  bool   // it has had a sync round with a peer
 	repairs uint64 // logs that were fetched again because of a difference
 
 	changes []consistency.Write // of the present call
 	found   []*entry            // of at
-}
-
-// clock is a hybrid logical clock that is told the time. All nodes go by the clock that is
-// furthest ahead. When that was corrected, theirs run slower for some time.
-type clock struct {
-	last  uint64        // the highest value that it has returned or was told
-	ahead time.Duration // of that clock before this node's own
-}
-
-const counterBits = 16
-
-// read returns the present time.
-func (c *clock) read(now time.Time) uint64 {
-	return max(c.last, uint64(max(now.Add(c.ahead).UnixMilli(), 0))<<counterBits)
-}
-
-func (c *clock) next(now time.Time) uint64 {
-	c.last = max(c.last+1, c.read(now))
-	return c.last
-}
-
-// observe takes a time of another node.
-func (c *clock) observe(now time.Time, t uint64) {
-	c.last = max(c.last, t)
-	c.ahead = max(c.ahead, time.UnixMilli(int64(t>>counterBits)).Sub(now)) //nolint:gosec // below maxTime
+	views   []lifecycle.Entry   // of viewsOf
 }
 
 // New returns the core of a node without peers. It alone may change the table.
@@ -130,9 +118,9 @@ func New(cfg Config, table *consistency.DataStore, now time.Time) *Core {
 		entries: make(map[uint64]*entry), services: make(map[naming.ServiceKey]*service),
 		connWaits: btree.NewG(32, (*wait).before), httpWaits: btree.NewG(32, (*wait).before),
 		logs: make(map[Origin]*log), dropped: make(map[Origin]bool), peers: make(map[string]*peer),
+		doubted: make(map[string][]*entry), clock: clock{ahead: cfg.Ahead, guessed: true},
 	}
 	c.own = &log{Origin: cfg.Origin, alive: true}
-	c.clock.observe(now, min(cfg.Boot, maxTime>>counterBits)<<counterBits)
 	c.logs[c.own.Origin], c.ordered = c.own, []*log{c.own}
 	return c
 }
@@ -160,9 +148,6 @@ func (c *Core) flush() {
 	}
 }
 
-// Ahead returns how far the clock that the nodes share is ahead of this node's own.
-func (c *Core) Ahead() time.Duration { return c.clock.ahead }
-
 // Loaded reports whether this node has what its peers had when it started.
 func (c *Core) Loaded() bool { return c.loaded }
 
@@ -171,9 +156,6 @@ func (c *Core) Loaded() bool { return c.loaded }
 func (c *Core) Tick(now time.Time) (more bool) {
 	c.begin(now)
 	defer c.flush()
-	if !c.ticked.IsZero() {
-		c.clock.ahead -= min(c.clock.ahead, now.Sub(c.ticked)/100)
-	}
 	c.ticked, c.left = now, tickBudget
 	c.noteContact()
 	c.overloaded = c.cfg.Overloaded != nil && c.cfg.Overloaded()
@@ -182,10 +164,9 @@ func (c *Core) Tick(now time.Time) (more bool) {
 	}
 	c.want = time.Time{}
 	c.load()
-	c.noteVacated()
 	c.remove()
 	c.examine()
-	c.dropReplicas()
+	c.expireLogs()
 	c.pruneTombstones()
 	c.ask()
 	if len(c.alive) == 0 || now.Before(c.statusAt) {
@@ -212,7 +193,7 @@ func (c *Core) load() {
 		}
 	}
 	// Instances from the journal that are known to be obsolete must be gone before clients read.
-	obsolete := func(l *log) bool { return l.restored && (l.dropping || l.outdated) }
+	obsolete := func(l *log) bool { return l.ended != 0 && l.reviewing || l.restored && l.outdated }
 	c.loaded = !slices.ContainsFunc(c.ordered, obsolete) || c.now.Sub(c.begun) >= c.cfg.Grace
 }
 
@@ -252,11 +233,11 @@ func (c *Core) Observe(now time.Time, n Node) {
 		c.died(n.Origin, n.Death) // perhaps it is known better why
 	}
 	for _, l := range c.ordered {
-		if l.restored && n.Alive && l.Node == n.Node && l.Boot != n.Boot {
+		if !l.alive && n.Alive && l.Node == n.Node && l.Boot != n.Boot {
 			c.died(l.Origin, Restarted)
 		}
-		if !l.alive && !l.outdated { // its HTTP clients may be this node's now
-			l.reviewing, l.reviewed = true, 0
+		if c.isLost(l) { // its HTTP clients may be this node's now
+			l.reviewAll()
 		}
 	}
 }
@@ -303,7 +284,7 @@ func (c *Core) died(o Origin, why Death) {
 	}
 	if why > max(l.why, Silent) {
 		l.why, l.provenAt = why, c.now
-		if end := c.now.Add(cmp.Or(c.cfg.StoppedGrace, c.cfg.Grace)); end.Before(l.deadline) {
+		if end := c.now.Add(c.stoppedGrace()); end.Before(l.deadline) {
 			l.deadline = end
 		}
 	}
@@ -313,11 +294,16 @@ func (c *Core) died(o Origin, why Death) {
 func (c *Core) returned(o Origin) {
 	delete(c.dropped, o)
 	c.cancelHTTPWaits()
-	if l := c.log(o); l != nil && !l.alive {
-		l.alive, l.why, l.deadline, l.vacated = true, Alive, time.Time{}, false
-		l.reviewing, l.reviewed = true, 0
-		if l.dropping { // a part of it is missing
-			c.renew(l)
-		}
+	l := c.log(o)
+	if l != nil && l.dropping { // a part of it is missing
+		l = c.renew(l)
+	}
+	if l == nil {
+		return
+	}
+	l.watched = true
+	if !l.alive {
+		l.alive, l.why, l.deadline = true, Alive, time.Time{}
+		l.reviewAll()
 	}
 }

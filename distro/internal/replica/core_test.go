@@ -21,6 +21,7 @@ type group struct {
 	ahead   map[string]time.Duration // of their clocks
 	drop    func(from, to string, m *Message) bool
 	adopted map[string][]string // publishers whose timers a node has to start
+	mute    map[string]bool     // connections whose clients answer no question
 }
 
 // groupOf returns cores that see each other and have loaded. Their boot ids are 1, 2 and so on.
@@ -28,7 +29,7 @@ func groupOf(t *testing.T, change func(*Config), names ...string) *group {
 	t.Helper()
 	g := &group{
 		t: t, now: time.UnixMilli(simStart), cores: make(map[string]*Core),
-		ahead: make(map[string]time.Duration), adopted: make(map[string][]string),
+		ahead: make(map[string]time.Duration), adopted: make(map[string][]string), mute: make(map[string]bool),
 	}
 	for n, name := range names {
 		g.start(name, uint64(n+1), change)
@@ -78,6 +79,13 @@ func (g *group) join(names ...string) {
 	}
 }
 
+// awaitLoaded lets time pass until a node may serve clients.
+func (g *group) awaitLoaded(name string) {
+	for !g.cores[name].Loaded() {
+		g.pass(10 * time.Millisecond)
+	}
+}
+
 // stop ends or pauses the process of a node. Membership does not notice it.
 func (g *group) stop(name string) {
 	g.names = slices.DeleteFunc(g.names, func(o string) bool { return o == name })
@@ -100,6 +108,11 @@ func (g *group) pass(d time.Duration) {
 		g.now = g.now.Add(10 * time.Millisecond)
 		for _, name := range slices.Clone(g.names) {
 			c := g.cores[name]
+			for _, q := range c.Questions() {
+				if !g.mute[q.Connection] {
+					c.Confirm(g.time(name), q)
+				}
+			}
 			if g.now.UnixMilli()%Tick.Milliseconds() == 0 {
 				for c.Tick(g.time(name)) {
 				}
@@ -155,7 +168,7 @@ func (g *group) lose(node, publisher string) {
 }
 
 func (g *group) loseAfter(node, publisher string, stay time.Duration) {
-	g.cores[node].Lose(g.time(node), serviceKey("s"), publisher, stay, consistency.CauseConnectionClosed)
+	g.cores[node].Lose(g.time(node), serviceKey("s"), publisher, consistency.Loss{Cause: consistency.CauseConnectionClosed, Stay: stay})
 }
 
 // shows returns how many instances a node lists.
@@ -293,6 +306,7 @@ func TestCore_AClientThatRegistersElsewhereTakesItsInstanceOver(t *testing.T) {
 	g.fill("n3", 0, 4)
 	g.fill("n1", 100, 16)
 	g.pass(time.Second)
+	g.mute["c0"] = true
 	g.publish("n2", "early", host(0)) // before the death is known
 	g.pass(time.Second)
 	notices := 0
@@ -333,6 +347,7 @@ func TestCore_AClientThatMovedBeforeTheDeathOfItsNodeLeavesNoOrphan(t *testing.T
 			g.fill("n3", 0, 4)
 			g.fill("n1", 100, 16)
 			g.pass(time.Second)
+			g.mute["c1"] = true
 			g.publish("n2", "d1", host(1))
 			g.pass(200 * time.Millisecond)
 			if c.before != nil {
@@ -662,9 +677,8 @@ func TestCore_AClientThatMovesTwiceStaysListed(t *testing.T) {
 	}
 }
 
-// Rule 7: a deregistered instance does not show again as the orphan of a dead node, and a
-// removal ends no registration that its node has never seen. Clocks have no part in it.
-func TestCore_ARemovalEndsWhatItsRegistrationClaimed(t *testing.T) {
+// A deregistration ends the earlier connections of its client, and no later one, whatever the clocks of the machines say.
+func TestCore_ADeregistrationEndsOnlyWhatPrecedesItsConnection(t *testing.T) {
 	for name, ahead := range map[string]time.Duration{"clock ahead": time.Hour, "clock behind": -time.Hour} {
 		t.Run(name, func(t *testing.T) {
 			g := groupOf(t, asIs, "n3")
@@ -674,26 +688,26 @@ func TestCore_ARemovalEndsWhatItsRegistrationClaimed(t *testing.T) {
 			g.join("n1", "n2", "n3")
 			g.pass(time.Second)
 
-			g.publish("n1", "first", host(0)) // it moves to n2, and deregisters there
+			g.publish("n1", "moved", host(0)) // it moves to n2, and deregisters there
 			g.pass(time.Second)
-			g.publish("n2", "second", host(0))
+			g.mute["moved"] = true
+			g.publish("n2", "new", host(0))
 			g.pass(time.Second)
-			g.publish("n2", "second")
+			g.publish("n2", "new")
 			g.pass(time.Second)
 
-			g.publish("n2", "first", host(1)) // it moves to n1, which n2 does not hear
+			g.publish("n2", "predecessor", host(1)) // n2 has not heard of the successor when it deregisters
 			g.pass(time.Second)
-			g.drop = cut("n1", "n2")
-			g.publish("n1", "second", host(1))
-			g.publish("n2", "first")
+			g.drop, g.mute["successor"] = cut("n1", "n2"), true
+			g.publish("n1", "successor", host(1))
+			g.pass(time.Second)
+			g.publish("n2", "predecessor")
 			g.pass(time.Second)
 			g.drop = nil
-			g.pass(time.Second)
-			g.equal()
-			require.Equal(t, 2, g.shows("n3"), "n1 still has the connection of the first client")
+			g.pass(maxResend)
+			g.lists(host(1))
 
 			g.die("n1", Left)
-			g.pass(200 * time.Millisecond)
 			g.always(grace-200*time.Millisecond, 1, "n2", "n3")
 			g.pass(time.Second)
 			require.Zero(t, g.shows("n3"))
@@ -702,7 +716,7 @@ func TestCore_ARemovalEndsWhatItsRegistrationClaimed(t *testing.T) {
 	}
 }
 
-// Rule 8: the living run of a node wins, although an earlier one had a clock that was ahead.
+// A node that starts takes the time of its peers, although its own clock is far behind.
 func TestCore_ARestartedNodesEntriesAreTheNewest(t *testing.T) {
 	g := groupOf(t, asIs, "n2", "n3")
 	g.ahead["n1"] = time.Hour
@@ -717,10 +731,11 @@ func TestCore_ARestartedNodesEntriesAreTheNewest(t *testing.T) {
 	g.stop("n1")
 	g.ahead["n1"] = -time.Hour
 	g.start("n1", 4, asIs) // on a new machine, whose clock is behind
+	g.join("n1", "n2", "n3")
+	g.awaitLoaded("n1")
 	g.http("n1", host(0))
 	g.http("n1", host(1))
 	g.deregister("n1", host(1))
-	g.join("n1", "n2", "n3")
 	g.pass(time.Second)
 	for _, node := range g.names {
 		all := g.instances(node)
@@ -770,7 +785,7 @@ func TestCore_AReplacedNodeMayHaveASmallerBootID(t *testing.T) {
 }
 
 func TestCore_TombstonesAreForgotten(t *testing.T) {
-	g := groupOf(t, func(cfg *Config) { cfg.Tombstones = 0 }, "n1", "n2", "n3")
+	g := groupOf(t, func(cfg *Config) { cfg.Memory = 0 }, "n1", "n2", "n3")
 	for n, name := range g.names {
 		g.fill(name, 100*n, 100)
 		g.http(name, host(1000+n))
@@ -833,9 +848,14 @@ func TestCore_Ahead_TimeDoesNotGoBackOnAnotherNode(t *testing.T) {
 	}
 }
 
-func TestCore_Ahead_TimeDoesNotGoBackAfterARestart(t *testing.T) {
-	g := groupOf(t, asIs, "n1")
-	boot := g.now.Add(time.Hour) // the clock was set back
-	c := g.start("n1", uint64(boot.UnixMilli()), asIs)
-	require.False(t, g.now.Add(c.Ahead()).Before(boot))
+func TestCore_Ahead_AStartingNodeDoesNotMoveTheClockOfRunningOnes(t *testing.T) {
+	g := groupOf(t, asIs, "n1", "n2")
+	n3 := g.start("n3", 3, func(cfg *Config) { cfg.Ahead = time.Hour })
+	require.Equal(t, time.Hour, n3.Ahead(), "the offset of its last run")
+	g.pass(time.Second) // alone
+	g.join(g.names...)
+	g.pass(time.Second)
+	for name, c := range g.cores {
+		require.Less(t, c.Ahead().Abs(), time.Millisecond, name)
+	}
 }

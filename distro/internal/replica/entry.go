@@ -7,6 +7,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"rollcall/consistency"
+	"rollcall/distro/internal/lifecycle"
 	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 )
@@ -18,18 +19,30 @@ type entry struct {
 	service   *service
 	publisher string
 	instance  *naming.Instance // of a removed entry only its key, and as ID the actor if that is not the publisher
-	claims    *[]uint64        // publishers whose orphans end with this entry; nil: none
 	next      *entry           // the next one with the same address hash
 	seq       uint64           // 0: the log does not have it
-	time      uint64           // hybrid logical time of the client's statement
-	epoch     uint16           // a change makes earlier waits for this entry void
-	state     state
-	cause     consistency.Cause
-	silence   silence
-	reach     reach
-	http      bool // the client sends heartbeats over HTTP, to any node
-	listed    bool // readers see it
+	lifecycle.Statement
+
+	// Only in this node's log.
+	touched naming.Stamp // the last heartbeat; of a tombstone, when it was written
+	opened  naming.Stamp // see [lifecycle.Request]
+
+	epoch    uint16 // a change makes earlier waits for this entry void
+	state    state
+	cause    consistency.Cause
+	silence  silence
+	reach    reach
+	reported bool // a peer has found it unreachable, and this node has never reached it
+	covered  bool // see [lifecycle.Entry]
+	doubted  bool // its client is being asked
+	listed   bool // the table has it
+	dirty    bool // the table lacks its last change
+	indexed  bool // at finds it
+	legacy   bool // a node of release 0.6.0 has written it
 }
+
+// http reports whether the client sends heartbeats over HTTP, to any node.
+func (e *entry) http() bool { return e.Kind == lifecycle.Heartbeat }
 
 // silence is the state of an HTTP client that sends no heartbeats, until a sync round has confirmed it.
 type silence uint8
@@ -66,7 +79,7 @@ func (e *entry) attached() bool { return e.state == live && e.log.alive }
 
 // shown returns what readers get of an entry.
 func (e *entry) shown() *naming.Instance {
-	if e.reach == unreachable {
+	if e.reach == unreachable || e.reported {
 		return e.instance.With(failsProbes)
 	}
 	if e.state == absent {
@@ -77,28 +90,18 @@ func (e *entry) shown() *naming.Instance {
 
 func unhealthy(i *naming.Instance) { i.Healthy = false }
 
-// newer reports whether e is the later of two statements. The last run of a node is later than its
-// earlier ones, whatever their clocks said.
-func (e *entry) newer(o *entry) bool {
-	if a, b := e.log, o.log; a.Node == b.Node {
-		if a.alive != b.alive {
-			return a.alive
-		}
-		if aReplaced, bReplaced := a.why == Restarted, b.why == Restarted; aReplaced != bReplaced {
-			return a.alive || bReplaced
-		}
-	}
-	return e.version().Compare(o.version()) > 0
-}
-
 // comparePrecedence orders the entries of one address as the table does.
 func (e *entry) comparePrecedence(o *entry) int {
 	return consistency.Datum{Instance: e.instance, Version: e.version()}.
 		ComparePrecedence(consistency.Datum{Instance: o.instance, Version: o.version()})
 }
 
+// version returns the version of an entry in the table. A heartbeat that is written is a change of its own.
 func (e *entry) version() consistency.Version {
-	return consistency.Version{Time: e.time, Node: e.log.Node}
+	if e.http() {
+		return consistency.Version{Time: uint64(e.Heard), Node: e.log.Node}
+	}
+	return consistency.Version{Time: uint64(e.Time), Node: e.log.Node}
 }
 
 // service is a service that has entries.
@@ -134,6 +137,14 @@ func (c *Core) service(k naming.ServiceKey) *service {
 	return s
 }
 
+// addressOf returns an address for a lookup. Unlike service, it leaves no entry of an unknown service behind.
+func (c *Core) addressOf(svc naming.ServiceKey, k naming.InstanceKey) address {
+	if s := c.services[svc]; s != nil {
+		return s.at(k)
+	}
+	return address{}
+}
+
 // share saves memory: a received instance uses the metadata map of another instance if they are
 // equal, and the part of the publisher's name that is its IP address.
 func (s *service) share(publisher string, i *naming.Instance) {
@@ -165,14 +176,19 @@ func (c *Core) enter(l *log, a address, publisher string, i *naming.Instance) *e
 	if e := c.find(l, a, publisher); e != nil {
 		return e
 	}
-	e := &entry{log: l, service: a.service, publisher: publisher, instance: i, state: removed, next: c.entries[a.hash]}
+	e := &entry{log: l, service: a.service, publisher: publisher, instance: i, state: removed, indexed: true}
+	e.next = c.entries[a.hash]
 	c.entries[a.hash] = e
 	a.service.entries++
 	return e
 }
 
-// drop removes an entry from the index. Its log must not have it any more.
+// drop removes an entry from the index, unless that has happened already.
 func (c *Core) drop(e *entry, a address) {
+	if !e.indexed {
+		return
+	}
+	e.indexed = false
 	if first := c.entries[a.hash]; first != e {
 		for first.next != e {
 			first = first.next
@@ -183,6 +199,7 @@ func (c *Core) drop(e *entry, a address) {
 	} else {
 		delete(c.entries, a.hash)
 	}
+	e.next = nil
 	a.service.entries--
 	if a.service.entries == 0 {
 		compactmap.Delete(&c.services, a.service.key)

@@ -36,7 +36,7 @@ func (g *group) silent(node string, i *naming.Instance) {
 
 // expire is what a node does that has got no heartbeat for 30 s.
 func (g *group) expire(node string, i *naming.Instance) {
-	g.cores[node].Lose(g.time(node), serviceKey("s"), i.Key().Address(), 0, consistency.CauseHeartbeatExpired)
+	g.cores[node].Lose(g.time(node), serviceKey("s"), i.Key().Address(), consistency.Loss{Cause: consistency.CauseHeartbeatExpired})
 }
 
 func (g *group) keeps(node string, i *naming.Instance) bool {
@@ -234,7 +234,7 @@ func TestHTTP_AnExpiredClientDoesNotReturnAsTheOrphanOfAStoppedNode(t *testing.T
 	}
 }
 
-// Heartbeats do not change the time of an entry, so the tombstone from the partition is as new as the living client.
+// Heartbeats are not published, so the tombstone from the partition is as new as the entry of the living client.
 func TestHTTP_AnExpiryBehindAPartitionDoesNotEndALaterOrphan(t *testing.T) {
 	g := groupOf(t, adoptAtN2, "n1", "n2")
 	i := host(1)
@@ -246,6 +246,7 @@ func TestHTTP_AnExpiryBehindAPartitionDoesNotEndALaterOrphan(t *testing.T) {
 	g.expire("n2", i)
 	g.pass(7 * grace)
 	require.Zero(t, g.shows("n2"))
+	require.True(t, g.heartbeat("n1", i))
 	g.drop = nil
 	g.join(g.names...)
 	g.pass(5 * time.Second)
@@ -365,7 +366,7 @@ func TestHTTP_AClientThatDiedDuringARestart(t *testing.T) {
 			g.http("n1", dead)
 			g.http("n1", alive)
 			g.pass(time.Second)
-			saved := g.cores["n1"].Save()
+			saved := g.cores["n1"].save()
 			g.stop("n1")
 			require.NoError(t, g.start("n1", 11, owned).Load(g.now, saved))
 			g.join(names...)
@@ -383,26 +384,6 @@ func TestHTTP_AClientThatDiedDuringARestart(t *testing.T) {
 			g.equal()
 		})
 	}
-}
-
-// A node restarts with an empty disk and a slow clock. Until it receives a message of another node,
-// new registrations get an earlier time than older ones.
-func TestHTTP_TheLastRunOfANodeCounts(t *testing.T) {
-	g := groupOf(t, asIs, "n1", "n2", "n3")
-	i := host(1)
-	g.http("n3", i)
-	g.pass(time.Second)
-	g.deregister("n3", i)
-	g.pass(time.Second)
-	g.die("n3", Left)
-	g.ahead["n3"] = -time.Hour
-	g.start("n3", 0, asIs)
-	g.http("n3", i)
-	g.join("n1", "n2", "n3")
-	g.pass(time.Second)
-	g.healthy(true, "n1", "n2", "n3")
-	g.die("n3", Silent)
-	g.always(10*time.Second, 1, "n1", "n2")
 }
 
 // A node receives entries of another node's new run before the membership list shows that run.

@@ -1,12 +1,10 @@
 package replica
 
 import (
-	"slices"
 	"time"
-)
 
-// maxEnded is the number of dropped origins that a journal names.
-const maxEnded = 64
+	"rollcall/naming"
+)
 
 // Journal tracks how much of each log a file holds. The file is treated like a peer: it gets the changes after its
 // positions, as messages. The zero value stands for an empty file.
@@ -17,6 +15,14 @@ type Journal struct {
 type journalPosition struct {
 	length uint64 // all changes up to here are in the file
 	base   uint64 // the floor of the log when the file began to follow it
+	ended  naming.Stamp
+}
+
+func (j *Journal) position(l *log) journalPosition {
+	if at, known := j.positions[l]; known {
+		return at
+	}
+	return journalPosition{base: l.floor}
 }
 
 // NextRecord returns the next message for a journal, and whether more changes wait for further ones. changed is
@@ -26,23 +32,23 @@ func (c *Core) NextRecord(now time.Time, j *Journal) (record []byte, changed, mo
 	m := Message{clock: c.clock.read(now)}
 	if j.positions == nil {
 		j.positions, changed = make(map[*log]journalPosition), true
-		for _, o := range c.ended {
-			m.statuses = append(m.statuses, status{Origin: o, dropped: true})
-		}
 	}
 	for l, at := range j.positions {
 		if c.logs[l.Origin] != l || l.floor > max(at.length, at.base) {
 			return nil, false, false
 		}
 	}
+	for _, l := range c.ordered {
+		if at := j.position(l); at.ended != l.ended && !l.outdated {
+			at.ended, changed = l.ended, true
+			j.positions[l], m.statuses = at, append(m.statuses, status{Origin: l.Origin, ended: l.ended})
+		}
+	}
 	record = m.encode()
 	for _, l := range c.ordered {
-		at, known := j.positions[l]
+		at := j.position(l)
 		if l.outdated || !l.complete() || at.length == l.length {
 			continue
-		}
-		if !known {
-			at.base = l.floor
 		}
 		var part []byte
 		part, at.length = c.encodePart(l, at.length)
@@ -53,13 +59,11 @@ func (c *Core) NextRecord(now time.Time, j *Journal) (record []byte, changed, mo
 }
 
 // Time returns when a message was made, by the clock that the nodes share.
-func (m *Message) Time() time.Time {
-	return time.UnixMilli(int64(m.clock >> counterBits)) //nolint:gosec // below maxTime
-}
+func (m *Message) Time() time.Time { return m.clock.Time() }
 
-// Restore loads the records of a journal of an earlier run: the logs of this node, and optionally those of its peers.
+// Restore loads the records of a journal of an earlier run: the logs of this node and of its peers.
 // Their instances are orphans, so they stay listed for the grace period. Call it before any write or message.
-func (c *Core) Restore(now time.Time, records [][]byte, ofPeers bool) error {
+func (c *Core) Restore(now time.Time, records [][]byte) error {
 	c.begin(now)
 	defer c.showRestored()
 	for _, record := range records {
@@ -68,13 +72,13 @@ func (c *Core) Restore(now time.Time, records [][]byte, ofPeers bool) error {
 			return err
 		}
 		for _, s := range m.statuses {
-			c.dropped[s.Origin] = true
-			c.noteEnded(s.Origin)
+			if l := c.log(s.Origin); l != nil && l != c.own {
+				l.restored = true
+				l.setEnded(s.ended)
+			}
 		}
 		for n := range m.parts {
-			if p := &m.parts[n]; ofPeers || p.Node == c.own.Node {
-				c.restorePart(p)
-			}
+			c.restorePart(&m.parts[n])
 		}
 	}
 	return nil
@@ -95,9 +99,11 @@ func (c *Core) restorePart(p *part) {
 // showRestored writes the result of Restore to the table.
 func (c *Core) showRestored() {
 	for _, l := range c.ordered {
+		l.met = false // what its origin has written meanwhile is no live change either
 		l.after(0, func(e *entry) bool {
-			if l.restored && e.listed {
-				c.review(e.address(), nil, e)
+			if e.state.showable() {
+				e.dirty = true
+				c.review(e.address(), row{}, e)
 			}
 			if len(c.changes) >= tickBudget {
 				c.flush()
@@ -106,12 +112,4 @@ func (c *Core) showRestored() {
 		})
 	}
 	c.flush()
-}
-
-// noteEnded records that the log of an origin was dropped, and that its process is known to have ended.
-func (c *Core) noteEnded(o Origin) {
-	c.ended = append(c.ended, o)
-	if len(c.ended) > maxEnded {
-		c.ended = slices.Delete(c.ended, 0, 1)
-	}
 }

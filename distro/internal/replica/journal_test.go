@@ -40,13 +40,13 @@ func (d disks) blackout(g *group, back ...string) {
 	g.names = nil
 	g.pass(2 * time.Second)
 	for _, name := range back {
-		require.NoError(g.t, g.start(name, g.cores[name].own.Boot+10, asIs).Restore(g.now, d[name].records, true))
+		require.NoError(g.t, g.start(name, g.cores[name].own.Boot+10, asIs).Restore(g.now, d[name].records))
 		delete(d, name)
 	}
 	g.join(back...)
 }
 
-func smallLogs(cfg *Config) { cfg.PartSize, cfg.Tombstones = 200, 0 }
+func smallLogs(cfg *Config) { cfg.PartSize, cfg.Memory = 200, 0 }
 
 func TestJournal_ListsStayWholeAfterABlackout_ForTheGracePeriod(t *testing.T) {
 	g, d := groupOf(t, smallLogs, "n1", "n2", "n3"), make(disks)
@@ -82,7 +82,7 @@ func TestJournal_KeepsTheInstancesOfANodeThatStaysAway(t *testing.T) {
 }
 
 func TestJournal_OfANodeThatHadCrashedEarlier_BringsNothingBack(t *testing.T) {
-	g, d := groupOf(t, smallLogs, "n1", "n2", "n3"), make(disks)
+	g, d := groupOf(t, func(cfg *Config) { cfg.PartSize = 200 }, "n1", "n2", "n3"), make(disks)
 	g.fill("n1", 0, 5)
 	g.fill("n2", 5, 5)
 	d.save(g)
@@ -105,7 +105,7 @@ func TestJournal_ReadersSeeOnlyTheLastState(t *testing.T) {
 	d.save(g)
 	c, changes := g.start("n1", 2, asIs), 0
 	c.table.Watch(func(consistency.Change) { changes++ })
-	require.NoError(t, c.Restore(g.now, d["n1"].records, true))
+	require.NoError(t, c.Restore(g.now, d["n1"].records))
 	require.Equal(t, 1, changes)
 }
 
@@ -158,7 +158,7 @@ func TestJournal_AnOldRemovalNeedsNoLeader(t *testing.T) {
 	d.blackout(g, "n1")
 	g.cores["n1"].cfg.Contact = func() bool { return false }
 	g.pass(2 * missed)
-	require.NoError(t, g.start("n2", 12, asIs).Restore(g.now, d["n2"].records, true))
+	require.NoError(t, g.start("n2", 12, asIs).Restore(g.now, d["n2"].records))
 	g.join(g.names...)
 	g.pass(time.Second)
 	require.Equal(t, 1, g.shows("n1"))

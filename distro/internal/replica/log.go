@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"rollcall/naming"
 )
 
 // Origin is one run of a node. It is the only writer of its log.
@@ -21,6 +23,7 @@ type log struct {
 	length     uint64  // every change up to here has arrived
 	floor      uint64  // tombstones up to here are forgotten
 	live       uint64  // entries that are no tombstones
+	removed    int     // tombstones
 	digest     uint64  // XOR of number over them
 
 	// A transfer. Between its parts the replica is not a state of the log, because a key
@@ -33,6 +36,7 @@ type log struct {
 	backlog uint64 // that length
 
 	alive      bool      // membership says that the origin runs
+	watched    bool      // it has said so at some time
 	behindAt   time.Time // since when a peer has more of it; zero: none does
 	askedAt    time.Time // a peer was last asked for it
 	repairedAt time.Time // it was last fetched again because of a difference
@@ -41,13 +45,12 @@ type log struct {
 	lostAt   time.Time
 	deadline time.Time // end of the grace period
 	why      Death
-	provenAt time.Time // when why last rose above Silent
-	vacated  bool      // its HTTP clients have had one grace period since then to reach another node
+	provenAt time.Time    // when why last rose above Silent
+	ended    naming.Stamp // when its grace period did; 0: it has not
+	hearsay  bool         // only a peer has said so, which may know of registrations that have not arrived here
 	dropping bool
 	restored bool // it comes from the journal of an earlier run, and its origin has not been heard since
 	outdated bool // a new replica is transferred from the start
-
-	tentative []slot // tombstones of this node that await the answer of the origin, the oldest first
 
 	scanned uint64 // NewTargets has visited the entries up to here
 
@@ -119,24 +122,36 @@ func number(a address, seq uint64) uint64 { return mix(a.hash ^ mix(seq)) }
 func (l *log) put(e *entry, a address, seq uint64, to state) {
 	if e.seq != 0 {
 		l.set(e.seq, nil)
-		if !e.state.tombstone() {
+		if e.state.tombstone() {
+			l.removed--
+		} else {
 			l.live--
 			l.digest ^= number(a, e.seq)
 		}
 	}
 	e.seq, e.state = seq, to
 	if to == removed {
-		e.reach = unprobed
+		e.reach, e.reported = unprobed, false
 	}
 	if seq == 0 {
 		return
 	}
 	l.set(seq, e)
 	if to.tombstone() {
-		l.tombstones = append(l.tombstones, slot{seq, e})
+		l.addTombstone(slot{seq, e})
 	} else {
 		l.live++
 		l.digest ^= number(a, seq)
+	}
+}
+
+// addTombstone appends a slot. It drops the outdated ones when they are the majority, because a client can deregister
+// and register again much faster than tombstones expire.
+func (l *log) addTombstone(s slot) {
+	l.removed++
+	l.tombstones = append(l.tombstones, s)
+	if len(l.tombstones) > 2*l.removed+pageSize {
+		l.tombstones = slices.DeleteFunc(l.tombstones, slot.outdated)
 	}
 }
 

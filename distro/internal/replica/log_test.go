@@ -74,7 +74,7 @@ func TestLog_PartsInAnyOrder(t *testing.T) {
 		now := time.UnixMilli(simStart)
 		start := func(name string) *Core {
 			cfg := DefaultConfig()
-			cfg.Origin, cfg.Tombstones, cfg.PartSize = Origin{name, 1}, 3, 300
+			cfg.Origin, cfg.Memory, cfg.PartSize = Origin{name, 1}, 10*Tick, 300
 			return New(cfg, consistency.NewDataStore(), now)
 		}
 		from, to := start("n1"), start("n2")
@@ -112,6 +112,7 @@ func TestLog_PartsInAnyOrder(t *testing.T) {
 			}
 			tick()
 		}
+		from.cfg.Memory = time.Hour // its floor stays where it is
 		for range 100 {
 			if replica().length < from.own.length || !replica().complete() {
 				p := send(replica().length)
@@ -133,7 +134,7 @@ func TestLog_PartsInAnyOrder(t *testing.T) {
 
 // A node was partitioned for so long that tombstones are forgotten which it has not got.
 func TestCore_ATransferFromTheStart(t *testing.T) {
-	g := groupOf(t, func(cfg *Config) { cfg.Tombstones, cfg.PartSize = 0, 500 }, "n1", "n2", "n3")
+	g := groupOf(t, func(cfg *Config) { cfg.Memory, cfg.PartSize = 0, 500 }, "n1", "n2", "n3")
 	g.fill("n1", 0, 40)
 	g.pass(time.Second)
 	g.drop = isolate("n2")
@@ -189,16 +190,15 @@ func TestCore_ADifferenceIsRepaired(t *testing.T) {
 		"entry that never was": func(c *Core, l *log) {
 			a := c.service(serviceKey("s")).at(host(9999).Key())
 			e := c.enter(l, a, "ghost", host(9999))
-			l.put(e, a, 1, live)
-			c.review(a, nil, e)
+			c.change(e, a, func() { l.put(e, a, 1, live) })
 		},
 		"entry with old content": func(c *Core, l *log) {
 			a := c.service(serviceKey("s")).at(host(8).Key())
 			e := c.find(l, a, "c8")
-			before := e.instance
-			e.instance = before.With(func(i *naming.Instance) { i.Weight = 9 })
-			l.put(e, a, 1, live)
-			c.review(a, before, e)
+			c.change(e, a, func() {
+				e.instance = e.instance.With(func(i *naming.Instance) { i.Weight = 9 })
+				l.put(e, a, 1, live)
+			})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -231,7 +231,7 @@ func TestCore_ALastingDifferenceIsFetchedOncePerGracePeriod(t *testing.T) {
 
 func TestCore_AForgottenTombstoneTakesNoMemory(t *testing.T) {
 	const count = 1000
-	g := groupOf(t, func(cfg *Config) { cfg.Tombstones = 0 }, "n1", "n2")
+	g := groupOf(t, func(cfg *Config) { cfg.Memory = 0 }, "n1", "n2")
 	g.fill("n1", 0, count)
 	g.pass(time.Second)
 	for n := range count {
@@ -249,7 +249,7 @@ func TestCore_AForgottenTombstoneTakesNoMemory(t *testing.T) {
 // A tombstone that a transfer from the start does not confirm is forgotten. It does not
 // become an instance again that waits for its removal.
 func TestCore_AForgottenTombstoneStaysRemoved(t *testing.T) {
-	g := groupOf(t, func(cfg *Config) { cfg.Tombstones = 0 }, "n1", "n2", "n3")
+	g := groupOf(t, func(cfg *Config) { cfg.Memory = 0 }, "n1", "n2", "n3")
 	g.fill("n1", 0, 5)
 	g.pass(time.Second)
 	g.publish("n1", "c0")

@@ -118,7 +118,7 @@ func longestCall(b *testing.B, nodes int) {
 		for n := range lost {
 			p := publication(dying + n)
 			calls.call("lose", func() {
-				n2.Lose(now, p.Service, p.Publisher, 500*time.Millisecond, consistency.CauseConnectionClosed)
+				n2.Lose(now, p.Service, p.Publisher, consistency.Loss{Cause: consistency.CauseConnectionClosed, Stay: 500 * time.Millisecond})
 			})
 		}
 		begin := now

@@ -8,6 +8,7 @@ import (
 	"math"
 
 	"rollcall/consistency"
+	"rollcall/distro/internal/lifecycle"
 	"rollcall/naming"
 )
 
@@ -24,7 +25,9 @@ type Message struct {
 	length, floor uint64
 	live, digest  uint64
 
-	clock      uint64 // the sender's hybrid logical time
+	clock      naming.Stamp
+	guessed    bool   // see clock.guessed
+	legacy     bool   // the sender runs release 0.6.0
 	position   uint64 // how far the receiver's log has arrived at the sender
 	question   bool   // the sender wants an answer
 	overloaded bool   // the sender makes clients wait
@@ -39,7 +42,8 @@ type status struct {
 	length   uint64
 	complete bool // the sender can pass it on
 	alive    bool // the sender sees the origin run
-	dropped  bool // the origin is dead, and its grace period is over
+	// ended is when the grace period of the dead origin did. Such a status has no other value.
+	ended naming.Stamp
 }
 
 // request asks for the entries after a position in a log.
@@ -61,11 +65,12 @@ type datum struct {
 	service   naming.ServiceKey
 	publisher string
 	instance  *naming.Instance // see entry.instance
-	claims    *[]uint64
-	seq, time uint64
+	lifecycle.Statement
+	claims    []uint64 // see claimsOf
+	seq       uint64
 	cause     consistency.Cause
 	tombstone bool
-	http      bool
+	legacy    bool
 }
 
 // datumSize is about what an entry takes in a message.
@@ -92,7 +97,7 @@ type codec struct {
 	texts   []string          // read ones
 
 	// Of the last datum.
-	time     uint64
+	time     naming.Stamp
 	metadata map[string]string // if it had any
 }
 
@@ -210,19 +215,32 @@ func each[T any](c *codec, list *[]T, size int, element func(*T)) {
 
 // message is everything but the parts, which follow.
 func (c *codec) message(m *Message) {
-	c.uints(&m.from, &m.to, &m.number, &m.echo, &m.length, &m.floor, &m.clock, &m.position, &m.live, &m.digest)
-	c.flags(&m.question, &m.overloaded)
-	each(c, &m.statuses, 4, func(s *status) {
-		c.text(&s.Node)
-		c.uints(&s.Boot, &s.length)
-		c.flags(&s.complete, &s.alive, &s.dropped)
-	})
+	c.uints(&m.from, &m.to, &m.number, &m.echo, &m.length, &m.floor, (*uint64)(&m.clock), &m.position, &m.live, &m.digest)
+	current := !m.legacy
+	c.flags(&m.question, &m.overloaded, &m.guessed, &current)
+	m.legacy = !current
+	each(c, &m.statuses, 4, c.status)
 	each(c, &m.requests, 3, func(r *request) {
 		c.text(&r.Node)
 		c.uints(&r.Boot, &r.from)
 	})
 	if m.clock >= maxTime {
 		c.fail(errValue)
+	}
+}
+
+// status has one number, which is the length of a log or its end.
+func (c *codec) status(s *status) {
+	number, ended := max(s.length, uint64(s.ended)), s.ended != 0
+	c.text(&s.Node)
+	c.uints(&s.Boot, &number)
+	c.flags(&s.complete, &s.alive, &ended)
+	switch {
+	case !c.reading:
+	case ended:
+		s.ended = max(naming.Stamp(number), longAgo)
+	default:
+		s.length = number
 	}
 }
 
@@ -236,16 +254,17 @@ func (c *codec) part(p *part, data *[]byte) {
 // datum is an entry in a part. last is the sequence number of the one before.
 func (c *codec) datum(d *datum, last uint64) {
 	i := d.instance
-	plain, named, claiming := i.Weight == 1 || d.tombstone, i.ID != "", d.claims != nil
+	plain, named := i.Weight == 1 || d.tombstone, i.ID != ""
+	http, hasList := d.Kind == lifecycle.Heartbeat, !d.legacy || d.claims != nil
 	same := len(i.Metadata) > 0 && maps.Equal(i.Metadata, c.metadata)
 	described := len(i.Metadata) > 0 && !same
-	c.flags(&d.tombstone, &d.http, &i.Healthy, &i.Enabled, &i.Ephemeral, &plain, &named, &same, &described, &claiming,
+	c.flags(&d.tombstone, &http, &i.Healthy, &i.Enabled, &i.Ephemeral, &plain, &named, &same, &described, &hasList,
 		&i.SelfRegistered, &i.Unreachable)
-	step, later, cause := d.seq-last, d.time-c.time, uint64(d.cause)
-	later = later<<1 ^ -(later >> 63) // zigzag, since it may be earlier
+	head, _ := headTime(&d.Statement)
+	step, later, cause := d.seq-last, zigzag(uint64(*head-c.time)), uint64(d.cause)
 	c.uints(&step, &later, &cause)
-	d.seq, d.time, d.cause = last+step, c.time+(later>>1^-(later&1)), consistency.Cause(cause) //nolint:gosec // unknown causes are possible
-	c.time = d.time
+	d.seq, d.cause = last+step, consistency.Cause(cause) //nolint:gosec // unknown causes are possible
+	c.time += naming.Stamp(unzigzag(later))
 	for _, s := range [...]*string{&d.service.Namespace, &d.service.Group, &d.service.Name, &d.publisher, &i.Cluster, &i.IP} {
 		c.text(s)
 	}
@@ -267,13 +286,13 @@ func (c *codec) datum(d *datum, last uint64) {
 	case same && c.reading:
 		i.Metadata = c.metadata
 	}
-	if claiming {
-		if c.reading {
-			d.claims = new([]uint64)
-		}
-		each(c, d.claims, 1, c.uint)
+	if hasList {
+		c.list(d, c.time)
 	}
-	if step == 0 || d.seq < last || d.time >= maxTime || math.IsNaN(i.Weight) || math.IsInf(i.Weight, 0) {
+	if c.reading && (!hasList || d.legacy) {
+		d.Statement, d.legacy = legacyStatement(d, http, c.time), true
+	}
+	if step == 0 || d.seq < last || c.time >= maxTime || math.IsNaN(i.Weight) || math.IsInf(i.Weight, 0) {
 		c.fail(errValue)
 	}
 }

@@ -28,7 +28,7 @@ func messages(t testing.TB) [][]byte {
 			p.Instances, p.Cause = nil, consistency.CauseClient
 			c.Publish(now, p)
 		}
-		p.Publisher, p.Heartbeats = "other", false
+		p.Service, p.Publisher, p.Heartbeats = serviceKey("other"), "other", false
 		c.Publish(now, p)
 	}
 	var out [][]byte

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"cmp"
 	"time"
 )
 
@@ -24,7 +23,7 @@ func (c *Core) noteOverload() {
 // restartGrace lets the grace period of a dead origin begin again, unless it is over.
 func (c *Core) restartGrace(l *log) {
 	if !l.alive && c.now.Before(l.deadline) {
-		l.deadline = later(l.deadline, postpone(l.lostAt, c.now.Add(cmp.Or(c.cfg.StoppedGrace, c.cfg.Grace))))
+		l.deadline = later(l.deadline, postpone(l.lostAt, c.now.Add(c.stoppedGrace())))
 	}
 }
 
@@ -32,7 +31,7 @@ func (c *Core) restartGrace(l *log) {
 // node lost it, so it may have failed only now, and its clients may still be moving.
 func (c *Core) noteGrowth(l *log) {
 	if l.why == Silent {
-		l.deadline = later(l.deadline, c.now.Add(cmp.Or(c.cfg.StoppedGrace, c.cfg.Grace)))
+		l.deadline = later(l.deadline, c.now.Add(c.stoppedGrace()))
 	}
 }
 

@@ -35,9 +35,10 @@ func reachedAtN3(t *testing.T) *group {
 	return g
 }
 
-func TestReach_MarksAnOrphanWhereItWasReached_UntilSomethingVouchesForIt(t *testing.T) {
+func TestReach_MarksAnOrphanThatAPeerHadReached_UntilSomethingVouchesForIt(t *testing.T) {
 	for name, vouch := range map[string]func(*group){
 		"probe":        func(g *group) { g.probe(true, "n1") },
+		"first probe":  func(g *group) { g.probe(true, "n2", "n1") },
 		"registration": func(g *group) { g.publish("n2", "moved", selfRegistered(1)) },
 		"origin":       func(g *group) { g.resume("n3"); g.join(g.names...) },
 	} {
@@ -45,13 +46,27 @@ func TestReach_MarksAnOrphanWhereItWasReached_UntilSomethingVouchesForIt(t *test
 			g := reachedAtN3(t)
 			g.die("n3", Silent)
 			g.pass(missed)
-			g.probe(false, "n1", "n2")
-			g.healthy(false, "n1")
-			g.healthy(true, "n2")
+			g.probe(false, "n2")
+			g.healthy(true, "n1", "n2")
+			g.probe(false, "n1")
+			g.healthy(false, "n1", "n2")
 			vouch(g)
 			g.pass(time.Second)
 			g.healthy(true, g.names...)
 		})
+	}
+}
+
+func TestReach_AStartingNodeShowsTheMarksOfItsPeers(t *testing.T) {
+	g := reachedAtN3(t)
+	g.die("n3", Silent)
+	g.pass(missed)
+	g.probe(false, "n1")
+	for boot, name := range []string{"n2", "n1"} {
+		g.start(name, uint64(10+boot), asIs)
+		g.join(g.names...)
+		g.awaitLoaded(name)
+		g.healthy(false, g.names...)
 	}
 }
 

@@ -59,7 +59,7 @@ func (c *Core) wait(e *entry, w *wait) {
 	e.epoch++
 	c.waited++
 	w.e, w.epoch, w.id = e, e.epoch, c.waited
-	if e.http {
+	if e.http() {
 		c.httpWaits.ReplaceOrInsert(w)
 	} else {
 		c.connWaits.ReplaceOrInsert(w)
@@ -74,7 +74,7 @@ func (c *Core) remove() {
 			if !ok || c.now.Before(w.since) {
 				break
 			}
-			ownHTTPClient := w.e.http && w.e.log == c.own
+			ownHTTPClient := w.e.http() && w.e.log == c.own
 			if !w.canceled() && !c.requestSync(w.since, w.lost, ownHTTPClient) {
 				break
 			}
@@ -103,19 +103,17 @@ func (c *Core) conclude(w *wait) {
 		w.since = postponed
 		c.wait(e, w)
 	case w.mark:
-		c.write(e, a, e.instance.With(unhealthy), e.time, live, w.cause)
+		c.write(e, a, e.instance.With(unhealthy), e.Statement, live, w.cause)
 	case !c.mayRemove(): // without a majority nothing is removed
 		if e.state == lost && c.now.Sub(w.lost) >= c.cfg.Grace {
-			before := seen(c.at(a))
-			e.state = absent
-			c.review(a, before, e)
+			c.change(e, a, func() { e.state = absent })
 		}
 		w.since = c.now.Add(c.cfg.Grace)
 		c.wait(e, w)
 	case e.log == c.own:
 		c.withdraw(e, w.cause)
 	default: // the removal of another log's entry takes effect here
-		before := seen(c.at(a))
+		before := rowOf(c.at(a))
 		e.state, e.instance = removed, keyOnly(e.instance)
 		c.review(a, before, nil)
 		if e.seq == 0 {
@@ -150,37 +148,6 @@ func (c *Core) requestSync(since, lost time.Time, http bool) bool {
 		return !slices.ContainsFunc(c.ordered, c.mayHideHeartbeats)
 	}
 	return done
-}
-
-// mayHideHeartbeats reports whether HTTP clients may have sent their recent heartbeats to a lost origin, because it is
-// partitioned or has only just stopped.
-func (c *Core) mayHideHeartbeats(l *log) bool {
-	if l.alive || l.Node == c.own.Node {
-		return false
-	}
-	return l.restored || !l.vacated
-}
-
-// noteVacated marks the stopped origins that all living HTTP clients have left. These clients do not need StoppedGrace,
-// which suits the slowest gRPC client.
-func (c *Core) noteVacated() {
-	for _, l := range c.ordered {
-		if !l.vacated && l.why > Silent && c.now.Sub(l.provenAt) >= c.cfg.Grace {
-			l.vacated, l.reviewing, l.reviewed = true, true, 0
-		}
-	}
-}
-
-// cancelHTTPWaits cancels the pending expiry of this node's HTTP clients, because their heartbeats
-// may have gone to a node that was not reachable. They get a full period from now on.
-func (c *Core) cancelHTTPWaits() {
-	c.httpWaits.Ascend(func(w *wait) bool {
-		if e := w.e; e.log == c.own && !w.canceled() {
-			e.epoch++
-			e.silence = heard
-		}
-		return true
-	})
 }
 
 // reportedAlive reports whether a node has lately said that it runs, or another one has.
@@ -221,185 +188,9 @@ func (c *Core) noteContact() {
 		}
 	}
 	c.contactAt = c.now
-}
-
-// dropReplicas drops the replicas of dead origins whose grace period is over, and outdated ones.
-func (c *Core) dropReplicas() {
-	for _, l := range slices.Clone(c.ordered) {
-		if l.outdated && l.deadline.IsZero() && !c.awaitsReplacement(l) {
-			l.deadline, l.dropping = c.now, l.dropping || l.restored
-		}
-		if l.alive || l.deadline.IsZero() {
-			continue
-		}
-		if !l.dropping && c.dueForDrop(l) {
-			l.dropping = c.requestSync(l.deadline, l.lostAt, false)
-		}
-		if !l.dropping {
-			continue
-		}
-		for _, e := range l.first(0, c.left) {
-			c.lose(e)
-			c.left--
-		}
-		if c.left == 0 {
-			return
-		}
-		c.ordered = slices.DeleteFunc(c.ordered, func(o *log) bool { return o == l })
-		if l.outdated {
-			continue
-		}
-		delete(c.logs, l.Origin)
-		if len(c.dropped) >= maxOrigins {
-			clear(c.dropped)
-		}
-		c.dropped[l.Origin] = true
-		if l.why > Silent {
-			c.noteEnded(l.Origin)
-		}
-	}
-}
-
-// awaitsReplacement reports whether the successor of an outdated replica is still being transferred.
-func (c *Core) awaitsReplacement(l *log) bool {
-	next := c.logs[l.Origin]
-	if next == nil {
-		return false
-	}
-	return !next.complete() || next.length == 0
-}
-
-// dueForDrop reports whether only a sync round is missing before a dead or outdated replica is dropped.
-func (c *Core) dueForDrop(l *log) bool {
-	if !c.mayRemove() || c.now.Before(l.deadline) || l.reviewing {
-		return false
-	}
-	return l.outdated || !c.reportedAlive(c.peerOf(l.Origin))
-}
-
-// droppedByPeer ends the grace period of an origin that this node has not seen run. A log from an old journal goes
-// at once, since its instances may have deregistered long ago.
-func (c *Core) droppedByPeer(o Origin) {
-	l := c.logs[o]
-	if l == nil || !c.now.Before(l.deadline) {
-		return
-	}
-	if l.restored || l.why == Unknown || l.Node == c.own.Node {
-		l.deadline, l.dropping = c.now, l.dropping || l.restored
-	}
-}
-
-// lose drops one entry of a dead origin.
-func (c *Core) lose(e *entry) {
-	a := e.address()
-	before := seen(c.at(a))
-	if before == nil && e.state == removed && !e.log.outdated {
-		c.inheritTombstone(e, a)
-	}
-	e.log.put(e, a, 0, removed)
-	e.cause = consistency.CauseNodeLost
-	e.epoch++
-	c.review(a, before, nil)
-	c.drop(e, a)
-}
-
-// inheritTombstone copies a tombstone of a dead origin into this node's log if it still hides an orphan, whose grace
-// period may be longer.
-func (c *Core) inheritTombstone(e *entry, a address) {
-	hides := func(o *entry) bool { return o.state.showable() && !o.log.alive && ended(o, []*entry{e}) }
-	unrequestedHTTPRemoval := e.http && !e.cause.Requested() // no statement of the client; see ended
-	if unrequestedHTTPRemoval || !slices.ContainsFunc(c.at(a), hides) {
-		return
-	}
-	if own := c.enter(c.own, a, e.publisher, e.instance); own.time <= e.time {
-		own.http, own.claims = e.http, e.claims
-		c.write(own, a, e.instance, e.time, removed, e.cause)
-	}
-}
-
-// examine brings views up to date with origins that died or came back, a part at a time.
-func (c *Core) examine() {
-	for _, l := range c.ordered {
-		if !l.reviewing || !c.loaded { // the peers may have dropped what this node had on its disk
-			continue
-		}
-		for _, e := range l.first(l.reviewed, c.left) {
-			c.left--
-			l.reviewed = e.seq
-			if e.attached() && e.reach == unreachable {
-				c.showReach(e, reached, consistency.CauseReturned)
-			}
-			a := e.address()
-			c.review(a, seen(c.at(a)), nil)
-			if !l.alive {
-				c.adopt(e, a)
-			}
-		}
-		if c.left == 0 {
-			return
-		}
-		l.reviewing = false
-	}
-}
-
-// adopt copies an HTTP client of a dead origin into this node's log, if requests of the
-// client come here now. Its next heartbeat may be a long time away. When the grace period is
-// over, the client is gone, or peers know better where it is.
-func (c *Core) adopt(e *entry, a address) {
-	if !e.http || !e.listed || !c.now.Before(e.log.deadline) || !c.cfg.Owns(e.publisher) {
-		return
-	}
-	own := c.enter(c.own, a, e.publisher, e.instance)
-	own.http = true
-	c.write(own, a, e.instance, e.time, live, consistency.CauseNone)
-	c.cfg.Adopt(e.service.key, e.publisher, e.instance)
-}
-
-// pruneTombstones drops tombstones: this node's by their number, and those of a replica that its origin
-// has forgotten. The floor travels with each message, so all replicas forget the same ones.
-func (c *Core) pruneTombstones() {
-	for _, l := range c.ordered {
-		for ; c.left > 0 && len(l.tombstones) > 0; c.left-- {
-			if g := l.tombstones[0]; !g.outdated() {
-				if g.seq > l.floor && c.keepsTombstone(l, g) {
-					break
-				}
-				l.floor = max(l.floor, g.seq)
-				c.erase(g)
-			}
-			clear(l.tombstones[:1]) // release the entry
-			l.tombstones = l.tombstones[1:]
-		}
-	}
-}
-
-// maxTombstones is the most that a log keeps.
-const maxTombstones = 1 << 18
-
-// keepsTombstone reports whether the oldest tombstone above the floor of a log must stay.
-func (c *Core) keepsTombstone(l *log, g slot) bool {
-	if l != c.own { // only the origin raises the floor
-		return true
-	}
-	n, all := len(c.own.tombstones), c.at(g.e.address())
-	if n <= c.cfg.Tombstones+int(c.own.live/8) { //nolint:gosec // a number of entries
-		return true
-	}
-	if n > maxTombstones {
-		return false
-	}
-	awaitsClients := c.connWaits.Len()+c.httpWaits.Len() > 0
-	lacksTombstone := func(p *peer) bool { return p.position < g.seq }
-	hiddenOrphan := func(e *entry) bool { return e.state.showable() && ended(e, all) }
-	return awaitsClients || slices.ContainsFunc(c.alive, lacksTombstone) || slices.ContainsFunc(all, hiddenOrphan)
-}
-
-// erase removes a tombstone from its log. The entry stays until its removal is in effect.
-func (c *Core) erase(g slot) {
-	a := g.e.address()
-	g.e.log.put(g.e, a, 0, g.e.state)
-	if g.e.state == removed {
-		c.drop(g.e, a)
+	c.serving = c.serving || c.loaded
+	if c.serving && c.synced { // no peer had a running clock, and this one dates the lists of clients from now on
+		c.clock.guessed = false
 	}
 }
 

@@ -19,19 +19,24 @@ type sim struct {
 	queue  simQueue
 	order  int
 
-	nodes   []*simNode
-	clients []*simClient
-	byAddr  map[string]*simClient
-	cuts    map[[2]int]time.Duration // from, to: since when
-	healed  map[[2]int]time.Duration // when a pair was last without a cut, after one
-	loss    float64
-	lossy   time.Duration // when the last message was lost
-	leader  int           // -1: none
-	voters  int
-	boots   uint64
-	conns   int
-	broken  []string // what was seen that must not be
-	quiet   bool     // no more faults
+	nodes     []*simNode
+	clients   []*simClient
+	byAddr    map[string]*simClient    // the latest process
+	processes map[string][]*simClient  // all that an address has had
+	open      map[string]*simClient    // connections on which a client answers
+	ends      map[string]*simEnd       // by life
+	cuts      map[[2]int]time.Duration // from, to: since when
+	healed    map[[2]int]time.Duration // when a pair was last without a cut, after one
+	loss      float64
+	lossy     time.Duration // when the last message was lost
+	leader    int           // -1: none
+	voters    int
+	boots     uint64
+	conns     int
+	broken    []string // what was seen that must not be
+	quiet     bool     // no more faults
+
+	clocksApart bool // see compareClock
 
 	messages, bytes int // that all nodes have sent
 }
@@ -66,6 +71,7 @@ const simStart = 1_700_000_000_000
 func newSim(seed uint64, nodes int) *sim {
 	s := &sim{
 		seed: seed, random: rand.New(rand.NewPCG(seed, 77)), byAddr: make(map[string]*simClient),
+		processes: make(map[string][]*simClient), open: make(map[string]*simClient), ends: make(map[string]*simEnd),
 		cuts: make(map[[2]int]time.Duration), healed: make(map[[2]int]time.Duration), leader: -1, voters: nodes, lossy: -time.Hour,
 	}
 	for range nodes {

@@ -12,31 +12,35 @@ import (
 
 // simClient is one application.
 type simClient struct {
-	id        int
-	svc       naming.ServiceKey
-	ip        string
-	http      bool
-	interval  time.Duration // between heartbeats
-	alive     bool
-	wanted    bool // it wants to be registered
-	gen       int  // raised with each registration after a deregistration
-	content   int
-	home      *simNode // of a connection
-	last      *simNode // the home before
-	lastRun   int
-	apart     bool // over HTTP: what it said last it said while nodes were apart
-	said      time.Duration
-	homeRun   int
-	conn      string
-	moves     int
-	since     time.Duration // it is with its home
-	connected bool
+	id           int
+	svc          naming.ServiceKey
+	ip           string
+	http         bool
+	interval     time.Duration // between heartbeats
+	alive        bool
+	wanted       bool // it wants to be registered
+	gen          int  // raised with each registration after a deregistration
+	content      int
+	home         *simNode // of a connection
+	last         *simNode // the home before
+	lastRun      int
+	apart        bool // over HTTP: what it said last it said while nodes were apart
+	said         time.Duration
+	homeRun      int
+	conn         string
+	moves        int
+	since        time.Duration // it is with its home
+	connected    bool
+	reconnected  bool          // it has had a connection before
+	registered   bool          // on this connection
+	answersTwice bool          // it has answered on a connection that it had left
+	contested    time.Duration // see contest; 0: all nodes know it from the other processes at its address
 }
 
 // simInstance is what a client publishes.
 func (c *simClient) instance() *naming.Instance {
 	i := naming.NewInstance(c.ip, 80)
-	i.Metadata = map[string]string{"gen": strconv.Itoa(c.gen), "content": strconv.Itoa(c.content)}
+	i.Metadata = map[string]string{"gen": strconv.Itoa(c.gen), "content": strconv.Itoa(c.content), "life": c.life()}
 	i.SelfRegistered = true
 	return &i
 }
@@ -44,27 +48,36 @@ func (c *simClient) instance() *naming.Instance {
 // addClient adds an application that wants to be registered.
 func (s *sim) addClient(http bool) {
 	n := len(s.clients)
+	s.newClient(http, serviceKey("s"+strconv.Itoa(n%4)), fmt.Sprintf("10.0.%d.%d", n>>8, n&0xff))
+}
+
+func (s *sim) newClient(http bool, svc naming.ServiceKey, ip string) *simClient {
+	n := len(s.clients)
 	c := &simClient{
-		id: n, svc: serviceKey("s" + strconv.Itoa(n%4)), ip: fmt.Sprintf("10.0.%d.%d", n>>8, n&0xff),
+		id: n, svc: svc, ip: ip,
 		http: http, alive: true, wanted: true, gen: 1, interval: 5 * time.Second,
 	}
 	if n%9 == 5 {
 		c.interval = time.Minute
 	}
 	s.clients = append(s.clients, c)
-	s.byAddr[c.ip] = c
+	if old := s.byAddr[ip]; old != nil {
+		c.interval = old.interval
+	}
+	s.byAddr[c.ip], s.processes[c.ip] = c, append(s.processes[c.ip], c)
 	if http {
 		s.at(s.between(0, 5*time.Second), func() { s.beat(c) })
 	} else {
 		s.at(s.between(0, time.Second), func() { s.connect(c) })
 	}
+	return c
 }
 
 // pick returns a node that serves.
 func (s *sim) pick() *simNode {
 	var ready []*simNode
 	for _, n := range s.nodes {
-		if n.working() && !n.leaving && n.core.Loaded() {
+		if n.serves() {
 			ready = append(ready, n)
 		}
 	}
@@ -77,6 +90,7 @@ func (s *sim) pick() *simNode {
 // lost makes a client connect again after a while.
 func (c *simClient) lost(after time.Duration) {
 	s := c.home.sim
+	delete(s.open, c.conn)
 	c.connected, c.home, c.last, c.lastRun = false, nil, c.home, c.homeRun
 	c.moves++
 	if c.alive {
@@ -105,9 +119,14 @@ func (c *simClient) goTo(n *simNode) {
 	c.moves++
 	c.since = s.now
 	s.log("%s connects to %s as %s", c.ip, n.name, c.conn)
-	if c.wanted {
+	s.open[c.conn], c.registered = c, false
+	if c.wanted && c.reconnected && !s.quiet && s.chance(0.1) { // it deregisters before its SDK has registered again
+		c.wanted = false
+		c.publish()
+	} else if c.wanted {
 		c.publish()
 	}
+	c.reconnected = true
 }
 
 // publish sends what the client wants over its connection.
@@ -117,7 +136,17 @@ func (c *simClient) publish() {
 	if c.wanted {
 		p.Instances = []*naming.Instance{c.instance()}
 	}
-	n.do(run, func() { n.write(p) })
+	life, opened, sent := c.life(), c.since, n.now
+	if !c.registered {
+		n.contest(c)
+	}
+	c.registered = c.wanted
+	n.do(run, func() {
+		n.serveConnection(c, p, opened, sent)
+		if len(p.Instances) == 0 {
+			n.acknowledge(c, life)
+		}
+	})
 }
 
 // parted reports whether nodes have different information.
@@ -151,14 +180,9 @@ func (s *sim) beat(c *simClient) {
 		return
 	}
 	key := beatOf{c.svc, naming.Address(c.ip, 80)}
-	if len(n.table.Published(key.svc, key.publisher)) == 0 {
-		owner := n.forward(key)
-		if owner == nil {
-			again = 500 * time.Millisecond
-			return
-		}
-		owner.beats[key], c.apart, c.said = s.now, s.parted() || s.now-c.said < time.Second, s.now
-		owner.write(consistency.Publication{Service: c.svc, Publisher: key.publisher, Instances: []*naming.Instance{c.instance()}, Heartbeats: true})
+	if !c.registered || len(n.table.Published(key.svc, key.publisher)) == 0 {
+		c.registered = true
+		n.serveHTTP(c, consistency.Publication{Service: c.svc, Publisher: key.publisher, Instances: []*naming.Instance{c.instance()}, Heartbeats: true})
 		return
 	}
 	owner := n.forward(key)
@@ -181,10 +205,6 @@ func (s *sim) act(c *simClient) {
 			return
 		}
 		key := beatOf{c.svc, naming.Address(c.ip, 80)}
-		owner := n.forward(key)
-		if owner == nil {
-			return
-		}
 		p := consistency.Publication{Service: c.svc, Publisher: key.publisher, Heartbeats: true, Cause: consistency.CauseClient}
 		switch x := s.random.IntN(10); {
 		case x < 4 && c.wanted: // other content
@@ -203,17 +223,32 @@ func (s *sim) act(c *simClient) {
 		default:
 			return
 		}
-		owner.beats[key], c.apart, c.said = s.now, s.parted() || s.now-c.said < time.Second, s.now
-		if !c.wanted {
-			delete(owner.beats, key)
+		c.registered = c.wanted
+		n.serveHTTP(c, p)
+		if !c.wanted && s.chance(0.3) {
+			c.alive = false
+			s.succeed(c)
 		}
-		owner.write(p)
 		return
+	}
+	if c.connected && c.home.paused && c.wanted { // the request waits in a socket
+		c.content++
+		c.publish()
 	}
 	if !c.connected || !c.home.working() || c.home.run != c.homeRun {
 		return
 	}
-	switch x := s.random.IntN(10); {
+	switch x := s.random.IntN(13); {
+	case x == 10: // its connection breaks, and the node does not notice for a while
+		old, run, conn := c.home, c.homeRun, c.conn
+		s.at(s.between(time.Second, 8*time.Second), func() { old.dropConn(run, c.svc, conn, false) })
+		c.lost(s.between(time.Millisecond, 100*time.Millisecond))
+	case x == 11 && s.byAddr[c.ip] == c:
+		s.exit(c)
+		s.succeed(c)
+	case x == 12 && s.byAddr[c.ip] == c:
+		s.succeed(c)
+	case x > 10:
 	case x < 3: // other content
 		if c.wanted {
 			c.content++
@@ -239,6 +274,9 @@ func (s *sim) act(c *simClient) {
 		}
 		old, run, conn := c.home, c.homeRun, c.conn
 		c.last, c.lastRun = old, run
+		if s.chance(0.7) { // SDKs use the old connection no longer
+			delete(s.open, conn)
+		}
 		c.goTo(n)
 		s.at(s.between(0, 3*time.Second), func() {
 			old.dropConn(run, c.svc, conn, true)

@@ -20,6 +20,7 @@ type simNode struct {
 	leaving  bool
 	paused   bool
 	late     []func() // what happens to it while it is paused
+	pausedAt time.Duration
 	resumed  time.Duration
 	joined   time.Duration // another node last joined
 	expireAt time.Duration
@@ -31,12 +32,22 @@ type simNode struct {
 	pumps    map[string]*simPump
 	views    map[int]*simView
 	rows     map[naming.ServiceKey]map[string]int // address: registration, as last read
-	shown    map[string]int                       // address: newest registration that was ever read
+	shown    map[string]bool                      // the lives that were ever read
 	spoilt   map[string]bool
 	beats    map[beatOf]time.Duration
 	closed   map[string]time.Duration // connection: when this node lost it
 	received map[string]datum         // connection: the newest entry that the network delivered
 	isolated time.Duration            // when it last had no contact to a leader
+
+	serving         bool                                    // it has been loaded and in contact with a leader
+	lives           map[naming.ServiceKey]map[string]string // address: life, as last read
+	expected        []*simEnd                               // deregistrations that have not arrived
+	known           map[string]time.Duration                // life: when its deregistration arrived
+	away            map[string]bool                         // of those, the ones that have left the list
+	saved, unsaved  []string                                // of those, the ones in the file and the others
+	disk            [][]byte
+	journal         *Journal
+	savedAt, offset time.Duration
 }
 
 type beatOf struct {
@@ -69,33 +80,40 @@ func (n *simNode) time() time.Time {
 func (n *simNode) boots() {
 	n.sim.boots++
 	n.run++
-	n.up, n.paused, n.leaving, n.late, n.boot = true, false, false, nil, 1<<32+n.sim.boots
-	if n.sim.boots%4 == 0 { // an empty disk, and a clock that is behind
-		n.boot = 1<<32 - n.sim.boots
+	n.up, n.paused, n.leaving, n.late, n.serving = true, false, false, nil, false
+	if n.run == 1 || n.sim.boots%4 == 0 { // an empty disk, and another clock
+		n.disk, n.saved, n.offset, n.skew = nil, nil, 0, n.between(-time.Hour, time.Hour)
 	}
-	n.skew = n.between(-time.Hour, time.Hour)
+	n.boot = uint64(n.time().Add(n.offset).UnixMilli())
+	n.lives, n.known, n.away = make(map[naming.ServiceKey]map[string]string), make(map[string]time.Duration), make(map[string]bool)
+	n.unsaved, n.journal = nil, nil
+	for _, life := range n.saved {
+		n.known[life], n.away[life] = n.now, true
+	}
 	cfg := DefaultConfig()
 	cfg.Origin = Origin{n.name, n.boot}
 	cfg.Contact, cfg.Wake = n.contact, n.wake
 	cfg.Owns = func(publisher string) bool { return ownerOf(n.core, publisher) == n.name }
-	if n.seed%2 == 0 { // otherwise snapshots and several parts are never seen
-		cfg.Tombstones, cfg.PartSize = 3, 300
+	if n.seed%2 == 0 { // otherwise a transfer never has several parts
+		cfg.PartSize = 300
 	}
 	n.table = consistency.NewDataStore()
 	n.pumps = make(map[string]*simPump)
-	n.rows, n.shown, n.spoilt = make(map[naming.ServiceKey]map[string]int), make(map[string]int), make(map[string]bool)
+	n.rows, n.shown, n.spoilt = make(map[naming.ServiceKey]map[string]int), make(map[string]bool), make(map[string]bool)
 	n.beats = make(map[beatOf]time.Duration)
 	n.closed, n.received, n.isolated = make(map[string]time.Duration), make(map[string]datum), 0
 	cfg.Adopt = func(svc naming.ServiceKey, publisher string, _ *naming.Instance) {
 		n.log("%s adopts %s", n.name, publisher)
 		n.beats[beatOf{svc, publisher}] = n.now
 	}
+	n.configure(&cfg)
 	n.core = New(cfg, n.table, n.time())
 	n.table.Listen(n.changed)
 	for _, v := range n.views {
 		*v = simView{}
 	}
-	n.log("%s starts, boot %d, clock %v", n.name, int64(n.boot-1<<32), n.skew.Round(time.Second))
+	n.log("%s starts, boot %d, clock %v", n.name, n.boot, n.skew.Round(time.Second))
+	n.restore()
 	n.join()
 }
 
@@ -137,6 +155,13 @@ func (n *simNode) crash() {
 // working tells whether it runs now.
 func (n *simNode) working() bool { return n.up && !n.paused }
 
+// serves reports whether it accepts clients.
+func (n *simNode) serves() bool { return n.working() && n.serving && !n.leaving }
+
+func (s *sim) named(name string) *simNode {
+	return s.nodes[slices.IndexFunc(s.nodes, func(n *simNode) bool { return n.name == name })]
+}
+
 // do runs something in the node now, or when its pause is over.
 func (n *simNode) do(run int, fn func()) {
 	switch {
@@ -147,6 +172,7 @@ func (n *simNode) do(run int, fn func()) {
 		}
 	default:
 		fn()
+		n.ask()
 	}
 }
 
@@ -158,6 +184,19 @@ func (n *simNode) tick() {
 		for n.core.Tick(n.time()) {
 		}
 		n.expire()
+		n.ask()
+		n.offset = n.core.Ahead()
+		if !n.serving && n.core.serving && n.contact() && n.hasMetPeers() {
+			n.compareClock()
+			n.serving, n.disk, n.journal = true, nil, new(Journal)
+			for svc, lives := range n.lives { // clients read from now on
+				delete(n.lives, svc)
+				n.judgeLives(svc, lives)
+			}
+		}
+		if n.serving && !n.quiet { // no node stops any more
+			n.save()
+		}
 		if n.now%(2*time.Second) < Tick {
 			n.probe()
 		}
@@ -165,13 +204,28 @@ func (n *simNode) tick() {
 	n.at(Tick, n.tick)
 }
 
+// hasMetPeers reports whether it has had a message of each living peer, and there is one.
+func (n *simNode) hasMetPeers() bool {
+	return len(n.core.alive) > 0 && !slices.ContainsFunc(n.core.alive, func(p *peer) bool { return p.seen == 0 })
+}
+
+// living returns a process at an address that runs, or else the latest one.
+func (s *sim) living(ip string) *simClient {
+	for _, c := range s.processes[ip] {
+		if c.alive {
+			return c
+		}
+	}
+	return s.byAddr[ip]
+}
+
 // hasRoute reports whether no firewall stands between the node and the port of a client.
-func (n *simNode) hasRoute(c *simClient) bool { return (n.id+c.id)%4 != 0 }
+func (n *simNode) hasRoute(c *simClient) bool { return (n.id+n.processes[c.ip][0].id)%4 != 0 }
 
 // probe connects to all targets of the node.
 func (n *simNode) probe() {
 	for _, t := range append(n.core.NewTargets(), n.core.Unconfirmed()...) {
-		c, was := n.byAddr[t.IP], t.Ref.(*entry).marked()
+		c, was := n.living(t.IP), t.Ref.(*entry).marked()
 		n.core.Probed(n.time(), t, c.alive && n.hasRoute(c))
 		if !was && t.Ref.(*entry).marked() && (c.alive || !n.hasRoute(c)) {
 			n.fail("%s has marked %s, which it can reach or has never reached", n.name, t.IP)
@@ -182,7 +236,7 @@ func (n *simNode) probe() {
 // pause stops the process for a while.
 func (n *simNode) pause(d time.Duration) {
 	n.log("%s is paused for %v", n.name, d)
-	n.paused = true
+	n.paused, n.pausedAt = true, n.now
 	run, resumed := n.run, n.resumed
 	for _, c := range n.clients {
 		if c.home == n && c.homeRun == run && c.connected && !c.http {
@@ -239,7 +293,7 @@ func (n *simNode) plan(peer string, p *simPump, after time.Duration) {
 // pump sends one message.
 func (n *simNode) pump(name string, p *simPump) {
 	peer := n.core.peers[name]
-	to := n.nodes[slices.IndexFunc(n.nodes, func(o *simNode) bool { return o.name == name })]
+	to := n.named(name)
 	if p.busy || peer == nil || !peer.alive {
 		return
 	}
@@ -296,6 +350,7 @@ func (n *simNode) pump(name string, p *simPump) {
 				}
 				to.receive(m)
 				to.core.Handle(to.time(), n.name, m)
+				to.learn()
 			})
 		})
 	}
@@ -376,20 +431,24 @@ func (n *simNode) contact() bool {
 func (n *simNode) changed(c consistency.ServiceChanged) {
 	s, _ := n.table.Service(c.Service)
 	rows := make(map[string]int, len(s.Instances))
+	lives := make(map[string]string, len(s.Instances))
 	for _, i := range s.Instances {
 		gen, _ := strconv.Atoi(i.Metadata["gen"])
-		rows[i.IP] = gen
-		n.shown[i.IP] = max(n.shown[i.IP], gen)
-		if cl := n.byAddr[i.IP]; !i.Healthy && cl.alive && cl.wanted && !n.abandonedBy(cl) && !n.excused(cl) {
+		rows[i.IP], lives[i.IP] = gen, i.Metadata["life"]
+		n.shown[lives[i.IP]] = true
+		if cl := n.byAddr[i.IP]; !i.Healthy && lives[i.IP] == cl.life() && cl.alive && cl.wanted && !n.abandonedBy(cl) && !n.excused(cl) {
 			n.traceRow(cl)
 			n.fail("%s shows %s as unhealthy, whose client is alive", n.name, i.IP)
 		}
 	}
 	for ip := range n.rows[c.Service] {
 		if _, ok := rows[ip]; !ok {
-			n.gone(n.byAddr[ip])
+			for _, cl := range n.processes[ip] {
+				n.gone(cl)
+			}
 		}
 	}
+	n.judgeLives(c.Service, lives)
 	n.rows[c.Service] = rows
 }
 
@@ -409,7 +468,7 @@ func (n *simNode) abandonedBy(c *simClient) bool {
 // gone judges whether an instance may go from the view of a node.
 func (n *simNode) gone(c *simClient) {
 	n.log("%s: %s is gone", n.name, c.ip)
-	if !c.alive || !c.wanted || n.shown[c.ip] < c.gen || n.excused(c) {
+	if !c.alive || !c.wanted || !n.shown[c.life()] || c.contested != 0 || n.excused(c) {
 		return
 	}
 	n.traceRow(c)
@@ -424,7 +483,7 @@ func (n *simNode) excused(c *simClient) bool {
 	}
 	since := n.now - c.since
 	switch {
-	case !n.core.Loaded(), n.leaving, n.spoilt[c.ip]:
+	case !n.serving, n.leaving, n.spoilt[c.ip]:
 		return true
 	case c.http:
 		// No clock can order the entries of two partitioned nodes. In other cases, nodes wait 30 s for
@@ -471,8 +530,8 @@ func (n *simNode) traceRow(c *simClient) {
 			continue
 		}
 		for _, e := range o.core.at(o.core.services[c.svc].at(c.instance().Key())) {
-			n.log("%s has %s of %v (alive %v): seq %d, time %d, %v, state %v, listed %v", o.name, e.publisher, e.log.Origin,
-				e.log.alive, e.seq, e.time, e.cause, e.state, e.listed)
+			n.log("%s has %s of %v (alive %v, ended %v): seq %d, %v, state %v, listed %v, %+v", o.name, e.publisher,
+				e.log.Origin, e.log.alive, hasEnded(e.log), e.seq, e.cause, e.state, e.listed, e.Statement)
 		}
 	}
 }
@@ -488,10 +547,11 @@ func (n *simNode) dropConn(run int, svc naming.ServiceKey, conn string, moved bo
 	if moved {
 		stay = 10 * time.Second
 	}
+	delete(n.open, conn)
 	n.do(run, func() {
 		n.log("%s loses %s", n.name, conn)
 		n.closed[conn] = n.now
-		n.core.Lose(n.time(), svc, conn, stay, consistency.CauseConnectionClosed)
+		n.lose(svc, conn, stay, consistency.CauseConnectionClosed)
 	})
 }
 
@@ -524,7 +584,7 @@ func (n *simNode) expire() {
 		case silent < 6*interval:
 			n.core.MarkUnhealthy(n.time(), key.svc, key.publisher)
 		default:
-			n.core.Lose(n.time(), key.svc, key.publisher, 0, consistency.CauseHeartbeatExpired)
+			n.lose(key.svc, key.publisher, 0, consistency.CauseHeartbeatExpired)
 		}
 	}
 }
@@ -542,6 +602,9 @@ func sortedBeats(beats map[beatOf]time.Duration) []beatOf {
 
 // spoil makes a node forget something that another one has, as a fault of the program might.
 func (n *simNode) spoil() {
+	if !n.forgetful() {
+		return
+	}
 	for _, l := range n.core.ordered {
 		if l == n.core.own || l.live == 0 || !l.complete() || n.chance(0.5) {
 			continue
@@ -564,8 +627,9 @@ func (n *simNode) difference() string {
 	want := make(map[string]string)
 	for _, c := range n.clients {
 		if c.alive && c.wanted {
+			_, second := want[c.ip]
 			want[c.ip] = fmt.Sprintf("%d/%d", c.gen, c.content)
-			if c.http { // which of two nodes that were apart was told later, no clock can tell
+			if c.http || second { // which of two nodes that were apart was told later, no clock can tell
 				want[c.ip] = "any"
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -48,6 +49,7 @@ func simulate(seed uint64, trace func(string)) *sim {
 		s.addClient(n%3 == 2)
 	}
 	s.at(time.Second, s.actor)
+	s.at(time.Second, s.watchGhosts)
 	s.at(10*time.Second, s.faulty)
 	s.runFor(s.between(time.Minute, 5*time.Minute))
 	s.settle()
@@ -62,7 +64,11 @@ func (s *sim) actor() {
 	if c := s.clients[s.random.IntN(len(s.clients))]; c.alive {
 		s.act(c)
 	} else if s.chance(0.5) {
-		s.addClient(c.http)
+		if s.byAddr[c.ip] == c && s.chance(0.5) {
+			s.succeed(c)
+		} else if living := slices.DeleteFunc(slices.Clone(s.clients), func(c *simClient) bool { return !c.alive }); len(living) < 30 {
+			s.addClient(c.http)
+		}
 	}
 	s.at(s.between(0, 600*time.Millisecond), s.actor)
 }
@@ -167,7 +173,11 @@ func (s *sim) settle() {
 	for pair := range s.cuts {
 		s.mend(pair[0], pair[1])
 	}
-	s.runFor(5 * time.Minute) // pauses and restarts end by themselves
+	for range 10 { // pauses and restarts end by themselves
+		if slices.ContainsFunc(s.nodes, func(n *simNode) bool { return !n.working() || n.leaving }) {
+			s.runFor(30 * time.Second)
+		}
+	}
 	for _, n := range s.nodes {
 		if !n.up {
 			n.boots()
@@ -195,6 +205,7 @@ func (s *sim) unfinished() (left []string) {
 		for _, l := range n.core.ordered {
 			f := first.core.logs[l.Origin]
 			switch {
+			case hasEnded(l):
 			case !l.alive:
 				add("%s still has %d of %v", n.name, l.live, l.Origin)
 			case f == nil:
@@ -223,6 +234,9 @@ func failed() []uint64 {
 	return []uint64{
 		9,    // a removal that was never seen before ended the client's other entries
 		244,  // a log that its origin did not deliver was not fetched elsewhere
+		270,  // a peer had acted on a part of a log that it could not pass on yet
+		538,  // a node that was still loading took a new removal for an old one
+		1210, // a node that had served clients ended a log from its file without a sync round
 		1299, // a node that this one had given up was reported as alive
 		5006, // the same
 		5295, // a silent node had returned and failed again while this one was paused
@@ -247,6 +261,7 @@ func TestSimulate(t *testing.T) {
 	seeds, first := setting(t, envSeeds, seedsByDefault), setting(t, envFirst, 1)
 	var mu sync.Mutex
 	var bad []uint64
+	var apart atomic.Int64
 	var workers sync.WaitGroup
 	next := first
 	for range runtime.GOMAXPROCS(0) {
@@ -261,6 +276,9 @@ func TestSimulate(t *testing.T) {
 					return
 				}
 				s := simulate(seed, nil)
+				if s.clocksApart {
+					apart.Add(1)
+				}
 				if len(s.broken) == 0 {
 					continue
 				}
@@ -274,5 +292,5 @@ func TestSimulate(t *testing.T) {
 	workers.Wait()
 	slices.Sort(bad)
 	require.Empty(t, bad)
-	t.Logf("%d seeds in %v", seeds, time.Since(begin).Round(time.Millisecond))
+	t.Logf("%d seeds in %v, %d without a shared clock", seeds, time.Since(begin).Round(time.Millisecond), apart.Load())
 }

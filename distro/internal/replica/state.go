@@ -9,7 +9,7 @@ import (
 
 // State describes the replicas of all nodes for operators.
 type State struct {
-	Logs       []LogState  // sorted by node and boot id
+	Logs       []LogState  // that have not ended, sorted by node and boot id
 	Peers      []PeerState // the living ones
 	Waiting    int         // clients that are gone, and changes of health, that wait for a sync round
 	Tombstones int         // in this node's log
@@ -35,10 +35,12 @@ type PeerState struct {
 // State returns what is known at a time.
 func (c *Core) State(now time.Time) State {
 	st := State{
-		Waiting: c.connWaits.Len() + c.httpWaits.Len(), Tombstones: len(c.own.tombstones), Repairs: c.repairs,
+		Waiting: c.connWaits.Len() + c.httpWaits.Len(), Tombstones: c.own.removed, Repairs: c.repairs,
 	}
 	for _, l := range c.ordered {
-		st.Logs = append(st.Logs, LogState{l.Origin, l.length, int(l.live), l.digest, l.why, l.deadline})
+		if l.ended == 0 {
+			st.Logs = append(st.Logs, LogState{l.Origin, l.length, int(l.live), l.digest, l.why, l.deadline})
+		}
 	}
 	slices.SortFunc(st.Logs, func(a, b LogState) int { return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Boot, b.Boot)) })
 	for _, p := range c.alive {
@@ -59,20 +61,7 @@ func (c *Core) Has(o Origin, length uint64) bool {
 	return arrived || restarted || o.Node == c.own.Node
 }
 
-// Save returns this node's log, and those of its earlier runs, for Load after a restart. It has the format
-// of release 0.5.0; nodes now keep a [Journal].
-func (c *Core) Save() []byte {
-	out := []byte{messageVersion}
-	for _, l := range c.ordered {
-		for from := uint64(0); l.Node == c.own.Node && from < l.length; {
-			part, to := c.encodePart(l, from)
-			out, from = append(out, part...), to
-		}
-	}
-	return out
-}
-
-// Load takes what an earlier run of this node has saved, as the logs of dead origins: its
+// Load takes the file of release 0.5.0 or an earlier one, which has the logs of this node, as the logs of dead origins: its
 // instances stay listed for the grace period, so that their clients can come back.
 func (c *Core) Load(now time.Time, b []byte) error {
 	if len(b) == 0 || b[0] != messageVersion {

@@ -10,7 +10,7 @@ import (
 // restart ends the process of a node and starts it again with what it has saved.
 func (g *group) restart(name string, boot uint64) {
 	g.t.Helper()
-	saved := g.cores[name].Save()
+	saved := g.cores[name].save()
 	g.stop(name)
 	g.now = g.now.Add(time.Second)
 	require.NoError(g.t, g.start(name, boot, asIs).Load(g.time(name), saved))
@@ -88,7 +88,7 @@ func TestCore_LoadingDoesNotWaitForEver(t *testing.T) {
 func TestCore_LoadRefusesWhatItCannotRead(t *testing.T) {
 	g := groupOf(t, asIs, "n1")
 	g.fill("n1", 0, 10)
-	saved := g.cores["n1"].Save()
+	saved := g.cores["n1"].save()
 	for name, b := range map[string][]byte{"empty": {}, "other format": {99, 1}, "cut off": saved[:len(saved)-1]} {
 		c := g.start("n1", 2, asIs)
 		require.Error(t, c.Load(g.now, b), name)
@@ -99,13 +99,13 @@ func TestCore_LoadRefusesWhatItCannotRead(t *testing.T) {
 // A node was down for so long that the others have forgotten its earlier run, and what its
 // clients have done since.
 func TestCore_WhatANodeHasSavedMayBeOld(t *testing.T) {
-	g := groupOf(t, func(cfg *Config) { cfg.Tombstones = 0 }, "n1", "n2", "n3")
+	g := groupOf(t, func(cfg *Config) { cfg.Memory = 0 }, "n1", "n2", "n3")
 	g.fill("n1", 0, 10)
 	for n := range 30 {
 		g.http("n1", host(100+n))
 	}
 	g.pass(time.Second)
-	saved := g.cores["n1"].Save()
+	saved := g.cores["n1"].save()
 	g.die("n1", Refused)
 	for n := range 20 {
 		g.deregister("n2", host(100+n))
@@ -121,4 +121,17 @@ func TestCore_WhatANodeHasSavedMayBeOld(t *testing.T) {
 	g.always(time.Minute, 10, "n2", "n3")
 	require.Equal(t, 10, g.shows("n1"))
 	g.equal()
+}
+
+// save returns this node's log, and those of its earlier runs, for Load after a restart. It has the format
+// of release 0.5.0.
+func (c *Core) save() []byte {
+	out := []byte{messageVersion}
+	for _, l := range c.ordered {
+		for from := uint64(0); l.Node == c.own.Node && from < l.length; {
+			part, to := c.encodePart(l, from)
+			out, from = append(out, part...), to
+		}
+	}
+	return out
 }

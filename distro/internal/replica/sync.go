@@ -18,6 +18,7 @@ type peer struct {
 	name       string
 	boot       uint64
 	alive      bool
+	legacy     bool // its messages are those of release 0.6.0
 	lostAt     time.Time
 	reportedAt time.Time // it was last said that it runs, by itself or by another peer
 
@@ -74,7 +75,7 @@ func (c *Core) compose(p *peer, send bool) []byte {
 	m := Message{
 		from: c.own.Boot, to: p.boot, number: p.number, echo: p.seen,
 		length: c.own.length, floor: c.own.floor, live: c.own.live, digest: c.own.digest, clock: c.clock.read(c.now),
-		question: p.question, overloaded: c.overloaded, requests: p.requests,
+		guessed: c.clock.guessed, question: p.question, overloaded: c.overloaded, requests: p.requests,
 	}
 	if l := c.logs[Origin{p.name, p.boot}]; l != nil {
 		m.position = l.length
@@ -82,16 +83,9 @@ func (c *Core) compose(p *peer, send bool) []byte {
 	if p.question {
 		p.asked, p.askedIn = c.now, p.number
 	}
-	for _, l := range c.ordered {
-		peersOwn := l.Origin == Origin{p.name, p.boot}
-		if l != c.own && !peersOwn && !l.outdated {
-			m.statuses = append(m.statuses, status{Origin: l.Origin, length: l.length, complete: l.complete(), alive: l.alive})
-		}
-	}
-	for _, o := range p.stale {
-		m.statuses = append(m.statuses, status{Origin: o, dropped: true})
-	}
+	m.statuses = c.statusesFor(p)
 	e := m.encode()
+	limit := len(e) + c.cfg.PartSize // the statuses alone may exceed a part
 	if send {
 		if p.flight == 0 {
 			p.backoff = resend
@@ -102,7 +96,7 @@ func (c *Core) compose(p *peer, send bool) []byte {
 		p.paceAt = later(p.paceAt, c.now.Add(-burst*batchInterval)).Add(batchInterval)
 		e = append(e, c.ownPart(p.position)...)
 	}
-	for len(p.wanted) > 0 && len(e) < c.cfg.PartSize {
+	for len(p.wanted) > 0 && len(e) < limit {
 		r := p.wanted[0]
 		p.wanted = p.wanted[1:]
 		if l := c.logs[r.Origin]; l != nil && l.complete() && l.length > r.from {
@@ -112,6 +106,27 @@ func (c *Core) compose(p *peer, send bool) []byte {
 	}
 	p.due, p.question, p.requests, p.stale = false, false, nil, nil
 	return e
+}
+
+// statusesFor returns what this node has of the logs of third origins.
+func (c *Core) statusesFor(p *peer) (statuses []status) {
+	keepsEndedLogs := p.seen > 0 && !p.legacy
+	for _, l := range c.ordered {
+		if l == c.own || l.outdated || l.Origin == (Origin{p.name, p.boot}) {
+			continue
+		}
+		if l.ended != 0 && !l.alive {
+			statuses = append(statuses, status{Origin: l.Origin, ended: l.ended})
+		}
+		if l.ended == 0 || keepsEndedLogs {
+			s := status{Origin: l.Origin, length: l.length, complete: l.complete(), alive: l.alive && l.ended == 0}
+			statuses = append(statuses, s)
+		}
+	}
+	for _, o := range p.stale {
+		statuses = append(statuses, status{Origin: o, ended: longAgo})
+	}
+	return statuses
 }
 
 // cachedPart is the last part of this node's log that was encoded. Peers that are up to date
@@ -134,16 +149,20 @@ func (c *Core) ownPart(from uint64) []byte {
 func (c *Core) encodePart(l *log, from uint64) ([]byte, uint64) {
 	data := writer(min(c.cfg.PartSize, 64+int(l.length-from)*datumSize)) //nolint:gosec // small or cut
 	p := part{Origin: l.Origin, from: from, to: l.length, length: l.length, floor: l.floor}
-	last := entry{seq: from}
+	last, withClaims := &entry{seq: from}, c.HasLegacyPeer()
 	l.after(from, func(e *entry) bool {
 		// The entries of one publication have the same time.
-		maySplit := e.time != last.time || len(data.b) >= 16*c.cfg.PartSize
+		maySplit := e.Time != last.Time || len(data.b) >= 16*c.cfg.PartSize
 		if len(data.b) >= c.cfg.PartSize && maySplit {
 			p.to = last.seq
 			return false
 		}
-		data.datum(e.datum(), last.seq)
-		last = *e
+		d := e.datum()
+		if withClaims {
+			d.claims = c.claimsOf(e)
+		}
+		data.datum(&d, last.seq)
+		last = e
 		return true
 	})
 	out := writer(len(data.b) + 64)
@@ -151,10 +170,10 @@ func (c *Core) encodePart(l *log, from uint64) ([]byte, uint64) {
 	return out.b, p.to
 }
 
-func (e *entry) datum() *datum {
-	return &datum{
-		service: e.service.key, publisher: e.publisher, instance: e.instance, claims: e.claims,
-		seq: e.seq, time: e.time, cause: e.cause, tombstone: e.state.tombstone(), http: e.http,
+func (e *entry) datum() datum {
+	return datum{
+		service: e.service.key, publisher: e.publisher, instance: e.instance, Statement: e.Statement,
+		seq: e.seq, cause: e.cause, tombstone: e.state.tombstone(), legacy: e.legacy,
 	}
 }
 
@@ -166,7 +185,7 @@ func (c *Core) Handle(now time.Time, from string, m *Message) {
 	if p == nil || m.from != p.boot { // of an earlier run, or membership does not know the new one yet
 		return
 	}
-	c.clock.observe(now, m.clock)
+	c.clock.follow(now, m.clock, m.guessed)
 	if m.overloaded {
 		c.noteOverload()
 	}
@@ -176,7 +195,7 @@ func (c *Core) Handle(now time.Time, from string, m *Message) {
 	if m.to == c.own.Boot && m.echo >= p.flight {
 		p.flight = 0
 	}
-	p.seen, p.reportedAt = max(p.seen, m.number), now
+	p.seen, p.reportedAt, p.legacy = max(p.seen, m.number), now, m.legacy
 	p.due = p.due || m.question || len(m.parts) > 0
 	p.wanted = append(p.wanted, m.requests...)
 	p.wanted = p.wanted[:min(len(p.wanted), maxRequests)]
@@ -206,6 +225,7 @@ const maxRequests = 64
 func (c *Core) verify(p *peer, l *log, m *Message) {
 	l.meet(m.length)
 	l.restored = false
+	c.revive(l, m.length)
 	if l.length != m.length || !l.complete() {
 		return
 	}
@@ -219,45 +239,53 @@ func (c *Core) verify(p *peer, l *log, m *Message) {
 		return
 	}
 	l.floor = m.floor
-	c.resolveTentative(l, m)
 }
 
 // compare looks for logs of which a peer has more.
 func (c *Core) compare(p *peer, m *Message) {
 	repliesToRound := !p.asked.IsZero() && m.to == c.own.Boot && m.echo >= p.askedIn
 	if repliesToRound {
-		p.goals = append(p.goals[:0], status{Origin: Origin{p.name, p.boot}, length: m.length})
+		p.goals = append(p.goals[:0], status{Origin: Origin{p.name, p.boot}, length: m.length, complete: true})
 		p.goalAt, p.asked = p.asked, time.Time{}
-		for _, s := range m.statuses {
-			if s.complete {
-				p.goals = append(p.goals, s)
-			}
-		}
+		p.goals = append(p.goals, m.statuses...)
 	}
 	for _, s := range m.statuses {
-		if s.Origin == c.own.Origin {
-			continue
+		if s.Origin != c.own.Origin {
+			c.compareStatus(p, s)
 		}
-		if o := c.peerOf(s.Origin); o != nil && s.alive {
-			o.reportedAt = c.now
-		}
-		if s.dropped {
-			c.droppedByPeer(s.Origin)
-			continue
-		}
-		if c.dropped[s.Origin] && !s.alive {
+	}
+}
+
+// compareStatus takes what a peer has of a third origin's log.
+func (c *Core) compareStatus(p *peer, s status) {
+	if o := c.peerOf(s.Origin); o != nil && s.alive {
+		o.reportedAt = c.now
+	}
+	switch {
+	case s.ended == longAgo && c.logs[s.Origin] == nil:
+		return
+	case c.dropped[s.Origin] && !s.alive:
+		if s.ended == 0 {
 			p.stale = append(p.stale, s.Origin)
-			continue
 		}
-		delete(c.dropped, s.Origin) // it runs after all
-		switch l := c.log(s.Origin); {
-		case l == nil || !s.complete || s.length <= l.length:
-		case l.behindAt.IsZero() && l.alive:
-			l.behindAt = c.now
-		case l.alive && c.now.Sub(l.behindAt) < c.missed(): // the origin may still deliver it
-		case c.now.Sub(l.askedAt) >= resend:
-			c.fetch(p, l)
+		return
+	}
+	delete(c.dropped, s.Origin) // it runs after all
+	l := c.log(s.Origin)
+	switch {
+	case l == nil:
+	case s.ended != 0:
+		c.endedAtPeer(l, s.ended)
+	case !s.complete:
+	case s.length <= l.length:
+		if s.alive {
+			c.revive(l, s.length)
 		}
+	case l.behindAt.IsZero() && l.alive:
+		l.behindAt = c.now
+	case l.alive && c.now.Sub(l.behindAt) < c.missed(): // the origin may still deliver it
+	case c.now.Sub(l.askedAt) >= resend:
+		c.fetch(p, l)
 	}
 }
 
@@ -274,12 +302,20 @@ func (c *Core) finishRound(p *peer) {
 	}
 	p.goals = slices.DeleteFunc(p.goals, func(s status) bool {
 		l := c.logs[s.Origin]
-		return l == nil || l == c.own || l.covers(s.length)
+		if l == nil || l == c.own || s.ended != 0 {
+			return true
+		}
+		if s.complete {
+			return l.covers(s.length)
+		}
+		// The peer may have acted on entries that it cannot pass on yet. Its transfer may also never end.
+		return l.length >= s.length || c.now.Sub(p.goalAt) >= pause
 	})
 	if len(p.goals) > 0 {
 		return
 	}
 	p.synced, p.goalAt = later(p.synced, p.goalAt), time.Time{}
+	c.synced = true
 	c.load()
 	c.remove()
 }
@@ -300,74 +336,4 @@ func (c *Core) ask() {
 			c.cfg.Wake(p.name)
 		}
 	}
-}
-
-// apply takes a part of a log. It returns the replica, which may be a new one.
-func (c *Core) apply(l *log, p *part) *log {
-	if p.floor > max(l.length, l.base) { // tombstones are forgotten that have not arrived here
-		if l.length > 0 {
-			l = c.renew(l)
-		}
-		if p.from > 0 {
-			return l
-		}
-		l.base = p.floor
-	}
-	l.meet(p.length)
-	if p.from > l.length || p.to <= l.length {
-		return l
-	}
-	c.changes = slices.Grow(c.changes, len(p.data))
-	for n := range p.data {
-		if d := &p.data[n]; d.seq > l.length {
-			c.merge(l, d)
-		}
-	}
-	l.length, l.goal, l.behindAt = p.to, p.length, time.Time{}
-	c.noteGrowth(l)
-	l.reviewing = l.reviewing || !l.alive // its HTTP clients may be this node's now
-	return l
-}
-
-// renew begins a new replica of a log, which is transferred from the start. The old one is kept
-// like that of a dead origin until the new one is complete. An entry that this does not
-// confirm, because its tombstone is forgotten, goes with the old replica after a sync round.
-func (c *Core) renew(l *log) *log {
-	l.alive, l.outdated, l.reviewing, l.lostAt, l.deadline = false, true, false, c.now, time.Time{}
-	delete(c.logs, l.Origin)
-	return c.log(l.Origin)
-}
-
-// merge takes an entry of another log.
-func (c *Core) merge(l *log, d *datum) {
-	c.clock.observe(c.now, d.time)
-	s := c.service(d.service)
-	a := s.at(d.instance.Key())
-	e := c.enter(l, a, d.publisher, d.instance)
-	all := c.at(a)
-	before := seen(all)
-	e.time, e.cause, e.http, e.claims = d.time, d.cause, d.http, d.claims
-	e.epoch++
-	to := live
-	switch {
-	case !d.tombstone:
-		e.reach = min(e.reach, reached) // a registration ends a mark
-	case d.cause.Requested() || l.restored || elsewhere(e, all):
-		to = removed
-	case e.state.showable():
-		to = pending
-	case !c.loaded: // clients would see the orphans that it has ended, perhaps long ago, until the next round
-		to = removed
-	default:
-		to = unseen
-	}
-	l.put(e, a, d.seq, to)
-	if to == pending || to == unseen {
-		c.wait(e, &wait{since: c.now, lost: c.now, cause: d.cause})
-	}
-	if to != pending {
-		s.share(e.publisher, d.instance)
-		e.instance = d.instance
-	}
-	c.review(a, before, e)
 }

@@ -2,9 +2,11 @@ package replica
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"rollcall/consistency"
+	"rollcall/distro/internal/lifecycle"
 	"rollcall/naming"
 )
 
@@ -15,16 +17,19 @@ func (c *Core) Publish(now time.Time, p consistency.Publication) {
 	defer c.flush()
 	old := p.Gone
 	if len(old) == 0 {
-		old = c.table.Published(p.Service, p.Publisher)
+		old = c.Registered(p.Service, p.Publisher)
 	}
 	if len(old) == 0 && len(p.Instances) == 0 {
 		return
 	}
-	s := c.service(p.Service)
-	said := c.clock.next(now)
+	if p.Stamp == 0 {
+		p.Stamp = c.clock.next(now)
+	}
+	c.clock.observe(now, p.Stamp)
+	p.Opened = cmp.Or(p.Opened, p.Stamp)
 	if p.Cause == consistency.CauseRegisteredElsewhere {
 		for _, i := range p.Gone {
-			c.supersede(s.at(i.Key()), said)
+			c.noteArrival(&p, i)
 		}
 		return
 	}
@@ -32,144 +37,152 @@ func (c *Core) Publish(now time.Time, p consistency.Publication) {
 	for n, i := range p.Instances {
 		last[i.Key()] = n
 	}
-	write := func(i *naming.Instance, to state) {
-		a := s.at(i.Key())
-		e := c.enter(c.own, a, p.Publisher, i)
-		e.http = p.Heartbeats
-		c.write(e, a, i, said, to, p.Cause)
-	}
+	s := c.service(p.Service)
 	for _, i := range old {
 		if _, kept := last[i.Key()]; !kept {
-			tombstone := keyOnly(i)
-			tombstone.ID = p.Actor // see entry.instance
-			write(tombstone, removed)
-			if i.IsCopy() {
-				c.reinstate(s.at(i.Key()))
-			}
+			c.deregister(&p, s.at(i.Key()), i)
 		}
 	}
 	for n, i := range p.Instances {
 		if last[i.Key()] == n {
-			write(i, live)
+			c.register(&p, s.at(i.Key()), i)
 		}
 	}
+	c.dropDoubts(p.Publisher)
 }
 
-// Heartbeat takes a heartbeat of an HTTP client. It cancels what Lose and MarkUnhealthy began, makes
-// the instance healthy and returns it; nil if the client is not registered.
-//
-// It writes only if this node's log does not have the client's newest entry already. So the
-// node that gets the heartbeats has the entry, and keeps the timer.
-func (c *Core) Heartbeat(now time.Time, svc naming.ServiceKey, publisher string) *naming.Instance {
-	c.begin(now)
-	defer c.flush()
-	published := c.table.Published(svc, publisher)
-	if len(published) == 0 {
-		return nil
+func requestOf(p *consistency.Publication, i *naming.Instance, previous *entry) lifecycle.Request {
+	return lifecycle.Request{
+		Kind: kindOf(p.Heartbeats, i), Time: p.Stamp, Opened: p.Opened,
+		Previous: previous.Statement, Registered: !previous.state.tombstone(),
 	}
-	i := published[0]
-	if e := c.kept(svc, publisher, i); e != nil && i.Healthy {
-		e.silence = heard
-		e.epoch++
-		return i
-	}
-	if !i.Healthy {
-		i = i.With(healthy)
-	}
-	a := c.service(svc).at(i.Key())
-	e := c.enter(c.own, a, publisher, i)
-	e.http = true
-	c.write(e, a, i, c.clock.next(now), live, consistency.CauseHeartbeat)
-	return i
 }
 
-// OwnsTimer reports whether this node has the newest entry of an HTTP client, and so the timer of
-// its heartbeats.
-func (c *Core) OwnsTimer(svc naming.ServiceKey, publisher string) bool {
-	published := c.table.Published(svc, publisher)
-	return len(published) > 0 && c.kept(svc, publisher, published[0]) != nil
+func kindOf(http bool, i *naming.Instance) lifecycle.Kind {
+	switch {
+	case http:
+		return lifecycle.Heartbeat
+	case i.IsCopy():
+		return lifecycle.Copy
+	}
+	return lifecycle.Connection
 }
 
-// kept returns this node's entry of a published instance if readers see it.
-func (c *Core) kept(svc naming.ServiceKey, publisher string, i *naming.Instance) *entry {
-	if e := c.find(c.own, c.service(svc).at(i.Key()), publisher); e != nil && e.listed {
-		return e
+func (c *Core) register(p *consistency.Publication, a address, i *naming.Instance) {
+	e := c.enter(c.own, a, p.Publisher, i)
+	if r := requestOf(p, i, e); !r.Late() {
+		e.opened = p.Opened
+		c.write(e, a, i, r.Register(c.viewsOf(c.at(a))), live, p.Cause)
 	}
-	return nil
+}
+
+// deregister writes a tombstone, whether or not this node knows the instance.
+func (c *Core) deregister(p *consistency.Publication, a address, i *naming.Instance) {
+	e := c.enter(c.own, a, p.Publisher, i)
+	all, previous := c.at(a), e
+	// A link withdraws copies in the name of its previous connection, which may have been at another node.
+	if n := slices.IndexFunc(all, func(o *entry) bool { return o.listed && o.publisher == p.Publisher }); n >= 0 && !p.Heartbeats {
+		previous = all[n]
+	}
+	r := requestOf(p, i, previous)
+	if r.Late() {
+		return
+	}
+	statement := r.Withdraw
+	if p.Cause == consistency.CauseClient || p.Cause == consistency.CauseOperator {
+		statement = r.Deregister
+	}
+	tombstone := keyOnly(i)
+	tombstone.ID = p.Actor // see entry.instance
+	c.write(e, a, tombstone, statement(c.viewsOf(all)), removed, p.Cause)
+}
+
+// arrivals is the publisher of the statements of noteArrival.
+const arrivals = "link arrival"
+
+// noteArrival says that the client of an address has registered in another registry. Like a registration at another
+// node, that covers its lost connections here. It has no effect without an attached copy, so that it never shortens
+// a list.
+func (c *Core) noteArrival(p *consistency.Publication, i *naming.Instance) {
+	a := c.addressOf(p.Service, i.Key())
+	if !slices.ContainsFunc(c.at(a), func(e *entry) bool { return e.attached() && e.Kind == lifecycle.Copy }) {
+		return
+	}
+	e := c.enter(c.own, a, arrivals, i)
+	r := lifecycle.Request{Kind: lifecycle.Connection, Time: p.Stamp, Opened: p.Stamp, Previous: e.Statement}
+	c.write(e, a, keyOnly(i), r.Register(c.viewsOf(c.at(a))), removed, consistency.CauseClient)
 }
 
 // Lose says that a client is gone without a word: its connection closed, or its heartbeats
 // expired. Its instances stay listed for some time, because it may come back elsewhere.
-func (c *Core) Lose(now time.Time, svc naming.ServiceKey, publisher string, stay time.Duration, cause consistency.Cause) {
+func (c *Core) Lose(now time.Time, svc naming.ServiceKey, publisher string, loss consistency.Loss) {
 	c.begin(now)
 	defer c.flush()
-	for _, i := range c.table.Published(svc, publisher) {
-		e := c.kept(svc, publisher, i)
+	stamp := c.clock.read(now)
+	var returnBy naming.Stamp
+	if loss.ReturnWithin > 0 {
+		returnBy = stamp.Add(loss.ReturnWithin)
+	}
+	for _, i := range c.Registered(svc, publisher) {
+		a := c.addressOf(svc, i.Key())
+		e := c.find(c.own, a, publisher)
 		if e == nil || e.state != live || e.silence == expired {
 			continue
 		}
-		c.wait(e, &wait{since: now.Add(stay), lost: now, cause: cause})
-		if e.http {
+		c.wait(e, &wait{since: now.Add(loss.Stay), lost: now, cause: loss.Cause})
+		if e.http() {
 			e.silence = expired
 			continue
 		}
-		a := e.address()
-		before := seen(c.at(a))
-		e.state = lost
-		c.review(a, before, nil)
+		e.state, e.Statement = lost, e.Disconnected(stamp, returnBy)
+		c.refresh(a)
 	}
+	c.dropDoubts(publisher)
 }
 
-// MarkUnhealthy says that an HTTP client has sent no heartbeats for so long that its instance is to
-// be marked unhealthy. When a peer joins, and after a pause of the process, the
-// caller must restart the timers that lead to MarkUnhealthy and Lose, because heartbeats may have
-// gone elsewhere.
-func (c *Core) MarkUnhealthy(now time.Time, svc naming.ServiceKey, publisher string) {
-	c.begin(now)
-	defer c.flush()
-	for _, i := range c.table.Published(svc, publisher) {
-		if e := c.kept(svc, publisher, i); e != nil && e.silence == heard && i.Healthy {
-			e.silence = silent
-			c.wait(e, &wait{since: now, lost: now, mark: true, cause: consistency.CauseHeartbeatExpired})
-		}
-	}
+// Life returns the life that a client would continue if it reconnected and registered an address now.
+func (c *Core) Life(now time.Time, svc naming.ServiceKey, k naming.InstanceKey) naming.Life {
+	s := lifecycle.Statement{Kind: lifecycle.Connection, Since: c.clock.read(now) + 1}
+	return lifecycle.Inherit(s, 0, c.viewsOf(c.at(c.addressOf(svc, k))))
 }
 
-// write is appendEntry for a change that also updates the claims of the entry.
-func (c *Core) write(e *entry, a address, i *naming.Instance, said uint64, to state, cause consistency.Cause) {
-	all := c.at(a)
-	// The client has not registered again since it lost its node.
-	unregistered := to != live && e.state == removed && !e.http
+// write gives an entry of this node new content, and brings its address up to date.
+func (c *Core) write(e *entry, a address, i *naming.Instance, s lifecycle.Statement, to state, cause consistency.Cause) {
+	c.change(e, a, func() { c.appendEntry(e, a, i, s, to, cause) })
+}
+
+// withdraw removes an entry of this node although its client did not ask for it.
+func (c *Core) withdraw(e *entry, cause consistency.Cause) {
+	c.change(e, e.address(), func() { c.appendRemoval(e, cause) })
+}
+
+func (c *Core) appendRemoval(e *entry, cause consistency.Cause) {
+	c.appendEntry(e, e.address(), keyOnly(e.instance), e.Statement, removed, cause)
+}
+
+// appendEntry puts new content of an entry at the end of this node's log, and cancels the waits for it.
+func (c *Core) appendEntry(e *entry, a address, i *naming.Instance, s lifecycle.Statement, to state, cause consistency.Cause) {
 	switch {
-	case to == live:
-		e.claims = claim(e.publisher, i, all)
-	case unregistered:
-		e.claims = claimOrphans(e, all)
-	case cause.Requested() && e.instance.IsCopy(): // the link may have returned before its former node counted as dead
-		e.claims = cmp.Or(claim(e.publisher, e.instance, all), e.claims)
+	case to == removed:
+		e.touched = c.clock.read(c.now)
+	case e.state == removed:
+		e.touched = s.Heard
+	default:
+		e.touched = max(e.touched, s.Heard)
 	}
-	c.appendEntry(e, a, i, said, to, cause)
-	if unregistered {
-		c.noteTentative(e, a)
-	}
+	e.instance, e.Statement, e.cause, e.silence = i, s, cause, heard
+	e.epoch++
+	c.appendSlot(e, a, to)
 }
 
-// appendEntry puts new content of an entry at the end of this node's log.
-func (c *Core) appendEntry(e *entry, a address, i *naming.Instance, said uint64, to state, cause consistency.Cause) {
-	before := seen(c.at(a))
+// restate publishes the changed statement of a registration. The waits for it go on.
+func (c *Core) restate(e *entry) { c.appendSlot(e, e.address(), live) }
+
+func (c *Core) appendSlot(e *entry, a address, to state) {
 	c.own.length++
 	c.own.put(e, a, c.own.length, to)
-	e.instance, e.time, e.cause = i, said, cause
-	e.silence = heard
-	e.epoch++
-	c.review(a, before, e)
+	e.dirty = true
 	for _, p := range c.alive {
 		c.cfg.Wake(p.name)
 	}
-}
-
-// withdraw removes an entry of this node although its client did not ask for it. It keeps the
-// time of the client's last statement: whatever the client said later, elsewhere, counts.
-func (c *Core) withdraw(e *entry, cause consistency.Cause) {
-	c.write(e, e.address(), keyOnly(e.instance), e.time, removed, cause)
 }

@@ -32,7 +32,8 @@ type changeReply interface {
 	GetChange() *peerpb.ChangeReply
 }
 
-// call makes a call to the owner and waits until this node shows the change.
+// call makes a call to the owner and waits until this node shows the change. done is false if it may not: the caller
+// then makes the change here too, which is harmless because both have the same stamp.
 func (o owner) call(ctx context.Context, method string, request proto.Message, reply changeReply) (done bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, ownerTimeout)
 	defer cancel()
@@ -43,28 +44,39 @@ func (o owner) call(ctx context.Context, method string, request proto.Message, r
 	if err != nil {
 		return false, err
 	}
-	// The change is made. If its replication is late, it still arrives.
 	m := reply.GetChange()
-	_ = o.ephemeral.Await(ctx, distro.Mark{Origin: distro.Origin{Node: m.GetNode(), Boot: m.GetBoot()}, Length: m.GetLength()})
-	return true, nil
+	if member, _ := o.members.Get(o.node); member.Boot != m.GetBoot() { // it has just restarted
+		return false, nil
+	}
+	mark := distro.Mark{Origin: distro.Origin{Node: m.GetNode(), Boot: m.GetBoot()}, Length: m.GetLength()}
+	return o.ephemeral.Await(ctx, mark) == nil, nil
+}
+
+// stampOf returns the stamp of a request that is forwarded.
+func stampOf(ctx context.Context) uint64 { return uint64(consistency.ArrivalOf(ctx).Stamp) }
+
+// withStamp returns the context in which the owner serves such a request.
+func withStamp(ctx context.Context, stamp uint64) context.Context {
+	return consistency.WithArrival(ctx, consistency.Arrival{Stamp: naming.Stamp(stamp)})
 }
 
 // Register implements registry.Owner.
 func (o owner) Register(ctx context.Context, svc naming.ServiceKey, i *naming.Instance) (done bool, err error) {
-	return o.call(ctx, "Register", &peerpb.RegisterRequest{Service: namingpb.FromKey(svc), Instance: namingpb.FromInstance(i)}, new(peerpb.OwnedReply))
+	request := &peerpb.RegisterRequest{Service: namingpb.FromKey(svc), Instance: namingpb.FromInstance(i), Stamp: stampOf(ctx)}
+	return o.call(ctx, "Register", request, new(peerpb.OwnedReply))
 }
 
 // Deregister implements registry.Owner.
 func (o owner) Deregister(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, cause consistency.Cause) (done bool, err error) {
 	return o.call(ctx, "Deregister", &peerpb.DeregisterRequest{
 		Service: namingpb.FromKey(svc), Ip: k.IP, Port: int32(k.Port), Cluster: k.Cluster,
-		Cause: uint32(cause), Actor: consistency.ActorOf(ctx),
+		Cause: uint32(cause), Actor: consistency.ActorOf(ctx), Stamp: stampOf(ctx),
 	}, new(peerpb.OwnedReply))
 }
 
 // Beat implements registry.Owner.
 func (o owner) Beat(ctx context.Context, svc naming.ServiceKey, ip string, port int, full *naming.Instance) (answer naming.BeatAnswer, done bool, err error) {
-	request := &peerpb.BeatRequest{Service: namingpb.FromKey(svc), Ip: ip, Port: int32(port)}
+	request := &peerpb.BeatRequest{Service: namingpb.FromKey(svc), Ip: ip, Port: int32(port), Stamp: stampOf(ctx)}
 	if full != nil {
 		request.Instance = namingpb.FromInstance(full)
 	}

@@ -158,6 +158,7 @@ func paired(t *testing.T, run func(t *testing.T, p *pair)) {
 		require.NoError(t, err)
 		persistent := storetest.NewFake()
 		p.n1, p.n2 = p.start(t, "n1", ephemeral, persistent), p.start(t, "n2", ephemeral, persistent)
+		p.n2.tracker.Connect(func(_ string, alive func()) { go alive() })
 		require.NoError(t, ephemeral.Start(p.n2.tracker))
 		defer func() { require.NoError(t, ephemeral.Close()) }()
 		run(t, p)

@@ -198,18 +198,20 @@ func (s *Service) register(ctx context.Context, q *peerpb.RegisterRequest) (prot
 	if i == nil {
 		return nil, errors.New("register without an instance")
 	}
-	err := s.Registry.RegisterForwarded(ctx, q.GetService().Key(), i)
+	err := s.Registry.RegisterForwarded(withStamp(ctx, q.GetStamp()), q.GetService().Key(), i)
 	return &peerpb.OwnedReply{Change: s.change()}, err
 }
 
 func (s *Service) deregister(ctx context.Context, q *peerpb.DeregisterRequest) (proto.Message, error) {
 	k := naming.InstanceKey{Cluster: q.GetCluster(), IP: q.GetIp(), Port: int(q.GetPort())}
 	cause := cmp.Or(consistency.Cause(q.GetCause()), consistency.CauseClient)
-	err := s.Registry.DeregisterForwarded(consistency.WithActor(ctx, q.GetActor()), q.GetService().Key(), true, k, cause)
+	ctx = consistency.WithActor(withStamp(ctx, q.GetStamp()), q.GetActor())
+	err := s.Registry.DeregisterForwarded(ctx, q.GetService().Key(), true, k, cause)
 	return &peerpb.OwnedReply{Change: s.change()}, err
 }
 
 func (s *Service) beat(ctx context.Context, q *peerpb.BeatRequest) (proto.Message, error) {
+	ctx = withStamp(ctx, q.GetStamp())
 	answer, err := s.Registry.BeatForwarded(ctx, q.GetService().Key(), q.GetIp(), int(q.GetPort()), q.GetInstance().Instance())
 	return &peerpb.BeatReply{Change: s.change(), Known: answer.Known, IntervalMs: answer.Interval.Milliseconds()}, err
 }

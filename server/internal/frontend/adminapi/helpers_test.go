@@ -131,6 +131,7 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	engine.Connect(reg)
 	runtest.Start(t, engine.Run)
 	runtest.Start(t, wheel.Run)
+	tracker.Connect(func(_ string, alive func()) { go alive() })
 	require.NoError(t, ephemeral.Start(tracker))
 	t.Cleanup(func() { require.NoError(t, ephemeral.Close()) })
 	reg.Connect(noConnections{})

@@ -3,7 +3,9 @@ package grpcapi
 import (
 	"bytes"
 	"context"
+	"time"
 
+	"rollcall/consistency"
 	"rollcall/internal/wire"
 	"rollcall/server/internal/access"
 )
@@ -13,13 +15,17 @@ func (s *Server) answerInTurn(ctx context.Context, c *call) *wire.Payload {
 	if c.permission == access.Open { // a late health check would cost the connection
 		return s.answer(ctx, c)
 	}
+	caller, arrival := ctx, consistency.Arrival{Received: time.Now()}
 	if ctx.Err() == nil && mayDeregister(c.payload) { // an application that exits does not repeat it
 		ctx = context.WithoutCancel(ctx)
 	}
 	if !c.line.Enter(ctx) {
 		return nil
 	}
-	admitted := s.cfg.Admission.Request(ctx, c.from)
+	if writes := c.permission == access.Publish || c.permission == access.WriteConfig; writes && s.cfg.Timers.HasBacklog() {
+		arrival = s.cfg.Timers.AwaitBacklog(caller)
+	}
+	admitted := ctx.Err() == nil && s.cfg.Admission.Request(ctx, c.from)
 	if c.payload.Type == wire.TypeInstance || c.payload.Type == wire.TypeBatchInstance {
 		defer c.line.Leave() // the next change must not overtake this one
 	} else {
@@ -29,6 +35,10 @@ func (s *Server) answerInTurn(ctx context.Context, c *call) *wire.Payload {
 		return nil
 	}
 	c.touch() // a client that waits for this node is not silent
+	if c.permission == access.Publish {
+		arrival.Opened = c.opened
+		ctx = consistency.WithArrival(ctx, arrival)
+	}
 	return s.answer(ctx, c)
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"rollcall/internal/protocol/copies"
+	"rollcall/server/internal/service/presence"
 )
 
 const (
@@ -43,6 +44,15 @@ func (c *conn) expectedBackLocked() bool {
 	evictedSDK := c.evicted && c.client.App != copies.App
 	switchesAgain := c.mayBeReplacedLocked() || c.mayBeAbandoned()
 	return c.movingLocked() || evictedSDK || switchesAgain || time.Since(c.unservedAt) < c.server.cfg.MoveTime
+}
+
+// disconnect describes how the connection has ended.
+func (c *conn) disconnect() presence.Disconnect {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return presence.Disconnect{
+		Moved: c.expectedBackLocked(), ByClient: c.reason == "" || c.hungUp, NoticedWithin: c.sdkLocked().NoticesCloseWithin,
+	}
 }
 
 // noteUnserved records that the node was not ready for a request. The client may then leave before it is asked to.
@@ -91,6 +101,7 @@ func (c *conn) streamEnded() {
 		case c.active.Load() > lastActive:
 			c.evictLocked(reason)
 		default: // a proxy may keep the transport of a killed application open
+			c.hungUp = c.reason == ""
 			c.closeLocked(reason)
 		}
 	})

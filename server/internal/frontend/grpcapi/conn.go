@@ -53,6 +53,8 @@ type conn struct {
 	line      admission.Line
 	grants
 
+	question atomic.Pointer[question] // see [Server.Ask]
+
 	restoreReset sync.Once   // see resetAfterRestore
 	hadRefusal   atomic.Bool // of a registration
 
@@ -87,6 +89,7 @@ type conn struct {
 	dismissal  *dismissal                   // the latest one; nil: none
 	early      *earlyReads                  // nil: none
 	evicted    bool                         // the server closes the connection of a client that is probably alive
+	hungUp     bool                         // the client has ended its stream, but a proxy keeps the transport open
 	unservedAt time.Time                    // when a request was last refused because the node was not ready
 	closed     bool
 	reason     string // why the server closes the connection; empty: it does not
@@ -210,10 +213,10 @@ func (c *conn) change(svc naming.ServiceKey, call func() error) error {
 	if c.services[svc] == 0 && !c.server.clients.Publishes(c.id, svc) {
 		delete(c.services, svc)
 	}
-	closed, moved := c.closed, c.expectedBackLocked()
+	closed := c.closed
 	c.mu.Unlock()
 	if err == nil && closed {
-		c.server.clients.ConnectionLost(c.id, []naming.ServiceKey{svc}, moved)
+		c.server.clients.ConnectionLost(c.id, []naming.ServiceKey{svc}, c.disconnect())
 		return errGone
 	}
 	return err
@@ -249,7 +252,7 @@ func (c *conn) cleanUp() {
 	c.closed = true
 	c.silence.Stop()
 	c.allow()
-	subscriber, fuzzy, configs, moved, admitted := c.subscriber, c.fuzzy, c.configs, c.expectedBackLocked(), c.admitted
+	subscriber, fuzzy, configs, admitted := c.subscriber, c.fuzzy, c.configs, c.admitted
 	services := make([]naming.ServiceKey, 0, len(c.services))
 	for svc := range c.services {
 		services = append(services, svc)
@@ -271,7 +274,7 @@ func (c *conn) cleanUp() {
 	c.endRefusalsIfClosed()
 	c.server.forget(c, admitted)
 	c.server.log.Debug("connection ended", "conn", c.id, "services", len(services))
-	c.server.clients.ConnectionLost(c.id, services, moved)
+	c.server.clients.ConnectionLost(c.id, services, c.disconnect())
 }
 
 // stream serves BiRequestStream/requestBiStream and is the only writer of the stream.
@@ -440,6 +443,7 @@ func (c *conn) read(ss grpc.ServerStream, began time.Time) {
 			c.server.log.Debug("unreadable message on the stream", "conn", c.id, "type", p.Type, "err", err)
 			continue
 		}
+		c.noteAlive(ack.Seq())
 		c.handleAck(ack.Seq(), ack.OK())
 	}
 }

@@ -67,7 +67,7 @@ func (n *node) conn(t *testing.T) *conn {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	require.Len(t, n.conns, 1)
-	for c := range n.conns {
+	for _, c := range n.conns {
 		return c
 	}
 	return nil

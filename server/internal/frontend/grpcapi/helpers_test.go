@@ -150,6 +150,7 @@ func serve(t *testing.T, cfg Config, l net.Listener) *node {
 	runtest.Start(t, n.configs.Run)
 	n.Server = New(cfg, l, access.NewGate(guard, n.registry, Backend{n.registry, n.configs}), n.registry, n.engine, guard, log, n.metrics)
 	runtest.Start(t, wheel.Run)
+	tracker.Connect(n.Ask)
 	require.NoError(t, ephemeral.Start(tracker))
 	t.Cleanup(func() { require.NoError(t, ephemeral.Close()) })
 	n.engine.Connect(n.registry)

@@ -1,6 +1,8 @@
 package grpcapi
 
 import (
+	"maps"
+	"slices"
 	"strconv"
 	"time"
 
@@ -152,11 +154,7 @@ func (c *conn) noteMoveLocked() {
 func (s *Server) all() []*conn {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	out := make([]*conn, 0, len(s.conns))
-	for c := range s.conns {
-		out = append(out, c)
-	}
-	return out
+	return slices.Collect(maps.Values(s.conns))
 }
 
 // presentLocked reports whether the connection belongs to a client. Servers of other

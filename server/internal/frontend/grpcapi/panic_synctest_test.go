@@ -41,7 +41,7 @@ func TestPanic_OnAStreamEndsOnlyItsConnection(t *testing.T) {
 		"writer": func(_ *testing.T, x *client) {
 			x.n.mu.Lock()
 			defer x.n.mu.Unlock()
-			for c := range x.n.conns {
+			for _, c := range x.n.conns {
 				c.mu.Lock()
 				c.sendLocked(nil)
 				c.mu.Unlock()

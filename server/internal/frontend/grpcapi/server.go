@@ -26,6 +26,8 @@ import (
 	"rollcall/server/internal/monitor/callers"
 	"rollcall/server/internal/monitor/links"
 	"rollcall/server/internal/request/admission"
+	"rollcall/server/internal/service/presence"
+	"rollcall/server/internal/service/timers"
 )
 
 // Registry is the part of the registry that the front end calls.
@@ -50,7 +52,7 @@ type Backend struct {
 // Clients is the part of the registry that follows connections, which outlive their requests.
 type Clients interface {
 	Publishes(connection string, svc naming.ServiceKey) bool
-	ConnectionLost(publisher string, services []naming.ServiceKey, moved bool)
+	ConnectionLost(publisher string, services []naming.ServiceKey, d presence.Disconnect)
 }
 
 // Config configures the front end.
@@ -66,6 +68,7 @@ type Config struct {
 	Links     *links.Board   // nil: links do not learn of each other
 
 	Admission *admission.Queue  // nil: nothing waits
+	Timers    *timers.Wheel     // nil: pauses of the process go unnoticed
 	Stagger   *stagger.Schedule // nil: connections are not spaced after an outage
 
 	// Published returns the ephemeral instances of a connection; nil: those of revoked publishers are not reported,
@@ -120,8 +123,8 @@ type Server struct {
 	once       sync.Once
 
 	mu       sync.Mutex
-	conns    map[*conn]struct{}
-	admits   map[string]int // admitted connections by the client's address
+	conns    map[string]*conn // by id
+	admits   map[string]int   // admitted connections by the client's address
 	admitted int
 	closed   closedApplications
 	returns  []time.Time // by which evicted clients have a new connection, sorted
@@ -136,7 +139,7 @@ func New(cfg Config, l net.Listener, gate *access.Gate[Backend], clients Clients
 ) *Server {
 	s := &Server{
 		cfg: cfg, gate: gate, clients: clients, engine: engine, guard: guard, log: log.With("component", "grpc"),
-		listener: l, started: time.Now(), conns: make(map[*conn]struct{}), admits: make(map[string]int), callers: access.NewAddresses(),
+		listener: l, started: time.Now(), conns: make(map[string]*conn), admits: make(map[string]int), callers: access.NewAddresses(),
 		ejected: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "rollcall_connections_ejected_total", Help: "gRPC connections that this node has closed. Its log has the reasons.",
 		}),
@@ -255,7 +258,7 @@ func (s *Server) accept(raw net.Conn, from string, via access.Via) (*conn, error
 		return nil, errors.New("the server is closing")
 	}
 	c.silence = time.AfterFunc(setupTimeout, c.checkSilence)
-	s.conns[c] = struct{}{}
+	s.conns[c.id] = c
 	return c, nil
 }
 
@@ -278,7 +281,7 @@ func (s *Server) forget(c *conn, admitted string) {
 	app := c.application()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.conns, c)
+	delete(s.conns, c.id)
 	if app != "" {
 		s.closed.add(c.id, app)
 	}

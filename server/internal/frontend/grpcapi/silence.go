@@ -31,11 +31,14 @@ const (
 	nacosDetect = 5 * time.Second
 )
 
+// toleratesDetection reports whether the client may be asked at any time whether it is alive. An unknown client may
+// rely on its own health checks to prevent the request: Hyperf cannot decode it.
+func (c *conn) toleratesDetection() bool { return c.tested.Load() || !c.server.cfg.IdleTestedOnly }
+
 // timeouts returns the silence after which the client is asked whether it is alive, and the time for its answer.
-// An unknown client may rely on its own health checks to prevent the request: Hyperf cannot decode it.
 func (c *conn) timeouts() (idle, detect time.Duration) {
 	cfg := &c.server.cfg
-	if c.tested.Load() || !cfg.IdleTestedOnly {
+	if c.toleratesDetection() {
 		return cfg.Idle, cfg.Detect
 	}
 	return nacosIdle + checkInterval, max(nacosDetect, cfg.Detect) // a check can be one interval early

@@ -132,6 +132,9 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 		return nil, errGone
 	}
 	c.touch()
+	if !changesInstances(p.Type) { // a deregistration must not vouch for the registration that it ends
+		c.noteAlive(0)
+	}
 	if p.Type != wire.TypeServerCheck && !c.called.Load() && c.streaming.Load() {
 		c.called.Store(true)
 	}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"net/http"
 	"strings"
+	"time"
 
+	"rollcall/consistency"
 	"rollcall/server/internal/access"
 )
 
@@ -15,6 +17,9 @@ func (s *Server) awaitTurn(q *request) (ctx context.Context, ok bool) {
 	heartbeat := publishes && (strings.HasSuffix(q.entry.path, "/beat") || q.Method == http.MethodPost && !q.registers())
 	if heartbeat || q.entry.permission == access.Open || !q.isClientCall() {
 		return ctx, true
+	}
+	if q.Method != http.MethodGet && consistency.ArrivalOf(ctx).Received.IsZero() {
+		ctx = consistency.WithArrival(ctx, consistency.Arrival{Received: time.Now()})
 	}
 	admitted := s.cfg.Admission.Request(ctx, q.from)
 	if publishes && q.Method == http.MethodDelete { // an application that exits does not repeat its deregistration

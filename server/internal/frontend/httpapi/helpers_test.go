@@ -125,6 +125,7 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 	n.engine.Connect(n.registry)
 	runtest.Start(t, n.engine.Run)
 	runtest.Start(t, wheel.Run)
+	tracker.Connect(func(_ string, alive func()) { go alive() })
 	require.NoError(t, ephemeral.Start(tracker))
 	t.Cleanup(func() { require.NoError(t, ephemeral.Close()) })
 	n.registry.Connect(connections{

@@ -10,6 +10,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/server/internal/access"
+	"rollcall/server/internal/service/timers"
 )
 
 // FrontEnd serves a part of the paths of the port.
@@ -44,6 +45,7 @@ type router struct {
 	paths     map[string]map[string]*Route // by path and method
 	refusals  *access.Refusals
 	context   ContextPath
+	timers    *timers.Wheel
 }
 
 // newRouter panics for a route without a permission, and for two with the same method and path.
@@ -105,7 +107,11 @@ func (t *router) byMethod(routes map[string]*Route) http.HandlerFunc {
 		if len(r.TransferEncoding) > 0 { // a proxy may see another end of the body
 			w.Header().Set("Connection", "close")
 		}
-		switch refusal := t.check(w, r, route); {
+		refusal := t.check(w, r, route)
+		if refusal == nil {
+			r, refusal = t.awaitBacklog(r, route)
+		}
+		switch {
 		case refusal == nil:
 			route.Serve(w, r)
 		case route.Refuse != nil:

@@ -11,12 +11,14 @@ import (
 
 	"rollcall/internal/problem"
 	"rollcall/server/internal/access"
+	"rollcall/server/internal/service/timers"
 )
 
 // Config configures a Server.
 type Config struct {
 	ShutdownTimeout time.Duration // how long Close waits for running requests
 	TLS             *access.TLS   // nil: plain text only
+	Timers          *timers.Wheel // nil: pauses of the process go unnoticed
 	ContextPath     ContextPath
 	Proxies         access.Proxies // may name the client of a request
 	// ClientAddressHeader is the one header in which they do; empty: X-Forwarded-For, then X-Real-IP.
@@ -47,7 +49,7 @@ type (
 // New returns a server on a listener, which it owns. It does not serve yet.
 func New(cfg Config, l net.Listener, log *problem.Reporter, frontEnds ...FrontEnd) *Server {
 	s := &Server{cfg: cfg, router: newRouter(frontEnds, access.NewRefusals(log)), log: log, callers: access.NewAddresses(), closingCh: make(chan struct{})}
-	s.router.context = cfg.ContextPath
+	s.router.context, s.router.timers = cfg.ContextPath, cfg.Timers
 	s.cfg.ClientAddressHeader = http.CanonicalHeaderKey(cfg.ClientAddressHeader)
 	s.listener = proxyListener{l, s}
 	if cfg.TLS != nil {

@@ -76,7 +76,7 @@ func (l *Log) published(svc naming.ServiceKey, name string) *naming.Instance {
 
 func (l *Log) describeInstance(e *api.Event, c *consistency.Change) {
 	switch {
-	case c.Before == nil:
+	case c.Before == nil || c.After != nil && c.After.Equal(c.Before): // a new process can register the same values
 		e.Kind = api.EventRegistered
 	case c.After == nil:
 		l.describeRemoval(e, c)

@@ -41,6 +41,8 @@ type SDK struct {
 	// ReconnectsTwice is set if it can run two reconnect loops in an outage. The slower one closes the connection of the
 	// faster one, which loses what the SDK has registered there, and the listeners that it is reading.
 	ReconnectsTwice bool
+	// NoticesCloseWithin is set if it does not open a new connection at once when the other side closes the last one.
+	NoticesCloseWithin time.Duration
 	// After its connection has closed, it has a new one, has registered and subscribed again, and listens to its
 	// configurations again within these times.
 	ConnectsWithin, SubscribesWithin, ListensWithin time.Duration

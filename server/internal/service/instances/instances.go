@@ -177,7 +177,7 @@ func (d *Directory) addPublisher(svc naming.ServiceKey, i *api.Instance) {
 			i.OtherPublishers = append(i.OtherPublishers, p.Publisher)
 			continue
 		}
-		i.Node, i.Registered = p.Version.Node, timeOf(int64(p.Version.Time>>16)) // see consistency.Version
+		i.Node, i.Registered = p.Version.Node, d.clients.LocalTime(p.Life.Born).UTC()
 		if p.Publisher != Key(i).Address() {
 			i.Connection = p.Publisher
 		}

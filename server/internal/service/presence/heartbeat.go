@@ -255,7 +255,7 @@ func (h *heartbeat) examine(now time.Time, planned int64) {
 		if last == 0 { // it has sent none since its former owner was lost
 			cause = consistency.CauseNodeLost
 		}
-		t.store.Lose(h.key.service, h.key.publisher, 0, cause)
+		t.store.Lose(h.key.service, h.key.publisher, consistency.Loss{Cause: cause})
 		h.planLocked(now.Add(retryInterval))
 	default:
 		t.store.MarkUnhealthy(h.key.service, h.key.publisher)

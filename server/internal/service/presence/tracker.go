@@ -30,6 +30,8 @@ type Tracker struct {
 	drain  *DrainState
 	begin  time.Time // times of heartbeats are durations since then
 
+	ask func(connection string, alive func()) // set by Connect
+
 	unchecked atomic.Bool // an operator switched the expiry of heartbeats off
 
 	seed   maphash.Seed
@@ -56,6 +58,12 @@ func New(cfg Config, router *consistency.Router, store consistency.Ephemeral, wh
 	router.Watch(t.watch)
 	return t
 }
+
+// Connect gives the tracker the gRPC front end, which needs the tracker before it exists. Call it before the stores start.
+func (t *Tracker) Connect(ask func(connection string, alive func())) { t.ask = ask }
+
+// Ask calls alive when the client of a connection has shown that it is alive. It does not block.
+func (t *Tracker) Ask(connection string, alive func()) { t.ask(connection, alive) }
 
 // SetChecking switches the expiry of heartbeats on or off.
 func (t *Tracker) SetChecking(on bool) { t.unchecked.Store(!on) }

@@ -41,8 +41,10 @@ func (r *Registry) AbsentInstances(within naming.ServiceKey) (all []AbsentInstan
 		}
 	}
 	for s, i := range candidates {
-		if len(r.publishedAs(s.service, s.instance)) == 0 {
-			o := r.override(s)
+		if len(r.publishedAs(s.service, s.instance)) > 0 {
+			continue
+		}
+		if o, _ := r.currentOverride(s); o.HasValues() || i.IP != "" { // or it was lost recently
 			all = append(all, AbsentInstance{s.service, s.instance, o.Apply(i).Metadata, o.Drain() != nil})
 		}
 	}

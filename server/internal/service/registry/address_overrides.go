@@ -15,8 +15,12 @@ func (r *Registry) Overrides(ctx context.Context, svc naming.ServiceKey) (map[na
 	}
 	all := make(map[naming.InstanceKey]*naming.Override)
 	for _, record := range r.router.Records(svc, consistency.CollectionOverrides) {
-		if k, err := naming.ParseInstanceKey(record.Name); err == nil {
-			all[k] = readOverride(record.Value)
+		k, err := naming.ParseInstanceKey(record.Name)
+		if err != nil {
+			continue
+		}
+		if o, _ := r.currentOverride(subject{svc, k}); o.HasValues() {
+			all[k] = o
 		}
 	}
 	return all, nil
@@ -56,10 +60,9 @@ func (r *Registry) replaceValues(ctx context.Context, s subject, fields []consis
 	conflict := func(text string) error {
 		return instanceError(naming.FaultKind, naming.RuleConflict, "address", s.service, s.instance, text)
 	}
-	u := consistency.Update{RecordKey: consistency.OverrideKey(s.service, s.instance)}
-	record := r.router.Record(u.RecordKey)
-	u.IfVersion, u.Set = &record.Version, slices.Concat(removed("weight", "enabled", "metadata", "until"), fields)
-	switch old := readOverride(record.Value); {
+	old, u := r.currentOverride(s)
+	u.Set = slices.Concat(u.Set, removed("weight", "enabled", "metadata", "until"), fields)
+	switch {
 	case old.Drain() != nil:
 		return conflict("has a drain of " + s.instance.Address() + ": undrain it first")
 	case old.Imported():

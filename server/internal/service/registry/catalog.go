@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"time"
 
 	"rollcall/consistency"
 	"rollcall/naming"
@@ -91,7 +92,7 @@ func (r *Registry) SetHealth(ctx context.Context, svc naming.ServiceKey, k namin
 		return instanceError(naming.FaultHealthChecked, naming.RuleReserved, "healthy", svc, k,
 			"has "+k.Address()+" as an ephemeral instance, whose client decides on its health: disable it to take it out of traffic")
 	}
-	verdict, err := json.Marshal(naming.Verdict{Healthy: healthy, SinceMs: r.cluster.TimeMs(), Operator: true})
+	verdict, err := json.Marshal(naming.Verdict{Healthy: healthy, SinceMs: time.Now().UnixMilli(), Operator: true})
 	if err != nil {
 		return err
 	}

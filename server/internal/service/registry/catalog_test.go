@@ -14,6 +14,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/problem"
 	"rollcall/naming"
+	"rollcall/server/internal/service/presence"
 )
 
 func TestSearch(t *testing.T) {
@@ -171,7 +172,7 @@ func TestDeregister_EndsTheGracePeriodOfTheFormerConnection(t *testing.T) {
 	svc := service("a")
 	require.NoError(t, f.RegisterBatch(t.Context(), svc, "old", []*naming.Instance{host("10.0.0.1"), host("10.0.0.2")}))
 	require.NoError(t, f.Register(t.Context(), svc, "other", host("10.0.0.1", cluster("c"))))
-	f.ConnectionLost("old", []naming.ServiceKey{svc}, true)
+	f.ConnectionLost("old", []naming.ServiceKey{svc}, presence.Disconnect{Moved: true})
 	require.NoError(t, f.Register(t.Context(), svc, "new", host("10.0.0.1")))
 	require.NoError(t, f.Deregister(t.Context(), svc, "new", naming.InstanceKey{IP: "10.0.0.1", Port: 80}))
 	require.Len(t, f.Publishers(svc), 2)

@@ -9,6 +9,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/internal/service/presence"
 )
 
 // Watchers of the stores receive the cause of each removal and each change of health.
@@ -40,11 +41,11 @@ func TestRegistry_ChangesHaveTheirCause(t *testing.T) {
 		caused(func() { require.NoError(t, f.Deregister(t.Context(), a, "conn1", k)) }, consistency.CauseClient)
 		connect("conn1")
 		caused(func() {
-			f.ConnectionLost("conn1", []naming.ServiceKey{a}, false)
+			f.ConnectionLost("conn1", []naming.ServiceKey{a}, presence.Disconnect{})
 			pass(500*ms + time.Second)
 		}, consistency.CauseConnectionClosed)
 		connect("conn1")
-		f.ConnectionLost("conn1", []naming.ServiceKey{a}, true)
+		f.ConnectionLost("conn1", []naming.ServiceKey{a}, presence.Disconnect{Moved: true})
 		caused(func() { connect("conn2") }, consistency.CauseRegisteredElsewhere, consistency.CauseRegistered)
 
 		f.register(t, service("b"), host(k.IP))

@@ -13,6 +13,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/consistency/storetest"
 	"rollcall/naming"
+	"rollcall/server/internal/service/presence"
 )
 
 // listed tells whether a service is listed.
@@ -222,7 +223,7 @@ func (f *fixture) lose(t *testing.T) {
 	require.NoError(t, f.Register(t.Context(), service("a"), "conn", host("10.0.0.1")))
 	f.override(t, service("a"), "10.0.0.1", 5)
 	pass(5 * time.Second)
-	f.ConnectionLost("conn", []naming.ServiceKey{service("a")}, false)
+	f.ConnectionLost("conn", []naming.ServiceKey{service("a")}, presence.Disconnect{})
 	pass(time.Second)
 }
 

@@ -32,8 +32,8 @@ type Cluster interface {
 	IsLeader() bool
 }
 
-// Owner takes the requests of an HTTP client that came to this node. done is false when it
-// did not answer in time: then this node has to serve the request itself.
+// Owner takes the requests of an HTTP client that came to this node. done is false when its
+// answer or its change did not arrive in time: then this node has to serve the request itself.
 type Owner interface {
 	Register(ctx context.Context, svc naming.ServiceKey, i *naming.Instance) (done bool, err error)
 	Deregister(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, cause consistency.Cause) (done bool, err error)

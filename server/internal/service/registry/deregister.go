@@ -1,12 +1,12 @@
 package registry
 
 import (
+	"cmp"
 	"context"
-	"strings"
 
 	"rollcall/consistency"
-	"rollcall/internal/problem"
 	"rollcall/naming"
+	"rollcall/server/internal/service/presence"
 )
 
 // Deregister removes what a connection has in a service. Of a batch only the instance at the
@@ -23,6 +23,7 @@ func (r *Registry) DeregisterAddress(ctx context.Context, svc naming.ServiceKey,
 }
 
 func (r *Registry) deregisterAddress(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey, cause consistency.Cause) error {
+	ctx = r.stamped(ctx)
 	for _, ip := range naming.Spellings(r, svc, k.IP, k.Port) {
 		k.IP = ip
 		if err := r.deregisterAudited(ctx, svc, ephemeral, k, cause); err != nil {
@@ -54,121 +55,74 @@ func (r *Registry) DeregisterForwarded(ctx context.Context, svc naming.ServiceKe
 }
 
 func (r *Registry) deregister(ctx context.Context, p consistency.Publication, ephemeral bool, k naming.InstanceKey) error {
-	svc := p.Service
-	if err := naming.CheckKey(svc); err != nil {
+	if err := naming.CheckKey(p.Service); err != nil {
 		return err
 	}
 	if !ephemeral {
-		if err := r.AwaitConsistent(ctx); err != nil {
-			return err
-		}
+		return r.deregisterPersistent(ctx, p, k)
 	}
-	var kept, gone []*naming.Instance
-	published := r.router.Store(ephemeral).Published(svc, p.Publisher)
-	for _, i := range published {
-		sameAddress := i.IP == k.IP && i.Port == k.Port
-		otherBatchMember := len(published) > 1 && !sameAddress
-		otherCluster := k.Cluster != "" && i.Cluster != k.Cluster
-		if otherBatchMember || otherCluster {
-			kept = append(kept, i)
-		} else {
-			gone = append(gone, i)
-		}
+	registered := r.clients.Registered(p.Service, p.Publisher)
+	// An operation, because another request may change the rest of a batch meanwhile.
+	p.Gone = selectedBy(k, registered)
+	if len(p.Gone) == 0 && p.Heartbeats && r.logNoEffect(p.Service, k) {
+		return nil
 	}
-	if len(published) == 0 && ephemeral && !p.Heartbeats {
-		return r.deregisterOrphan(ctx, p, k)
+	if len(registered) == 0 && k.IP != "" {
+		// The client may have registered on an earlier connection, or at a node whose news has not arrived.
+		p.Gone = []*naming.Instance{r.presumedInstance(p.Service, k)}
 	}
-	if len(gone) == 0 {
-		if p.Publisher != k.Address() { // a connection
-			return nil
-		}
-		exists := r.logNoEffect(svc, k)
-		if exists || len(published) > 0 || !ephemeral {
-			return nil
-		}
-		// Another node may have taken the registration a moment ago.
-		cluster := k.Cluster
-		if cluster == "" {
-			cluster = naming.DefaultCluster
-		}
-		p.Gone = []*naming.Instance{{Cluster: cluster, IP: k.IP, Port: k.Port}}
-		return r.router.Publish(ctx, ephemeral, p)
+	if len(p.Gone) == 0 {
+		return nil
 	}
-	if ephemeral {
-		p.Gone = gone // an operation: another request may change the rest of a batch meanwhile
-	} else {
-		p.Instances = kept // there are no persistent batches
-	}
-	if err := r.router.Publish(ctx, ephemeral, p); err != nil {
+	if err := r.router.Publish(ctx, true, p); err != nil {
 		return err
 	}
-	r.clients.Deregistered(svc, p.Publisher)
-	if !ephemeral {
-		r.dropVerdicts(ctx, svc, gone)
-	}
-	if !r.cfg.KeepOverrides {
-		r.dropOverrides(ctx, svc, gone, p.Cause)
-	}
+	r.clients.Deregistered(p.Service, p.Publisher)
+	r.dropOverrides(ctx, p, true, p.Gone)
 	return nil
 }
 
-// deregisterOrphan serves a client that has reconnected, and deregisters before it has registered again. The store ends
-// the instance only if its former connection is lost.
-func (r *Registry) deregisterOrphan(ctx context.Context, p consistency.Publication, k naming.InstanceKey) error {
-	i, connected := r.holder(p.Service, k)
-	if !connected {
+func (r *Registry) deregisterPersistent(ctx context.Context, p consistency.Publication, k naming.InstanceKey) error {
+	if err := r.AwaitConsistent(ctx); err != nil {
+		return err
+	}
+	gone := selectedBy(k, r.router.Store(false).Published(p.Service, p.Publisher)) // there are no persistent batches
+	if len(gone) == 0 {
+		r.logNoEffect(p.Service, k)
 		return nil
 	}
-	p.Gone = []*naming.Instance{i}
-	// Only the node of the former connection may know yet that it is lost. A removal in its name has no effect
-	// if it is still open.
-	for _, d := range r.router.AtAddress(p.Service, i.IP, i.Port) {
-		if d.Instance.Key() == i.Key() && r.mayPrecede(d, p.Publisher) {
-			p.Publisher = d.Publisher
-			break
-		}
+	if err := r.publishPersistent(ctx, p); err != nil {
+		return err
 	}
-	return r.router.Publish(ctx, true, p)
+	r.dropVerdicts(ctx, p.Service, gone)
+	r.dropOverrides(ctx, p, false, gone)
+	return nil
 }
 
-// mayPrecede reports whether an instance may have been registered by the client of a connection, at another node.
-func (r *Registry) mayPrecede(d consistency.Datum, connection string) bool {
-	atOtherNode := r.cfg.Node != "" && d.Version.Node != r.cfg.Node
-	host := hostOf(connection)
-	return atOtherNode && !d.Instance.IsCopy() && host != "" && hostOf(d.Publisher) == host
-}
-
-// hostOf returns the client's address in the ID of a connection, which is TIME_IP_PORT; empty for another publisher.
-func hostOf(publisher string) string {
-	if parts := strings.Split(publisher, "_"); len(parts) == 3 {
-		return parts[1]
-	}
-	return ""
-}
-
-// dropOverrides removes the overrides of deregistered instances: a new process on the old
-// address must not inherit them. If that cannot be written now, they expire. So does the
-// override of a copy, whose instance may be moving here.
-func (r *Registry) dropOverrides(ctx context.Context, svc naming.ServiceKey, gone []*naming.Instance, cause consistency.Cause) {
-	if st, _ := r.router.Stat(svc); st.Overrides == 0 {
-		return
-	}
-	for _, i := range gone {
-		s, _ := r.router.ServiceAt(svc, i.Key())
-		if i.IsCopy() || s.Overrides[i.Key()] == nil || s.Find(i.Key()) != nil { // another publisher still has it
-			continue
-		}
-		if err := r.router.Update(ctx, consistency.Update{RecordKey: consistency.OverrideKey(svc, i.Key()), Delete: true, Cause: cause}); err != nil {
-			problem.Passing(r.log, "override stays until it expires",
-				"service", svc.String(), "instance", i.Key().Address(), "err", err)
+// selectedBy returns the instances of a publisher that a deregistration removes; see [Registry.Deregister].
+func selectedBy(k naming.InstanceKey, published []*naming.Instance) (gone []*naming.Instance) {
+	for _, i := range published {
+		otherBatchMember := len(published) > 1 && (i.IP != k.IP || i.Port != k.Port)
+		otherCluster := k.Cluster != "" && i.Cluster != k.Cluster
+		if !otherBatchMember && !otherCluster {
+			gone = append(gone, i)
 		}
 	}
+	return gone
+}
+
+// presumedInstance returns the key of the instance that a deregistration means if its publisher has none here.
+func (r *Registry) presumedInstance(svc naming.ServiceKey, k naming.InstanceKey) *naming.Instance {
+	if i, _ := r.holder(svc, k); i != nil {
+		k = i.Key()
+	}
+	return &naming.Instance{Cluster: cmp.Or(k.Cluster, naming.DefaultCluster), IP: k.IP, Port: k.Port}
 }
 
 // ConnectionLost says that the gRPC connection of a publisher has closed; see
 // [presence.Tracker.ConnectionLost].
-func (r *Registry) ConnectionLost(publisher string, services []naming.ServiceKey, moved bool) {
-	r.clients.ConnectionLost(publisher, services, moved)
+func (r *Registry) ConnectionLost(publisher string, services []naming.ServiceKey, d presence.Disconnect) {
+	r.clients.ConnectionLost(publisher, services, d)
 }
 
 // Supersede ends the registrations of lost connections whose clients have registered in another registry.

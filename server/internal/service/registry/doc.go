@@ -39,7 +39,7 @@
 //
 //   - Overrides by operators are applied when an instance is read, so they survive a repeated
 //     registration. They end when the instance is deregistered, and some time after it was
-//     lost.
+//     lost; see override_lives.go.
 //   - A drain is an override that disables the instance, so every release honours it. It ends when
 //     the process starts again, and both can have an end time: see override_reverts.go.
 //   - A service without instances is listed for a while. That is no stored record: each node

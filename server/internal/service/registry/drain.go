@@ -20,6 +20,7 @@ func (r *Registry) Drain(ctx context.Context, svc naming.ServiceKey, k naming.In
 	}
 	err = r.router.UntilUnchanged(ctx, func() error {
 		d := naming.Drained{Since: storedTime(time.Now()), Until: storedTime(until), By: consistency.ActorOf(ctx), Reason: reason}
+		d.Stamp = r.clients.Stamp(ctx)
 		published := r.publishedAs(svc, k)
 		if lost := r.clients.RecentlyLost(svc, k); len(published) == 0 && lost != nil && !until.IsZero() {
 			published = append(published, lost)
@@ -33,13 +34,12 @@ func (r *Registry) Drain(ctx context.Context, svc naming.ServiceKey, k naming.In
 				d.Starts = append(d.Starts, start)
 			}
 		}
-		record := r.router.Record(consistency.OverrideKey(svc, k))
-		o := readOverride(record.Value)
+		o, u := r.currentOverride(subject{svc, k})
 		d.Enabled = o.Enabled
 		if earlier := o.Drain(); earlier != nil {
 			d.Enabled, d.Reason = earlier.Enabled, cmp.Or(reason, earlier.Reason)
 		}
-		u := consistency.Update{RecordKey: consistency.OverrideKey(svc, k), IfVersion: &record.Version, Set: []consistency.Field{field(false, "enabled"), field(d, "drained")}}
+		u.Set = append(u.Set, field(false, "enabled"), field(d, "drained"))
 		if o.HasValues() { // the earlier values keep their author
 			return r.router.Update(ctx, u)
 		}
@@ -50,15 +50,21 @@ func (r *Registry) Drain(ctx context.Context, svc naming.ServiceKey, k naming.In
 
 // Undrain ends the drain of an instance and keeps the rest of its override. ok is false if it is not drained.
 func (r *Registry) Undrain(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) (ok bool, err error) {
-	return r.revertOverride(ctx, subject{svc, k}, consistency.CauseNone, withoutDrain)
+	s := subject{svc, k}
+	return r.revertOverride(ctx, s, consistency.CauseNone, func(stored *naming.Override) []consistency.Field {
+		if current, _ := r.currentOverride(s); current.Drain() == nil {
+			return nil
+		}
+		return withoutDrain(stored)
+	})
 }
 
 // DisabledWithoutDrain reports whether the rest of its override, or its client, disables a drained instance.
 func (r *Registry) DisabledWithoutDrain(svc naming.ServiceKey, k naming.InstanceKey) bool {
-	if d := r.override(subject{svc, k}).Drain(); d != nil && d.Enabled != nil {
+	s, _ := r.router.ServiceAt(svc, k)
+	if d := s.Overrides[k].Drain(); d != nil && d.Enabled != nil {
 		return !*d.Enabled
 	}
-	s, _ := r.router.ServiceAt(svc, k)
 	i := (&naming.Service{Instances: s.Instances}).Find(k)
 	return i != nil && !i.Enabled
 }

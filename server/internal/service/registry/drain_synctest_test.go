@@ -10,6 +10,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/internal/service/presence"
 )
 
 // drainee is the instance 10.0.0.1:80 of service a.
@@ -30,7 +31,12 @@ func (d drainee) connect(connection string, change ...func(*naming.Instance)) {
 }
 
 func (d drainee) disconnect(connection string) {
-	d.ConnectionLost(connection, []naming.ServiceKey{d.service}, false)
+	d.ConnectionLost(connection, []naming.ServiceKey{d.service}, presence.Disconnect{})
+}
+
+// hangUp is disconnect for a connection that the client has closed.
+func (d drainee) hangUp(connection string) {
+	d.ConnectionLost(connection, []naming.ServiceKey{d.service}, presence.Disconnect{ByClient: true})
 }
 
 func (d drainee) drainUntil(until time.Time) {
@@ -79,11 +85,12 @@ func TestDrain_EndsOnlyAtAStart(t *testing.T) {
 	for name, c := range map[string]struct {
 		before, after string // start markers
 		absence       time.Duration
-		ends          bool
+		hangsUp, ends bool
 	}{
-		"short absence":                {absence: 9 * time.Second},
-		"long absence":                 {absence: 11 * time.Second, ends: true},
-		"long absence, same marker":    {before: "1", after: "1", absence: 30 * time.Second},
+		"timed out":                    {absence: 30 * time.Second},
+		"reconnected":                  {hangsUp: true, absence: 400 * time.Millisecond},
+		"exited":                       {hangsUp: true, absence: time.Second, ends: true},
+		"absent with the same marker":  {before: "1", after: "1", hangsUp: true, absence: 30 * time.Second},
 		"new marker":                   {before: "1", after: "2", ends: true},
 		"first marker":                 {after: "2", ends: true},
 		"marker lost at an older node": {before: "1"},
@@ -104,13 +111,17 @@ func TestDrain_EndsOnlyAtAStart(t *testing.T) {
 					d.connect("c", meta(naming.MetaStart, c.before))
 					require.False(t, d.listedAfter(3*time.Second))
 				}
-				d.disconnect("c")
+				if c.hangsUp {
+					d.hangUp("c")
+				} else {
+					d.disconnect("c")
+				}
 				time.Sleep(c.absence)
 				d.connect("next", meta(naming.MetaStart, c.after))
 				require.Equal(t, c.ends, d.listedAfter(time.Second))
 				if c.ends {
 					require.Len(t, causes, 2)
-					require.Equal(t, c.after != "", causes[1] == consistency.CauseProcessStarted, "only a marker proves a new process")
+					require.Equal(t, consistency.CauseProcessStarted, causes[1])
 				}
 			})
 		})
@@ -129,15 +140,18 @@ func TestDrain_EndsAfterADeregistration(t *testing.T) {
 	}
 }
 
-func TestDrain_IsEndedByTheLeaderOnly(t *testing.T) {
+func TestDrain_IsDeletedByTheLeaderOnly(t *testing.T) {
 	draineeBubble(t, func(t *testing.T, d drainee) {
 		d.connect("c", meta(naming.MetaStart, "1"))
 		d.drainUntil(time.Time{})
 		d.others.term.Store(0)
 		d.connect("c", meta(naming.MetaStart, "2"))
-		require.False(t, d.listedAfter(time.Minute))
+		require.True(t, d.listedAfter(0), "a new process needs no write")
+		require.True(t, d.listedAfter(time.Minute))
+		require.NotNil(t, d.stored().Drain())
 		d.others.term.Store(2)
 		require.True(t, d.listedAfter(2*time.Second))
+		require.Zero(t, d.overrides(d.service))
 
 		d.drainUntil(time.Now().Add(time.Second))
 		d.others.term.Store(0)
@@ -257,5 +271,47 @@ func TestDrain_WithAnEndTime_OutlastsAbsences(t *testing.T) {
 		d.disconnect("paused")
 		time.Sleep(5 * time.Hour)
 		require.Zero(t, d.overrides(d.service), "the rest expires after the drain")
+	})
+}
+
+// A write must not build on an override that has ended, but whose record the leader has not deleted yet.
+func TestOverride_OfAPredecessor_IsNoPartOfTheNextOne(t *testing.T) {
+	for name, write := range map[string]func(drainee){
+		"the same change": func(d drainee) { d.change(naming.Change{Enabled: new(false)}) },
+		"drain":           func(d drainee) { d.drainUntil(time.Time{}) },
+		"edit": func(d drainee) {
+			require.NoError(d.t, d.Edit(d.t.Context(), d.service, d.instance, InstanceEdit{Enabled: new(false)}))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			draineeBubble(t, func(t *testing.T, d drainee) {
+				d.connect("c")
+				d.change(naming.Change{Enabled: new(false), Weight: new(7.0)})
+				d.others.term.Store(0)
+				require.NoError(t, d.Deregister(t.Context(), d.service, "c", d.instance))
+				shown, err := d.Overrides(t.Context(), d.service)
+				require.NoError(t, err)
+				require.Empty(t, shown)
+				require.Empty(t, d.AbsentInstances(d.service))
+
+				d.connect("next")
+				require.True(t, d.listedAfter(time.Second))
+				write(d)
+				d.others.term.Store(2)
+				require.False(t, d.listedAfter(time.Minute))
+				require.Nil(t, d.stored().Weight)
+			})
+		})
+	}
+}
+
+func TestOverride_OfADeregisteredInstance_IsDeletedBeforeItsDeregistrationIsForgotten(t *testing.T) {
+	draineeBubble(t, func(t *testing.T, d drainee) {
+		d.connect("c")
+		d.drainUntil(time.Now().Add(24 * time.Hour))
+		require.NoError(t, d.Deregister(t.Context(), d.service, "c", d.instance))
+		time.Sleep(time.Hour)
+		d.connect("next")
+		require.True(t, d.listedAfter(0))
 	})
 }

@@ -35,6 +35,7 @@ func (r *Registry) beat(ctx context.Context, svc naming.ServiceKey, ip string, p
 			owner.Renew(svc, publisher)
 			return r.known(svc, i), nil
 		}
+		ctx = r.stamped(ctx) // it may register
 		if answer, done, err := owner.Beat(ctx, svc, ip, port, full); done {
 			return answer, err
 		}

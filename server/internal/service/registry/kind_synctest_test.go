@@ -10,6 +10,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/internal/service/presence"
 )
 
 // A provider that registers a persistent instance by mistake, and tries again and again, must
@@ -29,7 +30,7 @@ func TestKind_WrongProviderDoesNotTakeAServiceOver(t *testing.T) {
 			return next
 		},
 		"connection lost": func(t *testing.T, f *fixture) *fixture {
-			f.ConnectionLost("conn", []naming.ServiceKey{service("a")}, false)
+			f.ConnectionLost("conn", []naming.ServiceKey{service("a")}, presence.Disconnect{})
 			pass(30 * time.Second)
 			return f
 		},

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/naming"
+	"rollcall/server/internal/service/presence"
 )
 
 func TestConnectionLost_InstancesStayListedForAWhile(t *testing.T) {
@@ -21,8 +22,8 @@ func TestConnectionLost_InstancesStayListedForAWhile(t *testing.T) {
 			bubble(t, func(t *testing.T, f *fixture) {
 				require.NoError(t, f.Register(t.Context(), service("a"), "conn", host("10.0.0.1")))
 				s := tell(f, service("a"))
-				f.ConnectionLost("conn", []naming.ServiceKey{service("a"), service("never published")}, false)
-				f.ConnectionLost("conn", nil, false)
+				f.ConnectionLost("conn", []naming.ServiceKey{service("a"), service("never published")}, presence.Disconnect{})
+				f.ConnectionLost("conn", nil, presence.Disconnect{})
 				pass(time.Minute)
 				require.Equal(t, c.want, s.since())
 			}, func(x *config) { x.presence.Grace = c.grace })
@@ -34,7 +35,7 @@ func TestConnectionLost_BatchIsRemovedTogether(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fixture) {
 		require.NoError(t, f.RegisterBatch(t.Context(), service("a"), "conn", []*naming.Instance{host("10.0.0.1"), host("10.0.0.2")}))
 		s := tell(f, service("a"))
-		f.ConnectionLost("conn", []naming.ServiceKey{service("a")}, false)
+		f.ConnectionLost("conn", []naming.ServiceKey{service("a")}, presence.Disconnect{})
 		pass(time.Minute)
 		require.Equal(t, []string{"500ms"}, s.since())
 	})
@@ -54,7 +55,7 @@ func TestConnectionLost_ReconnectInTimeIsInvisible(t *testing.T) {
 			bubble(t, func(t *testing.T, f *fixture) {
 				require.NoError(t, f.Register(t.Context(), service("a"), "conn1", host("10.0.0.1")))
 				before := f.ServiceInfo(service("a"), naming.Filter{})
-				f.ConnectionLost("conn1", []naming.ServiceKey{service("a")}, c.moved)
+				f.ConnectionLost("conn1", []naming.ServiceKey{service("a")}, presence.Disconnect{Moved: c.moved})
 				pass(c.after)
 				require.NoError(t, f.Register(t.Context(), service("a"), "conn2", host("10.0.0.1")))
 				require.Same(t, before, f.ServiceInfo(service("a"), naming.Filter{}))
@@ -71,7 +72,7 @@ func TestConnectionLost_ReconnectInTimeIsInvisible(t *testing.T) {
 func TestMoving_StaysUntilItsTimeIsOver(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fixture) {
 		require.NoError(t, f.Register(t.Context(), service("a"), "conn1", host("10.0.0.1")))
-		f.ConnectionLost("conn1", []naming.ServiceKey{service("a")}, true)
+		f.ConnectionLost("conn1", []naming.ServiceKey{service("a")}, presence.Disconnect{Moved: true})
 		pass(9900 * ms)
 		require.Equal(t, []string{"10.0.0.1"}, f.hosts(service("a")))
 		pass(400 * ms)
@@ -84,7 +85,7 @@ func TestMoving_BatchReturnsOneByOne(t *testing.T) {
 		batch := []*naming.Instance{host("10.0.0.1"), host("10.0.0.2"), host("10.0.0.3")}
 		require.NoError(t, f.RegisterBatch(t.Context(), service("a"), "conn1", batch))
 		s := tell(f, service("a"))
-		f.ConnectionLost("conn1", []naming.ServiceKey{service("a")}, true)
+		f.ConnectionLost("conn1", []naming.ServiceKey{service("a")}, presence.Disconnect{Moved: true})
 		for n := range 2 {
 			pass(time.Second)
 			require.NoError(t, f.RegisterBatch(t.Context(), service("a"), "conn2", batch[:n+1]))
@@ -102,7 +103,7 @@ func TestMoving_DrainedNode(t *testing.T) {
 		require.Error(t, f.AcceptsClients())
 		require.NoError(t, f.Ready(), "the clients that it has are served")
 		require.NoError(t, f.Register(t.Context(), service("a"), "conn1", host("10.0.0.1")))
-		f.ConnectionLost("conn1", []naming.ServiceKey{service("a")}, false)
+		f.ConnectionLost("conn1", []naming.ServiceKey{service("a")}, presence.Disconnect{})
 		pass(9 * time.Second)
 		require.Equal(t, []string{"10.0.0.1"}, f.hosts(service("a")))
 		pass(2 * time.Second)
@@ -116,7 +117,7 @@ func TestMoving_StoppingNode(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fixture) {
 		require.NoError(t, f.Register(t.Context(), service("a"), "conn1", host("10.0.0.1")))
 		f.drain.Stop()
-		f.ConnectionLost("conn1", []naming.ServiceKey{service("a")}, false)
+		f.ConnectionLost("conn1", []naming.ServiceKey{service("a")}, presence.Disconnect{})
 		pass(time.Hour)
 		require.Equal(t, []string{"10.0.0.1"}, f.hosts(service("a")))
 	})

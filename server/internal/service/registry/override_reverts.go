@@ -20,7 +20,7 @@ import (
 // again, and does nothing if its part was replaced.
 
 const (
-	// restartAbsence is the shortest absence after which a registration ends a drain without an end time.
+	// restartAbsence is the shortest absence of an HTTP or persistent instance that ends a drain without an end time.
 	restartAbsence = 10 * time.Second
 	// revertRetry is the time between two attempts to write a revert.
 	revertRetry = time.Second
@@ -60,11 +60,16 @@ func revertValues(until time.Time) revert {
 		case o.Until == nil || !o.Until.Equal(until):
 			return nil
 		case o.Drain() != nil:
-			return append(removed("weight", "metadata", "until"), consistency.Field{Path: []string{"drained", "enabled"}})
+			return withoutValuesOfDrained()
 		default:
 			return removed("weight", "metadata", "until", "enabled")
 		}
 	}
+}
+
+// withoutValuesOfDrained returns the fields that remove everything from an override but its drain.
+func withoutValuesOfDrained() []consistency.Field {
+	return append(removed("weight", "metadata", "until"), consistency.Field{Path: []string{"drained", "enabled"}})
 }
 
 // revertImport returns a revert that removes the imported values from which a later copy differs. Such values were
@@ -161,13 +166,20 @@ func (r *Registry) watchOverrides(c consistency.Change) {
 	if !r.hasOverride(s) {
 		return
 	}
+	if c.Before != nil && c.Before.Ephemeral && c.After == nil && c.Cause.Requested() {
+		r.scheduleRevert(s, time.Now().Add(replicationTime), c.Cause, r.revertDeregistered(s))
+	}
 	o := r.override(s)
 	switch d := o.Drain(); {
+	case c.After != nil && o.For(c.After, c.Life) != o:
+		r.scheduleRevert(s, time.Now(), consistency.CauseProcessStarted, revertEnded(c.After, c.Life))
 	case o.Imported() && c.After != nil && c.After.IsCopy() && c.Source != consistency.SourceDisk:
 		r.scheduleRevert(s, time.Now(), consistency.CauseReplaced, revertImport(o.At, c.After))
 	case d == nil:
 	case c.Collection == "":
-		r.drainedChanged(s, d, c)
+		if connection := c.Publisher != s.instance.Address(); !connection || d.Stamp == 0 {
+			r.drainedChanged(s, d, c)
+		}
 	case d.Until.IsZero() && recoveredDuring(d, c):
 		r.scheduleRevert(s, time.Now(), consistency.CauseReturned, revertDrain(d))
 	}
@@ -200,8 +212,9 @@ func (r *Registry) scheduleRevertsOf(s subject, old, o *naming.Override) {
 	}
 }
 
-// drainedChanged follows a drained instance, and ends the drain when its process has started again.
-// An absence does not prove that, so it ends only a drain without an end time.
+// drainedChanged follows a drained instance that has no connection to show the end of its process, or whose drain has no
+// stamp. It ends the drain when the process has started again. An absence does not prove that, so it ends only a drain
+// without an end time.
 func (r *Registry) drainedChanged(s subject, d *naming.Drained, c consistency.Change) {
 	switch now := time.Now(); {
 	case c.Source != consistency.SourceLive || c.Cause == consistency.CauseNodeLost: // the process may have run all the time
@@ -220,12 +233,10 @@ func (r *Registry) drainedChanged(s subject, d *naming.Drained, c consistency.Ch
 		}
 	default:
 		stopped, absent := r.stops.take(s)
-		start := c.After.Metadata[naming.MetaStart]
-		sameProcess := slices.Contains(d.Starts, start)
-		newProcess := c.After.Ephemeral && start != "" && !sameProcess
+		sameProcess := slices.Contains(d.Starts, c.After.Metadata[naming.MetaStart])
 		backAfterAbsence := absent && c.Cause == consistency.CauseRegistered && now.Sub(stopped.since) >= restartAbsence
 		switch {
-		case stopped.deregistered, newProcess:
+		case stopped.deregistered:
 			r.scheduleRevert(s, now, consistency.CauseProcessStarted, revertDrain(d))
 		case backAfterAbsence && !sameProcess && d.Until.IsZero():
 			r.timers.At(now, func(time.Time) { // the timers know by then whether this node was paused

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"rollcall/consistency"
@@ -89,11 +90,19 @@ func (r *Registry) writeOverride(ctx context.Context, u consistency.Update, auth
 		return err
 	}
 	if !readOverride(value).HasValues() {
-		u.Set = removed("weight", "enabled", "metadata", "until", "drained", "by", "at")
+		u.Set = withoutOverride()
 	} else if author != "" && !bytes.Equal(value, old) {
 		u.Set = append(u.Set, field(author, "by"), field(storedTime(time.Now()), "at"))
+		if !r.cfg.KeepOverrides { // without a stamp, no deregistration ends it
+			u.Set = append(u.Set, field(strconv.FormatUint(uint64(r.clients.Stamp(ctx)), 10), "stamp"))
+		}
 	}
 	return r.router.Update(ctx, u)
+}
+
+// withoutOverride returns the fields that remove an override.
+func withoutOverride() []consistency.Field {
+	return removed("weight", "enabled", "metadata", "until", "drained", "by", "at", "stamp")
 }
 
 // readOverride decodes an override. One that is absent or unreadable is empty.
@@ -133,9 +142,8 @@ func (r *Registry) overrideUpdate(svc naming.ServiceKey, i *naming.Instance, fie
 	if err != nil {
 		return u, err
 	}
-	old := r.router.Record(consistency.OverrideKey(svc, i.Key()))
-	u = consistency.Update{RecordKey: consistency.OverrideKey(svc, i.Key()), IfVersion: &old.Version}
-	if readOverride(old.Value).Imported() { // it becomes the operator's, without values that the instance did not show
+	old, u := r.currentOverride(subject{svc, i.Key()})
+	if old.Imported() { // it becomes the operator's, without values that the instance did not show
 		u.Set = removed("by")
 		if i.IsCopy() {
 			u.Set = removed("by", "weight", "enabled", "metadata")
@@ -147,7 +155,7 @@ func (r *Registry) overrideUpdate(svc naming.ServiceKey, i *naming.Instance, fie
 		}
 		u.Set = append(u.Set, f)
 	}
-	value, err := u.Apply(old.Value)
+	value, err := u.Apply(r.router.Record(u.RecordKey).Value)
 	if err != nil {
 		return u, err
 	}
@@ -162,7 +170,7 @@ func (r *Registry) overrideUpdate(svc naming.ServiceKey, i *naming.Instance, fie
 		return slices.ContainsFunc(fields, func(f consistency.Field) bool { return f.Path[0] == name })
 	}
 	switch {
-	case readOverride(old.Value).Drain() == nil || o.Drain() == nil:
+	case old.Drain() == nil || o.Drain() == nil:
 		if mentionsDrain(&o) {
 			u.Set = append(u.Set, removed("drained")...)
 		}

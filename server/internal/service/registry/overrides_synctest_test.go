@@ -8,6 +8,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/internal/service/presence"
 )
 
 // overridden returns the weights that a client sees of a service, by ip.
@@ -229,7 +230,7 @@ func TestOverride_ExpiresSomeTimeAfterTheInstanceWasLost(t *testing.T) {
 		f.override(t, service("a"), "10.0.0.2", 6)
 		pass(time.Hour)
 		lose := func() {
-			f.ConnectionLost("conn", []naming.ServiceKey{service("a")}, false)
+			f.ConnectionLost("conn", []naming.ServiceKey{service("a")}, presence.Disconnect{})
 			pass(600 * ms)
 			require.Len(t, f.hosts(service("a")), 1)
 		}
@@ -268,7 +269,7 @@ func TestOverride_OfAnInstanceThatWasLostAMomentAgo(t *testing.T) {
 		f.register(t, service("a"), host("10.0.0.2", beatTimes("500", "500")))
 		require.NoError(t, f.Register(t.Context(), service("a"), "moves", host("10.0.0.3")))
 		f.register(t, service("a"), host("10.0.0.4"))
-		f.ConnectionLost("conn", []naming.ServiceKey{service("a")}, false)
+		f.ConnectionLost("conn", []naming.ServiceKey{service("a")}, presence.Disconnect{})
 		require.NoError(t, f.Register(t.Context(), service("a"), "moves", host("10.0.0.9")))
 		require.NoError(t, f.DeregisterAddress(t.Context(), service("a"), true, naming.InstanceKey{IP: "10.0.0.4", Port: 80}))
 		pass(5 * time.Second)

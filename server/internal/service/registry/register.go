@@ -30,6 +30,7 @@ func (r *Registry) RegisterAddress(ctx context.Context, svc naming.ServiceKey, i
 		if err := r.check(svc, i); err != nil {
 			return err
 		}
+		ctx = r.stamped(ctx)
 		done, err := owner.Register(ctx, svc, i)
 		if done {
 			return err
@@ -83,10 +84,13 @@ func (r *Registry) publish(ctx context.Context, p consistency.Publication, ephem
 	if err != nil {
 		return err
 	}
-	if p.Heartbeats {
+	switch {
+	case p.Heartbeats:
 		err = r.clients.Register(ctx, p)
-	} else {
-		err = r.router.Publish(ctx, ephemeral, p)
+	case ephemeral:
+		err = r.router.Publish(ctx, true, p)
+	default:
+		err = r.publishPersistent(ctx, p)
 	}
 	if err != nil {
 		return err
@@ -112,5 +116,6 @@ func elementError(n int, err error) error {
 
 // Publishes reports whether a connection has an instance in a service.
 func (r *Registry) Publishes(connection string, svc naming.ServiceKey) bool {
-	return len(r.router.Store(true).Published(svc, connection)) > 0
+	listed := len(r.router.Store(true).Published(svc, connection)) > 0 // this lookup does not wait for writers
+	return listed || len(r.clients.Registered(svc, connection)) > 0
 }

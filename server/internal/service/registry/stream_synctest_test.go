@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/naming"
+	"rollcall/server/internal/service/presence"
 )
 
 // interruptedContext runs a function once, when the store asks whether it may still write.
@@ -48,7 +49,7 @@ func TestOverride_OfAnInstanceLostWithItsNode_OutlivesOtherRemovals(t *testing.T
 				require.NoError(t, next.Register(t.Context(), a, "other", host("10.0.0.2")))
 				next.override(t, a, "10.0.0.2", 6)
 				pass(closed)
-				next.ConnectionLost("other", []naming.ServiceKey{a}, false)
+				next.ConnectionLost("other", []naming.ServiceKey{a}, presence.Disconnect{})
 				pass(time.Hour)
 				require.NoError(t, next.RegisterBatch(t.Context(), a, "again", []*naming.Instance{host("10.0.0.1"), host("10.0.0.2")}))
 				require.Equal(t, map[string]float64{"10.0.0.1": 5, "10.0.0.2": 1}, next.overridden(a))

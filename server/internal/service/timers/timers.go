@@ -18,7 +18,8 @@ type Wheel struct {
 	start     time.Time
 	restarted atomic.Int64 // duration since start
 	due       atomic.Int64 // when run should wake up, likewise; 0: it does not run
-	resumed   atomic.Pointer[time.Time]
+	paused    atomic.Pointer[suspension]
+	resumed   atomic.Pointer[time.Time] // after a long pause
 
 	earlierCh chan struct{} // signals a function that is due before run wakes up
 
@@ -55,18 +56,6 @@ func (w *Wheel) Restart() { w.restarted.Store(int64(time.Since(w.start))) }
 // earliest: before, this node may have missed what clients did.
 func (w *Wheel) Restarted() time.Time { return w.start.Add(time.Duration(w.restarted.Load())) }
 
-// Resumed returns when the process last continued after a long pause; zero if it had none. It is right also
-// before the goroutine of the wheel has noticed.
-func (w *Wheel) Resumed() time.Time {
-	if due := time.Duration(w.due.Load()); due != 0 && time.Since(w.start)-due > longPause {
-		w.resumed.Store(new(time.Now()))
-	}
-	if at := w.resumed.Load(); at != nil {
-		return *at
-	}
-	return time.Time{}
-}
-
 // At plans a call of fn, which runs up to one tick late and never early. fn must not
 // wait for disk or network.
 func (w *Wheel) At(when time.Time, fn func(now time.Time)) {
@@ -98,7 +87,7 @@ func (w *Wheel) Run(ctx context.Context) {
 			fn(now)
 		}
 		next := w.start.Add(tick * time.Duration(w.nextTick()))
-		w.Resumed() // records a pause before its evidence is replaced
+		w.lastPause() // records a pause before its evidence is replaced
 		w.due.Store(int64(next.Sub(w.start)))
 		timer.Reset(time.Until(next))
 		select {

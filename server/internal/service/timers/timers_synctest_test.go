@@ -1,6 +1,7 @@
 package timers
 
 import (
+	"context"
 	"log/slog"
 	"math/rand/v2"
 	"testing"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/consistency"
 	"rollcall/internal/testing/runtest"
 )
 
@@ -124,5 +126,28 @@ func TestWheel_ResumedTellsOfALongPause(t *testing.T) {
 		require.Equal(t, time.Now(), w.Resumed(), "before the goroutine runs again")
 		time.Sleep(time.Minute)
 		require.InDelta(t, 30*time.Second, time.Since(w.Resumed()), float64(2*tick))
+	})
+}
+
+func TestWheel_AwaitBacklog_DatesAnAbandonedRequestBackToThePause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := New(slog.New(slog.DiscardHandler))
+		runtest.Start(t, w.Run)
+		time.Sleep(time.Minute)
+		require.False(t, w.HasBacklog())
+		paused := time.Now()
+		w.At(paused, func(time.Time) { time.Sleep(10 * time.Second) })
+		time.Sleep(10*time.Second + 2*tick)
+		require.True(t, w.HasBacklog())
+
+		gone, cancel := context.WithTimeout(t.Context(), tick)
+		defer cancel()
+		abandoned := w.AwaitBacklog(gone)
+		require.True(t, abandoned.Abandoned)
+		require.WithinDuration(t, paused, abandoned.Received, pause)
+
+		awaited := w.AwaitBacklog(t.Context())
+		require.Equal(t, consistency.Arrival{Received: time.Now()}, awaited)
+		require.False(t, w.HasBacklog())
 	})
 }

@@ -56,11 +56,9 @@ func TestRun_InstanceOfTheFirstList_KeepsTheGracePeriodAtTheOtherSide(t *testing
 	sites, cfg := twoSites(t)
 	here, there := siteWithOrphan(t), sites[link.There]
 	cfg.Sides[link.Here].Servers = []string{here.Addr()}
-	there.set(t, "orders", 1)
-	start(t, cfg)
-	here.await(t, "orders", "1'")
 	there.set(t, "orders", 1, 2)
-	here.await(t, "orders", "1' 2'")
+	start(t, cfg)
+	here.await(t, "orders", "1 2'")
 	there.set(t, "orders", 3)
 	here.await(t, "orders", "1 3'")
 }

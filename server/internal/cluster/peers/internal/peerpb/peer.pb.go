@@ -779,6 +779,7 @@ type RegisterRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Service       *namingpb.ServiceKey   `protobuf:"bytes,1,opt,name=service,proto3" json:"service,omitempty"`
 	Instance      *namingpb.Instance     `protobuf:"bytes,2,opt,name=instance,proto3" json:"instance,omitempty"`
+	Stamp         uint64                 `protobuf:"varint,3,opt,name=stamp,proto3" json:"stamp,omitempty"` // when the request arrived at the sender
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -827,6 +828,13 @@ func (x *RegisterRequest) GetInstance() *namingpb.Instance {
 	return nil
 }
 
+func (x *RegisterRequest) GetStamp() uint64 {
+	if x != nil {
+		return x.Stamp
+	}
+	return 0
+}
+
 // DeregisterRequest asks the owner of an HTTP client to deregister its instance.
 type DeregisterRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -836,6 +844,7 @@ type DeregisterRequest struct {
 	Cluster       string                 `protobuf:"bytes,4,opt,name=cluster,proto3" json:"cluster,omitempty"` // empty: any
 	Cause         uint32                 `protobuf:"varint,5,opt,name=cause,proto3" json:"cause,omitempty"`    // consistency.Cause; absent: the client's request
 	Actor         string                 `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`
+	Stamp         uint64                 `protobuf:"varint,7,opt,name=stamp,proto3" json:"stamp,omitempty"` // as in RegisterRequest
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -910,6 +919,13 @@ func (x *DeregisterRequest) GetActor() string {
 		return x.Actor
 	}
 	return ""
+}
+
+func (x *DeregisterRequest) GetStamp() uint64 {
+	if x != nil {
+		return x.Stamp
+	}
+	return 0
 }
 
 type OwnedReply struct {
@@ -1025,6 +1041,7 @@ type BeatRequest struct {
 	Ip            string                 `protobuf:"bytes,2,opt,name=ip,proto3" json:"ip,omitempty"`
 	Port          int32                  `protobuf:"varint,3,opt,name=port,proto3" json:"port,omitempty"`
 	Instance      *namingpb.Instance     `protobuf:"bytes,4,opt,name=instance,proto3" json:"instance,omitempty"` // absent in a light heartbeat, which has only the address
+	Stamp         uint64                 `protobuf:"varint,5,opt,name=stamp,proto3" json:"stamp,omitempty"`      // as in RegisterRequest
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1085,6 +1102,13 @@ func (x *BeatRequest) GetInstance() *namingpb.Instance {
 		return x.Instance
 	}
 	return nil
+}
+
+func (x *BeatRequest) GetStamp() uint64 {
+	if x != nil {
+		return x.Stamp
+	}
+	return 0
 }
 
 type BeatReply struct {
@@ -2236,29 +2260,32 @@ const file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDesc = ""
 	"\x10certificate_name\x18\x1e \x01(\tR\x0fcertificateNameJ\x04\b\x03\x10\x04J\x04\b\x16\x10\x17\"*\n" +
 	"\x10RebalanceRequest\x12\x16\n" +
 	"\x06factor\x18\x01 \x01(\x01R\x06factor\"\x10\n" +
-	"\x0eRebalanceReply\"\x85\x01\n" +
+	"\x0eRebalanceReply\"\x9b\x01\n" +
 	"\x0fRegisterRequest\x128\n" +
 	"\aservice\x18\x01 \x01(\v2\x1e.rollcall.naming.v1.ServiceKeyR\aservice\x128\n" +
-	"\binstance\x18\x02 \x01(\v2\x1c.rollcall.naming.v1.InstanceR\binstance\"\xb7\x01\n" +
+	"\binstance\x18\x02 \x01(\v2\x1c.rollcall.naming.v1.InstanceR\binstance\x12\x14\n" +
+	"\x05stamp\x18\x03 \x01(\x04R\x05stamp\"\xcd\x01\n" +
 	"\x11DeregisterRequest\x128\n" +
 	"\aservice\x18\x01 \x01(\v2\x1e.rollcall.naming.v1.ServiceKeyR\aservice\x12\x0e\n" +
 	"\x02ip\x18\x02 \x01(\tR\x02ip\x12\x12\n" +
 	"\x04port\x18\x03 \x01(\x05R\x04port\x12\x18\n" +
 	"\acluster\x18\x04 \x01(\tR\acluster\x12\x14\n" +
 	"\x05cause\x18\x05 \x01(\rR\x05cause\x12\x14\n" +
-	"\x05actor\x18\x06 \x01(\tR\x05actor\"C\n" +
+	"\x05actor\x18\x06 \x01(\tR\x05actor\x12\x14\n" +
+	"\x05stamp\x18\a \x01(\x04R\x05stamp\"C\n" +
 	"\n" +
 	"OwnedReply\x125\n" +
 	"\x06change\x18\x01 \x01(\v2\x1d.rollcall.peer.v1.ChangeReplyR\x06change\"M\n" +
 	"\vChangeReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04boot\x18\x02 \x01(\x04R\x04boot\x12\x16\n" +
-	"\x06length\x18\x03 \x01(\x04R\x06length\"\xa5\x01\n" +
+	"\x06length\x18\x03 \x01(\x04R\x06length\"\xbb\x01\n" +
 	"\vBeatRequest\x128\n" +
 	"\aservice\x18\x01 \x01(\v2\x1e.rollcall.naming.v1.ServiceKeyR\aservice\x12\x0e\n" +
 	"\x02ip\x18\x02 \x01(\tR\x02ip\x12\x12\n" +
 	"\x04port\x18\x03 \x01(\x05R\x04port\x128\n" +
-	"\binstance\x18\x04 \x01(\v2\x1c.rollcall.naming.v1.InstanceR\binstance\"y\n" +
+	"\binstance\x18\x04 \x01(\v2\x1c.rollcall.naming.v1.InstanceR\binstance\x12\x14\n" +
+	"\x05stamp\x18\x05 \x01(\x04R\x05stamp\"y\n" +
 	"\tBeatReply\x125\n" +
 	"\x06change\x18\x01 \x01(\v2\x1d.rollcall.peer.v1.ChangeReplyR\x06change\x12\x14\n" +
 	"\x05known\x18\x02 \x01(\bR\x05known\x12\x1f\n" +

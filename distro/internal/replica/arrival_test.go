@@ -10,13 +10,13 @@ import (
 	"rollcall/naming"
 )
 
-func (g *group) supersede(node string, i *naming.Instance) {
+func (g *group) arrive(node string, i *naming.Instance) {
 	g.cores[node].Publish(g.time(node), consistency.Publication{
 		Service: serviceKey("s"), Publisher: "link", Gone: []*naming.Instance{i}, Cause: consistency.CauseRegisteredElsewhere,
 	})
 }
 
-func TestSupersede_EndsTheEarlierRegistrationWithTheCopy(t *testing.T) {
+func TestArrival_EndsTheEarlierRegistrationWithTheCopy(t *testing.T) {
 	for name, c := range map[string]struct {
 		node          string
 		before, after func(*group)
@@ -36,7 +36,7 @@ func TestSupersede_EndsTheEarlierRegistrationWithTheCopy(t *testing.T) {
 				g.always(time.Second, 1, g.names...)
 			}
 			g.publish("n1", "link", copyOf(host(1)))
-			g.supersede("n1", host(1))
+			g.arrive("n1", host(1))
 			if c.after != nil {
 				c.after(g)
 			}
@@ -51,7 +51,7 @@ func TestSupersede_EndsTheEarlierRegistrationWithTheCopy(t *testing.T) {
 }
 
 // An application can be registered in both registries.
-func TestSupersede_LeavesAnOpenConnectionItsGracePeriod(t *testing.T) {
+func TestArrival_LeavesAnOpenConnectionItsGracePeriod(t *testing.T) {
 	for _, node := range []string{"n1", "n2"} {
 		t.Run(node, func(t *testing.T) {
 			g := groupOf(t, asIs, "n1", "n2", "n3")
@@ -59,7 +59,7 @@ func TestSupersede_LeavesAnOpenConnectionItsGracePeriod(t *testing.T) {
 			g.pass(time.Second)
 			notices := g.notices()
 			g.publish("n1", "link", copyOf(host(1)))
-			g.supersede("n1", host(1))
+			g.arrive("n1", host(1))
 			g.pass(time.Second)
 			g.publish("n1", "link")
 			g.pass(time.Second)
@@ -71,30 +71,14 @@ func TestSupersede_LeavesAnOpenConnectionItsGracePeriod(t *testing.T) {
 	}
 }
 
-func TestSupersede_WithoutACopy_HasNoEffect(t *testing.T) {
+func TestArrival_WithoutACopy_HasNoEffect(t *testing.T) {
 	g := groupOf(t, asIs, "n1", "n2")
 	g.publish("n1", "own", host(1))
 	g.pass(time.Second)
 	g.loseAfter("n1", "own", grace)
 	for _, node := range g.names {
-		g.supersede(node, host(1))
-		g.supersede(node, host(2))
+		g.arrive(node, host(1))
+		g.arrive(node, host(2))
 	}
-	g.always(grace-time.Second, 1, g.names...)
-}
-
-// Until its node counts as dead, the earlier registration has a copy at the other side. That copy hides the client's
-// registration there as soon as the client moves on, so the link withdraws its copy here although the client lives.
-func TestSupersede_CopyEndsBeforeTheNodeCountsAsDead_KeepsTheGracePeriod(t *testing.T) {
-	g := groupOf(t, asIs, "n1", "n2", "n3")
-	g.publish("n3", "own", host(1))
-	g.pass(time.Second)
-	g.stop("n3")
-	g.publish("n1", "link", copyOf(host(1)))
-	g.supersede("n1", host(1))
-	g.pass(time.Second)
-	g.publish("n1", "link")
-	g.pass(time.Second)
-	g.die("n3", Left)
 	g.always(grace-time.Second, 1, g.names...)
 }

@@ -1,0 +1,42 @@
+package presence
+
+import (
+	"context"
+	"time"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+// Stamp returns when a request has arrived, by the clock that the nodes share.
+func (t *Tracker) Stamp(ctx context.Context) naming.Stamp {
+	return t.store.Stamp(consistency.ArrivalOf(ctx))
+}
+
+// LocalTime converts a stamp to the clock of this machine, in whole milliseconds. It ignores an offset below a second,
+// so that nodes with synchronized clocks show the same time.
+func (t *Tracker) LocalTime(s naming.Stamp) time.Time {
+	ahead := time.Until(t.store.Stamp(consistency.Arrival{}).Time()).Truncate(time.Second)
+	return s.Time().Add(-ahead).Truncate(time.Millisecond)
+}
+
+// Registered is [consistency.Ephemeral.Registered].
+func (t *Tracker) Registered(svc naming.ServiceKey, connection string) []*naming.Instance {
+	return t.store.Registered(svc, connection)
+}
+
+// Holder returns the ephemeral instance that clients see at an address, and its life. If there is none, it returns an
+// empty instance with the life that a client would continue there. Do not call it from a watcher of the stores.
+func (t *Tracker) Holder(svc naming.ServiceKey, k naming.InstanceKey) (*naming.Instance, naming.Life) {
+	switch s, _ := t.store.ServiceAt(svc, k); {
+	case len(s.Instances) == 0:
+		return new(naming.Instance), t.store.Life(svc, k)
+	case s.Lives == nil:
+		return s.Instances[0], naming.Life{}
+	default:
+		return s.Instances[0], s.Lives[0]
+	}
+}
+
+// HasLegacyPeer is [consistency.Ephemeral.HasLegacyPeer].
+func (t *Tracker) HasLegacyPeer() bool { return t.store.HasLegacyPeer() }
