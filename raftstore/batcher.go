@@ -31,6 +31,7 @@ var errNotAccepted = errors.New("not accepted by the leader")
 // meantime, in their order.
 type batcher struct {
 	apply func(command []byte, timeout time.Duration) raft.ApplyFuture
+	order *order
 
 	wakeCh  chan struct{} // of capacity 1: an operation is waiting
 	aloneCh chan func()   // work that needs the log for itself
@@ -45,13 +46,15 @@ type batcher struct {
 // write is one operation on its way into the log.
 type write struct {
 	operation []byte
+	position  position
 	doneCh    chan result // of capacity 1
 	taken     bool        // it is in an entry; guarded by batcher.mu
 	withdrawn bool        // its caller stopped waiting; guarded by batcher.mu
 }
 
-func newBatcher() *batcher {
+func newBatcher(o *order) *batcher {
 	return &batcher{
+		order:   o,
 		wakeCh:  make(chan struct{}, 1),
 		aloneCh: make(chan func()),
 		roomCh:  make(chan struct{}, maxWaiting),
@@ -76,7 +79,7 @@ func (b *batcher) submit(ctx context.Context, operation []byte) (index uint64, e
 	case <-ctx.Done():
 		return 0, fmt.Errorf("nothing was written, too many writes are waiting: %w", ctx.Err())
 	}
-	w := &write{operation: operation, doneCh: make(chan result, 1)}
+	w := &write{operation: operation, position: b.order.positionIn(operation), doneCh: make(chan result, 1)}
 	b.mu.Lock()
 	b.waiting = append(b.waiting, w)
 	b.mu.Unlock()
@@ -134,7 +137,11 @@ func (b *batcher) take() []*write {
 		}
 		n++
 		<-b.roomCh
-		if !w.withdrawn {
+		switch {
+		case w.withdrawn:
+		case !b.order.admit(w.position):
+			w.doneCh <- result{err: errOvertaken}
+		default:
 			w.taken = true
 			size += len(w.operation)
 			batch = append(batch, w)

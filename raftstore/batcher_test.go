@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -43,7 +44,7 @@ type fakeLog struct {
 
 func startBatcher(t *testing.T) *fakeLog {
 	t.Helper()
-	f := &fakeLog{batcher: newBatcher(), sentCh: make(chan *entry, 1)}
+	f := &fakeLog{batcher: newBatcher(newOrder()), sentCh: make(chan *entry, 1)}
 	f.apply = func(command []byte, _ time.Duration) raft.ApplyFuture {
 		e := &entry{log: f, doneCh: make(chan struct{})}
 		f.busy.Store(true)
@@ -242,20 +243,24 @@ func TestStore_ConcurrentWritesShareEntries(t *testing.T) {
 	t.Parallel()
 	s := ready(t, start(t, testConfig(t.TempDir())))
 	before := s.raft.LastIndex()
-	const writers, rounds = 64, 10
+	const writers = 64
 	var wg sync.WaitGroup
-	for w := range writers {
-		wg.Go(func() {
-			for r := range rounds {
-				if err := s.Publish(t.Context(), publication(service(w), host(r))); err != nil {
+	require.NoError(t, s.batcher.alone(t.Context(), func() error { // as while an earlier entry is written
+		for w := range writers {
+			wg.Go(func() {
+				if err := s.Publish(t.Context(), publication(service(w), host(0))); err != nil {
 					t.Error(err)
 				}
-			}
-		})
-	}
+			})
+		}
+		for waiting := 0; waiting < writers; runtime.Gosched() {
+			s.batcher.mu.Lock()
+			waiting = len(s.batcher.waiting)
+			s.batcher.mu.Unlock()
+		}
+		return nil
+	}))
 	wg.Wait()
-	entries := s.raft.LastIndex() - before
-	t.Logf("%d writes in %d entries", writers*rounds, entries)
-	require.Less(t, entries, uint64(writers*rounds/2))
+	require.Equal(t, before+1, s.raft.LastIndex())
 	require.Len(t, s.Services(""), writers)
 }

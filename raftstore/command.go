@@ -223,7 +223,7 @@ func encode(op *Operation) ([]byte, error) {
 func publishOperation(p consistency.Publication) *Operation {
 	op := &PublishOp{
 		Service: namingpb.FromKey(p.Service), Publisher: p.Publisher, Cause: uint32(p.Cause), Actor: p.Actor,
-		Instances: make([]*namingpb.Instance, len(p.Instances)),
+		Instances: make([]*namingpb.Instance, len(p.Instances)), Stamp: uint64(p.Stamp),
 	}
 	for n, i := range p.Instances {
 		op.Instances[n] = namingpb.FromInstance(i)
@@ -234,7 +234,7 @@ func publishOperation(p consistency.Publication) *Operation {
 func decodePublish(m *PublishOp) consistency.Publication {
 	p := consistency.Publication{
 		Service: m.GetService().Key(), Publisher: m.GetPublisher(), Cause: consistency.Cause(m.GetCause()), Actor: m.GetActor(),
-		Instances: make([]*naming.Instance, len(m.GetInstances())),
+		Instances: make([]*naming.Instance, len(m.GetInstances())), Stamp: naming.Stamp(m.GetStamp()),
 	}
 	for n, i := range m.GetInstances() {
 		p.Instances[n] = i.Instance()

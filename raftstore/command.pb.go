@@ -481,6 +481,7 @@ type PublishOp struct {
 	Instances     []*namingpb.Instance   `protobuf:"bytes,3,rep,name=instances,proto3" json:"instances,omitempty"`
 	Cause         uint32                 `protobuf:"varint,4,opt,name=cause,proto3" json:"cause,omitempty"` // consistency.Cause
 	Actor         string                 `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`  // empty: the publisher
+	Stamp         uint64                 `protobuf:"varint,6,opt,name=stamp,proto3" json:"stamp,omitempty"` // when the request arrived; only the leader acts on it, see order.go
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -548,6 +549,13 @@ func (x *PublishOp) GetActor() string {
 		return x.Actor
 	}
 	return ""
+}
+
+func (x *PublishOp) GetStamp() uint64 {
+	if x != nil {
+		return x.Stamp
+	}
+	return 0
 }
 
 // HealthOp changes the health of a published instance. Programs wrote it until format 2.
@@ -1034,13 +1042,14 @@ const file_raftstore_command_proto_rawDesc = "" +
 	"\tRestoreOp\x12\x12\n" +
 	"\x04part\x18\x01 \x01(\rR\x04part\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\bR\x04last\x12:\n" +
-	"\arecords\x18\x03 \x03(\v2 .rollcall.raft.v2.SnapshotRecordR\arecords\"\xcb\x01\n" +
+	"\arecords\x18\x03 \x03(\v2 .rollcall.raft.v2.SnapshotRecordR\arecords\"\xe1\x01\n" +
 	"\tPublishOp\x128\n" +
 	"\aservice\x18\x01 \x01(\v2\x1e.rollcall.naming.v1.ServiceKeyR\aservice\x12\x1c\n" +
 	"\tpublisher\x18\x02 \x01(\tR\tpublisher\x12:\n" +
 	"\tinstances\x18\x03 \x03(\v2\x1c.rollcall.naming.v1.InstanceR\tinstances\x12\x14\n" +
 	"\x05cause\x18\x04 \x01(\rR\x05cause\x12\x14\n" +
-	"\x05actor\x18\x05 \x01(\tR\x05actor\"\xa3\x02\n" +
+	"\x05actor\x18\x05 \x01(\tR\x05actor\x12\x14\n" +
+	"\x05stamp\x18\x06 \x01(\x04R\x05stamp\"\xa3\x02\n" +
 	"\bHealthOp\x128\n" +
 	"\aservice\x18\x01 \x01(\v2\x1e.rollcall.naming.v1.ServiceKeyR\aservice\x12\x1c\n" +
 	"\tpublisher\x18\x02 \x01(\tR\tpublisher\x12B\n" +

@@ -21,6 +21,7 @@ type fsm struct {
 	table   *consistency.DataStore
 	index   progress // the last command that was applied or restored
 	trail   trail
+	order   *order
 	cluster atomic.Pointer[string]
 	format  atomic.Uint32                 // the newest one among the operations that were applied
 	staged  atomic.Pointer[stagedRestore] // nil unless the last operation was a part of an incomplete restore
@@ -57,7 +58,7 @@ type result struct {
 }
 
 func newFSM(table *consistency.DataStore, limit int64) *fsm {
-	f := &fsm{table: table, growth: growth{limit: limit}, fullCh: make(chan struct{}, 1), requests: newRequests()}
+	f := &fsm{table: table, growth: growth{limit: limit}, fullCh: make(chan struct{}, 1), requests: newRequests(), order: newOrder()}
 	f.index.init()
 	f.cluster.Store(new(string))
 	return f
@@ -144,6 +145,7 @@ func (f *fsm) apply(entry *raft.Log) ([]result, error) {
 func (f *fsm) change(change any, v consistency.Version) error {
 	switch c := change.(type) {
 	case consistency.Publication:
+		f.order.admit(f.order.positionOf(c)) // for a later term as the leader
 		f.table.Publish(c, v)
 	case consistency.Update:
 		return f.table.Update(c, v.Time)

@@ -76,6 +76,9 @@ func readPublication(s string, p *consistency.Publication) bool {
 			return true
 		case 5<<3 | typeBytes:
 			return readText(value, &p.Actor)
+		case 6<<3 | typeVarint:
+			p.Stamp = naming.Stamp(number)
+			return true
 		}
 		return false
 	})

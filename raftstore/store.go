@@ -104,7 +104,6 @@ func New(cfg Config, log *problem.Reporter) (*Store, error) {
 		log:       log.With("component", "raftstore"),
 		auditLog:  log.Logger,
 		table:     consistency.NewDataStore(),
-		batcher:   newBatcher(),
 		changedCh: make(chan struct{}, 1),
 		manageCh:  make(chan struct{}, 1),
 		failedCh:  make(chan error, 1),
@@ -117,6 +116,7 @@ func New(cfg Config, log *problem.Reporter) (*Store, error) {
 	s.metrics = newMetrics(s)
 	s.lags = newLags(s.log, cfg.promoteAfter())
 	s.fsm = newFSM(s.table, cfg.SnapshotBytes)
+	s.batcher = newBatcher(s.fsm.order)
 	s.fsm.watch, s.fsm.metrics, s.fsm.noticed = &stopwatch{log: s.log}, s.metrics, s.PeersChanged
 	if err := s.open(); err != nil {
 		return nil, errors.Join(fmt.Errorf("raftstore: %w", err), s.release())
@@ -441,7 +441,7 @@ func (s *Store) tryWrite(ctx context.Context, operation []byte, request string) 
 		if raised, ok := withAudit(operation); ok && format < auditFormat && s.checkMembers(auditFormat) == nil {
 			written = raised // otherwise the change is made without a line
 		}
-		index, err := s.batcher.submit(ctx, marked(written, request))
+		index, err := s.submitInOrder(ctx, marked(written, request))
 		if !errors.Is(err, errNotAccepted) {
 			return index, err
 		}
