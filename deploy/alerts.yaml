@@ -101,11 +101,13 @@ groups:
           summary: "{{ $labels.instance }} has repaired its copy of ephemeral instances."
           description: "Run `rollcall node compare`, and report a fault with the logs. See docs/operate/monitoring.md#rollcallreplicasdiffered."
       - alert: RollcallClockSkew
-        expr: max by (job) (rollcall_distro_clock_ahead_seconds{job=~"rollcall.*"}) > 60
+        expr: >-
+          max by (job) (rollcall_distro_clock_ahead_seconds{job=~"rollcall.*"})
+          - min by (job) (rollcall_distro_clock_ahead_seconds{job=~"rollcall.*"}) > 60
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The clock of a node of {{ $labels.job }} is or was more than a minute ahead."
+          summary: "The clock of a node of {{ $labels.job }} differs from the others by more than a minute."
           description: "Compare `date` on the nodes, and correct the clock. See docs/operate/monitoring.md#rollcallclockskew."
       - alert: RollcallPushesLate
         expr: >-

@@ -214,8 +214,10 @@ tests:
   - name: "ClockSkew: a minute does not fire"
     interval: 1m
     input_series:
-      - {series: 'rollcall_distro_clock_ahead_seconds{job="rollcall", instance="n1"}', values: 61x20}
-      - {series: 'rollcall_distro_clock_ahead_seconds{job="rollcall-quiet", instance="n1"}', values: 60x20}
+      - {series: 'rollcall_distro_clock_ahead_seconds{job="rollcall", instance="n1"}', values: 0x20}
+      - {series: 'rollcall_distro_clock_ahead_seconds{job="rollcall", instance="n2"}', values: -61x20}
+      - {series: 'rollcall_distro_clock_ahead_seconds{job="rollcall-quiet", instance="n1"}', values: 3600x20}
+      - {series: 'rollcall_distro_clock_ahead_seconds{job="rollcall-quiet", instance="n2"}', values: 3660x20}
     alert_rule_test:
       - {alertname: RollcallClockSkew, eval_time: 0m, exp_alerts: []}
       - alertname: RollcallClockSkew
@@ -223,7 +225,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: rollcall}
             exp_annotations:
-              summary: "The clock of a node of rollcall is or was more than a minute ahead."
+              summary: "The clock of a node of rollcall differs from the others by more than a minute."
               description: "Compare `date` on the nodes, and correct the clock. See docs/operate/monitoring.md#rollcallclockskew."
   - name: "PushesLate: 2 % fire, 0.5 % do not"
     interval: 1m
