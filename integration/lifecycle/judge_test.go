@@ -148,6 +148,8 @@ func (j *judge) checkLiving(a *address, l list) {
 	switch {
 	case j.reconnectedLate(p, l):
 		j.counts.exempt["late reconnect"]++
+	case j.movedAcrossPartition(p, l):
+		j.counts.exempt["move across a partition"]++
 	case j.mayApplyOverride(earlier, l):
 		j.counts.exempt["override of a predecessor"]++
 	case a.overlapping && j.looksLikeReconnect(earlier, p, l):
@@ -189,9 +191,6 @@ func (j *judge) brokenRule(a *address, earlier []*life, p *life, l list) string 
 	if a.overlapping && len(earlier) > 0 && j.quietFrom(firstSent(earlier[len(earlier)-1].deregistrations)) >= l.sent {
 		return "successor left a list with its predecessor"
 	}
-	if j.moveUnknown(p, l, func(g *gap) bool { return !g.byNode }) {
-		return "living instance closed its connection, and left a list before its move arrived"
-	}
 	return "living instance left a list"
 }
 
@@ -216,6 +215,16 @@ func (j *judge) brokenMetadataRule(a *address, earlier []*life, p *life, l list)
 func (j *judge) reconnectedLate(p *life, l list) bool {
 	ended := firstSent(p.deregistrations)
 	return j.moveUnknown(p, l, func(g *gap) bool { return min(g.to, ended) > j.endOfGrace(g) })
+}
+
+// movedAcrossPartition reports whether the client has closed its connection during a partition of the node, which need
+// not have received a registration since. To that node it looks like a process that has exited.
+func (j *judge) movedAcrossPartition(p *life, l list) bool {
+	return j.moveUnknown(p, l, func(g *gap) bool {
+		return !g.byNode && slices.ContainsFunc(j.faults, func(f *fault) bool {
+			return f.kind == partition && slices.Contains(f.nodes, l.node) && f.from <= g.to && g.from <= f.to+settleTime
+		})
+	})
 }
 
 // moveUnknown reports whether the node need not have received a registration since one of the selected gaps.

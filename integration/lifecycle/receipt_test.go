@@ -46,7 +46,9 @@ func (j *judge) trace(k kind, r *request) receipts {
 		return at
 	}
 	for peer := range at {
-		told := peer != r.node && j.inSyncFrom(r.node, peer, r.done+tellTime) == r.done+tellTime
+		inSync := func(with int) bool { return j.inSyncFrom(with, peer, r.done+tellTime) == r.done+tellTime }
+		third := nodeCount - r.node - peer // it may have served an HTTP request as the owner
+		told := peer != r.node && inSync(r.node) && (k != overHTTP || inSync(third))
 		if told && !j.killed(peer, r.done, spreadTime+saveTime) {
 			at[peer] = r.done + spreadTime
 		}
@@ -61,9 +63,10 @@ func (j *judge) trace(k kind, r *request) receipts {
 	return at
 }
 
-// savedFrom returns when a node has received, and will not lose, what a peer has known since a moment.
+// savedFrom returns when a node has received, and will not lose, what a peer has known since a moment. A node asks for
+// the changes of a third one only after it has missed them for some seconds.
 func (j *judge) savedFrom(peer, node int, since moment) moment {
-	for t := since + spreadTime; t < never; t += saveTime {
+	for t := since + settleTime; t < never; t += saveTime {
 		t = j.inSyncFrom(peer, node, t)
 		if !j.killed(node, t, saveTime) {
 			return t
