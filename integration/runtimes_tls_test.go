@@ -25,13 +25,17 @@ func TestRuntimes_OverTLS(t *testing.T) {
 		client, version string
 		settings        func(t *testing.T, authority string) []string
 		schemes         []string
+		older           bool
 	}{
-		{"java", "2.5.1", javaTLS, []string{"https", "none"}},
-		{"java", "3.1.1", javaTLS, []string{"https", "none"}},
-		{"python", "2.0.11", pythonTLS, []string{"https"}},
-		{"python", "3.2.0", pythonTLS, []string{"https"}},
+		{"java", "2.5.1", javaTLS, []string{"https", "none"}, true},
+		{"java", "3.1.1", javaTLS, []string{"https", "none"}, false},
+		{"python", "2.0.11", pythonTLS, []string{"https"}, true},
+		{"python", "3.2.0", pythonTLS, []string{"https"}, false},
 	} {
 		t.Run(c.client+"-"+c.version, func(t *testing.T) {
+			if c.older {
+				onlyAtFullSize(t)
+			}
 			folder, err := filepath.Abs(filepath.Join("clients", c.client))
 			require.NoError(t, err)
 			env := installClient(t, folder, c.version)
