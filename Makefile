@@ -114,9 +114,9 @@ test-console: build $(UI)/node_modules ## the whole console in Chromium
 test-manual: build ## the shell blocks of the manual, and those of the last release (RUN=/page.md)
 	$(INTEGRATION) -parallel 4 ./manual
 
-test-fleet: build ## all real SDKs under eight events (EVENTS=regexp, SDKS=regexp)
+test-fleet: build ## all real SDKs under nine events (EVENTS=regexp, SDKS=regexp)
 	export ROLLCALL_TEST_FLEET_DIR=$(CURDIR)/bin/fleet ROLLCALL_TEST_SDKS='$(SDKS)'; $(INTEGRATION) -v ./fleet \
-	  -run '^Test$(if $(ROLLCALL_TEST_NACOS),Nacos,Fleet)$$/$(or $(EVENTS),^(kill|pause|upgrade|all-down|drain-one-ip|stop-balancer|rebalance|batch)$$)'
+	  -run '^Test$(if $(ROLLCALL_TEST_NACOS),Nacos,Fleet)$$/$(or $(EVENTS),^(kill|pause|upgrade|all-down|drain-one-ip|stop-balancer|rebalance|reset|batch)$$)'
 
 test-clients: build ## unmodified clients and frameworks in their own runtimes
 	$(INTEGRATION) -v -run '$(or $(RUN),^TestRuntimes)' .

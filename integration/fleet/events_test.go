@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -44,6 +45,7 @@ func TestFleet(t *testing.T) {
 		{"rebalance-balancer", on(balancer, rebalance)},
 		{"rebalance-one-ip", on(oneIP, rebalance)},
 		{"rebalance", on(ownIPs, rebalance)},
+		{"reset", on(balancer, reset, fixed)},
 		{"start", on(ownIPs, start, fixed)},
 		{"batch", on(oneIP, batch, fixed)},
 	})
@@ -155,6 +157,27 @@ func rebalance(s *scene) {
 		s.check(moved)
 	}
 	s.check(calm)
+}
+
+// reset drains the providers, and has the balancer close their connections. No node may take an SDK that reconnects
+// for a new process, which would end its drain.
+func reset(s *scene) {
+	s.launchAll()
+	for _, a := range s.apps {
+		a.outage = period{time.Now(), time.Now().Add(time.Hour)}
+		s.node.RequireTool(s.t, "instance", "drain", s.service, fmt.Sprint("127.0.0.1:", a.port), "--wait=0")
+	}
+	instances := func(filter string) string {
+		return s.node.RequireTool(s.t, "instance", "list", s.service, "--jq", "[.instances[] | "+filter+" | .port] | sort")
+	}
+	all, enabled := instances("."), instances("select(.enabled)")
+	for range 3 {
+		s.balancer.reset()
+		s.logf("the connections are closed")
+		<-time.After(seconds(5))
+		require.True(s.t, await(time.Minute, func() bool { return instances(".") == all }), "not all providers are back")
+		require.Equal(s.t, enabled, instances("select(.enabled)"))
+	}
 }
 
 func killAll(s *scene) {

@@ -78,7 +78,7 @@ type record struct {
 	port   int
 	lines  []line
 	claims []claim
-	outage period // in which its instance may be missing, because its SDK pauses for longer than the grace period
+	outage period // in which its instance may be missing, because it is drained or its SDK pauses for too long
 	// overtaken is how long a known fault lets it keep a list from just before a provider's start, or zero.
 	overtaken time.Duration
 }

@@ -22,6 +22,7 @@ type proxy struct {
 	paused   atomic.Bool
 	holding  atomic.Bool // it passes HTTP requests on, but holds their answers back
 	queue    sync.Mutex  // while it is locked, new connections wait
+	clients  []net.Conn  // guarded by queue
 }
 
 func startProxy(t *testing.T, backends ...*integration.Node) *proxy {
@@ -48,6 +49,7 @@ func (p *proxy) listen(ctx context.Context, address func(*integration.Node) stri
 	forward := func(client net.Conn) {
 		p.queue.Lock()
 		defer p.queue.Unlock()
+		p.clients = append(p.clients, client)
 		for range p.backends {
 			turn++
 			if backend, err := new(net.Dialer).DialContext(ctx, "tcp", address(p.backends[turn%len(p.backends)])); err == nil {
@@ -63,6 +65,16 @@ func (p *proxy) listen(ctx context.Context, address func(*integration.Node) stri
 			forward(client)
 		}
 	}()
+}
+
+// reset closes all connections, and goes on accepting new ones.
+func (p *proxy) reset() {
+	p.queue.Lock()
+	defer p.queue.Unlock()
+	for _, client := range p.clients {
+		_ = client.Close()
+	}
+	p.clients = nil
 }
 
 func relay(ctx context.Context, to, from net.Conn, waits func() bool) {

@@ -100,16 +100,21 @@ func Of(agent string) SDK {
 			ConnectsWithin: 5 * s, SubscribesWithin: 5 * s, ListensWithin: 6 * s,
 		}
 	case "Nacos-Python-Client":
-		return SDK{
+		sdk := SDK{
 			Tested:          v.in(version{0, 1}, version{1}) || v.in(version{2}, version{4}),
 			ReportsChecksum: true, MaxMessageBytes: 4 * mib, FirstList: ResponseAfterAck, Move: ByClosing,
 			TrustsReads: true, NeedsDismissal: true, ReconnectsTwice: true,
 			ConnectsWithin: 15 * s, SubscribesWithin: 45 * s, ListensWithin: 15 * s,
 		}
+		if v.before(version{3}) {
+			sdk.NoticesCloseWithin = 15 * s
+		}
+		return sdk
 	case "Nacos-Rust-Client":
 		return SDK{
 			Tested: v.in(version{0, 8}, version{0, 9}), MaxMessageBytes: 4 * mib, Move: ByClosing, RenewsListeners: true,
 			PushSpacing: 50 * time.Millisecond, ConnectsWithin: 25 * s, SubscribesWithin: 25 * s, ListensWithin: 70 * s,
+			NoticesCloseWithin: 15 * s,
 		}
 	case "Rollcall-Go-Client":
 		return SDK{
@@ -117,7 +122,11 @@ func Of(agent string) SDK {
 			Move: ByTargetedRequest, Rebalanced: true, NeedsOtherServer: true,
 			ConnectsWithin: 5 * s, SubscribesWithin: 5 * s, ListensWithin: 5 * s,
 		}
-	default: // including C#, and our command line
+	case "Nacos-CSharp-Client":
+		sdk := Of("")
+		sdk.NoticesCloseWithin = 15 * s
+		return sdk
+	default: // including our command line
 		return SDK{
 			Tested: name == "Rollcall", NamesAsList: strings.HasPrefix(agent, "Nacos-DNS:v") && v.before(version{1, 0, 2}),
 			MaxMessageBytes: 4 * mib, ConnectsWithin: 15 * s, SubscribesWithin: 15 * s, ListensWithin: 15 * s,
