@@ -1,5 +1,5 @@
 // Package socket opens the sockets of nodes and clients. They are those of the system, unless a test has replaced
-// the network of its process with a simulated one.
+// the network of its process with a simulated one. It also reads the state of a TCP connection from the kernel.
 package socket
 
 import (

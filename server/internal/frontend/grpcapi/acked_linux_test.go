@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
+	"rollcall/internal/system/socket"
 	"rollcall/internal/wire"
 )
 
@@ -25,9 +26,9 @@ func TestAcked_CountsAnImmediateAcknowledgement(t *testing.T) {
 		_, err = c.Write([]byte("?"))
 		require.NoError(t, err)
 		for time.Since(asked) < 10*time.Millisecond {
-			require.True(t, acked(c, asked))
+			require.True(t, socket.Acked(c, asked))
 		}
-		require.False(t, acked(c, asked.Add(time.Minute)), "a later question")
+		require.False(t, socket.Acked(c, asked.Add(time.Minute)), "a later question")
 		require.NoError(t, c.Close())
 	}
 }
@@ -47,7 +48,7 @@ func TestConn_OutlastsARequestThatTheNodeHasNotSent(t *testing.T) {
 	require.Equal(t, healthy, c.call(t, "HealthCheckRequest", "{}"))
 
 	x := n.conn(t)
-	require.Eventually(t, func() bool { return !acked(x.raw, time.Now().Add(-time.Second)) }, time.Minute, 10*time.Millisecond)
+	require.Eventually(t, func() bool { return !socket.Acked(x.raw, time.Now().Add(-time.Second)) }, time.Minute, 10*time.Millisecond)
 	x.mu.Lock()
 	x.askedAt = time.Since(n.started)
 	x.mu.Unlock()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"rollcall/consistency"
+	"rollcall/internal/system/socket"
 	"rollcall/internal/wire"
 	"rollcall/server/internal/access"
 )
@@ -22,11 +23,14 @@ func (s *Server) answerInTurn(ctx context.Context, c *call) *wire.Payload {
 	if !c.line.Enter(ctx) {
 		return nil
 	}
-	if writes := c.permission == access.Publish || c.permission == access.WriteConfig; writes && s.cfg.Timers.HasBacklog() {
+	writes := c.permission == access.Publish || c.permission == access.WriteConfig
+	if writes && s.cfg.Timers.HasBacklog() {
 		arrival = s.cfg.Timers.AwaitBacklog(caller)
 	}
-	admitted := ctx.Err() == nil && s.cfg.Admission.Request(ctx, c.from)
-	if c.payload.Type == wire.TypeInstance || c.payload.Type == wire.TypeBatchInstance {
+	ephemeral := c.payload.Type == wire.TypeInstance || c.payload.Type == wire.TypeBatchInstance
+	abandoned := writes && !ephemeral && socket.HungUp(c.raw) // it could undo a later write at another node
+	admitted := ctx.Err() == nil && !abandoned && s.cfg.Admission.Request(ctx, c.from)
+	if ephemeral {
 		defer c.line.Leave() // the next change must not overtake this one
 	} else {
 		c.line.Leave()

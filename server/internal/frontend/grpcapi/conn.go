@@ -20,6 +20,7 @@ import (
 	"rollcall/internal/protocol/applied"
 	"rollcall/internal/protocol/clienthook"
 	"rollcall/internal/protocol/copies"
+	"rollcall/internal/system/socket"
 	"rollcall/internal/text/entries"
 	"rollcall/internal/wire"
 	"rollcall/naming"
@@ -530,7 +531,7 @@ func (t transport) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo
 		return nil, nil, err
 	}
 	tracked := &trackedConn{Conn: rest, conn: c}
-	if !t.server.cfg.Admission.Connection(t.server.ctx, from, func() bool { return hungUp(raw) }) {
+	if !t.server.cfg.Admission.Connection(t.server.ctx, from, func() bool { return socket.HungUp(raw) }) {
 		return nil, nil, errors.Join(errGone, tracked.Close())
 	}
 	if t.server.cfg.TLS != nil {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"rollcall/internal/protocol/copies"
+	"rollcall/internal/system/socket"
 	"rollcall/internal/wire"
 )
 
@@ -47,8 +48,8 @@ func (c *conn) timeouts() (idle, detect time.Duration) {
 // hostFailedLocked reports whether the client's host has failed to acknowledge the request to the silent client. If
 // the socket holds no data, this node has been too busy to write the request, which is no evidence against the host.
 func (c *conn) hostFailedLocked() bool {
-	unwritten := c.streaming.Load() && ackedAll(c.raw)
-	return !unwritten && !acked(c.raw, c.server.started.Add(c.askedAt))
+	unwritten := c.streaming.Load() && socket.AckedAll(c.raw)
+	return !unwritten && !socket.Acked(c.raw, c.server.started.Add(c.askedAt))
 }
 
 // expireListenersLocked ends the listeners that an SDK has stopped renewing. When the Rust SDK leaves a paused node,

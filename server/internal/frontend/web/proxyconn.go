@@ -51,6 +51,17 @@ func proxyConnOf(c net.Conn) *proxyConn {
 	return p
 }
 
+// socketOf returns the socket inside a connection of the server, which may be nil.
+func socketOf(c net.Conn) net.Conn {
+	if p := proxyConnOf(c); p != nil {
+		return p.Conn
+	}
+	if port, ok := c.(*access.PortConn); ok {
+		return port.Conn
+	}
+	return c
+}
+
 var errConnections = errors.New("too many connections of one address")
 
 func (c *proxyConn) Read(p []byte) (int, error) {

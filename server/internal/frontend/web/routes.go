@@ -109,7 +109,7 @@ func (t *router) byMethod(routes map[string]*Route) http.HandlerFunc {
 		}
 		refusal := t.check(w, r, route)
 		if refusal == nil {
-			r, refusal = t.awaitBacklog(r, route)
+			r, refusal = t.dropAbandoned(r, route)
 		}
 		switch {
 		case refusal == nil:

@@ -9,7 +9,7 @@ import (
 
 // errAbandoned refuses a persistent write whose client has given it up. Unlike an ephemeral one, it cannot be ordered
 // before the writes that other nodes have made long since.
-var errAbandoned = fmt.Errorf("the request was abandoned while the node was paused: %w", context.Canceled)
+var errAbandoned = fmt.Errorf("the request was abandoned before the node read it: %w", context.Canceled)
 
 // stamped gives a request its stamp, so that it keeps its place in the order wherever and whenever it is served.
 func (r *Registry) stamped(ctx context.Context) context.Context {

@@ -1,4 +1,4 @@
-package grpcapi
+package socket
 
 import (
 	"net"
@@ -12,21 +12,21 @@ import (
 // be late on a virtual machine.
 const kernelClockError = 100 * time.Millisecond
 
-// acked reports whether the host of a client has acknowledged data since a time. Then the host
+// Acked reports whether the host of a client has acknowledged data since a time. Then the host
 // runs, even if the client's process does not.
-func acked(c net.Conn, since time.Time) bool {
+func Acked(c net.Conn, since time.Time) bool {
 	info := tcpInfo(c)
 	return info != nil && time.Duration(info.Last_ack_recv)*time.Millisecond <= time.Since(since)+kernelClockError
 }
 
-// ackedAll reports whether the host of a client has acknowledged all data that was written to the socket.
-func ackedAll(c net.Conn) bool {
+// AckedAll reports whether the host of a client has acknowledged all data that was written to the socket.
+func AckedAll(c net.Conn) bool {
 	info := tcpInfo(c)
 	return info != nil && info.Unacked == 0 && info.Notsent_bytes == 0
 }
 
-// hungUp reports whether a connection was closed by its client, even if its data has not been read yet.
-func hungUp(c net.Conn) bool {
+// HungUp reports whether a connection was closed by its client, even if its data has not been read yet.
+func HungUp(c net.Conn) bool {
 	info := tcpInfo(c)
 	return info != nil && info.State != unix.BPF_TCP_ESTABLISHED
 }

@@ -1,0 +1,17 @@
+//go:build !linux
+
+package socket
+
+import (
+	"net"
+	"time"
+)
+
+// Acked is not known on this system.
+func Acked(net.Conn, time.Time) bool { return false }
+
+// AckedAll is not known on this system.
+func AckedAll(net.Conn) bool { return false }
+
+// HungUp is not known on this system.
+func HungUp(net.Conn) bool { return false }

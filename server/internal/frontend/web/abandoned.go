@@ -1,0 +1,47 @@
+package web
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+
+	"rollcall/consistency"
+	"rollcall/internal/system/socket"
+	"rollcall/server/internal/access"
+)
+
+// maxBacklogBody is how much of a body readAhead reads.
+const maxBacklogBody = 1 << 20
+
+// dropAbandoned refuses a change that its client gave up before the node read it, because the client may have sent later
+// ones elsewhere. Just after a pause of the process, it holds a change until it knows that. It passes a deregistration on,
+// which an exiting application does not repeat.
+func (t *router) dropAbandoned(r *http.Request, route *Route) (*http.Request, *Error) {
+	var arrival consistency.Arrival
+	switch {
+	case route.Method == http.MethodGet:
+		return r, nil
+	case t.timers.HasBacklog():
+		readAhead(r) // the library notices a closed connection only after the end of the body
+		arrival = t.timers.AwaitBacklog(r.Context())
+	case socket.HungUp(socketOf(connOf(r))):
+		arrival.Abandoned = true
+	default:
+		return r, nil
+	}
+	deregisters := route.Method == http.MethodDelete && route.Permission == access.Publish
+	if arrival.Abandoned && !deregisters {
+		return r, NewError(http.StatusServiceUnavailable,
+			"the client closed the connection before the request was read: send it again, and wait for the answer")
+	}
+	return r.WithContext(consistency.WithArrival(r.Context(), arrival)), nil
+}
+
+// readAhead reads the start of a body, and leaves it to the handler.
+func readAhead(r *http.Request) {
+	head, _ := io.ReadAll(io.LimitReader(r.Body, maxBacklogBody)) // the handler gets the same error
+	r.Body = struct {
+		io.Reader
+		io.Closer
+	}{io.MultiReader(bytes.NewReader(head), r.Body), r.Body}
+}

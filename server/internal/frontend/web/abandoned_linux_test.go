@@ -1,0 +1,48 @@
+package web
+
+import (
+	"bufio"
+	"fmt"
+	"net"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/consistency"
+	"rollcall/server/internal/access"
+)
+
+// The requests wait in the kernel, as they do during a short pause of the node or a partition.
+func TestServer_DropsAChangeThatItsClientHasGivenUp(t *testing.T) {
+	serve := func(w http.ResponseWriter, r *http.Request) {
+		if consistency.ArrivalOf(r.Context()).Abandoned {
+			w.WriteHeader(http.StatusAccepted)
+		}
+	}
+	want := map[string]int{"GET": http.StatusOK, "POST": http.StatusServiceUnavailable, "DELETE": http.StatusAccepted}
+	var routes []Route
+	for method := range want {
+		routes = append(routes, Route{Method: method, Path: "/instance", Permission: access.Publish, Serve: serve})
+	}
+	s, clients := open(t, wait, routes...), make(map[string]net.Conn)
+	for method := range want {
+		c, err := new(net.Dialer).DialContext(t.Context(), "tcp", s.listener.Addr().String())
+		require.NoError(t, err)
+		t.Cleanup(func() { _ = c.Close() })
+		_, err = fmt.Fprintf(c, "%s /instance HTTP/1.1\r\nHost: node\r\n\r\n", method)
+		require.NoError(t, err)
+		require.NoError(t, c.(*net.TCPConn).CloseWrite())
+		clients[method] = c
+	}
+	done := make(chan error)
+	go func() { done <- s.Run(t.Context(), time.Now) }()
+	t.Cleanup(func() { require.NoError(t, <-done) })
+	for method, c := range clients {
+		response, err := http.ReadResponse(bufio.NewReader(c), nil)
+		require.NoError(t, err)
+		require.NoError(t, response.Body.Close())
+		require.Equal(t, want[method], response.StatusCode, method)
+	}
+}
