@@ -24,6 +24,9 @@ func Inherit(s Statement, opened naming.Stamp, all []Entry) naming.Life {
 	if last != nil && s.Kind.own() && last.endBefore(s.Since, opened) > life.Restarted {
 		life.Born, life.Restarted = s.Since, s.Since
 	}
+	if s.Kind.own() && anyOf(all, func(e *Entry) bool { return e.handsOver(s.Since, life) }) {
+		life = naming.Life{Born: s.Since, Left: s.Since - 1, Restarted: s.Since}
+	}
 	// The predecessor may have been registered by a node that had not received a deregistration.
 	for n := range all {
 		if left := all[n].Life.Left; left > life.Left && left < s.Since && !outlived(left, all) {
@@ -54,14 +57,22 @@ func (e *Entry) lastPresent() naming.Stamp {
 
 // endBefore returns when the process of an entry ended, if that is known to be before a registration; otherwise 0.
 func (e *Entry) endBefore(registered, opened naming.Stamp) naming.Stamp {
-	switch deregistered := e.Life.Left == e.Time; {
-	case deregistered && e.Time < registered:
+	switch {
+	case e.deregistered() && e.Time < registered:
 		return e.Time
 	case e.ReturnBy < opened:
 		return e.ReturnBy
 	}
 	return 0
 }
+
+// handsOver reports whether the process of a life has deregistered after another connection registered the address.
+// That registration was not a reconnect then, but a successor.
+func (e *Entry) handsOver(registered naming.Stamp, life naming.Life) bool {
+	return e.Kind == Connection && e.deregistered() && e.Life.Born == life.Born && e.Since < registered && registered < e.Time
+}
+
+func (s Statement) deregistered() bool { return s.Life.Left == s.Time }
 
 // outlived reports whether another process had the address both before and after a deregistration.
 func outlived(left naming.Stamp, all []Entry) bool {

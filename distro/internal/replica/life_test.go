@@ -161,3 +161,43 @@ func TestHTTP_ALateRequestUndoesNoLaterOne(t *testing.T) {
 		}
 	}
 }
+
+func TestLife_BeginsWithASuccessorThatRegistersBeforeTheDeregistration(t *testing.T) {
+	g := groupOf(t, asIs, "n1", "n2", "n3")
+	g.publish("n1", "first", host(1))
+	g.pass(time.Second)
+	first := g.life()
+	g.publish("n2", "second", host(1))
+	g.pass(5 * time.Second)
+	g.publish("n1", "first")
+	g.pass(time.Second)
+	second := g.life()
+	require.Greater(t, second.Left, first.Born)
+	require.Greater(t, second.Born, second.Left)
+}
+
+func TestLife_EndsWhenABatchOmitsItsInstance(t *testing.T) {
+	g := groupOf(t, asIs, "n1", "n2")
+	batch := func(instances ...*naming.Instance) {
+		g.cores["n1"].Publish(g.time("n1"), consistency.Publication{
+			Service: serviceKey("s"), Publisher: "first", Instances: instances, Cause: consistency.CauseRegistered,
+		})
+		g.pass(time.Second)
+	}
+	batch(host(1), host(2))
+	batch(host(2))
+	batch(host(1), host(2))
+	require.NotZero(t, g.life().Left)
+}
+
+func TestLife_BeginsWithANewStartMarker(t *testing.T) {
+	g := groupOf(t, asIs, "n1", "n2")
+	born := func(start string) naming.Stamp {
+		g.publish("n1", "first", host(1).With(func(i *naming.Instance) { i.Metadata = map[string]string{naming.MetaStart: start} }))
+		g.pass(time.Second)
+		return g.life().Born
+	}
+	first := born("a")
+	require.Equal(t, first, born("a"))
+	require.Greater(t, born("b"), first)
+}

@@ -70,10 +70,31 @@ func kindOf(http bool, i *naming.Instance) lifecycle.Kind {
 
 func (c *Core) register(p *consistency.Publication, a address, i *naming.Instance) {
 	e := c.enter(c.own, a, p.Publisher, i)
-	if r := requestOf(p, i, e); !r.Late() {
-		e.opened = p.Opened
-		c.write(e, a, i, r.Register(c.viewsOf(c.at(a))), live, p.Cause)
+	r := requestOf(p, i, e)
+	if r.Late() {
+		return
 	}
+	s := r.Register(c.viewsOf(c.at(a)))
+	if hasNewStart(i, c.at(a)) {
+		s.Life.Born = s.Time
+	}
+	e.opened = p.Opened
+	c.write(e, a, i, s, live, p.Cause)
+}
+
+// hasNewStart reports whether the start marker of a registration differs from those of all that are listed.
+func hasNewStart(i *naming.Instance, all []*entry) (differs bool) {
+	start := i.Metadata[naming.MetaStart]
+	if start == "" {
+		return false
+	}
+	for _, e := range all {
+		if e.listed && e.instance.Metadata[naming.MetaStart] == start {
+			return false
+		}
+		differs = differs || e.listed
+	}
+	return differs
 }
 
 // deregister writes a tombstone, whether or not this node knows the instance.
@@ -89,7 +110,8 @@ func (c *Core) deregister(p *consistency.Publication, a address, i *naming.Insta
 		return
 	}
 	statement := r.Withdraw
-	if p.Cause == consistency.CauseClient || p.Cause == consistency.CauseOperator {
+	// SDKs deregister a part of a batch by registering the rest.
+	if p.Cause == consistency.CauseClient || p.Cause == consistency.CauseOperator || len(p.Instances) > 0 {
 		statement = r.Deregister
 	}
 	tombstone := keyOnly(i)
