@@ -87,7 +87,7 @@ func (x *Explainer) gather(ctx context.Context, q Question, svc naming.ServiceKe
 	g := gathering{serviceFacts: serviceFacts{service: svc, switches: x.from.Registry.Switches(), client: q.Client}, instances: make(map[string]*api.Instance)}
 	_, g.kind = x.from.Router.Stat(svc)
 	service, _ := x.from.Registry.Service(svc)
-	g.overrides = service.Overrides
+	g.overrides = x.from.Registry.LocalOverrides(svc)
 	var present []api.Instance
 	for _, s := range of {
 		if s.instance != nil {

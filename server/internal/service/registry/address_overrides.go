@@ -13,6 +13,11 @@ func (r *Registry) Overrides(ctx context.Context, svc naming.ServiceKey) (map[na
 	if err := r.AwaitConsistent(ctx); err != nil {
 		return nil, err
 	}
+	return r.LocalOverrides(svc), nil
+}
+
+// LocalOverrides is [Registry.Overrides] by the data of this node, which needs no leader.
+func (r *Registry) LocalOverrides(svc naming.ServiceKey) map[naming.InstanceKey]*naming.Override {
 	all := make(map[naming.InstanceKey]*naming.Override)
 	for _, record := range r.router.Records(svc, consistency.CollectionOverrides) {
 		k, err := naming.ParseInstanceKey(record.Name)
@@ -23,7 +28,7 @@ func (r *Registry) Overrides(ctx context.Context, svc naming.ServiceKey) (map[na
 			all[k] = o
 		}
 	}
-	return all, nil
+	return all
 }
 
 // ReplaceOverride replaces the weight, enabled and metadata of an override. The instance need not be registered: its

@@ -315,3 +315,14 @@ func TestOverride_OfADeregisteredInstance_IsDeletedBeforeItsDeregistrationIsForg
 		require.True(t, d.listedAfter(0))
 	})
 }
+
+func TestDrain_EndsWhenTheNextProcessRegistersBehindALink(t *testing.T) {
+	draineeBubble(t, func(t *testing.T, d drainee) {
+		d.connect("c")
+		d.drainUntil(time.Time{})
+		d.hangUp("c")
+		time.Sleep(2 * restartAbsence)
+		d.connect("link", func(i *naming.Instance) { i.ID = "east" + naming.CopySuffix })
+		require.True(t, d.listedAfter(time.Second))
+	})
+}

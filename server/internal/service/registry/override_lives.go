@@ -40,6 +40,14 @@ func revertEnded(i *naming.Instance, life naming.Life) revert {
 	}
 }
 
+// causeOfEnd returns why an override does not apply to a life.
+func causeOfEnd(o *naming.Override, life naming.Life) consistency.Cause {
+	if d := o.Drain(); d != nil && d.Stamp > life.Left {
+		return consistency.CauseProcessStarted
+	}
+	return consistency.CauseClient
+}
+
 // currentOverride returns what an override says about the present or next instance of its address; it is empty if that
 // is nothing. The update removes the rest, and fails if the record changes meanwhile. Do not call it from a watcher.
 func (r *Registry) currentOverride(s subject) (*naming.Override, consistency.Update) {

@@ -20,7 +20,7 @@ import (
 // again, and does nothing if its part was replaced.
 
 const (
-	// restartAbsence is the shortest absence of an HTTP or persistent instance that ends a drain without an end time.
+	// restartAbsence is the shortest absence of an HTTP or persistent instance, or before a copy, that ends a drain without an end time.
 	restartAbsence = 10 * time.Second
 	// revertRetry is the time between two attempts to write a revert.
 	revertRetry = time.Second
@@ -172,14 +172,12 @@ func (r *Registry) watchOverrides(c consistency.Change) {
 	o := r.override(s)
 	switch d := o.Drain(); {
 	case c.After != nil && o.For(c.After, c.Life) != o:
-		r.scheduleRevert(s, time.Now(), consistency.CauseProcessStarted, revertEnded(c.After, c.Life))
+		r.scheduleRevert(s, time.Now(), causeOfEnd(o, c.Life), revertEnded(c.After, c.Life))
 	case o.Imported() && c.After != nil && c.After.IsCopy() && c.Source != consistency.SourceDisk:
 		r.scheduleRevert(s, time.Now(), consistency.CauseReplaced, revertImport(o.At, c.After))
 	case d == nil:
 	case c.Collection == "":
-		if connection := c.Publisher != s.instance.Address(); !connection || d.Stamp == 0 {
-			r.drainedChanged(s, d, c)
-		}
+		r.drainedChanged(s, d, c)
 	case d.Until.IsZero() && recoveredDuring(d, c):
 		r.scheduleRevert(s, time.Now(), consistency.CauseReturned, revertDrain(d))
 	}
@@ -212,9 +210,8 @@ func (r *Registry) scheduleRevertsOf(s subject, old, o *naming.Override) {
 	}
 }
 
-// drainedChanged follows a drained instance that has no connection to show the end of its process, or whose drain has no
-// stamp. It ends the drain when the process has started again. An absence does not prove that, so it ends only a drain
-// without an end time.
+// drainedChanged ends a drain when the process has started again, and no connection shows that. An absence does not
+// prove a start, so it ends only a drain without an end time.
 func (r *Registry) drainedChanged(s subject, d *naming.Drained, c consistency.Change) {
 	switch now := time.Now(); {
 	case c.Source != consistency.SourceLive || c.Cause == consistency.CauseNodeLost: // the process may have run all the time
@@ -231,6 +228,8 @@ func (r *Registry) drainedChanged(s subject, d *naming.Drained, c consistency.Ch
 		if len(r.publishedAs(s.service, s.instance)) == 0 {
 			r.stops.note(s, stop{now, c.Cause == consistency.CauseClient || c.Cause == consistency.CauseOperator})
 		}
+	case c.Publisher != s.instance.Address() && !c.After.IsCopy() && d.Stamp != 0: // the life of the address decides
+		r.stops.take(s)
 	default:
 		stopped, absent := r.stops.take(s)
 		sameProcess := slices.Contains(d.Starts, c.After.Metadata[naming.MetaStart])
