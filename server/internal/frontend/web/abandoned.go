@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 	"net/http"
+	"time"
 
 	"rollcall/consistency"
 	"rollcall/internal/system/socket"
@@ -25,7 +26,7 @@ func (t *router) dropAbandoned(r *http.Request, route *Route) (*http.Request, *E
 		readAhead(r) // the library notices a closed connection only after the end of the body
 		arrival = t.timers.AwaitBacklog(r.Context())
 	case socket.HungUp(socketOf(connOf(r))):
-		arrival.Abandoned = true
+		arrival = consistency.Arrival{Received: time.Now(), Abandoned: true}
 	default:
 		return r, nil
 	}

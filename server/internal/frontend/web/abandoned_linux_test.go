@@ -17,7 +17,7 @@ import (
 // The requests wait in the kernel, as they do during a short pause of the node or a partition.
 func TestServer_DropsAChangeThatItsClientHasGivenUp(t *testing.T) {
 	serve := func(w http.ResponseWriter, r *http.Request) {
-		if consistency.ArrivalOf(r.Context()).Abandoned {
+		if a := consistency.ArrivalOf(r.Context()); a.Abandoned && !a.Received.IsZero() {
 			w.WriteHeader(http.StatusAccepted)
 		}
 	}
