@@ -272,3 +272,25 @@ func TestCore_AForgottenTombstoneStaysRemoved(t *testing.T) {
 	require.Equal(t, 4, g.shows("n2"))
 	g.equal()
 }
+
+func TestCore_ATransferThatAPeerFinishesSkipsNothing(t *testing.T) {
+	g := groupOf(t, func(cfg *Config) { cfg.PartSize = 500 }, "n1", "n2", "n3")
+	g.publish("n1", "moves to the end", host(100))
+	g.pass(time.Second)
+	g.drop = isolate("n3")
+	g.publish("n1", "moves to the end")
+	g.fill("n1", 0, 40)
+	g.pass(time.Second)
+	origin := g.cores["n1"].own.Origin
+	g.drop = func(from, to string, _ *Message) bool { // n3 gets one part from n1
+		return from == "n2" || to == "n2" || g.cores["n3"].logs[origin].length > 1
+	}
+	g.publish("n1", "moves to the end", host(100))
+	g.pass(2 * time.Second)
+	require.False(t, g.cores["n3"].logs[origin].complete())
+	g.drop = nil
+	g.die("n1", Refused)
+	g.pass(5 * time.Second)
+	require.Empty(t, g.cores["n3"].table.AtAddress(serviceKey("s"), host(100).IP, host(100).Port))
+	require.Equal(t, g.cores["n2"].logs[origin].digest, g.cores["n3"].logs[origin].digest)
+}

@@ -7,7 +7,13 @@ import (
 
 // apply takes a part of a log. It returns the replica, which may be a new one.
 func (c *Core) apply(l *log, p *part) *log {
-	if p.floor > max(l.length, l.base) { // tombstones are forgotten that have not arrived here
+	// The earlier parts of a transfer lack the keys that change later in their sender's log. A shorter log cannot
+	// finish that transfer, because it has those keys before this part.
+	finishesAnother := p.to > l.length && p.length < l.goal
+	if finishesAnother && l.alive {
+		return l
+	}
+	if finishesAnother || p.floor > max(l.length, l.base) { // or tombstones are forgotten that have not arrived here
 		if l.length > 0 {
 			l = c.renew(l)
 		}
