@@ -33,15 +33,17 @@ func (c *clock) observe(now time.Time, s naming.Stamp) {
 	}
 }
 
-// follow takes the clock of a peer. A guess gives way to a running clock, even to one that is behind.
-func (c *clock) follow(now time.Time, peer naming.Stamp, guessed bool) {
+// follow takes the clock of a peer. A guess gives way to a running clock, even to one that is behind, unless the
+// delay of the message can explain that.
+func (c *clock) follow(now time.Time, peer naming.Stamp, guessed bool, longestDelay time.Duration) {
 	switch {
 	case c.guessed && guessed:
 		c.ahead = max(c.ahead, peer.Time().Sub(now))
-	case c.guessed:
+	case c.guessed && c.read(now) > peer.Add(longestDelay):
 		c.last, c.guessed = max(c.last, peer), false
 		c.ahead = c.last.Time().Sub(now)
 	case !guessed:
+		c.guessed = false
 		c.observe(now, peer)
 	}
 }

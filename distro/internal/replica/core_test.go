@@ -859,3 +859,9 @@ func TestCore_Ahead_AStartingNodeDoesNotMoveTheClockOfRunningOnes(t *testing.T) 
 		require.Less(t, c.Ahead().Abs(), time.Millisecond, name)
 	}
 }
+
+func TestClock_AGuessIsNotTurnedBackByADelayedMessage(t *testing.T) {
+	now, c := time.UnixMilli(simStart), clock{guessed: true}
+	c.follow(now, naming.StampOf(now.Add(-4*time.Second)), false, 5*time.Second)
+	require.Equal(t, naming.StampOf(now), c.read(now))
+}

@@ -185,7 +185,7 @@ func (c *Core) Handle(now time.Time, from string, m *Message) {
 	if p == nil || m.from != p.boot { // of an earlier run, or membership does not know the new one yet
 		return
 	}
-	c.clock.follow(now, m.clock, m.guessed)
+	c.clock.follow(now, m.clock, m.guessed, now.Sub(c.begun))
 	if m.overloaded {
 		c.noteOverload()
 	}
