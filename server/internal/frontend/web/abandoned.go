@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 	"net/http"
+	"strings"
 	"time"
 
 	"rollcall/consistency"
@@ -25,6 +26,8 @@ func (t *router) dropAbandoned(r *http.Request, route *Route) (*http.Request, *E
 	case t.timers.HasBacklog():
 		readAhead(r) // the library notices a closed connection only after the end of the body
 		arrival = t.timers.AwaitBacklog(r.Context())
+	case strings.HasSuffix(route.Path, "/beat"): // scripts close their sending half, and a late heartbeat does no harm
+		return r, nil
 	case socket.HungUp(socketOf(connOf(r))):
 		arrival = consistency.Arrival{Received: time.Now(), Abandoned: true}
 	default:

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -21,28 +22,32 @@ func TestServer_DropsAChangeThatItsClientHasGivenUp(t *testing.T) {
 			w.WriteHeader(http.StatusAccepted)
 		}
 	}
-	want := map[string]int{"GET": http.StatusOK, "POST": http.StatusServiceUnavailable, "DELETE": http.StatusAccepted}
+	want := map[string]int{
+		"GET /instance": http.StatusOK, "PUT /instance/beat": http.StatusOK,
+		"POST /instance": http.StatusServiceUnavailable, "DELETE /instance": http.StatusAccepted,
+	}
 	var routes []Route
-	for method := range want {
-		routes = append(routes, Route{Method: method, Path: "/instance", Permission: access.Publish, Serve: serve})
+	for request := range want {
+		method, path, _ := strings.Cut(request, " ")
+		routes = append(routes, Route{Method: method, Path: path, Permission: access.Publish, Serve: serve})
 	}
 	s, clients := open(t, wait, routes...), make(map[string]net.Conn)
-	for method := range want {
+	for request := range want {
 		c, err := new(net.Dialer).DialContext(t.Context(), "tcp", s.listener.Addr().String())
 		require.NoError(t, err)
 		t.Cleanup(func() { _ = c.Close() })
-		_, err = fmt.Fprintf(c, "%s /instance HTTP/1.1\r\nHost: node\r\n\r\n", method)
+		_, err = fmt.Fprintf(c, "%s HTTP/1.1\r\nHost: node\r\n\r\n", request)
 		require.NoError(t, err)
 		require.NoError(t, c.(*net.TCPConn).CloseWrite())
-		clients[method] = c
+		clients[request] = c
 	}
 	done := make(chan error)
 	go func() { done <- s.Run(t.Context(), time.Now) }()
 	t.Cleanup(func() { require.NoError(t, <-done) })
-	for method, c := range clients {
+	for request, c := range clients {
 		response, err := http.ReadResponse(bufio.NewReader(c), nil)
 		require.NoError(t, err)
 		require.NoError(t, response.Body.Close())
-		require.Equal(t, want[method], response.StatusCode, method)
+		require.Equal(t, want[request], response.StatusCode, request)
 	}
 }
