@@ -29,6 +29,6 @@ func TestDrain_IsShownByGraphExplainAndEvents(t *testing.T) {
 		n.RequireTool(t, "instance", "drain", "orders", "127.0.0.7:81", "--reason", "deploy", "--settle", "1ms")
 		require.Contains(t, n.RequireTool(t, "graph", "orders"), "orders: 1 of 1 instances healthy, and 1 drained or disabled\n")
 		instance(http.MethodDelete, "81")
-		require.Contains(t, n.RequireTool(t, "explain", "orders", "127.0.0.7:81"), "a drain is stored and applies if it registers: deploy")
+		require.Contains(t, n.RequireTool(t, "explain", "orders", "127.0.0.7:81"), "a drain is stored and applies if the same process returns: deploy")
 	})
 }

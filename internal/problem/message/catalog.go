@@ -252,7 +252,7 @@ var catalog = map[string]string{
 	"enabled.no-override":         "no override",
 	"enabled.override":            "it has an override by {actor}",
 	"enabled.drained":             "drained[: {detail}][, until {until:clock}]",
-	"enabled.stored-drain":        "a drain is stored and applies if it registers[: {detail}][, until {until:clock}], by {actor}",
+	"enabled.stored-drain":        "a drain is stored and applies if the same process returns[: {detail}][, until {until:clock}], by {actor}",
 	"enabled.stored-override":     "an override is stored and applies if it registers[: {values}][, until {until:clock}], by {actor}",
 	"value.by-client":             "its client registered it with {value}",
 	"value.by-operator":           "an operator set {value}[ until {until:clock}]",

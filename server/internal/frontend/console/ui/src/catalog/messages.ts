@@ -230,7 +230,7 @@ export const templates: Record<string, string> = {
   'enabled.no-override': '没有人工修改',
   'enabled.override': '有 {actor} 的人工修改',
   'enabled.drained': '已摘流[：{detail:quoted}][，至 {until} 结束]',
-  'enabled.stored-drain': '已保存摘流设置，注册后即生效[：{detail:quoted}][，至 {until} 结束]，操作人 {actor}',
+  'enabled.stored-drain': '已保存摘流设置，同一进程重新注册后即生效[：{detail:quoted}][，至 {until} 结束]，操作人 {actor}',
   'enabled.stored-override': '已保存人工修改，注册后即生效[：`{values}`][，至 {until} 结束]，操作人 {actor}',
   'value.by-client': '客户端注册时指定了 `{value}`',
   'value.by-operator': '运维人员设置了 `{value}`[，至 {until} 结束]',

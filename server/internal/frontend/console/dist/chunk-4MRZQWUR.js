@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-O6SQR2XH.js";import"./chunk-IHM7VCKA.js";import"./chunk-3GUAY67E.js";import"./chunk-C6TA3D6Y.js";import"./chunk-WGX3YJRS.js";import"./chunk-F3ZIHGZM.js";import"./chunk-JTFXFEXB.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
