@@ -130,3 +130,13 @@ func TestResolve_CoversAsIfAllPairsWereCompared(t *testing.T) {
 		}
 	}
 }
+
+// A node has two entries of one connection while it fetches a log again.
+func TestResolve_AnUnconfirmedRemovalOfTheSameConnectionCoversNothing(t *testing.T) {
+	all := []Entry{
+		{Statement: Statement{Time: 20, Heard: 20, Since: 20, Ends: 10}, Publisher: "c", Standing: Orphan},
+		{Statement: Statement{Time: 30, Heard: 30, Since: 20, Ends: 10}, Publisher: "c", Standing: Unconfirmed},
+	}
+	Resolve(all)
+	require.True(t, all[0].Listed)
+}

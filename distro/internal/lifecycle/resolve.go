@@ -55,7 +55,7 @@ func (o *Entry) deregisters(e *Entry) bool {
 		return false
 	case e.Kind == Heartbeat:
 		return o.Ends >= e.Time
-	case o.Publisher == e.Publisher: // a link has withdrawn a copy in the name of its previous connection
+	case o.Publisher == e.Publisher && o.Ends == o.Since: // a link has withdrawn a copy in the name of its previous connection
 		return o.Time > e.Heard
 	}
 	return o.Ends > e.Heard

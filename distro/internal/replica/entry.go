@@ -24,7 +24,8 @@ type entry struct {
 	lifecycle.Statement
 
 	// Only in this node's log.
-	touched naming.Stamp // the last heartbeat; of a tombstone, when it was written
+	// touched is the last heartbeat; of an own tombstone, when it was written; of a pending one, the time of its content.
+	touched naming.Stamp
 	opened  naming.Stamp // see [lifecycle.Request]
 
 	epoch    uint16 // a change makes earlier waits for this entry void

@@ -30,7 +30,7 @@ func (c *Core) Heartbeat(now time.Time, svc naming.ServiceKey, publisher string)
 		e.epoch++
 		return i
 	}
-	s := e.Statement
+	s := e.shownStatement()
 	s.Heard, s.Adopted = c.clock.next(now), false
 	c.takeOver(e, i, s, consistency.CauseHeartbeat)
 	return i

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
+	"rollcall/distro/internal/lifecycle"
 	"rollcall/naming"
 )
 
@@ -200,4 +201,13 @@ func TestLife_BeginsWithANewStartMarker(t *testing.T) {
 	first := born("a")
 	require.Equal(t, first, born("a"))
 	require.Greater(t, born("b"), first)
+}
+
+func TestCore_APendingRemovalDoesNotRenewDeregisteredContent(t *testing.T) {
+	e := entry{state: pending, touched: 10, log: new(log), seq: 1}
+	e.Statement = lifecycle.Statement{Kind: lifecycle.Heartbeat, Time: 30, Heard: 30, Since: 30}
+	deregistration := lifecycle.Statement{Kind: lifecycle.Heartbeat, Time: 20, Heard: 20, Since: 20, Ends: 20}
+	all := []lifecycle.Entry{e.view(), {Statement: deregistration, Standing: lifecycle.Ended}}
+	lifecycle.Resolve(all)
+	require.False(t, all[0].Listed)
 }

@@ -60,6 +60,9 @@ func (c *Core) merge(l *log, d *datum) {
 	d.keepKind(e)
 	to := c.stateAfter(e, d)
 	c.change(e, a, func() {
+		if to == pending && e.state != pending {
+			e.touched = e.Time
+		}
 		e.Statement, e.cause, e.legacy = d.Statement, d.cause, d.legacy
 		if to == live {
 			e.reach = min(e.reach, reached) // a registration ends a mark

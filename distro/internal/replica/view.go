@@ -36,9 +36,19 @@ func (e *entry) view() lifecycle.Entry {
 	}
 	timedOut := e.cause == consistency.CauseHeartbeatExpired || e.cause == consistency.CauseNodeLost
 	return lifecycle.Entry{
-		Statement: e.trustedStatement(), Publisher: e.publisher, Node: e.log.Node, Boot: e.log.Boot,
+		Statement: e.shownStatement(), Publisher: e.publisher, Node: e.log.Node, Boot: e.log.Boot,
 		Standing: e.standing(), Expired: e.state.tombstone() && timedOut, Covered: e.covered,
 	}
+}
+
+// shownStatement returns the statement by which an entry is judged. A pending removal still shows the last content that
+// has arrived, which a deregistration may have ended before the registration that the removal belongs to.
+func (e *entry) shownStatement() lifecycle.Statement {
+	s := e.trustedStatement()
+	if e.state == pending && e.http() {
+		s.Time, s.Since = e.touched, e.touched
+	}
+	return s
 }
 
 func (e *entry) standing() lifecycle.Standing {
