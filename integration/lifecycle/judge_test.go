@@ -264,14 +264,16 @@ func (j *judge) mayApplyOverride(earlier []*life, l list) bool {
 	return false
 }
 
-// looksLikeReconnect reports whether the older of two publishers has connected after the newer one. Its requests
-// then look like those of the newer one after a move, until the node of that one has heard from it again.
+// looksLikeReconnect reports whether the older of two publishers has connected, or registered on a new connection, after the
+// newer one. Its requests then look like those of the newer one after a move, until that one's node has heard from it again.
 func (j *judge) looksLikeReconnect(earlier []*life, p *life, l list) bool {
 	if len(earlier) == 0 {
 		return false
 	}
 	older := earlier[len(earlier)-1]
-	if !slices.ContainsFunc(older.connected, func(t moment) bool { return t >= p.began && t <= l.done }) {
+	sinceSuccessor := func(t moment) bool { return t >= p.began && t <= l.done }
+	returned := slices.ContainsFunc(older.gaps, func(g *gap) bool { return sinceSuccessor(g.to) })
+	if !returned && !slices.ContainsFunc(older.connected, sinceSuccessor) {
 		return false
 	}
 	attempts := older.deregistrations
