@@ -125,7 +125,7 @@ func TestResolve_CoversAsIfAllPairsWereCompared(t *testing.T) {
 		Resolve(all)
 		for n := range before {
 			e := &before[n]
-			want := e.Standing <= Leaving && anyOf(before, func(o *Entry) bool { return o.covers(e) })
+			want := e.Standing <= Leaving && anyOf(before, func(o *Entry) bool { return covers(o, e) })
 			require.Equal(t, want, all[n].Covered, "entry %d of %+v", n, before)
 		}
 	}

@@ -35,7 +35,7 @@ func Resolve(all []Entry) {
 	witnesses := appendWitnesses(make([]*Entry, 0, 8), all)
 	for n := range all {
 		e := &all[n]
-		e.Covered = e.Standing <= Leaving && slices.ContainsFunc(witnesses, func(o *Entry) bool { return o.covers(e) })
+		e.Covered = e.Standing <= Leaving && slices.ContainsFunc(witnesses, func(o *Entry) bool { return covers(o, e) })
 	}
 	for n := range all {
 		e := &all[n]
@@ -44,12 +44,12 @@ func Resolve(all []Entry) {
 }
 
 // covers reports whether o ends e.
-func (o *Entry) covers(e *Entry) bool {
-	return o.deregisters(e) || !e.held() && o.Standing != Unconfirmed && o.supersedes(e)
+func covers(o, e *Entry) bool {
+	return deregisters(o, e) || !e.held() && o.Standing != Unconfirmed && supersedes(o, e)
 }
 
 // deregisters reports whether o has a deregistration that may have come from the client of e.
-func (o *Entry) deregisters(e *Entry) bool {
+func deregisters(o, e *Entry) bool {
 	switch {
 	case o.Kind != e.Kind || o.Ends == 0:
 		return false
@@ -62,7 +62,7 @@ func (o *Entry) deregisters(e *Entry) bool {
 }
 
 // supersedes reports whether o may be where the client of e has gone.
-func (o *Entry) supersedes(e *Entry) bool {
+func supersedes(o, e *Entry) bool {
 	switch {
 	case o == e || o.Kind != e.Kind:
 		return false
@@ -90,7 +90,7 @@ func (e *Entry) hidden(all []Entry) bool {
 		case o == e || !o.eligible():
 			return false
 		case o.Publisher == e.Publisher:
-			return o.outranks(e)
+			return outranks(o, e)
 		}
 		return e.Standing != Attached && o.Standing == Attached && o.Kind.sameLayer(e.Kind) && o.Heard > e.Time
 	})
@@ -101,7 +101,7 @@ func (e *Entry) connected() bool { return e.Standing == Attached && e.Kind != He
 
 // outranks orders the entries that several nodes have of one publisher. The order is total, so that of two nodes with
 // the same HTTP client exactly one gives way.
-func (o *Entry) outranks(e *Entry) bool {
+func outranks(o, e *Entry) bool {
 	return cmp.Or(
 		prefer(o.Standing != Leaving, e.Standing != Leaving),
 		cmp.Compare(o.Time, e.Time),
@@ -116,7 +116,7 @@ func (o *Entry) outranks(e *Entry) bool {
 // Redundant reports whether an entry that is not listed can be forgotten, because another one says more.
 func Redundant(e *Entry, all []Entry) bool {
 	return anyOf(all, func(o *Entry) bool {
-		return o.Standing != Unconfirmed && o.supersedes(e) && o.Ends >= e.Ends && o.Life.Left >= e.Life.Left
+		return o.Standing != Unconfirmed && supersedes(o, e) && o.Ends >= e.Ends && o.Life.Left >= e.Life.Left
 	})
 }
 

@@ -34,8 +34,8 @@ func respondForHeartbeat(e *Entry, lastHeartbeat naming.Stamp, all []Entry) Resp
 		if o == e || o.Kind != Heartbeat {
 			return false
 		}
-		heardLater := o.Standing != Unconfirmed && o.supersedes(&current)
-		return o.deregisters(e) || heardLater || o.eligible() && o.outranks(&current)
+		heardLater := o.Standing != Unconfirmed && supersedes(o, &current)
+		return deregisters(o, e) || heardLater || o.eligible() && outranks(o, &current)
 	}
 	switch {
 	case anyOf(all, replaces):
@@ -55,6 +55,6 @@ func Challenged(e *Entry, all []Entry) bool {
 		case e.Kind == Heartbeat:
 			return o.Heard >= e.Heard
 		}
-		return o.supersedes(e) || o.deregisters(e) || o.Life.Left > e.Heard
+		return supersedes(o, e) || deregisters(o, e) || o.Life.Left > e.Heard
 	})
 }
