@@ -11,12 +11,10 @@ import (
 
 func TestDrain_IsShownByGraphExplainAndEvents(t *testing.T) {
 	Simulate(t, func(t *testing.T) {
-		n := StartNode(t, WithArgs("--keep-overrides"))
-		instance := func(method, port string) {
-			n.Do(t, method, "/nacos/v1/ns/instance", Params{"serviceName": "orders", "ip": "127.0.0.7", "port": port})
+		n := StartNode(t)
+		for _, port := range []string{"80", "81"} {
+			n.Do(t, http.MethodPost, "/nacos/v1/ns/instance", Params{"serviceName": "orders", "ip": "127.0.0.7", "port": port})
 		}
-		instance(http.MethodPost, "80")
-		instance(http.MethodPost, "81")
 
 		n.RequireTool(t, "instance", "drain", "orders", "127.0.0.7:80", "--for", "1s", "--settle", "1ms")
 		eventually(t, secs(30), func() error {
@@ -28,7 +26,7 @@ func TestDrain_IsShownByGraphExplainAndEvents(t *testing.T) {
 
 		n.RequireTool(t, "instance", "drain", "orders", "127.0.0.7:81", "--reason", "deploy", "--settle", "1ms")
 		require.Contains(t, n.RequireTool(t, "graph", "orders"), "orders: 1 of 1 instances healthy, and 1 drained or disabled\n")
-		instance(http.MethodDelete, "81")
+		pause(t, secs(40)) // the instance expires, which does not end its drain
 		require.Contains(t, n.RequireTool(t, "explain", "orders", "127.0.0.7:81"), "a drain is stored and applies if the same process returns: deploy")
 	})
 }

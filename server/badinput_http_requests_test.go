@@ -163,7 +163,7 @@ func TestBadInput_HTTP_Lines(t *testing.T) {
 		{"a length and chunks", "POST /nacos/v1/ns/instance HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\nTransfer-Encoding: chunked\r\n", "0\r\n\r\n", 400, "Param 'serviceName' is required."},
 		{"another encoding", "POST /nacos/v1/ns/instance HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: gzip\r\n", "", 501, ""},
 		{"broken chunks", "POST /nacos/v1/ns/instance HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-www-form-urlencoded\r\nTransfer-Encoding: chunked\r\n", "zz\r\nserviceName=new&ip=10.0.0.1&port=80", 400, "The form in the body cannot be read"},
-		{"a body that ends early", "POST /nacos/v1/ns/instance HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: 100\r\n", "namespaceId=bad&serviceName=new&ip=10.0.0.1&port=80", 400, "The form in the body cannot be read"},
+		{"a body that ends early", "POST /nacos/v1/ns/instance HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: 100\r\nExpect: 100-continue\r\n", "namespaceId=bad&serviceName=new&ip=10.0.0.1&port=80", 400, "The form in the body cannot be read"},
 		{"a compressed body", "POST /nacos/v1/ns/instance HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Encoding: gzip\r\nContent-Length: 4\r\n", "\x1f\x8b\x08\x00", 400, "is not valid UTF-8"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -172,9 +172,15 @@ func TestBadInput_HTTP_Lines(t *testing.T) {
 			defer func() { _ = conn.Close() }()
 			require.NoError(t, conn.SetDeadline(time.Now().Add(badWait)))
 			_, _ = io.WriteString(conn, c.head+"\r\n"+c.body) // the server may refuse before it has read everything
-			_ = conn.(*net.TCPConn).CloseWrite()
-			response, err := http.ReadResponse(bufio.NewReader(conn), nil)
+			answers := bufio.NewReader(conn)
+			response, err := http.ReadResponse(answers, nil)
 			require.NoError(t, err)
+			if response.StatusCode == http.StatusContinue { // a close before the node reads would abandon the request
+				require.NoError(t, response.Body.Close())
+				require.NoError(t, conn.(*net.TCPConn).CloseWrite())
+				response, err = http.ReadResponse(answers, nil)
+				require.NoError(t, err)
+			}
 			body, err := httputil.DumpResponse(response, true)
 			require.NoError(t, err)
 			require.NoError(t, response.Body.Close())
