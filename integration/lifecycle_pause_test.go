@@ -41,6 +41,27 @@ func TestLifecycle_AbandonedRequestsUndoNothingWhenTheirNodeResumes(t *testing.T
 	s.awaitLists(s.Nodes, replaced...)
 }
 
+func TestLifecycle_RequestFromTheEndOfAPauseUndoesNothing(t *testing.T) {
+	t.Parallel()
+	s := startStage(t, WithArgs("--move-rate=0"))
+	conn := s.publish(s.n3, stagePort)
+	s.awaitLists(s.Nodes, stagePort)
+	s.n3.Pause(t)
+	pause(t, secs(5))
+	failed := make(chan error, 1)
+	go func() {
+		_, err := conn.TryRegister(s.service, Instance(stageIP, stagePort, Fields{"weight": 2}))
+		failed <- err
+	}()
+	pause(t, 100*time.Millisecond)
+	conn.Close()
+	s.withdraw(s.connect(s.n2), stagePort)
+	s.n3.Resume(t)
+	require.Error(t, <-failed)
+	always(t, secs(3), s.lists(s.Nodes[1:2]))
+	s.awaitLists(s.Nodes)
+}
+
 func TestLifecycle_ForwardedRequestsUndoNothingWhenTheirNodeResumes(t *testing.T) {
 	t.Parallel()
 	s := startStage(t)

@@ -35,7 +35,8 @@ func (n *simNode) serveConnection(c *simClient, p consistency.Publication, opene
 		p.Gone = []*naming.Instance{keyOnly(c.instance())}
 	}
 	p.Opened = n.core.Stamp(n.time(), n.now-opened)
-	if abandoned := n.now-sent > pause && n.open[p.Publisher] == nil; abandoned {
+	backlog := sent < n.resumed && n.resumed-n.pausedAt > pause // a server knows its pause, but not when a request was sent
+	if backlog && n.open[p.Publisher] == nil {
 		if len(p.Instances) > 0 {
 			return
 		}
