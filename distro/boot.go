@@ -21,8 +21,8 @@ const bootInterval = time.Minute
 func NextBoot(file string) (uint64, error) {
 	last, ahead := readBoot(file)
 	now := time.Now().UnixMilli()
-	boot := now + ahead
-	if boot <= last {
+	boot := max(now+ahead, last+1)
+	if setBack := now+ahead+1 < last; setBack { // the offset is rounded down to a millisecond
 		boot = last + 2*bootInterval.Milliseconds()
 	}
 	return uint64(boot), writeBoot(durable.WriteLine, file, boot, boot-now) //nolint:gosec // not negative

@@ -24,7 +24,8 @@ func TestNextBoot(t *testing.T) {
 			"not readable":                   {"x", now},
 			"clock as before":                {fmt.Sprintln(now-1, 0), now},
 			"another node's clock was ahead": {fmt.Sprintln(now+hour-1, hour), now + hour},
-			"restart at once":                {fmt.Sprintln(now, 0), now + wait},
+			"restart at once":                {fmt.Sprintln(now, 0), now + 1},
+			"restart at once, with rounding": {fmt.Sprintln(now+1, 0), now + 2},
 			"clock set back":                 {fmt.Sprintln(now+hour, 0), now + hour + wait},
 			"clock set back, and ahead":      {fmt.Sprintln(now+2*hour, hour), now + 2*hour + wait},
 		} {
