@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -46,15 +45,14 @@ func TestLifecycle_DeregistrationDuringAShutdownApplies(t *testing.T) {
 		// This client does not move, which prolongs the shutdown.
 		Connect(t, s.n3.GRPCAddr(), WithSetup(Fields{"clientVersion": "Nacos-Java-Client:v2.5.1"}))
 		s.awaitLists(s.Nodes, stagePort)
-		stopped := make(chan struct{})
+		stopped := make(chan error, 1)
 		go func() {
-			defer close(stopped)
 			_, err := s.n3.Terminate()
-			assert.NoError(t, err)
+			stopped <- err
 		}()
 		conn.AwaitEnd(t, stopTimeout)
 		s.withdraw(s.connect(s.n1), stagePort)
-		<-stopped
+		require.NoError(t, <-stopped)
 		s.requireLasting()
 	})
 }

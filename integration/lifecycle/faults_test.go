@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"rollcall/integration"
@@ -142,7 +141,9 @@ func (i *injector) stop(node int) {
 	i.beginFault(stop, node)
 	i.stopping[node].Go(func() {
 		code, err := i.nodes[node].Terminate()
-		assert.NoError(i.t, err)
+		if err != nil {
+			i.t.Errorf("stop %s: %v", nodeName(node), err)
+		}
 		i.note("", "== %s has exited with code %d", nodeName(node), code)
 	})
 }
