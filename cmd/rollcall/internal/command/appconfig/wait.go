@@ -11,8 +11,8 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/cmd/rollcall/internal/pause"
 	"rollcall/internal/admin"
+	"rollcall/internal/system/pause"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )

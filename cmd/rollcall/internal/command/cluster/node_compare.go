@@ -12,8 +12,8 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/cmd/rollcall/internal/pause"
 	"rollcall/internal/admin"
+	"rollcall/internal/system/pause"
 )
 
 // The nodes are asked this often before a copy counts as different. A node renews the states of the others

@@ -15,9 +15,9 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/cmd/rollcall/internal/pause"
 	"rollcall/consistency/peernet"
 	"rollcall/internal/admin"
+	"rollcall/internal/system/pause"
 	"rollcall/server"
 )
 

@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"rollcall/cmd/rollcall/internal/pause"
+	"rollcall/internal/system/pause"
 )
 
 // supervisor starts the children and restarts them, as systemd or Kubernetes would.

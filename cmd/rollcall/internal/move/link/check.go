@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"rollcall/cmd/rollcall/internal/pause"
+	"rollcall/internal/system/pause"
 	"rollcall/naming"
 )
 

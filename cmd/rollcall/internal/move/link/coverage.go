@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"rollcall/cmd/rollcall/internal/pause"
 	"rollcall/internal/protocol/copies"
+	"rollcall/internal/system/pause"
 )
 
 // cover exchanges the coverage of a shard with the other links at a Rollcall side, until ctx ends.

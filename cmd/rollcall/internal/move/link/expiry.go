@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"rollcall/cmd/rollcall/internal/pause"
 	"rollcall/internal/protocol/traffic"
+	"rollcall/internal/system/pause"
 	"rollcall/naming"
 )
 

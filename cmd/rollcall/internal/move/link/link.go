@@ -12,9 +12,9 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"rollcall/cmd/rollcall/internal/pause"
 	"rollcall/internal/problem"
 	"rollcall/internal/protocol/nacos"
+	"rollcall/internal/system/pause"
 	"rollcall/naming"
 )
 

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"rollcall/cmd/rollcall/internal/move/link"
-	"rollcall/cmd/rollcall/internal/pause"
 	"rollcall/internal/admin"
 	"rollcall/internal/protocol/quirks"
+	"rollcall/internal/system/pause"
 	"rollcall/naming"
 )
 

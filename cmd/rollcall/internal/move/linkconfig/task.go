@@ -11,10 +11,10 @@ import (
 
 	"rollcall/cmd/rollcall/internal/move/link"
 	"rollcall/cmd/rollcall/internal/move/nacosimport"
-	"rollcall/cmd/rollcall/internal/pause"
 	"rollcall/internal/admin"
 	"rollcall/internal/problem"
 	"rollcall/internal/protocol/quirks"
+	"rollcall/internal/system/pause"
 	"rollcall/naming"
 )
 

@@ -11,11 +11,11 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/cmd/rollcall/internal/pause"
 	"rollcall/consistency"
 	"rollcall/internal/admin"
 	"rollcall/internal/protocol/httpcall"
 	"rollcall/internal/protocol/nacos"
+	"rollcall/internal/system/pause"
 )
 
 const (

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"rollcall/cmd/rollcall/internal/pause"
 	"rollcall/internal/admin"
 	"rollcall/internal/problem"
+	"rollcall/internal/system/pause"
 	"rollcall/naming"
 )
 

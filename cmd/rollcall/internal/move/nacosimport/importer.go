@@ -14,11 +14,11 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/cmd/rollcall/internal/pause"
 	"rollcall/internal/admin"
 	"rollcall/internal/config/contents"
 	"rollcall/internal/problem"
 	"rollcall/internal/protocol/quirks"
+	"rollcall/internal/system/pause"
 	"rollcall/internal/text/address"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
