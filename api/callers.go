@@ -50,7 +50,11 @@ const MaxHolders = 500
 // Holders tells which clients may still send requests to some instances. Its numbers count a client
 // once for each service.
 type Holders struct {
-	// Complete is set if the clients of all nodes are known, no node lists the instances, and no subscriber is pending.
+	// StopCheck also covers the other services at the addresses of the instances.
+	StopCheck
+	// Complete is set if the clients of all nodes are known, no node lists the instances, no subscriber is pending, and
+	// the caches that the nodes have detected have expired. A drain also needs another instance for the callers unless it
+	// is forced, and without a service it needs the address out of traffic everywhere.
 	Complete     bool         `json:"complete"`
 	Acknowledged int          `json:"acknowledged"` // subscribers that have a list without the instances
 	Holding      int          `json:"holding"`      // the other subscribers
@@ -73,12 +77,16 @@ type Holders struct {
 	// NoneInTraffic is set by GET holders if the service has no instance in traffic; see [DrainResult].Emptied.
 	// For a query without a service, it is set if that applies to one of the services that have callers.
 	NoneInTraffic bool `json:"noneInTraffic,omitempty"`
-	// Unserved lists those services for a query without a service. If a node is silent, they may have no callers.
+	// Unserved lists the services that have callers and no instance in traffic.
 	Unserved []ServiceName `json:"unserved,omitempty"`
-	// Caching is set by a complete answer of GET holders and POST holders/wait. It counts the callers that are known to
-	// use Spring Cloud, and got their list so recently that their load balancer may still have the previous one.
+	// Ignoring are the first MaxHolders of their callers whose SDK ignores an empty list, and so keeps the instances.
+	Ignoring []Subscriber `json:"ignoring,omitempty"`
+	// OtherServices still have one of the addresses in traffic, or callers that use it.
+	OtherServices []ServiceName `json:"otherServices,omitempty"`
+	// CachingMs is the time that is left once all subscribers have acknowledged, until the last caller has stopped using
+	// its previous list. Caching counts the callers that are known to use Spring Cloud, whose load balancer has a cache.
 	Caching   int   `json:"caching,omitempty"`
-	CachingMs int64 `json:"cachingMs,omitempty"` // until the last of those caches expires, with the default settings
+	CachingMs int64 `json:"cachingMs,omitempty"`
 }
 
 // SubscribersQuery selects a page of the subscribers of a service.
@@ -98,8 +106,9 @@ const (
 // read; an empty namespace or group then stands for all.
 type HoldersQuery struct {
 	ServiceName
-	Address string `query:"address,required"` // ip or ip:port; several with commas
-	Cluster string `query:"cluster"`          // several with commas; empty: any
+	Address string `query:"address"` // ip or ip:port; several with commas. Only the continued wait of a drain needs none.
+	Cluster string `query:"cluster"` // several with commas; empty: any
+	Settle  string `query:"settle"`  // see [DrainQuery]
 }
 
 // Client is a gRPC connection, a subscriber over UDP, or an address that sends heartbeats over HTTP.

@@ -4,12 +4,12 @@ import "time"
 
 // The limits of the waiting times of a [DrainQuery].
 const (
-	DefaultDrainWait = 10 * time.Second
-	MaxDrainWait     = 5 * time.Minute // of Wait, and of Settle
+	DefaultDrainWait = 90 * time.Second // covers the restart of a node
+	MaxDrainWait     = 5 * time.Minute  // of Wait, and of Settle
 )
 
-// DrainTarget selects instances, and is the query of DELETE /rollcall/v1/instances/drain. It needs an
-// address, or a service and a selector. Without a service it selects from all services that the caller
+// DrainTarget selects instances. It needs an address,
+// or a service and a selector. Without a service it selects from all services that the caller
 // may write; an empty namespace or group then stands for all.
 type DrainTarget struct {
 	InstanceFilter
@@ -19,12 +19,36 @@ type DrainTarget struct {
 // DrainQuery is the query of POST /rollcall/v1/instances/drain. Durations are texts such as 30s or 1h.
 type DrainQuery struct {
 	DrainTarget
-	Wait   string `query:"wait"`   // the longest wait for subscribers; empty: DefaultDrainWait
-	Settle string `query:"settle"` // a further wait, for polling clients and caches
+	// Wait limits the request. Empty: it waits up to DefaultDrainWait for subscribers, and then for their caches.
+	Wait   string `query:"wait"`
+	Settle string `query:"settle"` // replaces the estimated time of the caches, and is added to Wait
 	For    string `query:"for"`    // the drain ends after this time at the latest
 	Reason string `query:"reason"` // at most 200 bytes
+	Force  bool   `query:"force"`  // drain the last instance of a service with callers too
 	// Keep leaves an earlier drain as it is, with its reason and end. Only services that the caller may read are then selected.
 	Keep bool `query:"keep"`
+}
+
+// UndrainQuery is the query of DELETE /rollcall/v1/instances/drain.
+type UndrainQuery struct {
+	DrainTarget
+	// Wait is the longest wait until the instances are registered and run, and their subscribers have them in traffic.
+	// Empty or 0s: the drains end at once.
+	Wait string `query:"wait"`
+}
+
+// Join returns a later change of the same instances, with the items of c before its own.
+func (c DrainChange) Join(later DrainChange) DrainChange {
+	later.Items, later.Instances = append(append([]InstanceName{}, c.Items...), later.Items...), c.Instances+later.Instances
+	later.Redacted = later.Redacted || c.Redacted
+	return later
+}
+
+// UndrainResult is the answer to the end of a drain. Only a request with a wait sets the further fields.
+type UndrainResult struct {
+	DrainChange
+	Complete  bool       `json:"complete,omitempty"`
+	Obstacles []Obstacle `json:"obstacles,omitempty"`
 }
 
 // InstanceName names an instance.
@@ -68,4 +92,9 @@ type DrainResult struct {
 	// Copies are the selected instances that were not drained, because they are registered at another registry. The
 	// drain is then not complete.
 	Copies []InstanceName `json:"copies,omitempty"`
+	// Last are the selected instances that were not drained, because each is the last one in traffic of a service with
+	// callers. The drain is then not complete.
+	Last []InstanceName `json:"last,omitempty"`
+	// Continue resumes the wait in POST /rollcall/v1/holders/wait. It is absent from a redacted answer.
+	Continue string `json:"continue,omitempty"`
 }

@@ -131,7 +131,9 @@ type InstanceTarget struct {
 // InstanceChange is the body of PATCH /rollcall/v1/instances. Absent values stay as they are.
 type InstanceChange struct {
 	// Clear first removes the override with its drain, and a health that an operator has set.
-	Clear   bool     `json:"clear,omitempty"`
+	Clear bool `json:"clear,omitempty"`
+	// Reset first removes single values that an operator has set: weight, enabled, healthy or metadata.KEY. A drain stays.
+	Reset   []string `json:"reset,omitempty"`
 	Weight  *float64 `json:"weight,omitempty"`
 	Enabled *bool    `json:"enabled,omitempty"`
 	// Metadata sets single keys; null removes one. A key that the client of an ephemeral instance publishes

@@ -68,8 +68,12 @@ type NodeState struct {
 	Instances   int    `json:"instances"`   // ephemeral ones
 
 	// Moving is the number of further gRPC connections, which were asked to move. On a draining node it includes
-	// those that were just closed, since their clients may come back. Only the node that answers has it.
+	// those that were just closed, since their clients may come back.
 	Moving int `json:"moving,omitempty"`
+	// Maintenance is set while an operator has drained the node, until it begins to shut down.
+	Maintenance bool `json:"maintenance,omitempty"`
+	// StopCheck has the obstacle of a missing quorum also for a node that is not drained.
+	StopCheck
 
 	// Differs is the number of nodes whose ephemeral instances this node has received
 	// completely, but holds in another state than they do. It is 0 unless there is a fault;

@@ -112,6 +112,7 @@ const (
 	ProblemNodeLagging     ProblemCode = "node-lagging"
 	ProblemNodesDisagree   ProblemCode = "nodes-disagree"
 	ProblemNodeUnreachable ProblemCode = "node-unreachable"
+	ProblemNodeDraining    ProblemCode = "node-draining"
 	ProblemNodeNotReady    ProblemCode = "node-not-ready"
 	ProblemNodeNoVote      ProblemCode = "node-no-vote"
 	ProblemNodeSecret      ProblemCode = "node-secret"

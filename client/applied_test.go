@@ -21,7 +21,7 @@ func drainOf(t *testing.T, node *clienttest.Node, i naming.Instance, wait time.D
 	t.Helper()
 	admin, err := admin.New(node.Addr(), "", "test")
 	require.NoError(t, err)
-	q := api.DrainQuery{Wait: wait.String()}
+	q := api.DrainQuery{Wait: wait.String(), Settle: "0s", Force: true}
 	q.Service, q.Address = "s", i.Key().Address()
 	result, err := admin.DrainInstances(bounded(t), q)
 	require.NoError(t, err)

@@ -23,9 +23,9 @@ import (
 // defaultDrainWait is explained at [Config.DrainWait].
 const defaultDrainWait = 12 * time.Second
 
-// Drain deregisters all ephemeral instances of the client, and blocks until no caller has them in its
-// list. Subscriptions and persistent instances remain. If the server does not name the callers, as Nacos,
-// Drain waits for [Config.DrainWait] instead.
+// Drain deregisters all ephemeral instances of the client, and blocks until no caller uses them. That includes
+// the caches that the server has detected, which take 40 s for Spring Cloud. Subscriptions and persistent
+// instances remain. If the server does not name the callers, as Nacos, Drain waits for [Config.DrainWait] instead.
 //
 // The error names callers that remain at the end of ctx, or left without acknowledging. Other errors
 // are a [*ServerError] for a refused deregistration, [ErrClosed], and [ErrNotConnected] if the client was
@@ -91,7 +91,6 @@ type drainWait struct {
 	svc       naming.ServiceKey
 	addresses []string
 	began     time.Time // of the deregistration
-	complete  time.Time // since then no node and no subscriber has the addresses
 	state     string    // of the wait on the server
 	lost      []string  // the subscribers that left without acknowledging, if nobody else is waited for
 	held      error     // why the wait goes on
@@ -107,7 +106,7 @@ func (w *drainWait) done(ctx context.Context) bool {
 	wait := cmp.Or(c.cfg.DrainWait, defaultDrainWait)
 	switch {
 	case err == nil:
-		w.held = w.callers(h, wait)
+		w.held = w.callers(h)
 	case ctx.Err() != nil && w.held != nil: // the previous answer says more
 	case !final(err):
 		w.held = err
@@ -148,10 +147,9 @@ func (w *drainWait) ask(ctx context.Context) (api.Holders, error) {
 	return p.Holders, nil
 }
 
-// callers returns an error that names the callers in an answer, nil if none is waited for. Polling
-// clients cannot acknowledge, and count until a list from before the deregistration has expired.
-func (w *drainWait) callers(h api.Holders, expiry time.Duration) error {
-	var names, lost []string
+// callers returns an error with the obstacles and the callers in an answer, nil if none is waited for.
+func (w *drainWait) callers(h api.Holders) error {
+	var names, lost, causes []string
 	for _, s := range h.Pending {
 		names = append(names, callerName(s.Caller))
 		if s.Disconnected {
@@ -163,25 +161,18 @@ func (w *drainWait) callers(h api.Holders, expiry time.Duration) error {
 		w.lost = lost
 		return nil
 	}
-	for _, p := range h.Pollers {
-		names = append(names, callerName(p.Caller))
-		expiry = p.NextPoll.Sub(p.LastPoll) * 6 / 5
-	}
-	if h.Complete && w.complete.IsZero() {
-		w.complete = time.Now()
-	}
-	if h.Complete && (h.Polling == 0 && !h.PollingMore || time.Since(w.complete) >= expiry) {
+	if h.Complete {
 		return nil
 	}
-	const counts = "subscribers: %d, polling clients: %d %q, listing nodes %q, silent nodes %q"
-	causes := []string{fmt.Sprintf(counts, h.Holding, h.Polling, names, h.ListingNodes, h.SilentNodes)}
-	for _, n := range h.UnknownNodes {
-		causes = append(causes, n.Text)
+	for _, p := range h.Pollers {
+		names = append(names, callerName(p.Caller))
 	}
-	if slices.ContainsFunc(h.Pending, func(s api.Subscriber) bool { return s.Denied }) {
-		causes = append(causes, "some subscribers may not read the service, and get no list")
+	for _, o := range h.Obstacles {
+		if !o.Lasting {
+			causes = append(causes, o.Text)
+		}
 	}
-	return errors.New(strings.Join(causes, "; "))
+	return errors.New(strings.Join(append(causes, fmt.Sprintf("callers: %q", names)), "; "))
 }
 
 func callerName(c api.Caller) string { return c.IP + " " + c.App + " " + c.Agent + " at " + c.Node }

@@ -92,7 +92,7 @@ func TestDrain_NamesTheCallersThatAreLeft(t *testing.T) {
 	subscribed(t, dial(t, cfg), svc("s"), naming.Filter{}).await(host(1))
 	node.DelayPushes(time.Hour)
 	for range 2 { // a repeated call waits for the same instances
-		err := drainFails(t, provider, `DEFAULT_GROUP@@s: subscribers: 1, polling clients: 0 ["127.0.0.1 reports`)
+		err := drainFails(t, provider, `DEFAULT_GROUP@@s: subscribers have not acknowledged (1); callers: ["127.0.0.1 reports`)
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 	}
 }
@@ -113,7 +113,9 @@ func TestDrain_WaitsForAPollingClient(t *testing.T) {
 	provider := drainer(t, cfg)
 	cfg.App = "cron"
 	require.NotEmpty(t, held(t, dial(t, cfg), svc("s")))
-	require.ErrorIs(t, drainFails(t, provider, `polling clients: 1 ["127.0.0.1 cron`), context.DeadlineExceeded)
+	err := drainFails(t, provider, "polling clients may keep the old list")
+	require.ErrorIs(t, err, context.DeadlineExceeded)
+	require.ErrorContains(t, err, `["127.0.0.1 cron`)
 }
 
 func TestDrain_Failures(t *testing.T) {
@@ -177,31 +179,14 @@ func withHolders(t *testing.T, holders http.HandlerFunc) client.Config {
 
 func TestDrain_IncompleteAnswers(t *testing.T) {
 	t.Parallel()
-	for want, h := range map[string]api.Holders{
-		`silent nodes ["n2"]`:  {SilentNodes: []string{"n2"}},
-		`listing nodes ["n3"]`: {ListingNodes: []string{"n3"}},
-		"n2 has restarted":     {UnknownNodes: []api.UnknownNode{{Text: "node n2 has restarted"}}},
-		"may not read":         {Holding: 1, Pending: []api.Subscriber{{Denied: true}}},
-		"polling clients":      {Complete: true, PollingMore: true},
-	} {
-		cfg := withHolders(t, func(w http.ResponseWriter, _ *http.Request) { _ = json.NewEncoder(w).Encode(h) })
-		require.ErrorIs(t, drainFails(t, drainer(t, cfg), want), context.DeadlineExceeded)
-	}
-	cfg := withHolders(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) })
+	var h api.Holders
+	h.Obstacles = []api.Obstacle{{Text: "no answer from node n2"}, {Text: "other services", Lasting: true}, {Text: "still listed by node n3"}}
+	cfg := withHolders(t, func(w http.ResponseWriter, _ *http.Request) { _ = json.NewEncoder(w).Encode(h) })
+	require.ErrorIs(t, drainFails(t, drainer(t, cfg), "no answer from node n2; still listed by node n3"), context.DeadlineExceeded)
+
+	cfg = withHolders(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) })
 	cfg.DrainWait = time.Nanosecond
 	require.ErrorIs(t, drainFails(t, drainer(t, cfg), "503"), context.DeadlineExceeded)
-}
-
-func TestDrain_ClientThatKeepsPolling_CountsUntilItsListExpires(t *testing.T) {
-	t.Parallel()
-	const cached = 300 * time.Millisecond
-	provider := drainer(t, withHolders(t, func(w http.ResponseWriter, _ *http.Request) {
-		at := time.Now().Add(-time.Hour) // the clock of the node differs
-		_ = json.NewEncoder(w).Encode(api.Holders{Complete: true, Polling: 1, Pollers: []api.Poller{{LastPoll: at, NextPoll: at.Add(cached)}}})
-	}))
-	began := time.Now()
-	require.NoError(t, provider.Drain(bounded(t)))
-	require.GreaterOrEqual(t, time.Since(began), cached)
 }
 
 func TestDrain_ServerThatDoesNotTell_WaitsForDrainWait(t *testing.T) {
@@ -279,7 +264,7 @@ func TestDrain_WaitsForCallersOfAnIPv6Address(t *testing.T) {
 		require.NoError(t, provider.Register(bounded(t), svc("s"), i))
 		subscribed(t, dial(t, config(t, node)), svc("s"), naming.Filter{}).await(i)
 		node.DelayPushes(time.Hour)
-		require.ErrorIs(t, drainFails(t, provider, "subscribers: 1"), context.DeadlineExceeded)
+		require.ErrorIs(t, drainFails(t, provider, "subscribers have not acknowledged (1)"), context.DeadlineExceeded)
 	}
 }
 

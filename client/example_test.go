@@ -112,7 +112,7 @@ func ExampleClient_Drain() {
 	fmt.Println("before:", instance.IP)
 
 	// On SIGTERM: drain first, then complete the requests in progress.
-	draining, cancel := context.WithTimeout(ctx, 20*time.Second)
+	draining, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	if err := provider.Drain(draining); err != nil {
 		fmt.Println("callers may still send requests:", err)

@@ -23,11 +23,12 @@ spec:
           lifecycle:
             preStop:
               exec:
-                # The sleep outlasts the caches of callers: 35 seconds in Spring Cloud, by default.
+                # The pod ends anyway, so the drain is forced. The sleep outlasts the caches of callers, also of those
+                # that the nodes cannot detect: 35 seconds in Spring Cloud, by default.
                 command:
                   - sh
                   - -c
                   - >-
                     curl -fsS --max-time 30 -X POST -H "Authorization: Bearer $ROLLCALL_TOKEN"
-                    "http://$ROLLCALL_SERVER/rollcall/v1/instances/drain?address=$POD_IP&wait=20s";
+                    "http://$ROLLCALL_SERVER/rollcall/v1/instances/drain?address=$POD_IP&force=true&wait=20s&settle=0s";
                     status=$?; sleep 40; exit $status

@@ -64,7 +64,7 @@ func (s *claimScene) set(t *testing.T, version int, flags ...string) []string {
 func sceneAddress(port int) string { return fmt.Sprint(claimedIP, ":", port) }
 
 func (*claimScene) drain(port int, flags ...string) []string {
-	return append([]string{"instance", "drain", sceneName, sceneAddress(port)}, flags...)
+	return append([]string{"instance", "drain", sceneName, sceneAddress(port), noCaches}, flags...)
 }
 
 // provide registers an instance for each round, and one that stays.
@@ -262,6 +262,6 @@ func (s *claimScene) otherNamespace(t *testing.T) {
 	t.Helper()
 	s.provide(t, "public")
 	s.provide(t, "staging")
-	said := prepareClaims(t, s.node, "instance", "drain", claimedIP, "-n", "public")
+	said := prepareClaims(t, s.node, "instance", "drain", claimedIP, "-n", "public", "--force")
 	require.Contains(t, said, "staging", "the host is still in traffic there")
 }

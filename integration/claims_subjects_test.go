@@ -25,6 +25,9 @@ const (
 	claimedIP = "127.1.0.1"
 )
 
+// noCaches ends a drain with the last acknowledgement, so that no pause hides a false one.
+const noCaches = "--settle=0s"
+
 // drainable returns the number of instances that a service has for its claims.
 func drainable() int {
 	if fullSize() {
@@ -170,7 +173,7 @@ func runClaim(t *testing.T, node *Node, args ...string) claim {
 // claimChange makes the present change of a subject with --wait, and verifies a success against its clients.
 func (c *claimChecker) claimChange(t *testing.T, s *claimSubject, wait time.Duration) claim {
 	t.Helper()
-	args := []string{"instance", "drain", s.name, claimedIP + ":" + strconv.Itoa(s.number)}
+	args := []string{"instance", "drain", s.name, claimedIP + ":" + strconv.Itoa(s.number), noCaches}
 	switch s.command {
 	case "set":
 		args = []string{"appconfig", "set", s.name, s.writeFile(t)}

@@ -43,7 +43,7 @@ type clientLoss struct {
 	forgets  bool // the process ends
 }
 
-// The times of docs/use/drain.md.
+// The times of docs/reference/instances.md.
 const (
 	restartGrace = 15 * time.Second
 	pauseGrace   = 5 * time.Second

@@ -66,7 +66,7 @@ func TestClientDrain_ThreeNodes(t *testing.T) {
 		eventually(t, 4*soon, func() error {
 			err := drainWithin(t, provider, 3*time.Second)
 			require.Error(t, err, "the callers of a node are unknown")
-			if strings.Contains(err.Error(), `silent nodes ["`+cluster.Name(nodes[2])+`"]`) {
+			if strings.Contains(err.Error(), "no answer from node "+cluster.Name(nodes[2])) {
 				return nil
 			}
 			return err

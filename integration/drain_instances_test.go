@@ -95,7 +95,6 @@ func TestInstanceDrain_Selects(t *testing.T) {
 		out, stderr, code := n.Tool(t, "instance", "drain", "127.0.0.7", "--settle", "10ms")
 		require.Zero(t, code, stderr)
 		require.Contains(t, out, "drained billing 127.0.0.7:80\ndrained orders 127.0.0.7:80\ndrained orders 127.0.0.7:81\ncomplete")
-		require.Contains(t, stderr, "leaves billing without an instance")
 		require.Equal(t, []string{"127.0.0.8:80"}, listed("orders"))
 		require.Equal(t, "undrained billing 127.0.0.7:80\nundrained orders 127.0.0.7:80\n", n.RequireTool(t, "instance", "undrain", "127.0.0.7:80"))
 		require.Contains(t, n.RequireTool(t, "instance", "undrain", "127.0.0.7:80"), "none of these")
@@ -112,8 +111,9 @@ func TestInstanceDrain_Selects(t *testing.T) {
 
 		n.RequireTool(t, "role", "allow", "hook", "w", "public:*:*")
 		hook := WithHeader("Authorization", "Bearer "+n.AddApplication(t, "hook", "hook"))
-		answer = n.Query(t, "POST", instancesDrain, Params{"address": "127.0.0.7"}, hook)
-		require.Contains(t, answer.Body, `"items":[],"leftOut":false,"redacted":true,"complete":true`)
+		answer = n.Query(t, "POST", instancesDrain, Params{"address": "127.0.0.7", "force": "true"}, hook)
+		require.Contains(t, answer.Body, `"items":[],"leftOut":false,"redacted":true,"safeToStop":false`)
+		require.Contains(t, answer.Body, `"complete":true`)
 		require.Contains(t, n.RequireTool(t, "instance", "list", "billing"), "drained by hook")
 
 		for query, want := range map[string]string{
@@ -136,7 +136,7 @@ func TestInstanceDrain_Selects(t *testing.T) {
 
 		n.RequireTool(t, "instance", "undrain", "127.0.0.7")
 		for name := range strings.FieldsSeq(n.RequireTool(t, "instance", "list", "orders", "-o", "name")) {
-			n.RequireTool(t, "instance", "drain", "orders", name)
+			n.RequireTool(t, "instance", "drain", "orders", name, "--force")
 		}
 		require.Empty(t, listed("orders"))
 	})

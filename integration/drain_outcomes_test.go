@@ -20,7 +20,7 @@ func TestInstanceDrain_NamesASubscriberThatDisconnects(t *testing.T) {
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			out, stderr, code = n.Tool(t, "instance", "drain", "127.0.0.7", "--wait=15s", "--settle=10ms") //nolint:testifylint // a failure also closes done
+			out, stderr, code = n.Tool(t, "instance", "drain", "127.0.0.7", "--force", "--wait=15s", "--settle=10ms") //nolint:testifylint // a failure also closes done
 		}()
 		eventually(t, secs(30), func() error { // a second after the write, the drain is waiting
 			if shown := n.RequireTool(t, "subscribers", svc.Name); !regexp.MustCompile(`behind [1-9]\d*s`).MatchString(shown) {
@@ -82,7 +82,7 @@ func TestInstanceDrain_ExplainsItsOutcome(t *testing.T) {
 	says(2, "--selector", "instance", "drain", "orders")
 
 	n.RequireTool(t, "switch", "set", "pushEnabled", "false")
-	says(1, "switch pushEnabled is off", "instance", "drain", "127.0.0.7", "--wait=50ms")
+	says(1, "switch pushEnabled is off", "instance", "drain", "127.0.0.7", "--force", "--wait=50ms")
 	says(0, "ignore an empty list", "subscribers", "orders", "--holding", "127.0.0.7:80")
 	n.Do(t, "PATCH", "/nacos/v1/ns/instance", Params{"serviceName": "orders", "ip": "127.0.0.7", "port": "80", "enabled": "false"})
 	says(0, "stays disabled", "instance", "undrain", "127.0.0.7")
@@ -109,7 +109,7 @@ func TestInstanceDrain_DoesNotBlameASubscriberWithoutPermission(t *testing.T) {
 		n.RequireTool(t, "role", "revoke", "shop", "r", "public:*:*")
 
 		eventually(t, secs(30), func() error {
-			_, stderr, code := n.Tool(t, "instance", "drain", "orders", "127.0.0.7:80", "--wait=2s")
+			_, stderr, code := n.Tool(t, "instance", "drain", "orders", "127.0.0.7:80", "--force", "--wait=2s")
 			require.Equal(t, 1, code)
 			if !strings.Contains(stderr, "subscribers may not read the service") {
 				return errors.New(stderr)
@@ -123,6 +123,6 @@ func TestInstanceDrain_DoesNotBlameASubscriberWithoutPermission(t *testing.T) {
 		require.Contains(t, explained, "may not read the service")
 
 		n.RequireTool(t, "role", "allow", "shop", "r", "public:*:*")
-		n.RequireTool(t, "instance", "drain", "orders", "127.0.0.7:80", "--wait=1m")
+		n.RequireTool(t, "instance", "drain", "orders", "127.0.0.7:80", "--force", "--wait=1m")
 	})
 }

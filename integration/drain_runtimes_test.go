@@ -56,7 +56,6 @@ func TestRuntimes_RollingDeployment(t *testing.T) {
 		result := old.drain(t, c.Nodes[(k+1)%3])
 		require.Equal(t, 4, result.Acknowledged)
 		tookMs = append(tookMs, result.TookMs)
-		pause(t, time.Second) // the settle time of docs/use/drain.md
 		old.stop()
 		require.NoError(t, provider.Close())
 	}

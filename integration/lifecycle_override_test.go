@@ -50,7 +50,7 @@ func TestLifecycle_DrainedInstanceStaysOutWhileItsDeregistrationIsDelayed(t *tes
 	simulateStage(t, func(t *testing.T, s *stage) {
 		conn := s.publish(s.n1, stagePort)
 		s.awaitLists(s.Nodes, stagePort)
-		s.n1.RequireTool(t, "instance", "drain", s.service.Name, fmt.Sprint(stageIP, ":", stagePort))
+		s.n1.RequireTool(t, "instance", "drain", s.service.Name, fmt.Sprint(stageIP, ":", stagePort), "--force")
 		s.awaitLists(s.Nodes)
 		for _, peer := range []*Node{s.n1, s.n2} { // Raft still reaches n3, but gossip over TCP does not
 			s.network.ClosePort(t, "tcp", s.n3, s.n3.port-1001, peer)

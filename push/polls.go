@@ -18,9 +18,12 @@ const (
 	pollsPerShard = 4096
 )
 
-// Poll is the last query of a client that has no subscription to the service.
+// maxPollClusters is the length of the longest list of clusters that a [Poll] keeps. A longer one counts as all.
+const maxPollClusters = 256
+
+// Poll is the last query for some clusters, by a client that has no subscription to the service.
 type Poll struct {
-	Client
+	Subscription
 	Transport string
 	At        time.Time
 	Next      time.Time // when the list expires in the cache of the client
@@ -31,7 +34,7 @@ func (p *Poll) expired(now time.Time) bool { return now.Sub(p.Next) > p.Next.Sub
 
 type pollShard struct {
 	mu        sync.Mutex
-	byService map[naming.ServiceKey]map[Client]*Poll
+	byService map[naming.ServiceKey]map[Subscription]*Poll
 	size      int
 	sweepAt   time.Time
 	fullUntil time.Time // a client that did not fit may have its list until then
@@ -44,6 +47,10 @@ func (e *Engine) pollShard(svc naming.ServiceKey) *pollShard {
 // Polled records that a client has queried a list. It allocates only for the first query of a client.
 func (e *Engine) Polled(client Client, transport string, list *naming.ServiceInfo) {
 	client.clip()
+	query := Subscription{Client: client}
+	if len(list.Clusters) <= maxPollClusters {
+		query.Clusters = list.Clusters
+	}
 	now, s := time.Now(), e.pollShard(list.Key)
 	next := now.Add(time.Duration(list.CacheMs) * time.Millisecond)
 	s.mu.Lock()
@@ -52,7 +59,7 @@ func (e *Engine) Polled(client Client, transport string, list *naming.ServiceInf
 		s.sweepLocked(now)
 	}
 	clients := s.byService[list.Key]
-	p := clients[client]
+	p := clients[query]
 	if p == nil {
 		if s.size == pollsPerShard {
 			s.fullUntil = later(s.fullUntil, next)
@@ -60,13 +67,13 @@ func (e *Engine) Polled(client Client, transport string, list *naming.ServiceInf
 		}
 		// The texts are cloned because they may be parts of a large request.
 		if k := list.Key; clients == nil {
-			clients = make(map[Client]*Poll)
+			clients = make(map[Subscription]*Poll)
 			s.byService[naming.ServiceKey{Namespace: strings.Clone(k.Namespace), Group: strings.Clone(k.Group), Name: strings.Clone(k.Name)}] = clients
 		}
-		p = &Poll{Transport: transport, Client: Client{
+		p = &Poll{Transport: transport, Subscription: Subscription{Clusters: strings.Clone(query.Clusters), Client: Client{
 			ID: client.ID, IP: strings.Clone(client.IP), Agent: strings.Clone(client.Agent), App: strings.Clone(client.App),
-		}}
-		clients[p.Client] = p
+		}}}
+		clients[p.Subscription] = p
 		s.size++
 	}
 	p.At, p.Next = now, next
@@ -74,11 +81,11 @@ func (e *Engine) Polled(client Client, transport string, list *naming.ServiceInf
 
 func (s *pollShard) sweepLocked(now time.Time) {
 	if s.byService == nil {
-		s.byService = make(map[naming.ServiceKey]map[Client]*Poll)
+		s.byService = make(map[naming.ServiceKey]map[Subscription]*Poll)
 	}
 	s.size, s.sweepAt = 0, now.Add(time.Second)
 	for svc, clients := range s.byService {
-		maps.DeleteFunc(clients, func(_ Client, p *Poll) bool { return p.expired(now) })
+		maps.DeleteFunc(clients, func(_ Subscription, p *Poll) bool { return p.expired(now) })
 		s.size += len(clients)
 		if len(clients) == 0 {
 			compactmap.Delete(&s.byService, svc)
@@ -111,9 +118,9 @@ func (e *Engine) PolledServices() map[Client][]naming.ServiceKey {
 		s := &e.polls[n]
 		s.mu.Lock()
 		for svc, clients := range s.byService {
-			for client, p := range clients {
-				if !p.expired(now) {
-					out[client] = append(out[client], svc)
+			for _, p := range clients {
+				if known := out[p.Client]; !p.expired(now) && (len(known) == 0 || known[len(known)-1] != svc) {
+					out[p.Client] = append(known, svc)
 				}
 			}
 		}

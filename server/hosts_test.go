@@ -51,7 +51,7 @@ func TestHost_InstancesClientsAndWaitSpanItsServices(t *testing.T) {
 	require.True(t, caller.succeeds(t, "SubscribeServiceRequest", `{"serviceName":"orders","groupName":"DEFAULT_GROUP","subscribe":true}`))
 	drain := func(address string) {
 		_, err := adminOf(t, n).DrainInstances(t.Context(), api.DrainQuery{
-			DrainTarget: api.DrainTarget{InstanceFilter: api.InstanceFilter{Address: address}}, Wait: "0s",
+			DrainTarget: api.DrainTarget{InstanceFilter: api.InstanceFilter{Address: address}}, Wait: "0s", Force: true,
 		})
 		require.NoError(t, err)
 	}

@@ -27,12 +27,18 @@ func TestDrainNode_ReachesAnyNodeOrSaysWhyNot(t *testing.T) {
 			require.Equal(t, method == "POST", nodes[1].drain.Draining())
 			require.False(t, nodes[0].drain.Draining())
 			if method == "POST" {
-				problemtest.Await(t, statusOf(t, nodes[0]), api.ProblemNodeNotReady)
+				problemtest.Await(t, statusOf(t, nodes[0]), api.ProblemNodeDraining)
 			} else {
-				problemtest.AwaitEnd(t, statusOf(t, nodes[0]), api.ProblemNodeNotReady)
+				problemtest.AwaitEnd(t, statusOf(t, nodes[0]), api.ProblemNodeDraining)
 			}
 		}
 		wait(t, func() bool { return len(auditOf(t, nodes[0], api.AuditQuery{Kind: api.AuditNode})) == 2 })
+		drain("POST", "n2")
+		drain("POST", "n3") // the quorum needs one of them
+		problemtest.Await(t, statusOf(t, nodes[0]), api.ProblemNodeNotReady)
+		drain("DELETE", "n3")
+		problemtest.AwaitEnd(t, statusOf(t, nodes[0]), api.ProblemNodeNotReady)
+		drain("DELETE", "n2")
 		status, body := drain("POST", "n9")
 		require.Equal(t, http.StatusNotFound, status, body)
 

@@ -73,7 +73,7 @@ func guessedKeys() []naming.ServiceKey {
 const plainValues = `namespace=NS&namespaceId=NS&tenant=NS&customNamespaceId=NS&targetNamespaceId=NS&to=copy&group=GROUP&groupName=GROUP&` +
 	`service=NAME&serviceName=NAME&dom=GROUP@@NAME&key=NS##GROUP@@NAME&dataId=NAME&id=ID&topics=service:NS##GROUP@@NAME&` +
 	`ip=127.0.0.7&port=80&address=127.0.0.7:80&clusterName=DEFAULT&weight=9&enabled=true&metadata=` + lasting + `&pageNo=1&pageSize=100&` +
-	`protectThreshold=0&healthChecker={"type":"NONE"}&useInstancePort4Check=true&wait=20s&username=bert&password=&` +
+	`protectThreshold=0&healthChecker={"type":"NONE"}&useInstancePort4Check=true&wait=20s&settle=0s&force=true&username=bert&password=&` +
 	`content=new&text=content&rule={"tag":"new"}&body.position=1&body.configs=[{"namespace":"NS","group":"GROUP","dataId":"NAME"}]&` +
 	`with=copy&field=group&` +
 	"Listening-Configs=NAME\x02GROUP\x02\x02NS\x01"
@@ -236,6 +236,7 @@ func (e *endpoint) attempt(t *testing.T, k naming.ServiceKey, values map[string]
 		value, known := values[p.Name]
 		value = fill(value)
 		switch {
+		case p.Name == "wait" && e.method == http.MethodDelete: // an undrain would wait for an instance that does not exist
 		case p.In == "path":
 			a.target = strings.Replace(a.target, "{"+p.Name+"}", url.PathEscape(cmp.Or(value, "1")), 1)
 		case !known && p.Required:

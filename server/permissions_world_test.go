@@ -20,6 +20,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/request/paging"
+	"rollcall/server/internal/service/registry"
 )
 
 // lasting is metadata with which an instance needs no heartbeats.
@@ -95,7 +96,7 @@ func startWorld(t *testing.T, user restricted, second bool, port int) *world {
 		w.restore(t, k)
 		if w.variant("naming", k) == "b" {
 			drained := naming.InstanceKey{Cluster: naming.DefaultCluster, IP: "127.0.0.7", Port: 81}
-			_, err := w.registry.Drain(t.Context(), k, drained, time.Time{}, "b")
+			_, err := w.registry.Drain(t.Context(), k, drained, registry.DrainOptions{Reason: "b"})
 			require.NoError(t, err)
 		}
 	}

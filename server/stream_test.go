@@ -21,6 +21,7 @@ import (
 	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
 	"rollcall/server/internal/service/presence"
+	"rollcall/server/internal/service/registry"
 )
 
 // startTrio returns three started nodes of one simulated cluster, the leader first.
@@ -218,7 +219,7 @@ func TestStream_EveryNodeEmitsEachCause(t *testing.T) {
 		// The leader ends drains.
 		drain := func(service string, k naming.InstanceKey, until time.Time) {
 			t.Helper()
-			ok, err := third.registry.Drain(ctx, svc(service), k, until, "")
+			ok, err := third.registry.Drain(ctx, svc(service), k, registry.DrainOptions{Until: until})
 			require.NoError(t, err)
 			require.True(t, ok)
 			emitted(service, consistency.CauseOperator, "ann@127.0.0.9")

@@ -60,7 +60,7 @@ func run() error {
 	case <-ctx.Done():
 	}
 	// Serve until no caller has the instance in its list, then complete the requests in progress.
-	draining, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	draining, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	if err := registry.Drain(draining); err != nil {
 		log.Print("callers may still send requests: ", err)

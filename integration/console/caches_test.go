@@ -21,9 +21,9 @@ func TestDrain_SafeToStopWaitsForTheCacheOfSpringCloud(t *testing.T) {
 			caller.Register(t, integration.Service{Name: "shop"}, integration.Instance("127.0.0.9", 8080, spring)).OK(t)
 			caller.Subscribe(t, integration.Service{Name: "orders"}, "")
 			b := open(t, n, place)
-			n.RequireTool(t, "instance", "drain", "orders", "127.0.0.7:8080")
+			n.RequireTool(t, "instance", "drain", "orders", "127.0.0.7:8080", "--wait=false")
 
-			counting := []string{"Do not stop yet.", "s more. The load balancer of Spring Cloud callers", "1 of 1 caller has the new list."}
+			counting := []string{"Do not stop yet.", "s more.", "1 Spring Cloud caller may have the old list", "1 of 1 caller has the new list."}
 			b.sees(counting...)
 			b.reload()
 			b.sees(counting...)
@@ -31,8 +31,7 @@ func TestDrain_SafeToStopWaitsForTheCacheOfSpringCloud(t *testing.T) {
 			require.Zero(t, eval[int](b, "document.querySelectorAll('.drains .good').length"))
 			b.shoot(name + "-caches")
 
-			// The node still reports a cache, as it does after a later change of the service.
-			eval[bool](b, "window.realNow = Date.now, Date.now = () => realNow() + 40000, true")
+			n.RequireTool(t, "instance", "drain", "orders", "127.0.0.7:8080") // returns when the cache has expired
 			b.sees("Safe to stop.")
 			require.NotContains(t, b.text(), "s more")
 			b.shoot(name + "-caches-expired")

@@ -40,6 +40,7 @@ func TestChinese_EachProblemIsTranslated(t *testing.T) {
 		api.ProblemOldDrain: "由 本机运维人员 于", api.ProblemDNSName: "与 Orders 相同", api.ProblemDNSNamespace: "shop 自启动以来",
 		api.ProblemCertificate: "证书会被客户端拒绝", api.ProblemAuditLog: "审计日志正在丢失记录", api.ProblemLocalSwitch: "使用本地值 23456",
 		api.ProblemMixedVersions: "各节点的版本不一致", api.ProblemAuthObserve: "任何人都能通过客户端接口",
+		api.ProblemNodeDraining:  "节点维护中",
 		api.ProblemInstancesLost: "3 个实例未注销即终止", api.ProblemInstancesRestarting: "反复未注销即终止",
 		api.ProblemProviderDown:    "未能使用身份提供方 corp",
 		"callers-refused":          "调用方被拒绝",

@@ -41,7 +41,7 @@ func TestHost_ShowsOneAddressAndDrainsAllOfIt(t *testing.T) {
 
 	n.RequireTool(t, "instance", "drain", "orders", ip+":8080", "--reason", "heap dump", "--for", "1h", "--wait=false")
 	earlier := instancesOf(t, n)[0].Override.Drain
-	b.sees("1 instance out of traffic. Do not stop yet.", "1 instance of this host is not drained.")
+	b.sees("1 instance out of traffic. Do not stop yet.", "Callers still get 1 instance of cart")
 	b.click("Drain all…")
 	b.sees("This takes 1 instance out of traffic", "No instance will be left in traffic in:", "cart (DEFAULT_GROUP)", "1 instance is drained already")
 	b.fill("Reason", "kernel update")
@@ -57,7 +57,7 @@ func TestHost_ShowsOneAddressAndDrainsAllOfIt(t *testing.T) {
 		late.Answer(t, m, integration.Fields{"resultCode": 200, "success": true})
 		return len(m.Info(t).Hosts) == 1
 	})
-	b.sees(ip+" out of traffic. Safe to stop.", "but not for other caches")
+	b.sees(ip+" out of traffic. Safe to stop.", "but not for those of DNS clients")
 	b.shoot("host-safe")
 
 	b.click("Back into traffic")
@@ -99,7 +99,7 @@ func TestHost_WarnsOfTheLastInstanceAndClaimsOnlyWhatIsKnown(t *testing.T) {
 	b.shoot("drain-last")
 	require.True(t, instancesOf(t, n)[0].InTraffic)
 	b.click("Drain anyway")
-	b.sees("Do not stop yet.", "Start another one first. orders")
+	b.sees("Do not stop yet.", "Callers have no instance in traffic in orders")
 	b.shoot("host-emptied")
 
 	register(t, n, "orders", 8080, integration.Params{"ip": "127.0.0.2"})

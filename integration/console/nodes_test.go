@@ -47,6 +47,12 @@ func TestNodes_DrainSilenceAndRemoval(t *testing.T) {
 	b.click("css=tbody tr:last-child .button.small")
 	b.until("the other node drains", func() bool { return !other.Ready() })
 	require.True(t, own.Ready())
+	b.sees("Safe to stop", "3 nodes agree")
+	b.shoot("nodes-safe")
+	b.visit("overview")
+	b.sees("No problems, but 1 notice", "A node is in maintenance")
+	b.shoot("overview-maintenance")
+	b.visit("nodes")
 	b.click("Accept clients")
 	b.until("the other node is ready", other.Ready)
 

@@ -109,7 +109,7 @@ func TestService_SafeToStopWaitsForEveryCaller(t *testing.T) {
 	b.click("Drain")
 	b.sees(waiting...)
 	late.Close()
-	b.sees("1 caller disconnected before acknowledging", "Do not stop yet.")
+	b.sees("Subscribers lost their connection before they acknowledged (1)", "Do not stop yet.")
 }
 
 func TestService_SettingsAndChecks(t *testing.T) {

@@ -128,7 +128,7 @@ func TestShell_ProductionNamespace_IsMarkedAndRemembered(t *testing.T) {
 	require.NoError(t, err)
 	b.click("Audit log")
 	b.sees("Namespace changed public Production: no → yes", "Reason: new disk", "Role added: reader", "UTC+5:30")
-	require.NotRegexp(t, `drained\.|madeMs|sealed|logins|roles\.`, b.text())
+	require.NotRegexp(t, `drained\.|stamp|madeMs|sealed|logins|roles\.`, b.text())
 	b.shoot("audit")
 
 	other := b.sibling()

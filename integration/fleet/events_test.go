@@ -165,7 +165,7 @@ func reset(s *scene) {
 	s.launchAll()
 	for _, a := range s.apps {
 		a.outage = period{time.Now(), time.Now().Add(time.Hour)}
-		s.node.RequireTool(s.t, "instance", "drain", s.service, fmt.Sprint("127.0.0.1:", a.port), "--wait=0")
+		s.node.RequireTool(s.t, "instance", "drain", s.service, fmt.Sprint("127.0.0.1:", a.port), "--force", "--wait=0")
 	}
 	instances := func(filter string) string {
 		return s.node.RequireTool(s.t, "instance", "list", s.service, "--jq", "[.instances[] | "+filter+" | .port] | sort")

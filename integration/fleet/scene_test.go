@@ -118,7 +118,9 @@ func (s *scene) confirm(mustSucceed bool) (claims []claim) {
 		}
 	}
 	var both sync.WaitGroup
-	both.Go(func() { run(s.list, "instance", "drain", s.service, fmt.Sprint("127.0.0.1:", ports[1])) })
+	both.Go(func() { // without a pause for caches, which would hide a false acknowledgement
+		run(s.list, "instance", "drain", s.service, fmt.Sprint("127.0.0.1:", ports[1]), "--settle=0s")
+	})
 	both.Go(func() { run(s.configs[0], "appconfig", "listeners", s.dataIDs[0]) })
 	both.Wait()
 	return claims

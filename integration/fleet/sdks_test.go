@@ -24,7 +24,7 @@ type timers struct {
 	lists, configs int // until a listener is current after an event
 	paused         int // more to notice a paused node
 	backoff        int // more after all nodes were down: the longest pause between attempts
-	polls          int // the interval of a client that does not subscribe, for which a drain needs --settle
+	polls          int // the interval of a client that does not subscribe, and so acknowledges no drain
 	http           bool
 }
 

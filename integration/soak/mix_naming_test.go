@@ -198,10 +198,10 @@ func (c *cluster) drain(ctx context.Context) error {
 					})
 				},
 				func() error {
-					return errorOf(admin.DrainInstances(ctx, api.DrainQuery{DrainTarget: target, For: "1m"}))
+					return errorOf(admin.DrainInstances(ctx, api.DrainQuery{DrainTarget: target, For: "1m", Settle: "0s", Force: true}))
 				},
 				count.becomes(ctx, 0),
-				func() error { return errorOf(admin.UndrainInstances(ctx, target)) },
+				func() error { return errorOf(admin.UndrainInstances(ctx, api.UndrainQuery{DrainTarget: target})) },
 				count.becomes(ctx, 1))
 		})
 	})

@@ -116,7 +116,7 @@ func (c *Client) RemoveInstances(ctx context.Context, t api.InstanceTarget) (api
 func (c *Client) DrainInstances(ctx context.Context, q api.DrainQuery) (api.DrainResult, error) {
 	wait, err := time.ParseDuration(q.Wait)
 	if err != nil {
-		wait = api.DefaultDrainWait
+		wait = api.MaxDrainWait // the default, and the caches
 	}
 	settle, _ := time.ParseDuration(q.Settle) // the server refuses invalid durations
 	ctx, cancel := context.WithTimeout(ctx, min(max(wait, 0), api.MaxDrainWait)+min(max(settle, 0), api.MaxDrainWait)+3*apiTimeout)
@@ -125,6 +125,17 @@ func (c *Client) DrainInstances(ctx context.Context, q api.DrainQuery) (api.Drai
 }
 
 // UndrainInstances ends the drains of instances. The result lists only those that were drained.
-func (c *Client) UndrainInstances(ctx context.Context, target api.DrainTarget) (api.DrainChange, error) {
-	return callAPI[api.DrainChange](ctx, c, http.MethodDelete, "instances/drain", target, nil)
+func (c *Client) UndrainInstances(ctx context.Context, q api.UndrainQuery) (api.UndrainResult, error) {
+	wait, _ := time.ParseDuration(q.Wait) // the server refuses an invalid one
+	ctx, cancel := context.WithTimeout(ctx, min(max(wait, 0), api.MaxDrainWait)+3*apiTimeout)
+	defer cancel()
+	return callAPI[api.UndrainResult](ctx, c, http.MethodDelete, "instances/drain", q, nil)
+}
+
+// WaitForHolders continues a wait until no caller uses some instances.
+func (c *Client) WaitForHolders(ctx context.Context, q api.HoldersQuery, w api.Wait) (api.HoldersProgress, error) {
+	timeout, _ := time.ParseDuration(w.Timeout) // the server refuses an invalid one
+	ctx, cancel := context.WithTimeout(ctx, min(max(timeout, 0), api.MaxWaitTimeout)+apiTimeout)
+	defer cancel()
+	return callAPI[api.HoldersProgress](ctx, c, http.MethodPost, "holders/wait", q, w)
 }

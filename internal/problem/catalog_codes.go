@@ -87,7 +87,7 @@ var codes = []Code{
 	},
 	{
 		"node-not-ready", degraded,
-		"a node is [starting, draining or stopping](../operate/failures.md#nodes-that-do-not-become-ready)",
+		"a node is [starting or stopping](../operate/failures.md#nodes-that-do-not-become-ready), or is drained although the quorum needs it",
 		"wait, or end a drain with `rollcall node undrain`",
 	},
 	{
@@ -342,6 +342,11 @@ var codes = []Code{
 		"[upgrade](../operate/upgrade.md) the remaining nodes",
 	},
 
+	{
+		"node-draining", notice,
+		"an operator has drained a node, and the others keep a quorum without it",
+		"finish the maintenance, or run `rollcall node undrain`",
+	},
 	{
 		"auth-observe", notice,
 		"a node runs with `--auth observe-clients` or `observe`",

@@ -94,6 +94,11 @@ func Problem(code api.ProblemCode, text, fix *api.Message) api.Problem {
 	}
 }
 
+// Obstacle returns an obstacle with its text.
+func Obstacle(text *api.Message, fix string) api.Obstacle {
+	return api.Obstacle{Code: text.Code, Text: Text(text), TextMessage: text.Encode(), Fix: fix}
+}
+
 // Text renders a message. Its times have their dates.
 func Text(m *api.Message) string { return TextAt(m, time.Time{}) }
 

@@ -3,6 +3,7 @@ package quirks
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"rollcall/naming"
 )
@@ -69,3 +70,10 @@ func withoutProcess(definition string) string {
 	}
 	return head + `"parameters":{` + rest
 }
+
+// DubboNotificationDelay is how long a consumer (seen with Dubbo 3.3.6) may hold a new list of an interface back,
+// to merge it with later ones. It is the default of delay-notification, which RegistryNotifier applies after its first ten lists.
+const DubboNotificationDelay = 5 * time.Second
+
+// IsDubboInterface reports whether a service has the providers of a Dubbo interface.
+func IsDubboInterface(svc naming.ServiceKey) bool { return strings.HasPrefix(svc.Name, "providers:") }

@@ -37,6 +37,18 @@ func Service(verb string, k naming.ServiceKey, more ...string) string {
 	return strings.Join(slices.Concat(words, []string{"-n", Quote(k.Namespace)}, more), " ")
 }
 
+// ServiceText names a service in a sentence, with its group and namespace unless they are the default ones.
+func ServiceText(k naming.ServiceKey) string {
+	text := k.Name
+	if k.Group != naming.DefaultGroup {
+		text = k.Grouped()
+	}
+	if k.Namespace != naming.DefaultNamespace {
+		text += " (namespace " + k.Namespace + ")"
+	}
+	return text
+}
+
 // Quote returns a word in a form that a shell does not change.
 func Quote(word string) string {
 	if word != "" && strings.Trim(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:@/+") == "" {

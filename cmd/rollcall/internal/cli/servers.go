@@ -119,7 +119,8 @@ func (t *Tool) GivenServer() (flags string) {
 
 // NamesNamespace reports whether a command that covers all namespaces is limited to one.
 func (t *Tool) NamesNamespace() bool {
-	return !t.AllNamespaces && (t.Given("namespace") || t.Namespace != naming.DefaultNamespace)
+	inVariable := strings.TrimSpace(t.Variables[settings.EnvPrefix+"NAMESPACE"]) != ""
+	return !t.AllNamespaces && (t.Given("namespace") || inVariable || t.Namespace != naming.DefaultNamespace)
 }
 
 // resolve takes each option from its flag, or else its variable, or else the context.

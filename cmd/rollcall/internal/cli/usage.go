@@ -47,6 +47,9 @@ func ExitCode(err error) int {
 	if errors.Is(err, ErrDifferent) {
 		return 3
 	}
+	if errors.Is(err, ErrLastInstance) {
+		return 4
+	}
 	if err != nil {
 		return 1
 	}

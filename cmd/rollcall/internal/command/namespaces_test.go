@@ -65,3 +65,12 @@ func TestCommandTree_ListsCoverAllNamespacesThatTheCallerMayRead(t *testing.T) {
 		sh.Expect("instance list -A "+filter, 0, "note: no instance")
 	}
 }
+
+func TestNamespaceVariable_LimitsADrainAlsoToTheDefaultNamespace(t *testing.T) {
+	t.Parallel()
+	sh, _ := clitest.Start(t)
+	sh.OK("instance", "register", "orders", "127.0.0.1:1", "--ephemeral=false")
+	sh.OK("instance", "register", "billing", "127.0.0.1:1", "--ephemeral=false", "-n", "shop")
+	out := sh.With("ROLLCALL_NAMESPACE", "public").OK("instance", "drain", "127.0.0.1:1", "--dry-run")
+	require.Equal(t, "would drain orders 127.0.0.1:1\n", out)
+}

@@ -62,9 +62,16 @@ func (n *Operator) State() *peerpb.StateReply {
 	if n.Certificate != nil {
 		certificateName = n.Certificate.Name()
 	}
+	staying := n.Clients.Staying()
+	moving := max(0, n.Clients.Present()-staying)
+	if n.DrainState.Draining() {
+		mayReturn, _ := n.Clients.Reconnecting()
+		moving += mayReturn
+	}
 	return &peerpb.StateReply{
-		Holdings: holdings, Ready: notReady == nil, NotReady: errorText(notReady), Connections: int32(n.Clients.Staying()),
-		Node: s.Node, RaftId: s.ID, Cluster: s.Cluster, Expect: int32(s.Expect), HasState: s.HasState, Format: s.Format,
+		Holdings: holdings, Ready: notReady == nil, NotReady: errorText(notReady), Connections: int32(staying), Moving: int32(moving),
+		Maintenance: n.DrainState.Draining() && !n.DrainState.Stopping(),
+		Node:        s.Node, RaftId: s.ID, Cluster: s.Cluster, Expect: int32(s.Expect), HasState: s.HasState, Format: s.Format,
 		Role: string(s.Role), Voter: s.Voter, Term: s.Term, LastIndex: s.LastIndex, AppliedIndex: s.AppliedIndex,
 		Leader: s.LeaderName, Version: n.Version, Stale: s.Stale, ReadOnly: errorText(s.ReadOnly),
 		NoLeader: n.noLeader(s), Undecryptable: errorText(n.Secrets.Undecryptable()), Warnings: n.Secrets.Warnings(), Secrets: n.Secrets.Fingerprints(),
@@ -102,11 +109,6 @@ func (n *Operator) nodesWith(own *peerpb.StateReply, stateOf func(node string) *
 	self := nodeState(own)
 	self.Address, self.GRPCAddress, self.RaftAddress = n.Address, n.GRPCAddress, s.Addr
 	self.Self, self.Alive, self.Draining = true, true, n.DrainState.Draining()
-	self.Moving = max(0, n.Clients.Present()-self.Connections)
-	if self.Draining {
-		mayReturn, _ := n.Clients.Reconnecting()
-		self.Moving += mayReturn
-	}
 	out := []api.NodeState{self}
 	if n.Cluster != nil {
 		out = append(out, n.Cluster.list(stateOf)...)
@@ -148,6 +150,9 @@ func (n *Operator) nodesWith(own *peerpb.StateReply, stateOf func(node string) *
 			out[k].Lag = max(last, o.AppliedIndex) - o.AppliedIndex
 		}
 	}
+	if n.Cluster != nil {
+		checkStops(out)
+	}
 	slices.SortFunc(out, func(a, b api.NodeState) int { return strings.Compare(a.Name, b.Name) })
 	return out
 }
@@ -178,7 +183,7 @@ func nodeState(s *peerpb.StateReply) api.NodeState {
 		NoLeader: s.GetNoLeader(), Undecryptable: s.GetUndecryptable(), Warnings: s.GetWarnings(), Secrets: s.GetSecrets(),
 		Leader: s.GetLeader(), Connections: int(s.GetConnections()), Load: s.GetLoad(), CPU: s.GetCpu(),
 		Format: s.GetFormat(), DataLost: s.GetDataLost(), Providers: s.GetProviders(),
-		CertificateName: s.GetCertificateName(),
+		CertificateName: s.GetCertificateName(), Moving: int(s.GetMoving()), Maintenance: s.GetMaintenance(),
 	}
 	for _, h := range s.GetHoldings() {
 		o.Instances += int(h.GetInstances())

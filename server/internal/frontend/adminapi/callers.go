@@ -63,13 +63,28 @@ func listHolders(q *request, query api.HoldersQuery, _ none) (api.Holders, error
 
 // holders continues a wait for the subscribers of some instances.
 func (q *request) holders(query api.HoldersQuery, w *drain.Wait, timeout time.Duration) (h api.Holders, err error) {
-	svc, err := q.serviceScope(query.ServiceName, query.Address)
-	if err != nil {
+	limits := drain.Limits{Timeout: timeout}
+	if limits.Settle, err = readDuration("settle", query.Settle, 0, api.MaxDrainWait); err != nil {
 		return h, err
 	}
 	ctx, cancel := q.waitContext(timeout)
 	defer cancel()
-	h, err = q.Backend.Drainer.Await(ctx, w, svc, query, q.Visible(), timeout)
+	if w.Drain != nil {
+		for _, target := range w.Drain.Targets {
+			if err := q.Require(access.ReadService, target.Service); err != nil {
+				return h, err
+			}
+		}
+		return q.Backend.Drainer.Continue(ctx, w, q.Visible(), limits), nil
+	}
+	if query.Address == "" {
+		return h, missingValue("address", "send address=IP:PORT or address=IP", "parameter address is missing")
+	}
+	svc, err := q.serviceScope(query.ServiceName, query.Address)
+	if err != nil {
+		return h, err
+	}
+	h, err = q.Backend.Drainer.Await(ctx, w, svc, query, q.Visible(), limits)
 	if err != nil || svc.Name == "" {
 		return h, err
 	}

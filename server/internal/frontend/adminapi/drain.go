@@ -17,8 +17,8 @@ const longestDrain = 365 * 24 * time.Hour
 
 func drainRoutes() []route {
 	return []route{
-		call("POST", "instances/drain", access.WriteService, "Take instances out of traffic, and wait until no subscriber has them", drainInstances),
-		call("DELETE", "instances/drain", access.WriteService, "End the drain of instances", undrainInstances),
+		call("POST", "instances/drain", access.WriteService, "Take instances out of traffic, and wait until no caller uses them", drainInstances),
+		call("DELETE", "instances/drain", access.WriteService, "End the drain of instances, and optionally wait until they are in traffic", undrainInstances),
 	}
 }
 
@@ -32,19 +32,41 @@ func drainInstances(q *request, query api.DrainQuery, _ none) (result api.DrainR
 	if err != nil {
 		return result, err
 	}
-	ctx, cancel := q.waitContext(options.Wait + options.Settle)
+	ctx, cancel := q.waitContext(options.Timeout + api.MaxDrainWait) // the rest is for the caches
 	defer cancel()
 	result, err = plan.Drain(ctx, options)
 	result.TookMs = time.Since(began).Milliseconds()
 	return result, err
 }
 
-func undrainInstances(q *request, query api.DrainTarget, _ none) (api.DrainChange, error) {
-	plan, err := q.planDrain(query, false)
+func undrainInstances(q *request, query api.UndrainQuery, _ none) (result api.UndrainResult, err error) {
+	wait, err := readDuration("wait", query.Wait, 0, api.MaxDrainWait)
 	if err != nil {
-		return api.DrainChange{}, err
+		return result, err
 	}
-	return plan.Undrain(q.Context(), query.DryRun)
+	if wait != nil && *wait > 0 && !query.DryRun {
+		return q.undrainAndWait(query.DrainTarget, *wait)
+	}
+	plan, err := q.planDrain(query.DrainTarget, false)
+	if err == nil {
+		result.DrainChange, err = plan.Undrain(q.Context(), query.DryRun)
+	}
+	return result, err
+}
+
+func (q *request) undrainAndWait(target api.DrainTarget, wait time.Duration) (api.UndrainResult, error) {
+	if target.State != "" {
+		return api.UndrainResult{}, conflictingValue("state", "select the instances by address or selector",
+			"state is %q: it cannot be combined with wait, because the state changes", web.Printable(target.State))
+	}
+	s, err := q.drainSelection(target, false)
+	if err != nil {
+		return api.UndrainResult{}, err
+	}
+	q.Audit()
+	ctx, cancel := q.waitContext(wait)
+	defer cancel()
+	return q.Backend.Drainer.UndrainAndWait(ctx, q.Pass, s, wait)
 }
 
 // planDrain selects the instances of a request. Unless it is a dry run, the request then enters the audit log.
@@ -87,23 +109,30 @@ func (q *request) drainSelection(query api.DrainTarget, keep bool) (s drain.Sele
 	return s, q.RequireLists()
 }
 
-func drainOptions(query api.DrainQuery) (o drain.Options, err error) {
-	read := func(name, text string, least, most, def time.Duration) time.Duration {
-		d, unreadable := time.ParseDuration(text)
-		switch {
-		case text == "":
-			return def
-		case unreadable != nil || d < least || d > most:
-			err = badValue(name, "send a duration with a unit, such as 30s or 2m",
-				"%s is %q: it must be from %s to %s", name, web.Printable(text), least, most)
-		}
-		return d
+func drainOptions(query api.DrainQuery) (drain.Options, error) {
+	wait, waitErr := readDuration("wait", query.Wait, 0, api.MaxDrainWait)
+	settle, settleErr := readDuration("settle", query.Settle, 0, api.MaxDrainWait)
+	lasts, forErr := readDuration("for", query.For, time.Second, longestDrain)
+	o := drain.Options{Reason: query.Reason, Force: query.Force, DryRun: query.DryRun, Keep: query.Keep}
+	o.Timeout, o.Settle, o.PlusCaches = *cmp.Or(wait, new(api.DefaultDrainWait)), settle, wait == nil || settle != nil
+	if o.Timeout == 0 && settle != nil { // the settle time begins with the acknowledgements
+		o.Timeout = *settle
 	}
-	o.Wait = read("wait", query.Wait, 0, api.MaxDrainWait, api.DefaultDrainWait)
-	o.Settle = read("settle", query.Settle, 0, api.MaxDrainWait, 0)
-	if lasts := read("for", query.For, time.Second, longestDrain, 0); lasts > 0 {
-		o.Until = time.Now().Add(lasts)
+	if lasts != nil {
+		o.Until = time.Now().Add(*lasts)
 	}
-	o.Reason, o.DryRun, o.Keep = query.Reason, query.DryRun, query.Keep
-	return o, cmp.Or(err, naming.CheckReason(query.Reason))
+	return o, cmp.Or(waitErr, settleErr, forErr, naming.CheckReason(query.Reason))
+}
+
+// readDuration reads a parameter; nil: it is absent.
+func readDuration(name, text string, least, most time.Duration) (*time.Duration, error) {
+	if text == "" {
+		return nil, nil //nolint:nilnil // an absent parameter is no error
+	}
+	d, err := time.ParseDuration(text)
+	if err != nil || d < least || d > most {
+		return nil, badValue(name, "send a duration with a unit, such as 30s or 2m",
+			"%s is %q: it must be from %s to %s", name, web.Printable(text), least, most)
+	}
+	return &d, nil
 }

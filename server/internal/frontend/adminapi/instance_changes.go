@@ -5,12 +5,14 @@ import (
 	"context"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"rollcall/api"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
+	"rollcall/server/internal/frontend/web"
 	"rollcall/server/internal/request/panics"
 	"rollcall/server/internal/service/instances"
 	"rollcall/server/internal/service/registry"
@@ -93,10 +95,15 @@ func changeInstances(q *request, target api.InstanceTarget, c api.InstanceChange
 }
 
 func readInstanceChange(c api.InstanceChange) (registry.InstanceEdit, error) {
-	e := registry.InstanceEdit{Clear: c.Clear, Weight: c.Weight, Enabled: c.Enabled, Metadata: c.Metadata, Healthy: c.Healthy}
+	e := registry.InstanceEdit{Clear: c.Clear, Reset: c.Reset, Weight: c.Weight, Enabled: c.Enabled, Metadata: c.Metadata, Healthy: c.Healthy}
+	for _, name := range c.Reset {
+		if key, isKey := strings.CutPrefix(name, "metadata."); (!isKey || key == "") && name != "weight" && name != "enabled" && name != "healthy" {
+			return e, badValue("reset", "send weight, enabled, healthy or metadata.KEY", "body.reset has %q", web.Printable(name))
+		}
+	}
 	switch ms := c.ExpiresInMs; {
-	case ms == nil && !c.Clear && c.Weight == nil && c.Enabled == nil && c.Healthy == nil && len(c.Metadata) == 0:
-		return e, missingValue("body", "send weight, enabled, metadata, expiresInMs, healthy or clear", "the body changes nothing")
+	case ms == nil && !c.Clear && len(c.Reset) == 0 && c.Weight == nil && c.Enabled == nil && c.Healthy == nil && len(c.Metadata) == 0:
+		return e, missingValue("body", "send weight, enabled, metadata, expiresInMs, healthy, reset or clear", "the body changes nothing")
 	case ms == nil:
 	case *ms < 0 || *ms > maxExpiry.Milliseconds():
 		return e, outOfRange("expiresInMs", maxExpiry.Milliseconds(), "send 0 for no expiry",

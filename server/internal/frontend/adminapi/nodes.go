@@ -17,10 +17,10 @@ func nodeRoutes() []route {
 	return []route{
 		formStyle(inQuery, "GET", prefix+"nodes", access.ReadOperator, "State of all nodes", nodes),
 		formStyle(inQuery, "DELETE", prefix+"nodes/{node}", access.Admin, "Remove a dead node from Raft", removeNode),
-		formStyle(inQuery, "POST", prefix+"drain", access.Admin, "Move all clients to other nodes", setDrain),
-		formStyle(inQuery, "DELETE", prefix+"drain", access.Admin, "Accept clients again", setDrain),
-		call("POST", "node/drain", access.Admin, "Move all clients of any node to the other nodes", setNodeDrain, anytime),
-		call("DELETE", "node/drain", access.Admin, "Let any node accept clients again", setNodeDrain, anytime),
+		formStyle(inQuery, "POST", prefix+"drain", access.WriteOperator, "Move all clients to other nodes", setDrain),
+		formStyle(inQuery, "DELETE", prefix+"drain", access.WriteOperator, "Accept clients again", setDrain),
+		call("POST", "node/drain", access.WriteOperator, "Move all clients of any node to the other nodes", setNodeDrain, anytime),
+		call("DELETE", "node/drain", access.WriteOperator, "Let any node accept clients again", setNodeDrain, anytime),
 		formStyle(inQuery, "POST", prefix+"leave", access.Admin, "Remove this node from the cluster permanently", leave),
 	}
 }

@@ -6,18 +6,18 @@ import (
 	"rollcall/internal/wire"
 )
 
-// question is a liveness check whose answer the store awaits.
+// question is a liveness check whose answer somebody awaits.
 type question struct {
 	seq   uint64
 	at    time.Time
-	alive func()
+	alive []func()
 }
 
 // transitTime is how long after a question a message that does not answer it may still have been sent before.
 const transitTime = time.Second
 
-// Ask calls alive when the client of a connection has shown that it is alive after this call. It does not block, and
-// replaces an earlier question. A client that may not understand the request answers with its next health check.
+// Ask calls alive when the client of a connection has shown that it is alive after this call. It does not block.
+// A client that may not understand the request answers with its next health check.
 func (s *Server) Ask(connection string, alive func()) {
 	s.mu.Lock()
 	c := s.conns[connection]
@@ -25,8 +25,15 @@ func (s *Server) Ask(connection string, alive func()) {
 	if c == nil {
 		return
 	}
-	q := &question{s.seq.Add(1), time.Now(), alive}
-	c.question.Store(q)
+	q := &question{seq: s.seq.Add(1), at: time.Now()}
+	for replaced := false; !replaced; {
+		earlier := c.question.Load()
+		q.alive = []func(){alive}
+		if earlier != nil { // the answer serves both
+			q.alive = append(q.alive, earlier.alive...)
+		}
+		replaced = c.question.CompareAndSwap(earlier, q)
+	}
 	if c.toleratesDetection() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -47,6 +54,8 @@ func (c *conn) noteAlive(seq uint64) {
 	moving := c.movingLocked()
 	c.mu.Unlock()
 	if !moving && c.question.CompareAndSwap(q, nil) {
-		q.alive()
+		for _, alive := range q.alive {
+			alive()
+		}
 	}
 }

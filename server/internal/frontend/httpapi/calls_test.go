@@ -126,7 +126,7 @@ func TestCalls(t *testing.T) {
 		"v2 instances": {
 			{`POST /nacos/v2/ns/instance?serviceName=s&groupName=g&ip=10.0.0.1&port=80&weight=2&healthy=1&enabled=off&clusterName=c&metadata={"k":"v"}`, v2ok},
 			{"GET /nacos/v3/admin/ns/instance?serviceName=s&groupName=g&clusterName=c&ip=10.0.0.1&port=80", `{"code":0,"message":"success","data":{"instanceId":"10.0.0.1#80#c#g@@s","ip":"10.0.0.1","port":80,"weight":2.0,"healthy":true,"enabled":false,"ephemeral":true,"clusterName":"c","serviceName":"g@@s","metadata":{"k":"v"},"instanceHeartBeatInterval":5000,"instanceHeartBeatTimeOut":15000,"ipDeleteTimeout":30000}}`},
-			{"PUT /nacos/v2/ns/instance?serviceName=s&groupName=g&clusterName=c&ip=10.0.0.1&port=80&metadata=l=w", v2ok},
+			{"PUT /nacos/v2/ns/instance?serviceName=s&groupName=g&clusterName=c&ip=10.0.0.1&port=80&weight=1&enabled=true&metadata=l=w", v2ok},
 			{"GET /nacos/v3/admin/ns/instance?serviceName=s&groupName=g&clusterName=c&ip=10.0.0.1&port=80", `{"code":0,"message":"success","data":{"instanceId":"10.0.0.1#80#c#g@@s","ip":"10.0.0.1","port":80,"weight":1.0,"healthy":true,"enabled":true,"ephemeral":true,"clusterName":"c","serviceName":"g@@s","metadata":{"k":"v","l":"w"},"instanceHeartBeatInterval":5000,"instanceHeartBeatTimeOut":15000,"ipDeleteTimeout":30000}}`},
 			{"PATCH /nacos/v2/ns/instance?serviceName=g@@s&ip=10.0.0.1&port=80&cluster=c&weight=5&enabled=true&metadata=k=v", "ok"},
 			{"GET /nacos/v2/ns/instance?serviceName=s&groupName=g&clusterName=c&ip=10.0.0.1&port=80", `{"code":0,"message":"success","data":{"serviceName":"g@@s","instanceId":null,"ip":"10.0.0.1","port":80,"clusterName":"c","weight":5.0,"healthy":true,"metadata":{"k":"v"}}}`},

@@ -258,10 +258,14 @@ func (s *Server) update(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if i.Metadata == nil {
-		i.Metadata = map[string]string{}
+	c := naming.Change{Metadata: i.Metadata}
+	if q.Word("weight") != "" {
+		c.Weight = &i.Weight
 	}
-	err = q.registry.ChangeInstance(q.Context(), svc, i.Key(), naming.Change{Weight: &i.Weight, Enabled: &i.Enabled, Metadata: i.Metadata})
+	if q.Word("enabled") != "" || q.version == 1 && q.Word("enable") != "" {
+		c.Enabled = &i.Enabled
+	}
+	err = q.registry.ChangeInstance(q.Context(), svc, i.Key(), c)
 	if faulty(err, naming.FaultServiceUnknown) {
 		a := nacos.Refusal(err)
 		a.Text = fmt.Sprintf("service not found, namespace: %s, service: Service{namespace='%[1]s', group='%s', name='%s', ephemeral=true, revision=0}", svc.Namespace, svc.Group, svc.Name)

@@ -9,6 +9,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/problem/message"
 	"rollcall/internal/protocol/copies"
+	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/fanout"
@@ -32,7 +33,8 @@ type Outage struct {
 	Service naming.ServiceKey
 	Since   time.Time
 	Cause   *api.Message
-	Callers int // 0: a node has just started, and the callers may not have returned yet
+	Drained []string // the addresses of its first drained instances
+	Callers int      // 0: a node has just started, and the callers may not have returned yet
 }
 
 // Report is what one node knows of a service that has no instance in traffic there.
@@ -40,6 +42,7 @@ type Report struct {
 	Downtime downtime `json:"Loss"`
 	Stored   bool
 	Message  *api.Message // of the cause
+	Drained  []string     `json:",omitempty"`
 	Callers  []uint64     // hashes, because a client over HTTP calls several nodes
 	Awaited  bool         // the service had callers before this node started, and they may still return
 }
@@ -60,7 +63,7 @@ func (t *Tracker) reports(q outageQuestion) (out []Report) {
 			r.Awaited = d.Since.Before(t.started) && time.Since(t.started) < reconnectTime
 		}
 		if s, _ := t.router.Service(k); len(inTraffic(&s)) == 0 {
-			r.Callers, r.Message = t.callers(k), cause(&s, d.Removal)
+			r.Callers, r.Message, r.Drained = t.callers(k), cause(&s, d.Removal), drainedAddresses(&s)
 			out = append(out, r)
 		}
 	}
@@ -134,6 +137,17 @@ func cause(s *naming.Service, removal string) *api.Message {
 		"unhealthy", message.NonZero(unhealthy), "noWeight", message.NonZero(noWeight))
 }
 
+// drainedAddresses returns as many addresses of drained instances as fit into a command.
+func drainedAddresses(s *naming.Service) (addresses []string) {
+	const most = 10
+	for _, i := range s.Instances {
+		if len(addresses) < most && s.OverrideOf(i).Drain() != nil {
+			addresses = append(addresses, selection.Address{IP: i.IP, Port: i.Port}.String())
+		}
+	}
+	return addresses
+}
+
 func flatten(answers []fanout.Answer[[]Report]) (all []Report) {
 	for _, a := range answers {
 		all = append(all, a.Value...)
@@ -168,7 +182,7 @@ func Merge(reports []Report) (out []Outage) {
 		isNeeded := len(callers) > 0 || awaited
 		if isNeeded && !dismissed {
 			first := slices.MinFunc(all, Report.compare)
-			out = append(out, Outage{k, first.Downtime.Since.UTC(), first.Message, len(slices.Compact(callers))})
+			out = append(out, Outage{k, first.Downtime.Since.UTC(), first.Message, first.Drained, len(slices.Compact(callers))})
 		}
 	}
 	slices.SortFunc(out, func(a, b Outage) int { return cmp.Or(cmp.Compare(b.Callers, a.Callers), a.Service.Compare(b.Service)) })

@@ -89,7 +89,8 @@ func brokenOverviews() []api.Overview {
 			func(n *state) { *n = state{Name: n.Name, Role: "unknown"} }, func(n *state) { *n = state{Name: n.Name, Removed: true} })),
 		overviewOf(withFaults(func(n *state) { n.Voter, n.Warnings = false, []string{fault.Error()} },
 			func(n *state) { n.Ready, n.NotReady = false, "not ready: local data is not complete" },
-			func(n *state) { n.Undecryptable = "this node cannot decrypt configurations" })),
+			func(n *state) { n.Undecryptable = "this node cannot decrypt configurations" },
+			func(n *state) { n.Draining, n.Maintenance = true, true })),
 		overviewOf(withFaults(func(n *state) { n.Providers = []string{"corp:1"} }, func(n *state) { n.Providers = []string{"corp:2"} })),
 		overviewOf([]state{{Name: "n", Self: true, Alive: true, Voter: true, Role: "candidate", LastIndex: 9, NoLeader: "no leader"}}),
 	}

@@ -14,7 +14,7 @@ const (
 	maxVoters = 5
 )
 
-// nodeCheck returns the problems of one kind that a node has. They have the severity degraded.
+// nodeCheck returns the problems of one kind that a node has. Most have the severity degraded.
 type nodeCheck func(n *member, t tally) []api.Problem
 
 // nodeChecks returns all checks, the one for the worst problem first.
@@ -122,7 +122,11 @@ func unreachable(n *member, _ tally) []api.Problem {
 
 func notReady(n *member, t tally) []api.Problem {
 	if n.Answers() && n.Draining {
-		return when(true, api.ProblemNodeNotReady,
+		code := api.ProblemNodeDraining
+		if !n.Maintenance || n.Has(api.ObstacleQuorum) {
+			code = api.ProblemNodeNotReady
+		}
+		return when(true, code,
 			message.New("node.draining", "node", n.Name),
 			message.New("fix.undrain-node", "node", n.Name, "address", n.Address))
 	}

@@ -52,6 +52,7 @@ func TestJudge(t *testing.T) {
 		"late replica":         {3, func(n states) { n[1].Behind = []string{"n1"} }, "degraded", 1, []string{"nodes-disagree n2"}},
 		"closed port":          {3, func(n states) { n[1].Unreachable = "is not reached" }, "degraded", 1, []string{"node-unreachable n2"}},
 		"faulty secret":        {3, func(n states) { n[1].Warnings = []string{"x"} }, "degraded", 1, []string{"node-secret n2"}},
+		"maintenance":          {3, func(n states) { n[0].Draining, n[0].Maintenance = true, true }, "ok", 1, nil},
 		"worst first":          {3, func(n states) { n[0].Draining, n[2] = true, dead("n3") }, "degraded", 0, []string{"dead-voter n3", "node-not-ready n1"}},
 		"undecryptable":        {3, func(n states) { n[1].Undecryptable = "x" }, "failing", 1, []string{"undecryptable "}},
 		"election":             {3, func(n states) { n[0].NoLeader = "x" }, "failing", 0, []string{"no-leader "}},

@@ -59,10 +59,17 @@ func outageProblem(o history.Outage) api.Problem {
 	case 1:
 		text = message.New("service.outage-one-caller", "since", o.Since, "cause", o.Cause)
 	}
-	p := about(api.ProblemNoInstances, o.Service, o.Callers, text,
-		message.New("fix.end-outage",
-			"mute", hint.Service("status mute no-instances", o.Service, "--for", "8760h"),
-			"events", hint.Service("events", o.Service), "dismiss", hint.Service("service dismiss", o.Service)))
+	fix := message.New("fix.end-outage",
+		"mute", hint.Service("status mute no-instances", o.Service, "--for", "8760h"),
+		"events", hint.Service("events", o.Service), "dismiss", hint.Service("service dismiss", o.Service))
+	if len(o.Drained) > 0 {
+		var addresses []string
+		for _, address := range o.Drained {
+			addresses = append(addresses, hint.Quote(address))
+		}
+		fix = message.New("fix.undrain", "command", hint.Service("instance undrain", o.Service, addresses...))
+	}
+	p := about(api.ProblemNoInstances, o.Service, o.Callers, text, fix)
 	p.Since = o.Since
 	return p
 }

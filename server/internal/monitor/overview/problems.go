@@ -77,12 +77,15 @@ func (r *Reporter) healthProblems(visible func(naming.ServiceKey) bool) (out []f
 	}
 	// A sorted query would visit all services.
 	unhealthy := r.services(registry.ServiceQuery{State: api.ServiceUnhealthy, Visible: visible})
+	for n := range unhealthy {
+		r.leaveOutDrained(&unhealthy[n])
+	}
 	slices.SortStableFunc(unhealthy, func(a, b api.ServiceRow) int {
 		return cmp.Or((b.Instances-b.Healthy)-(a.Instances-a.Healthy), a.Instances-b.Instances)
 	})
 	for _, s := range unhealthy {
 		k := s.ServiceKey()
-		if protected[k] {
+		if protected[k] || s.Healthy >= s.Instances {
 			continue
 		}
 		out = append(out, r.ofHealth(api.ProblemUnhealthy, s, func() api.Problem {
@@ -92,6 +95,23 @@ func (r *Reporter) healthProblems(visible func(naming.ServiceKey) bool) (out []f
 		}))
 	}
 	return out
+}
+
+// leaveOutDrained removes the drained instances from the counts of a service, because they are expected to stop.
+func (r *Reporter) leaveOutDrained(row *api.ServiceRow) {
+	if row.Disabled == 0 {
+		return
+	}
+	s, _ := r.from.Registry.Service(row.ServiceKey())
+	for _, i := range s.Effective() {
+		if s.OverrideOf(i).Drain() == nil {
+			continue
+		}
+		row.Instances--
+		if i.Healthy {
+			row.Healthy--
+		}
+	}
 }
 
 // ofHealth returns a notice if all unhealthy instances are about to expire, as in each deployment of an application

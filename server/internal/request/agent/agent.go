@@ -14,6 +14,8 @@ type SDK struct {
 	FirstList       FirstList
 	// PushSpacing is set if it can call a subscriber in reverse order when two pushes follow each other sooner.
 	PushSpacing time.Duration
+	// IgnoresEmptyList is set if it acknowledges a list without instances, but by default keeps its previous one.
+	IgnoresEmptyList bool
 	// NeedsSubscription is set if every lookup fails while its subscription is refused, although it has a cached list.
 	NeedsSubscription bool
 	// ReportsChecksum is set if it answers the notice of a changed configuration with the checksum of its content.
@@ -96,14 +98,14 @@ func Of(agent string) SDK {
 		return SDK{
 			Tested: v.in(version{1}, version{3}), ReportsChecksum: true, MaxMessageBytes: 10 * mib, UnescapedForms: true,
 			FirstList: ResponseAfterAck, Move: ByClosing, ForgetsListeners: v.before(version{2, 3, 3}),
-			ErasesNotices: true, PushesDelayQueries: true, NeedsDismissal: true,
+			IgnoresEmptyList: true, ErasesNotices: true, PushesDelayQueries: true, NeedsDismissal: true,
 			ConnectsWithin: 5 * s, SubscribesWithin: 5 * s, ListensWithin: 6 * s,
 		}
 	case "Nacos-Python-Client":
 		sdk := SDK{
 			Tested:          v.in(version{0, 1}, version{1}) || v.in(version{2}, version{4}),
 			ReportsChecksum: true, MaxMessageBytes: 4 * mib, FirstList: ResponseAfterAck, Move: ByClosing,
-			TrustsReads: true, NeedsDismissal: true, ReconnectsTwice: true,
+			IgnoresEmptyList: true, TrustsReads: true, NeedsDismissal: true, ReconnectsTwice: true,
 			ConnectsWithin: 15 * s, SubscribesWithin: 45 * s, ListensWithin: 15 * s,
 		}
 		if v.before(version{3}) {

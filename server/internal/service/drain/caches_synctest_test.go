@@ -30,7 +30,7 @@ func (*springMachine) Publishers(naming.ServiceKey) []naming.Published {
 func (d *duo) caches() (count int, left time.Duration) {
 	d.t.Helper()
 	m := new(springMachine)
-	h, err := New(m, m, d.n1.Waiter).Await(d.t.Context(), new(Wait), db(), api.HoldersQuery{Address: "::1"}, nil, 0)
+	h, err := New(m, m, d.n1.Waiter).Await(d.t.Context(), new(Wait), db(), api.HoldersQuery{Address: "::1"}, nil, Limits{})
 	require.NoError(d.t, err)
 	return h.Caching, time.Duration(h.CachingMs) * time.Millisecond
 }
@@ -55,6 +55,7 @@ func TestCaches_CountsOnlyCallersOfSpringCloud(t *testing.T) {
 				require.Equal(t, c.want, count, "as a subscriber")
 
 				s.Close()
+				d.n2.changedAt = time.Now()
 				d.n2.engine.Polled(c.client, api.TransportHTTP, &naming.ServiceInfo{Key: db(), CacheMs: 10000})
 				count, _ = d.caches()
 				require.Equal(t, c.want, count, "as a polling client")
@@ -79,4 +80,50 @@ func TestCaches_TimeRunsFromTheAcknowledgementOfTheNewList(t *testing.T) {
 			time.Sleep(20 * time.Second)
 		}
 	})
+}
+
+func TestCaches_APollingClientCountsUntilItHasAskedAgain(t *testing.T) {
+	withDuo(t, func(t *testing.T, d *duo) {
+		poll := func() {
+			d.n2.engine.Polled(push.Client{IP: "10.0.0.9"}, api.TransportHTTP, &naming.ServiceInfo{Key: db(), CacheMs: 10000})
+		}
+		poll()
+		time.Sleep(2 * time.Second)
+		d.n2.changedAt = time.Now()
+		_, left := d.caches()
+		require.Equal(t, 10*time.Second+inFlight, left)
+		for range 3 {
+			time.Sleep(8 * time.Second)
+			poll()
+		}
+		_, left = d.caches()
+		require.Zero(t, left, "later queries are no reason to wait")
+	})
+}
+
+func TestAwait_WaitsForTheCachesWithinItsLimits(t *testing.T) {
+	for name, c := range map[string]struct {
+		limits     Limits
+		took, left time.Duration
+	}{
+		"added":         {Limits{Timeout: 10 * time.Second, PlusCaches: true}, 40 * time.Second, 0},
+		"explicit wait": {Limits{Timeout: 10 * time.Second}, 10 * time.Second, 30 * time.Second},
+		"settle":        {Limits{Timeout: time.Second, Settle: new(3 * time.Second), PlusCaches: true}, 3 * time.Second, 0},
+		"no settle":     {Limits{Timeout: time.Minute, Settle: new(time.Duration)}, 0, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withDuo(t, func(t *testing.T, d *duo) {
+				s := d.n2.engine.NewSubscriber(push.Client{ID: "spring"}, d.n2.engine.GRPC(), func() {})
+				s.Subscribe(db(), naming.Filter{})
+				d.confirm(s)
+				m, began := new(springMachine), time.Now()
+				h, err := New(m, m, d.n1.Waiter).Await(t.Context(), new(Wait), db(), api.HoldersQuery{Address: "::1"}, nil, c.limits)
+				require.NoError(t, err)
+				require.Equal(t, c.took, time.Since(began))
+				require.Equal(t, c.left.Milliseconds(), h.CachingMs)
+				require.Equal(t, c.left == 0, h.Complete)
+				require.Equal(t, c.left > 0, h.Has("stop.spring-cache"))
+			})
+		})
+	}
 }

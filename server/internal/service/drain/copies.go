@@ -7,14 +7,15 @@ import (
 	"slices"
 
 	"rollcall/api"
+	"rollcall/internal/problem/message"
 )
 
 // leaveOutCopies removes the copies from the plan, and returns those that the caller may know of. A drain of a copy would
 // not reach the callers at the registry of its instance. It fails if the plan has nothing but copies.
-func (p *Plan) leaveOutCopies(ctx context.Context) (names []api.InstanceName, err error) {
+func (p *Plan) leaveOutCopies(ctx context.Context) (names []api.InstanceName, obstacles []api.Obstacle, err error) {
 	for _, i := range p.items {
 		if !i.Copy || i.hidden && !i.named {
-			p.hiddenCopy = p.hiddenCopy || i.Copy
+			p.hiddenLeft = p.hiddenLeft || i.Copy
 			continue
 		}
 		described := []api.Instance{*i.Instance}
@@ -27,9 +28,13 @@ func (p *Plan) leaveOutCopies(ctx context.Context) (names []api.InstanceName, er
 	}
 	p.items = slices.DeleteFunc(p.items, func(i item) bool { return i.Copy })
 	if len(p.items) == 0 {
-		return nil, onlyCopies(names)
+		return nil, nil, onlyCopies(names)
 	}
-	return names, nil
+	if len(names) > 0 || p.hiddenLeft {
+		text := message.New("stop.copies", "count", message.NonZero(len(names)))
+		obstacles = append(obstacles, lasting(text, "drain or disable those instances where they are registered"))
+	}
+	return names, obstacles, nil
 }
 
 func onlyCopies(names []api.InstanceName) error {

@@ -1,5 +1,6 @@
-// Package drain takes instances out of traffic, and waits until no subscriber has them. DESIGN.md gives the
-// reasons, the invariants and the failure cases. For the drain of a node, see package peers.
+// Package drain takes instances out of traffic, waits until no caller uses them, and decides whether their processes
+// are safe to stop. DESIGN.md gives the reasons, the invariants and the failure cases.
+// For the drain of a node, see package peers.
 //
 // [Drainer.Select] finds the instances that a request names and its caller may change. [Plan.Drain] and
 // [Plan.Undrain] write through the registry. [Waiter] asks all nodes which subscribers still have the instances.

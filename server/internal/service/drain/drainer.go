@@ -8,6 +8,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/problem/message"
 	"rollcall/internal/protocol/traffic"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
@@ -19,11 +20,12 @@ type Registry interface {
 	AwaitConsistent(ctx context.Context) error
 	ServiceInfo(svc naming.ServiceKey, f naming.Filter) *naming.ServiceInfo
 	InstancesOfHost(namespace, ip string, port int, visible func(naming.ServiceKey) bool) []consistency.Datum
+	InstancesWhere(namespace string, match func(*naming.Instance) bool, visible func(naming.ServiceKey) bool) []consistency.Datum
 	Search(q naming.Search) []naming.ServiceKey
 	Publishers(svc naming.ServiceKey) []naming.Published
 	AbsentInstances(within naming.ServiceKey) []registry.AbsentInstance
 	DisabledWithoutDrain(svc naming.ServiceKey, k naming.InstanceKey) bool
-	Drain(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, until time.Time, reason string) (bool, error)
+	Drain(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, o registry.DrainOptions) (bool, error)
 	Undrain(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) (bool, error)
 }
 
@@ -31,6 +33,7 @@ type Registry interface {
 type Instances interface {
 	Select(svc naming.ServiceKey, f selection.Filter) (found []api.Instance, exists bool)
 	Complete(ctx context.Context, svc naming.ServiceKey, list []api.Instance) (missing []string)
+	Runs(ctx context.Context, svc naming.ServiceKey, i api.Instance, since time.Time) bool
 }
 
 // Drainer drains instances anywhere in the cluster. Safe for concurrent use.
@@ -45,11 +48,10 @@ func New(r Registry, instances Instances, waiter *Waiter) *Drainer {
 	return &Drainer{registry: r, instances: instances, waiter: waiter}
 }
 
-// Await is [Waiter.Await] for the instances that a query names, within a key as in [Selection]. Without a service it waits for
-// the visible ones that have or recently had such an instance. It writes nothing, so it can continue the wait of a drain, or
-// follow a deregistration.
+// Await continues a wait for the instances that a query names, within a key as in [Selection]. Without a service it waits for
+// the visible ones that have or recently had such an instance. It writes nothing, so it can follow a drain or a deregistration.
 func (d *Drainer) Await(
-	ctx context.Context, w *Wait, within naming.ServiceKey, q api.HoldersQuery, visible func(naming.ServiceKey) bool, timeout time.Duration,
+	ctx context.Context, w *Wait, within naming.ServiceKey, q api.HoldersQuery, visible func(naming.ServiceKey) bool, l Limits,
 ) (api.Holders, error) {
 	f, err := selection.Parse(api.InstanceFilter{Address: q.Address, Cluster: q.Cluster})
 	if err != nil {
@@ -58,44 +60,32 @@ func (d *Drainer) Await(
 	services := []naming.ServiceKey{within}
 	if within.Name == "" {
 		services, _ = d.candidates(Selection{Within: within, Filter: f})
-		services = slices.DeleteFunc(services, func(svc naming.ServiceKey) bool { return visible != nil && !visible(svc) })
+		services = only(services, visible)
 	}
-	targetsIn := func(services []naming.ServiceKey) (named []Target) {
-		for _, svc := range services {
-			for _, at := range f.Addresses {
-				for cluster := range strings.SplitSeq(q.Cluster, ",") {
-					named = append(named, Target{Service: svc, IP: at.IP, Port: max(at.Port, 0), Cluster: strings.TrimSpace(cluster)})
-				}
+	s := Scope{Hosts: Selection{Within: within, Filter: f}.hosts()}
+	for _, svc := range services {
+		for _, at := range f.Addresses {
+			for cluster := range strings.SplitSeq(q.Cluster, ",") {
+				s.Targets = append(s.Targets, Target{Service: svc, IP: at.IP, Port: max(at.Port, 0), Cluster: strings.TrimSpace(cluster)})
 			}
 		}
-		return named
 	}
-	h := d.waiter.Await(ctx, w, targetsIn(services), timeout)
-	if h.Complete {
-		h.Caching, h.CachingMs = d.springCaches(w.recent)
-	}
-	h.UnknownAddress = h.Complete && !slices.ContainsFunc(services, func(svc naming.ServiceKey) bool {
+	h := d.await(ctx, w, s, l, visible)
+	h.NoneInTraffic = len(h.Unserved) > 0 || within.Name != "" && d.noneInTraffic(within, nil)
+	h.UnknownAddress = h.Holding == 0 && len(h.UnknownNodes) == 0 && !slices.ContainsFunc(services, func(svc naming.ServiceKey) bool {
 		registered, _ := d.instances.Select(svc, f)
 		return len(registered) > 0 || len(d.absentInstances(svc, f)) > 0
 	})
-	emptied := slices.DeleteFunc(services, func(svc naming.ServiceKey) bool { return !d.noneInTraffic(svc, nil) })
-	if within.Name != "" {
-		h.NoneInTraffic = len(emptied) > 0
-		return h, nil
+	if h.UnknownAddress { // and the answer must not show whether a hidden service has it
+		h.Obstacles = slices.DeleteFunc(h.Obstacles, func(o api.Obstacle) bool { return o.Code == "stop.unreadable" })
+		h.SafeToStop, h.Obstacles = false, append(h.Obstacles, lasting(message.New("stop.unknown-address"), "check the address"))
 	}
-	silent := len(h.SilentNodes) > 0 // such a node may have callers of any service, and would delay each request
-	for n, svc := range emptied {
-		if !silent {
-			of := d.waiter.Holders(ctx, targetsIn(emptied[n:n+1])...)
-			silent = len(of.SilentNodes) > 0
-			if !silent && of.Acknowledged+of.Holding+of.Polling == 0 {
-				continue
-			}
-		}
-		h.Unserved = append(h.Unserved, api.ServiceNameOf(svc))
-	}
-	h.NoneInTraffic = len(h.Unserved) > 0
 	return h, nil
+}
+
+// Continue continues the wait of a drain. The caller must be allowed to read its services.
+func (d *Drainer) Continue(ctx context.Context, w *Wait, visible func(naming.ServiceKey) bool, l Limits) api.Holders {
+	return d.await(ctx, w, *w.Drain, l, visible)
 }
 
 // noneInTraffic reports whether a service has no instance in traffic besides the excepted ones.

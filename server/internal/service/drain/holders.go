@@ -58,7 +58,9 @@ type holdersAnswer struct {
 	Known     []confirm.Identity       // those of holdersRequest.Pending that the node had when it was asked
 	Arriving  []api.Subscriber         // were not sent the instances, but have confirmed no list
 	Recent    []recentCaller
-	Missed    missed `json:",omitzero"`
+	Called    []audience          // of this node, without the instances of the service itself
+	Emptied   []naming.ServiceKey // have an audience without an instance in traffic
+	Missed    missed              `json:",omitzero"`
 }
 
 // subscriptionID identifies a subscription at a node.
@@ -100,7 +102,7 @@ func (wr *Waiter) localHolders(ctx context.Context, q holdersRequest) (holdersAn
 	}
 	for svc, ts := range services {
 		listing = listing || wr.lists(svc, ts)
-		wr.count(&a, svc, progress[svc]())
+		wr.count(&a, svc, ts, progress[svc]())
 	}
 	if a.Holding > 0 && wr.engine.Paused() {
 		a.PushOffNodes = []string{wr.node}
@@ -128,7 +130,7 @@ func (wr *Waiter) known(services map[naming.ServiceKey]targets, ids []confirm.Id
 }
 
 // count adds the clients of a service on this node.
-func (wr *Waiter) count(a *holdersAnswer, svc naming.ServiceKey, subscriptions []push.Progress) {
+func (wr *Waiter) count(a *holdersAnswer, svc naming.ServiceKey, ts targets, subscriptions []push.Progress) {
 	for _, p := range subscriptions {
 		s := callers.SubscriberOf(wr.node, p)
 		s.Disconnected = p.Dropped
@@ -149,7 +151,8 @@ func (wr *Waiter) count(a *holdersAnswer, svc naming.ServiceKey, subscriptions [
 		}
 	}
 	polls, more := wr.engine.Polls(svc)
-	a.Recent = append(a.Recent, recentCallers(svc, subscriptions, polls)...)
+	a.Recent = append(a.Recent, recentCallers(svc, wr.registry.LastChange(svc), subscriptions, polls)...)
+	wr.noteCallers(a, svc, ts, subscriptions, polls)
 	a.Polling += len(polls)
 	a.PollingMore = a.PollingMore || more
 	for _, p := range polls {

@@ -28,6 +28,7 @@ type replica struct {
 	nodes     *fanout.Nodes
 	notify    func(naming.ServiceKey)
 	appliesAt time.Time
+	changedAt time.Time
 	movedAt   time.Time
 	resumedAt time.Time
 	conns     []confirm.Connection
@@ -57,6 +58,10 @@ func (r *replica) ServiceInfo(naming.ServiceKey, naming.Filter) *naming.ServiceI
 }
 
 func (r *replica) Listen(fn func(naming.ServiceKey)) { r.notify = fn }
+
+func (r *replica) LastChange(naming.ServiceKey) time.Time { return r.changedAt }
+
+func (*replica) Publishers(naming.ServiceKey) []naming.Published { return nil }
 
 func (*replica) Idle(naming.ServiceKey) {}
 

@@ -2,6 +2,7 @@ package drain
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync/atomic"
@@ -9,7 +10,9 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
+	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/request/panics"
+	"rollcall/server/internal/service/registry"
 )
 
 const (
@@ -24,7 +27,9 @@ type Plan struct {
 	items   []item // ordered by service
 	leftOut bool   // a further instance is in a service that the caller may only read
 
-	hiddenCopy      bool     // a copy was left out that the caller may not know of
+	hosts           []string // see [Scope]
+	whole           bool     // see [Scope]
+	hiddenLeft      bool     // an instance was left in traffic that the caller may not know of
 	otherNamespaces []string // see api.DrainChange
 }
 
@@ -41,60 +46,96 @@ func (i item) key() naming.InstanceKey {
 	return naming.InstanceKey{Cluster: i.Cluster, IP: i.IP, Port: i.Port}
 }
 
-// Options of a drain.
-type Options struct {
-	Until  time.Time // the drain ends by itself; zero: it ends when the process starts again
-	Reason string
-	Wait   time.Duration // at most, until no subscriber has the instances
-	Settle time.Duration // afterwards, for requests in flight
-	DryRun bool          // neither write nor wait
-	Keep   bool          // an earlier drain stays as it is
+func (i item) drained() bool { return i.State == api.InstanceDrained }
+
+func (i item) name() api.InstanceName {
+	return api.InstanceName{ServiceName: i.ServiceName, Address: i.Address, Cluster: i.Cluster}
 }
 
-// Drain takes the instances out of traffic, and waits for their subscribers. The end of ctx ends only the wait, with
-// an incomplete result. Copies are left out, which also makes it incomplete.
-func (p *Plan) Drain(ctx context.Context, o Options) (api.DrainResult, error) {
-	copies, err := p.leaveOutCopies(ctx)
+// Options of a drain.
+type Options struct {
+	Limits
+	Until  time.Time // the drain ends by itself; zero: it ends when the process starts again
+	Reason string
+	Force  bool // no instance stays in traffic for the callers of its service
+	DryRun bool // neither write nor wait
+	Keep   bool // an earlier drain stays as it is
+}
+
+// Drain takes the instances out of traffic, and waits for their callers. The end of ctx ends only the wait, with an
+// incomplete result. Copies and last instances are left out, which also makes it incomplete.
+func (p *Plan) Drain(ctx context.Context, o Options) (result api.DrainResult, err error) {
+	scope := Scope{Hosts: p.hosts, Whole: p.whole, Guarded: !o.Force}
+	result.Copies, scope.LeftOut, err = p.leaveOutCopies(ctx)
+	if err != nil {
+		return result, err
+	}
+	spares, err := p.writeDrains(ctx, o)
 	if err != nil {
 		return api.DrainResult{}, err
 	}
-	kept := func(i item) bool { return o.Keep && i.State == api.InstanceDrained }
-	if o.DryRun {
-		o.Wait, o.Settle = 0, 0
-	} else if err := p.write(ctx, slices.DeleteFunc(slices.Clone(p.items), kept), func(ctx context.Context, i item) error {
-		// An instance that has just gone is not drained, but subscribers may still have it.
-		_, err := p.drainer.registry.Drain(ctx, i.service, i.key(), o.Until, o.Reason)
-		return err
-	}); err != nil {
-		return api.DrainResult{}, err
-	}
-	var result api.DrainResult
+	last, obstacles := p.leaveOutSpares(spares)
+	scope.Targets, scope.LeftOut, result.Last = p.targets(), append(obstacles, scope.LeftOut...), last
 	result.DrainChange = p.describe(p.items, o.DryRun, func(i item, name *api.InstanceName) {
-		name.Gone, name.Kept = i.absent && o.Until.IsZero(), kept(i)
+		name.Gone, name.Kept = i.absent && o.Until.IsZero(), o.keeps(i)
 	})
 	result.Emptied = p.emptied()
-	result.Holders = p.await(ctx, o.Wait, o.Settle)
-	result.Copies, result.Complete = copies, result.Complete && len(copies) == 0 && !p.hiddenCopy
-	if result.Redacted {
-		p.redact(&result.Holders)
+	if len(p.items) == 0 {
+		result.Holders, result.Obstacles = merge(nil), scope.LeftOut
+		return result, nil
 	}
-	return result, nil
+	if o.DryRun {
+		o.Limits = Limits{}
+	}
+	w := Wait{Drain: &scope}
+	result.Holders = p.drainer.Continue(ctx, &w, p.caller.Visible(), o.Limits)
+	switch {
+	case result.Redacted: // the state of the wait would show the subscribers
+		p.redact(&result.Holders)
+	case !o.DryRun:
+		result.Continue, err = confirm.Encode(w)
+	}
+	return result, err
 }
 
-// Undrain ends the drain of those instances that have one.
-func (p *Plan) Undrain(ctx context.Context, dryRun bool) (api.DrainChange, error) {
-	registry := p.drainer.registry
-	drained := slices.DeleteFunc(slices.Clone(p.items), func(i item) bool { return i.State != api.InstanceDrained })
-	change := p.describe(drained, dryRun, func(i item, name *api.InstanceName) {
-		name.Disabled = !i.hidden && registry.DisabledWithoutDrain(i.service, i.key())
-	})
-	if dryRun {
-		return change, nil
+func (o Options) keeps(i item) bool { return o.Keep && i.drained() }
+
+// writeDrains drains all items but the spares, and returns those. It chooses again if a spare leaves traffic meanwhile.
+func (p *Plan) writeDrains(ctx context.Context, o Options) (s spares, err error) {
+	for {
+		if !o.Force {
+			s = p.chooseSpares(context.WithoutCancel(ctx))
+		}
+		if o.DryRun {
+			return s, nil
+		}
+		items := slices.DeleteFunc(slices.Clone(p.items), func(i item) bool { return o.keeps(i) || s.has(i) })
+		err = p.write(ctx, items, func(ctx context.Context, i item) error {
+			// An instance that has just gone is not drained, but subscribers may still have it.
+			options := registry.DrainOptions{Until: o.Until, Reason: o.Reason, Spare: s.of(i)}
+			_, err := p.drainer.registry.Drain(ctx, i.service, i.key(), options)
+			return err
+		})
+		if !errors.Is(err, registry.ErrNoSpare) {
+			return s, err
+		}
 	}
-	return change, p.write(ctx, drained, func(ctx context.Context, i item) error {
-		_, err := registry.Undrain(ctx, i.service, i.key())
-		return err
-	})
+}
+
+func (p *Plan) instances() []api.Instance {
+	all := make([]api.Instance, len(p.items))
+	for n, i := range p.items {
+		all[n] = *i.Instance
+	}
+	return all
+}
+
+func (p *Plan) targets() []Target {
+	targets := make([]Target, len(p.items))
+	for n, i := range p.items {
+		targets[n] = Target{Service: i.service, IP: i.IP, Port: i.Port, Cluster: i.Cluster}
+	}
+	return targets
 }
 
 // write changes each item, also if ctx ends. Afterwards this node has applied all writes.
@@ -122,42 +163,17 @@ func (p *Plan) write(ctx context.Context, items []item, change func(context.Cont
 	return err
 }
 
-// await waits until no subscriber has an instance of the plan, and then for settle.
-func (p *Plan) await(ctx context.Context, wait, settle time.Duration) api.Holders {
-	instances := make([]Target, len(p.items))
-	for n, i := range p.items {
-		instances[n] = Target{Service: i.service, IP: i.IP, Port: i.Port, Cluster: i.Cluster}
-	}
-	var w Wait
-	waiter := p.drainer.waiter
-	h := waiter.Await(ctx, &w, instances, wait)
-	if settle == 0 {
-		return h
-	}
-	elapsed := time.After(settle)
-	if !h.Complete {
-		h = waiter.Await(ctx, &w, instances, settle)
-	}
-	select {
-	case <-elapsed:
-		return waiter.Await(ctx, &w, instances, 0)
-	case <-ctx.Done():
-		h.Complete = false
-		return h
-	}
-}
-
 // describe lists the items that the caller may read or has named. complete sets the further fields of each.
 func (p *Plan) describe(items []item, dryRun bool, complete func(item, *api.InstanceName)) api.DrainChange {
 	change := api.DrainChange{
 		Items: []api.InstanceName{}, LeftOut: p.leftOut, DryRun: dryRun, OtherNamespaces: p.otherNamespaces,
-		Redacted: p.hiddenCopy || slices.ContainsFunc(p.items, func(i item) bool { return i.hidden }),
+		Redacted: p.hiddenLeft || slices.ContainsFunc(p.items, func(i item) bool { return i.hidden }),
 	}
 	for _, i := range items {
 		if i.hidden && !i.named {
 			continue
 		}
-		name := api.InstanceName{ServiceName: i.ServiceName, Address: i.Address, Cluster: i.Cluster}
+		name := i.name()
 		complete(i, &name)
 		change.Items = append(change.Items, name)
 	}
@@ -183,7 +199,7 @@ func (p *Plan) emptied() (services []api.ServiceName) {
 
 // redact removes the counts, and the clients of the services that the caller may not read.
 func (p *Plan) redact(h *api.Holders) {
-	h.Acknowledged, h.Holding, h.Polling, h.PollingMore, h.NextPoll = 0, 0, 0, false, time.Time{}
+	h.Acknowledged, h.Holding, h.Polling, h.PollingMore, h.NextPoll, h.Caching = 0, 0, 0, false, time.Time{}, 0
 	h.Pending = slices.DeleteFunc(h.Pending, func(s api.Subscriber) bool { return !mayRead(p.caller, s.ServiceKey()) })
 	h.Pollers = slices.DeleteFunc(h.Pollers, func(s api.Poller) bool { return !mayRead(p.caller, s.ServiceKey()) })
 }

@@ -48,6 +48,12 @@ func (m *machine) InstancesOfHost(string, string, int, func(naming.ServiceKey) b
 	return all
 }
 
+func (*machine) InstancesWhere(string, func(*naming.Instance) bool, func(naming.ServiceKey) bool) []consistency.Datum {
+	return nil
+}
+
+func (*machine) Runs(context.Context, naming.ServiceKey, api.Instance, time.Time) bool { return true }
+
 func (m *machine) Select(svc naming.ServiceKey, _ selection.Filter) ([]api.Instance, bool) {
 	if !slices.Contains(m.services, svc.Name) {
 		return nil, false
@@ -60,7 +66,7 @@ func (*machine) Complete(_ context.Context, _ naming.ServiceKey, list []api.Inst
 	return nil
 }
 
-func (m *machine) Drain(ctx context.Context, svc naming.ServiceKey, _ naming.InstanceKey, _ time.Time, _ string) (bool, error) {
+func (m *machine) Drain(ctx context.Context, svc naming.ServiceKey, _ naming.InstanceKey, _ registry.DrainOptions) (bool, error) {
 	if svc.Name == m.failing {
 		time.Sleep(time.Second) // after the other writes
 		return false, consistency.ErrNoLeader
@@ -103,7 +109,7 @@ func TestDrain_ChangesAndShowsOnlyWhatTheCallerMay(t *testing.T) {
 		m := &machine{services: []string{"db", "own", "readable", "secret"}}
 		p, err := m.plan(d, role{writes: []string{"db", "own"}, reads: []string{"own", "readable"}}, Selection{})
 		require.NoError(t, err)
-		result, err := p.Drain(t.Context(), Options{Wait: time.Second})
+		result, err := p.Drain(t.Context(), Options{Limits: Limits{Timeout: time.Second}})
 		require.NoError(t, err)
 		require.ElementsMatch(t, []string{"db", "own"}, m.drained)
 		own := api.ServiceNameOf(serviceKey("own"))
@@ -145,7 +151,7 @@ func TestDrain_WritesAllOrSaysHowMany(t *testing.T) {
 
 		disconnected, cancel := context.WithCancel(t.Context())
 		cancel()
-		result, err := p.Drain(disconnected, Options{Wait: time.Minute})
+		result, err := p.Drain(disconnected, Options{Limits: Limits{Timeout: time.Minute}})
 		require.NoError(t, err)
 		require.ElementsMatch(t, m.services, m.drained)
 		require.False(t, result.Complete)
@@ -164,7 +170,7 @@ func TestDrain_AsksAgainAfterTheSettleTime(t *testing.T) {
 		p, err := m.plan(d, role{m.services, m.services}, Selection{})
 		require.NoError(t, err)
 		time.AfterFunc(time.Second, func() { d.n2.down.Store(true) })
-		result, err := p.Drain(t.Context(), Options{Wait: time.Minute, Settle: 5 * time.Second})
+		result, err := p.Drain(t.Context(), Options{Limits: Limits{Timeout: time.Minute, Settle: new(5 * time.Second)}})
 		require.NoError(t, err)
 		require.False(t, result.Complete)
 		require.Equal(t, []string{"n2"}, result.SilentNodes)
@@ -177,7 +183,7 @@ func TestDrain_DoesNotRevealACopyInAHiddenService(t *testing.T) {
 		m := &machine{services: []string{"own", "secret"}, copied: "secret"}
 		p, err := m.plan(d, role{writes: m.services, reads: []string{"own"}}, Selection{})
 		require.NoError(t, err)
-		result, err := p.Drain(t.Context(), Options{Wait: time.Second})
+		result, err := p.Drain(t.Context(), Options{Limits: Limits{Timeout: time.Second}})
 		require.NoError(t, err)
 		require.Equal(t, []string{"own"}, m.drained)
 		require.Empty(t, result.Copies)

@@ -35,16 +35,43 @@ type Selection struct {
 	Inspects bool // the result would reveal data of instances, so only readable services count
 }
 
+// hosts returns the hosts that a selection names without a service and a port.
+func (s Selection) hosts() (hosts []string) {
+	for _, a := range s.Filter.Addresses {
+		if s.Within.Name == "" && a.Port == selection.AnyPort {
+			hosts = append(hosts, a.IP)
+		}
+	}
+	return hosts
+}
+
 // Select returns the plan for the selected instances that the caller may change. They include absent instances, which
 // subscribers or a stored drain may still have. It needs a leader, and fails unless there is an instance for each
 // address, and at least one.
 func (d *Drainer) Select(ctx context.Context, caller Permissions, s Selection) (*Plan, error) {
+	p, err := d.find(ctx, caller, s)
+	if err != nil {
+		return nil, err
+	}
+	switch a, unmatched := s.Filter.Unmatched(p.instances()); {
+	case unmatched:
+		return nil, d.noInstanceAt(caller, s.Within, a)
+	case len(p.items) == 0:
+		return nil, &api.Error{
+			Code: api.CodeNotFound, Text: "no instance of " + s.Within.Grouped() + " passes the filter",
+			Hint: "rollcall instance list shows their metadata",
+		}
+	}
+	return p, nil
+}
+
+// find is Select for instances that need not exist.
+func (d *Drainer) find(ctx context.Context, caller Permissions, s Selection) (*Plan, error) {
 	if err := d.registry.AwaitConsistent(ctx); err != nil {
 		return nil, err
 	}
 	services, absent := d.candidates(s)
-	p := &Plan{drainer: d, caller: caller, otherNamespaces: d.otherNamespaces(caller, s)}
-	var allowed []api.Instance
+	p := &Plan{drainer: d, caller: caller, hosts: s.hosts(), whole: s.Within.Name == "", otherNamespaces: d.otherNamespaces(caller, s)}
 	var refusal error // for a service that the caller may read
 	for _, svc := range services {
 		found, exists := d.instances.Select(svc, s.Filter)
@@ -63,23 +90,14 @@ func (d *Drainer) Select(ctx context.Context, caller Permissions, s Selection) (
 			}
 			continue
 		}
-		allowed = append(allowed, found...)
 		for n := range found {
 			p.items = append(p.items, item{
 				service: svc, Instance: &found[n], absent: n >= registered, hidden: hidden, named: svc == s.Within && s.HasPorts,
 			})
 		}
 	}
-	switch a, unmatched := s.Filter.Unmatched(allowed); {
-	case len(p.items) == 0 && refusal != nil:
+	if len(p.items) == 0 && refusal != nil {
 		return nil, refusal
-	case unmatched:
-		return nil, d.noInstanceAt(caller, s.Within, a)
-	case len(p.items) == 0:
-		return nil, &api.Error{
-			Code: api.CodeNotFound, Text: "no instance of " + s.Within.Grouped() + " passes the filter",
-			Hint: "rollcall instance list shows their metadata",
-		}
 	}
 	return p, nil
 }

@@ -18,6 +18,8 @@ import (
 // Lists are the lists of instances that this node gives to clients; see registry.Registry.
 type Lists interface {
 	ServiceInfo(svc naming.ServiceKey, f naming.Filter) *naming.ServiceInfo
+	LastChange(svc naming.ServiceKey) time.Time
+	Publishers(svc naming.ServiceKey) []naming.Published
 	Listen(fn func(naming.ServiceKey))
 }
 
@@ -36,6 +38,7 @@ type Waiter struct {
 	log        Log
 	transit    *confirm.Transit
 	askHolders fanout.Question[holdersRequest, holdersAnswer]
+	askTraffic fanout.Question[trafficRequest, trafficAnswer]
 
 	mu      sync.RWMutex
 	waiting map[chan struct{}]naming.ServiceKey // for a change of the service; capacity 1
@@ -48,6 +51,7 @@ func NewWaiter(nodes *fanout.Nodes, engine *push.Engine, registry Lists, log Log
 		waiting: make(map[chan struct{}]naming.ServiceKey),
 	}
 	wr.askHolders = fanout.Register(nodes, "holders", wr.localHolders)
+	wr.askTraffic = fanout.Register(nodes, "traffic", wr.localTraffic)
 	registry.Listen(wr.changed)
 	return wr
 }
@@ -58,8 +62,13 @@ type Wait struct {
 	Subscribers confirm.Roster[api.Subscriber]
 	// Absent has the nodes that have missed the last round, and since when they have not answered.
 	Absent map[string]time.Time `json:",omitempty"`
+	Caches *caches              `json:",omitempty"` // nil until all subscribers have acknowledged
+	Drain  *Scope               `json:",omitempty"` // nil: each request names the instances
 
-	recent []recentCaller // of the last round
+	// Of the last round.
+	recent   []recentCaller
+	called   []audience
+	unserved map[naming.ServiceKey]bool // see holdersAnswer.Emptied
 }
 
 // Holders returns the clients of all nodes that have one of the instances now.
@@ -111,11 +120,14 @@ func (w *Wait) observe(answers []fanout.Answer[holdersAnswer], failures []fanout
 	var pending []confirm.Client[api.Subscriber]
 	var known []confirm.Identity
 	disconnected := make(map[confirm.Identity]confirm.Client[api.Subscriber])
-	w.recent = nil
+	w.recent, w.called, w.unserved = nil, nil, make(map[naming.ServiceKey]bool)
 	w.expectMissed(answers)
 	w.holdArriving(answers)
 	for _, a := range answers {
-		w.recent = append(w.recent, a.Value.Recent...)
+		w.recent, w.called = append(w.recent, a.Value.Recent...), append(w.called, a.Value.Called...)
+		for _, svc := range a.Value.Emptied {
+			w.unserved[svc] = true
+		}
 		statuses[a.Node], known = a.Value.Status, append(known, a.Value.Known...)
 		for identity, n := range a.Value.Connected {
 			connected[identity] += n
@@ -187,6 +199,7 @@ func merge(answers []fanout.Answer[holdersAnswer]) api.Holders {
 		h.ViaLink = h.ViaLink || part.ViaLink
 		h.PollingMore = h.PollingMore || part.PollingMore
 		h.Pollers = appendHolders(h.Pollers, part.Pollers...)
+		h.Ignoring = appendHolders(h.Ignoring, part.Ignoring...)
 		h.ListingNodes = append(h.ListingNodes, part.ListingNodes...)
 		h.PushOffNodes = append(h.PushOffNodes, part.PushOffNodes...)
 		if part.NextPoll.After(h.NextPoll) {

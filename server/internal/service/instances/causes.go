@@ -20,7 +20,7 @@ func (d *Directory) Causes(svc naming.ServiceKey) (causes []*api.Message) {
 	var texts []string
 	examined := 0
 	for n, effective := range s.Effective() {
-		if effective.Healthy {
+		if effective.Healthy || s.OverrideOf(effective).Drain() != nil {
 			continue
 		}
 		i := describe(&s, s.Instances[n], effective, false)

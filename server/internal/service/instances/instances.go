@@ -29,6 +29,7 @@ type Directory struct {
 	heartbeats fanout.Question[heartbeatQuestion, map[string]time.Duration]
 	removals   fanout.Question[removal, struct{}]
 	probes     fanout.Question[[]checks.Instance, []api.Probe]
+	answers    fanout.Question[string, struct{}]
 	self       string // name of this node
 }
 
@@ -40,6 +41,7 @@ func New(r *registry.Registry, router *consistency.Router, clients *presence.Tra
 	d.heartbeats = fanout.Register(nodes, "instances.heartbeats", d.localHeartbeats)
 	d.removals = fanout.Register(nodes, "instances.remove", d.removeHere)
 	d.probes = fanout.Register(nodes, "instances.probe", d.probeHere)
+	d.answers = fanout.Register(nodes, "instances.answer", d.awaitAnswer)
 	return d
 }
 

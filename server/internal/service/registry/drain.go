@@ -3,22 +3,34 @@ package registry
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
 	"rollcall/consistency"
+	"rollcall/internal/protocol/traffic"
 	"rollcall/naming"
 )
 
-// Drain takes an instance out of all lists until its process starts again, or until a time unless that
-// is zero. It replaces an earlier drain, and keeps its reason if there is no new one. Limits do not
-// apply. ok is false if the instance is not registered. A drain with an end time also applies to an
-// instance that was lost recently.
-func (r *Registry) Drain(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, until time.Time, reason string) (ok bool, err error) {
+// DrainOptions describe a drain.
+type DrainOptions struct {
+	Until  time.Time // zero: it lasts until the process starts again
+	Reason string    // empty: that of an earlier drain
+	// Spare is another instance of the service that must not be drained or disabled at the time of the write; nil: none.
+	Spare *naming.InstanceKey
+}
+
+// ErrNoSpare reports that the spare of a drain has left traffic, so that nothing was written.
+var ErrNoSpare = errors.New("the instance that was to stay in traffic has left it")
+
+// Drain takes an instance out of all lists. It replaces an earlier drain. Limits do not apply. ok is false if the
+// instance is not registered. A drain with an end time also applies to an instance that was lost recently.
+func (r *Registry) Drain(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, options DrainOptions) (ok bool, err error) {
+	until, reason := options.Until, options.Reason
 	if err := naming.CheckReason(reason); err != nil {
 		return false, err
 	}
-	err = r.router.UntilUnchanged(ctx, func() error {
+	err = r.router.UntilUnchanged(ctx, func() (err error) {
 		d := naming.Drained{Since: storedTime(time.Now()), Until: storedTime(until), By: consistency.ActorOf(ctx), Reason: reason}
 		d.Stamp = r.clients.Stamp(ctx)
 		published := r.publishedAs(svc, k)
@@ -35,6 +47,9 @@ func (r *Registry) Drain(ctx context.Context, svc naming.ServiceKey, k naming.In
 			}
 		}
 		o, u := r.currentOverride(subject{svc, k})
+		if u.With, err = r.whileAllowed(svc, options.Spare); err != nil {
+			return err
+		}
 		d.Enabled = o.Enabled
 		if earlier := o.Drain(); earlier != nil {
 			d.Enabled, d.Reason = earlier.Enabled, cmp.Or(reason, earlier.Reason)
@@ -46,6 +61,20 @@ func (r *Registry) Drain(ctx context.Context, svc naming.ServiceKey, k naming.In
 		return r.writeOverride(ctx, u, d.By)
 	})
 	return ok, err
+}
+
+// whileAllowed returns the condition that no operator takes an instance out of traffic before a write; none for nil.
+func (r *Registry) whileAllowed(svc naming.ServiceKey, k *naming.InstanceKey) ([]consistency.Update, error) {
+	if k == nil {
+		return nil, nil
+	}
+	record := consistency.OverrideKey(svc, *k)
+	version := r.router.Record(record).Version
+	s, _ := r.router.ServiceAt(svc, *k)
+	if i := s.Find(*k); i == nil || !traffic.Allowed(i) {
+		return nil, ErrNoSpare
+	}
+	return []consistency.Update{{RecordKey: record, IfVersion: &version}}, nil
 }
 
 // Undrain ends the drain of an instance and keeps the rest of its override. ok is false if it is not drained.

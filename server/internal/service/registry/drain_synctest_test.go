@@ -41,7 +41,7 @@ func (d drainee) hangUp(connection string) {
 
 func (d drainee) drainUntil(until time.Time) {
 	d.t.Helper()
-	ok, err := d.Drain(consistency.WithActor(d.t.Context(), "ann@10.0.0.9"), d.service, d.instance, until, "deploy")
+	ok, err := d.Drain(consistency.WithActor(d.t.Context(), "ann@10.0.0.9"), d.service, d.instance, DrainOptions{Until: until, Reason: "deploy"})
 	require.NoError(d.t, err)
 	require.True(d.t, ok)
 	require.Empty(d.t, d.hosts(d.service))
@@ -206,13 +206,14 @@ func TestDrain_KeepsTheRestOfTheOverride(t *testing.T) {
 		d.drainUntil(time.Time{})
 		d.change(naming.Change{Weight: new(2.0), Enabled: new(false)})
 		undrain()
-		require.True(t, d.listedAfter(0), "a console has repeated what it showed")
+		require.False(t, d.listedAfter(0), "a disable is stored, also together with a weight")
+		d.change(naming.Change{Enabled: new(true)})
 		d.drainUntil(time.Time{})
 		d.change(naming.Change{Enabled: new(false)})
 		undrain()
 		require.False(t, d.listedAfter(0))
 
-		_, err := d.Drain(t.Context(), d.service, d.instance, time.Time{}, strings.Repeat("x", naming.MaxReason+1))
+		_, err := d.Drain(t.Context(), d.service, d.instance, DrainOptions{Reason: strings.Repeat("x", naming.MaxReason+1)})
 		require.Contains(t, fault(t, naming.FaultValue, err), "at most 200")
 	})
 }

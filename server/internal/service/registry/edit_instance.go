@@ -6,6 +6,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"rollcall/consistency"
@@ -14,7 +15,8 @@ import (
 
 // InstanceEdit is an operator's change of single values of an instance. nil values do not change.
 type InstanceEdit struct {
-	Clear    bool // first remove the override, and a health that an operator has set
+	Clear    bool     // first remove the override, and a health that an operator has set
+	Reset    []string // likewise for single values; see api.InstanceChange
 	Weight   *float64
 	Enabled  *bool
 	Until    *time.Time         // see [naming.Change]
@@ -51,7 +53,7 @@ func (r *Registry) Edit(ctx context.Context, svc naming.ServiceKey, k naming.Ins
 	case e.Healthy != nil && old.Operator && old.Healthy == *e.Healthy:
 	case e.Healthy != nil:
 		return r.SetHealth(ctx, svc, k, *e.Healthy)
-	case e.Clear && old.Operator:
+	case (e.Clear || slices.Contains(e.Reset, "healthy")) && old.Operator:
 		return r.router.Update(ctx, consistency.Update{RecordKey: verdict.RecordKey, Delete: true, IfVersion: &verdict.Version})
 	}
 	return nil
@@ -145,8 +147,15 @@ func (e InstanceEdit) fields(drained bool) (fields []consistency.Field, err erro
 	}
 	if e.Clear {
 		fields = removed("weight", "enabled", "metadata", "until", "drained")
-	} else if drained && e.Enabled != nil && !*e.Enabled { // it outlasts a drain, also together with a weight
-		values = append(values, field(false, "drained", "enabled"))
+	}
+	for _, name := range e.Reset {
+		path := strings.SplitN(name, ".", 2)
+		if name == "enabled" && drained {
+			path = []string{"drained", "enabled"}
+		}
+		if name != "healthy" {
+			fields = append(fields, consistency.Field{Path: path})
+		}
 	}
 	entries, err := keyFields(e.Metadata)
 	return slices.Concat(fields, values, entries), err

@@ -13,7 +13,8 @@ import (
 )
 
 // Parts of an override are reverted without an operator: a drain when the process has started again, a drain or the
-// values at their end time, and imported values when the other registry has changed them.
+// values at their end time, an enable when the client has changed that value, and imported values when the other registry
+// has changed them.
 //
 // Every node schedules the revert, but only the leader writes it. The others retry until the record shows that nothing
 // is left to revert, so a change of the leader loses none. Timers are never cancelled: a revert reads the override
@@ -70,6 +71,28 @@ func revertValues(until time.Time) revert {
 // withoutValuesOfDrained returns the fields that remove everything from an override but its drain.
 func withoutValuesOfDrained() []consistency.Field {
 	return append(removed("weight", "metadata", "until"), consistency.Field{Path: []string{"drained", "enabled"}})
+}
+
+// revertEnable returns the revert of the enable in an override that was written at a time.
+func revertEnable(at time.Time) revert {
+	return func(o *naming.Override) []consistency.Field {
+		switch d := o.Drain(); {
+		case !o.At.Equal(at):
+		case d != nil && d.Enabled != nil && *d.Enabled:
+			return []consistency.Field{{Path: []string{"drained", "enabled"}}}
+		case o.Enabled != nil && *o.Enabled:
+			return removed("enabled")
+		}
+		return nil
+	}
+}
+
+// endsEnable reports whether a change shows that a client has not been disabled ever since an operator enabled it.
+func endsEnable(c consistency.Change) bool {
+	if c.Source != consistency.SourceLive || c.After == nil || c.After.IsCopy() {
+		return false
+	}
+	return c.After.Enabled || c.Before != nil && c.Before.Enabled
 }
 
 // revertImport returns a revert that removes the imported values from which a later copy differs. Such values were
@@ -170,6 +193,9 @@ func (r *Registry) watchOverrides(c consistency.Change) {
 		r.scheduleRevert(s, time.Now().Add(replicationTime), c.Cause, r.revertDeregistered(s))
 	}
 	o := r.override(s)
+	if undo := revertEnable(o.At); endsEnable(c) && undo(o) != nil {
+		r.scheduleRevert(s, time.Now(), consistency.CauseClient, undo)
+	}
 	switch d := o.Drain(); {
 	case c.After != nil && o.For(c.After, c.Life) != o:
 		r.scheduleRevert(s, time.Now(), causeOfEnd(o, c.Life), revertEnded(c.After, c.Life))

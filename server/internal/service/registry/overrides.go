@@ -13,59 +13,6 @@ import (
 	"rollcall/naming"
 )
 
-// ChangeInstance sets fields of an instance's override. The instance must be registered, or
-// have been lost recently. An override survives a repeated registration. It ends when the
-// instance is deregistered, or some time after it was lost.
-func (r *Registry) ChangeInstance(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, c naming.Change) error {
-	if err := naming.CheckKey(svc); err != nil {
-		return err
-	}
-	if err := r.AwaitConsistent(ctx); err != nil {
-		return err
-	}
-	s, ok := r.router.ServiceAt(svc, k)
-	if !ok && !r.empty.has(svc) {
-		return serviceUnknown(svc)
-	}
-	i := s.Find(k)
-	if i == nil {
-		i = r.clients.RecentlyLost(svc, k)
-	}
-	if i == nil {
-		return &naming.InvalidError{
-			Fault: naming.FaultInstanceUnknown, Field: "ip",
-			Text: fmt.Sprintf("instance not found: %s in cluster %s of service %s; register it first", k.Address(), k.Cluster, svc.Grouped()),
-		}
-	}
-	if err := naming.CheckChange(&c, r.cfg.MetadataLimit); err != nil {
-		return err
-	}
-	if err := checkEndTime(c.Until); err != nil {
-		return err
-	}
-	entries, err := metadataFields(c.Metadata)
-	if err != nil {
-		return err
-	}
-	if c.Metadata != nil {
-		entries = slices.Insert(entries, 0, consistency.Field{Path: []string{"metadata"}})
-	}
-	fields, err := consistency.Fields(naming.Change{Weight: c.Weight, Enabled: c.Enabled, Until: c.Until})
-	if err != nil {
-		return err
-	}
-	return r.changeOverride(ctx, svc, published(&s, i), append(fields, entries...))
-}
-
-// metadataFields returns a field of an override for each entry of the metadata.
-func metadataFields(metadata map[string]string) ([]consistency.Field, error) {
-	fields, err := consistency.Fields(metadata)
-	for n := range fields {
-		fields[n].Path = []string{"metadata", fields[n].Path[0]}
-	}
-	return fields, err
-}
-
 // changeOverride sets fields of the override of an instance. i is the instance as published
 // or as it was lost.
 func (r *Registry) changeOverride(ctx context.Context, svc naming.ServiceKey, i *naming.Instance, fields []consistency.Field) error {
@@ -133,15 +80,8 @@ func removed(names ...string) []consistency.Field {
 }
 
 // overrideUpdate returns an update of an override that succeeds only while the result is the
-// one that was checked here. Consoles send all metadata that they show. Entries that i has as
-// well are no part of the override: they would hide what the client registers later. Without
-// any effect on i, the override is removed. Enabling a drained instance ends the drain, and
-// disabling it outlasts the drain.
-func (r *Registry) overrideUpdate(svc naming.ServiceKey, i *naming.Instance, fields []consistency.Field) (u consistency.Update, err error) {
-	same, err := metadataFields(i.Metadata)
-	if err != nil {
-		return u, err
-	}
+// one that was checked here. Enabling a drained instance ends the drain, and disabling it outlasts the drain.
+func (r *Registry) overrideUpdate(svc naming.ServiceKey, i *naming.Instance, fields []consistency.Field) (consistency.Update, error) {
 	old, u := r.currentOverride(subject{svc, i.Key()})
 	if old.Imported() { // it becomes the operator's, without values that the instance did not show
 		u.Set = removed("by")
@@ -150,7 +90,8 @@ func (r *Registry) overrideUpdate(svc naming.ServiceKey, i *naming.Instance, fie
 		}
 	}
 	for _, f := range fields {
-		if slices.ContainsFunc(same, func(s consistency.Field) bool { return slices.Equal(s.Path, f.Path) && bytes.Equal(s.Value, f.Value) }) {
+		// An enable lasts only until the client next changes that value, so it has no effect on an enabled instance.
+		if f.Path[0] == "enabled" && string(f.Value) == "true" && i.Enabled {
 			f.Value = nil
 		}
 		u.Set = append(u.Set, f)
@@ -166,71 +107,14 @@ func (r *Registry) overrideUpdate(svc naming.ServiceKey, i *naming.Instance, fie
 	if o.Until != nil && o.Until.IsZero() {
 		u.Set = append(u.Set, removed("until")...)
 	}
-	sets := func(name string) bool {
-		return slices.ContainsFunc(fields, func(f consistency.Field) bool { return f.Path[0] == name })
-	}
-	switch {
-	case old.Drain() == nil || o.Drain() == nil:
-		if mentionsDrain(&o) {
-			u.Set = append(u.Set, removed("drained")...)
-		}
-		if o.Apply(i).Equal(i) {
-			u.Set = removed("weight", "enabled", "metadata")
-		}
-	case sets("enabled") && !sets("weight"): // with a weight, a console repeats the value that it shows
+	disables := slices.ContainsFunc(fields, func(f consistency.Field) bool { return f.Path[0] == "enabled" })
+	switch drained := old.Drain() != nil && o.Drain() != nil; {
+	case drained && disables:
 		u.Set = append(u.Set, field(false, "drained", "enabled"))
+	case !drained && mentionsDrain(&o):
+		u.Set = append(u.Set, removed("drained")...)
 	}
 	return u, naming.CheckOverride(&o, i, r.cfg.MetadataLimit)
-}
-
-// ChangeMetadata sets and removes metadata in the overrides of several instances, or of all
-// instances of the service if keys is nil. It returns the changed instances and skips unknown
-// ones. If the result would be invalid for one instance, none is changed.
-func (r *Registry) ChangeMetadata(ctx context.Context, svc naming.ServiceKey, keys []naming.InstanceKey, set map[string]string, remove []string) ([]*naming.Instance, error) {
-	if err := naming.CheckKey(svc); err != nil {
-		return nil, err
-	}
-	if err := naming.CheckMetadata(set, r.cfg.MetadataLimit); err != nil {
-		return nil, err
-	}
-	if len(set) > 0 { // removals always work
-		if err := r.checkBatch(len(keys)); err != nil {
-			return nil, err
-		}
-	}
-	fields, err := metadataFields(set)
-	if err != nil {
-		return nil, err
-	}
-	for _, key := range remove {
-		fields = append(fields, consistency.Field{Path: []string{"metadata", key}})
-	}
-	if err := r.AwaitConsistent(ctx); err != nil {
-		return nil, err
-	}
-	s := r.serviceFor(svc, keys)
-	if keys == nil {
-		for _, i := range s.Instances {
-			keys = append(keys, i.Key())
-		}
-	}
-	var found []*naming.Instance
-	for _, k := range keys {
-		i := s.Find(k)
-		if i == nil {
-			continue
-		}
-		if _, err := r.overrideUpdate(svc, published(&s, i), fields); err != nil {
-			return nil, err
-		}
-		found = append(found, i)
-	}
-	for n, i := range found {
-		if err := r.changeOverride(ctx, svc, published(&s, i), fields); err != nil {
-			return found[:n], err
-		}
-	}
-	return found, nil
 }
 
 // published returns an instance without its override; i itself if it is not registered.

@@ -80,7 +80,7 @@ func TestOverride_HasOnlyMetadataThatDiffers(t *testing.T) {
 
 	f.register(t, service("a"), host("10.0.0.1", meta("revision", "1")))
 	save(enable(false))
-	require.JSONEq(t, `{"enabled":false,"weight":1}`, record())
+	require.JSONEq(t, `{"enabled":false}`, record())
 	f.register(t, service("a"), host("10.0.0.1", meta("revision", "2")))
 	i, err := f.Instance(service("a"), k)
 	require.NoError(t, err)
@@ -88,10 +88,10 @@ func TestOverride_HasOnlyMetadataThatDiffers(t *testing.T) {
 	require.Equal(t, map[string]string{"revision": "2"}, i.Metadata)
 
 	save(meta("revision", "2", "label", "x"))
-	require.JSONEq(t, `{"enabled":false,"weight":1,"metadata":{"label":"x"}}`, record())
+	require.JSONEq(t, `{"enabled":false,"metadata":{"label":"x"}}`, record())
 	_, err = f.ChangeMetadata(t.Context(), service("a"), nil, map[string]string{"revision": "2"}, []string{"label"})
 	require.NoError(t, err)
-	require.JSONEq(t, `{"enabled":false,"weight":1}`, record())
+	require.JSONEq(t, `{"enabled":false}`, record())
 	save(enable(true))
 	require.Zero(t, f.overrides(service("a")), "an override that changes nothing is dropped")
 }

@@ -208,3 +208,8 @@ func (r *Registry) Groups(namespace string, limit int, visible func(naming.Servi
 	}
 	return groups
 }
+
+// LastChange returns when this node last applied a change of a service.
+func (r *Registry) LastChange(svc naming.ServiceKey) time.Time {
+	return time.Unix(0, r.index.get(svc).changed)
+}

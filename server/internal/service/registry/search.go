@@ -104,8 +104,12 @@ func (r *Registry) numberedPage(s scope, notEmpty bool, fits func(naming.Service
 // service. Port 0 stands for any port, an empty namespace for all, and a nil filter for all
 // services. It scans the instances of the namespace without copying them.
 func (r *Registry) InstancesOfHost(namespace, ip string, port int, visible func(naming.ServiceKey) bool) []consistency.Datum {
+	return r.InstancesWhere(namespace, atHost(ip, port), visible)
+}
+
+// InstancesWhere is [Registry.InstancesOfHost] for any condition.
+func (r *Registry) InstancesWhere(namespace string, at func(*naming.Instance) bool, visible func(naming.ServiceKey) bool) []consistency.Datum {
 	var out []consistency.Datum
-	at := atHost(ip, port)
 	for e := range r.index.entries(scope{namespace: namespace}) {
 		if found := r.router.Matching(e.key(), at); found != nil && accepts(visible, e.key()) {
 			out = append(out, found...)

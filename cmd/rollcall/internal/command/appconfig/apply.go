@@ -11,7 +11,6 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/cmd/rollcall/internal/settings"
 	"rollcall/internal/admin"
 	"rollcall/internal/config/bundle"
 	"rollcall/naming"
@@ -88,7 +87,7 @@ func (a *applyCommand) check(c *cobra.Command, args []string) error {
 func (a *applyCommand) run(c *cobra.Command, cl *admin.Client, args []string) (err error) {
 	a.command, a.server, a.source = c, cl, args[0]
 	ofDump := api.AllNamespaces
-	if a.NamesNamespace() || a.Variables[settings.EnvPrefix+"NAMESPACE"] != "" {
+	if a.NamesNamespace() {
 		ofDump = cmp.Or(a.Namespace, naming.DefaultNamespace)
 	}
 	a.files, err = openFiles(a.Tool, c, cl, args[0], ofDump, a.query.SkipInvalid)

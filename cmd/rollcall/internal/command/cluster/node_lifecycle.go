@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -20,8 +21,11 @@ const whichNode = `
 NODE is a name from "rollcall node list". Without it the command concerns the node of --server,
 which must be one address.`
 
-// unchangedNode precedes a state that a node already had. The field result of the JSON has only the state.
-const unchangedNode = "unchanged: "
+// These surround the state of a node in a text. The field result of the JSON has only the state.
+const (
+	unchangedNode = "unchanged: "
+	safeNode      = ", and safe to stop"
+)
 
 func newNodeDrain(t *cli.Tool) *cobra.Command {
 	var wait *time.Duration
@@ -30,27 +34,41 @@ func newNodeDrain(t *cli.Tool) *cobra.Command {
 		Short: "Move the clients of a node to other nodes",
 		Long: `Move the clients of a node to other nodes. Until it is undrained or restarted, the node is not
 ready, but serves each client until its SDK can move safely: up to 70s after it has connected.
---wait returns when no gRPC client is left or about to come back. It lists those that stay.` + whichNode,
+--wait returns when the node is safe to stop: its gRPC clients have left, and the other nodes keep
+a quorum without it.` + whichNode,
 		Example: "  rollcall node drain n2\n  rollcall node drain --server n2:8848 --wait 2m",
 	}, func(c *cobra.Command, cl *admin.Client) (string, error) {
 		if err := cl.Drain(c.Context(), true); err != nil || *wait == 0 {
 			return "draining", err
 		}
 		lastSeen := "" // a client that keeps coming back is not connected all the time
-		return "drained", t.Await(c, *wait, func(ctx context.Context) (string, error) {
+		return "drained" + safeNode, t.Await(c, *wait, func(ctx context.Context) (string, error) {
 			n, err := fetchNode(ctx, t, cl, nil)
-			if err != nil || n.Connections+n.Moving == 0 {
+			switch {
+			case err != nil || n.SafeToStop:
 				return "", err
+			case n.Connections+n.Moving > 0:
+				lastSeen = cmp.Or(connectedClients(ctx, cl, n.Name), lastSeen)
 			}
-			if names := connectedClients(ctx, cl, n.Name); names != "" {
-				lastSeen = ", including any that it has just closed; last seen: " + names +
-					". A client stays if it has no other node's address"
-			}
-			return fmt.Sprintf("%s still has %d gRPC connections%s", n.Name, n.Connections+n.Moving, lastSeen), nil
+			return nodeObstacles(n, lastSeen), nil
 		})
 	})
 	wait = cli.TerminalWaitFlag(c, 2*time.Minute)
 	return c
+}
+
+// nodeObstacles says why a drained node is not safe to stop. A node that is about to be upgraded reports only its clients.
+func nodeObstacles(n api.NodeState, lastSeen string) string {
+	clients, text := n.Connections+n.Moving, cli.ObstacleText(n.Obstacles)
+	switch {
+	case !n.Draining:
+		return n.Name + " is no longer drained"
+	case clients > 0 && lastSeen != "":
+		return cmp.Or(text, n.Name+" still has gRPC connections") + "; last seen: " + lastSeen + ". A client stays if it has no other node's address"
+	case clients > 0:
+		return cmp.Or(text, n.Name+" still has gRPC connections")
+	}
+	return text
 }
 
 // connectedClients lists the first gRPC clients of a node, or none if the caller may not read them.
@@ -160,7 +178,7 @@ func nodeAction(t *cli.Tool, s cli.Spec, call func(*cobra.Command, *admin.Client
 		if err != nil {
 			return err
 		}
-		fields := map[string]string{"server": t.Server, "result": strings.TrimPrefix(done, unchangedNode)}
+		fields := map[string]string{"server": t.Server, "result": strings.TrimSuffix(strings.TrimPrefix(done, unchangedNode), safeNode)}
 		return t.Confirm(c, append(args, t.Server)[0]+" "+done, fields)
 	}
 	s.Check = func(c *cobra.Command, args []string) error {

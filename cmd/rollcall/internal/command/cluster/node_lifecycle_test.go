@@ -18,7 +18,11 @@ func TestNodeDrain_ReachesTheNamedNode_AndWaitsOnATerminal(t *testing.T) {
 	t.Parallel()
 	var asked atomic.Int32
 	n2, drains := mockNode(t, func() []api.NodeState {
-		return []api.NodeState{{Name: "n2", Self: true, Alive: true, Moving: max(0, 3-int(asked.Add(1)))}}
+		n := api.NodeState{Name: "n2", Self: true, Alive: true, Draining: true, Moving: max(0, 3-int(asked.Add(1)))}
+		if n.SafeToStop = n.Moving == 0; !n.SafeToStop {
+			n.Obstacles = []api.Obstacle{{Text: "n2 still has 1 gRPC connection"}}
+		}
+		return []api.NodeState{n}
 	})
 	n1, wrong := mockNode(t, func() []api.NodeState {
 		return []api.NodeState{
@@ -26,7 +30,7 @@ func TestNodeDrain_ReachesTheNamedNode_AndWaitsOnATerminal(t *testing.T) {
 		}
 	})
 	sh := clitest.New(t).With("ROLLCALL_SERVER", n1)
-	drained := clitest.Result{Out: "n2 drained\n", Notes: "waiting: n2 still has 1 gRPC connections\n"}
+	drained := clitest.Result{Out: "n2 drained, and safe to stop\n", Notes: "waiting: n2 still has 1 gRPC connection\n"}
 	require.Equal(t, drained, sh.OnTerminal().Run("node", "drain", "n2"))
 	require.Equal(t, clitest.Result{Out: "n2 draining\n"}, sh.Run("node", "drain", "n2"))
 	require.ErrorContains(t, sh.Run("node", "drain", "n3").Err, "another node than n3 answers")

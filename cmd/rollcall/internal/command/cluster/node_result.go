@@ -34,6 +34,8 @@ func clusterResult(nodes []api.NodeState, problems []api.Problem) (word, why str
 		names = slices.DeleteFunc(names, func(name string) bool { return name == "" }) // one problem counts the rest
 		slices.Sort(names)
 		return degraded, "the cluster has a quorum, but look at " + strings.Join(slices.Compact(names), ", ")
+	case slices.ContainsFunc(nodes, func(n api.NodeState) bool { return n.Draining }):
+		return "ok", "the cluster has a quorum, and all nodes that are not drained are ready"
 	case slices.ContainsFunc(nodes, func(n api.NodeState) bool { return n.Removed }):
 		return "ok", "the cluster has a quorum, and all remaining nodes are ready"
 	}

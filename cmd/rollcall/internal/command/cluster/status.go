@@ -181,6 +181,9 @@ func statusState(n api.NodeState, problems []api.Problem) string {
 			return strings.TrimPrefix(string(p.Code), "node-")
 		}
 	}
+	if n.Draining {
+		return "draining"
+	}
 	return "ready"
 }
 

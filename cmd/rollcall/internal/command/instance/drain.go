@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/netip"
-	"slices"
 	"strings"
 	"time"
 
@@ -16,7 +15,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/selector"
 	"rollcall/internal/admin"
-	"rollcall/internal/protocol/copies"
+	"rollcall/internal/text/hint"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
 )
@@ -28,23 +27,27 @@ func newDrain(t *cli.Tool) *cobra.Command {
 	c := t.Command(cli.Spec{
 		Name:  "drain",
 		Args:  drainArgs(t),
-		Short: "Take instances out of traffic, and wait until no caller has them",
-		Long: `Take instances out of all lists, and wait until every subscriber has acknowledged that.
+		Short: "Take instances out of traffic, and wait until no caller uses them",
+		Long: `Take instances out of all lists, and wait until no caller uses them: every subscriber has acknowledged the new
+list, and the caches that the nodes have detected have expired. For Spring Cloud callers that takes 40s. The last
+line says whether the process is safe to stop.
 
 Without SERVICE it drains all services of the address, in all namespaces unless --namespace, ROLLCALL_NAMESPACE
 or the context selects one. Without PORT it drains all ports.
 
-A drain ends with undrain, a deregistration, or a registration with a new value of the metadata rollcall.start.
-With --for it otherwise lasts until that time. Without --for it also ends when the instance returns after an
-absence of 10s or more; a process without rollcall.start that restarts faster stays drained.
+A drain ends with undrain, a deregistration, or a restart of the process. With --for it ends at that time at the latest.
+
+The last instance of a service with callers stays in traffic unless you add --force. The other selected instances
+are drained, and the exit status is 4.
 
 A copy that rollcall link has made cannot be drained here: drain or disable the instance where it is registered.
 The other selected instances are drained, and the exit status is 1. If a link subscribes to the service, the drain
 waits until its copy has left the other registry. The callers there are not asked; --settle gives them time.
 
-The exit status is also 1 if a subscriber may still have an instance; the instances are drained then too.`,
-		Example: `  rollcall instance drain orders 10.0.0.7:8080 --for 1h --reason "heap dump"
-  rollcall instance drain "$POD_IP" --wait 20s --settle 2s
+The exit status is also 1 if a subscriber may still have an instance, if callers have no other one and you have not
+added --force, or if you have named no SERVICE and the address still gets calls. The instances are drained then too.`,
+		Example: `  rollcall instance drain 10.0.0.7:8080
+  rollcall instance drain orders 10.0.0.7:8080 --for 1h --reason "heap dump"
   rollcall instance drain orders --selector zone=b --dry-run`,
 		Check: func(c *cobra.Command, args []string) (err error) {
 			if !c.Flags().Changed("wait") {
@@ -55,7 +58,9 @@ The exit status is also 1 if a subscriber may still have an instance; the instan
 			if err != nil {
 				return cli.Usage(err)
 			}
-			q.Wait, q.Settle = wait.String(), settle.String()
+			if c.Flags().Changed("settle") {
+				q.Settle = settle.String()
+			}
 			if c.Flags().Changed("for") {
 				q.For = lasts.String()
 				if lasts < time.Second {
@@ -66,56 +71,24 @@ The exit status is also 1 if a subscriber may still have an instance; the instan
 			return err
 		},
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
-			result, err := cl.DrainInstances(c.Context(), q)
+			result, err := newWaiter(t, c, cl, *wait).drain(q)
 			if err != nil {
 				return drainError(c, args, err)
 			}
 			if err := t.PrintList(c, result, drainedAddresses(result.DrainChange), func(w io.Writer) { writeDrain(w, result) }); err != nil {
 				return err
 			}
-			warnOfDrain(c.ErrOrStderr(), result)
-			if result.Complete || (result.DryRun || *wait == 0) && len(result.Copies) == 0 {
-				return nil
-			}
-			return incompleteDrain(result)
+			warnOfLeftOut(c.ErrOrStderr(), result.DrainChange)
+			return drainOutcome(result, *wait > 0 && !result.DryRun)
 		},
 	})
 	selector.SelectFlags(c)
 	wait = cli.WaitFlag(c, api.DefaultDrainWait)
-	c.Flags().Lookup("wait").Usage = "wait for subscribers at most this long, up to 5m (default 10s); --wait=0 returns at once"
+	c.Flags().Lookup("wait").Usage = "wait for subscribers at most this long, plus their caches; up to 5m (default 1m30s); --wait=0 returns at once"
 	c.Flags().DurationVar(&lasts, "for", 0, "keep the drain for this time, also while the instance is absent")
-	c.Flags().DurationVar(&settle, "settle", 0, "wait this much longer, for polling clients and load balancers with a cache")
+	c.Flags().DurationVar(&settle, "settle", 0, "allow this time for the caches of callers, instead of the time that the nodes have detected")
+	c.Flags().BoolVar(&q.Force, "force", false, "drain the last instance of a service with callers too")
 	c.Flags().StringVar(&q.Reason, "reason", "", "why the instances are drained; lists and events show it")
-	return c
-}
-
-func newUndrain(t *cli.Tool) *cobra.Command {
-	var target api.DrainTarget
-	c := t.Command(cli.Spec{
-		Name:  "undrain",
-		Args:  drainArgs(t),
-		Short: "Put drained instances back into traffic",
-		Example: `  rollcall instance undrain orders 10.0.0.7:8080
-  rollcall instance undrain 10.0.0.7`,
-		Check: func(c *cobra.Command, args []string) (err error) {
-			target, err = drainTarget(t, c, args)
-			return err
-		},
-		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
-			change, err := cl.UndrainInstances(c.Context(), target)
-			if err != nil {
-				return drainError(c, args, err)
-			}
-			defer warnOfDrain(c.ErrOrStderr(), api.DrainResult{DrainChange: change})
-			return t.PrintList(c, change, drainedAddresses(change), func(w io.Writer) {
-				printDrainChange(w, "undrain", change)
-				if change.Instances == 0 && !change.Redacted {
-					cli.Printf(w, "none of these instances is drained\n")
-				}
-			})
-		},
-	})
-	selector.SelectFlags(c)
 	return c
 }
 
@@ -154,7 +127,7 @@ func drainTarget(t *cli.Tool, c *cobra.Command, args []string) (api.DrainTarget,
 
 // drainError explains a lost connection, and the error for a service without an address.
 func drainError(c *cobra.Command, args []string, err error) error {
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+	if connectionEnded(err) {
 		return errors.New("the node closed the connection before it answered, so the outcome is unknown: repeat the command")
 	}
 	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeNotFound && len(args) == 1 && !c.Flags().Changed("selector") {
@@ -169,18 +142,6 @@ func drainedAddresses(change api.DrainChange) []string {
 	return cli.NamesOf(change.Items, func(i api.InstanceName) string { return i.Address })
 }
 
-// drainedServiceText names a service with its group and namespace, unless they are the default ones.
-func drainedServiceText(s api.ServiceName) string {
-	text := s.Service
-	if s.Group != naming.DefaultGroup {
-		text = s.Group + "@@" + text
-	}
-	if s.Namespace != naming.DefaultNamespace {
-		text += " (namespace " + s.Namespace + ")"
-	}
-	return text
-}
-
 func printDrainChange(w io.Writer, verb string, change api.DrainChange) {
 	if change.DryRun {
 		verb = "would " + verb
@@ -188,7 +149,7 @@ func printDrainChange(w io.Writer, verb string, change api.DrainChange) {
 		verb += "ed"
 	}
 	for _, i := range change.Items {
-		switch name := drainedServiceText(i.ServiceName) + " " + i.Address; {
+		switch name := hint.ServiceText(i.ServiceKey()) + " " + i.Address; {
 		case i.Gone:
 			cli.Printf(w, "already gone: %s\n", name)
 		case i.Disabled:
@@ -205,29 +166,19 @@ func printDrainChange(w io.Writer, verb string, change api.DrainChange) {
 func writeDrain(w io.Writer, r api.DrainResult) {
 	printDrainChange(w, "drain", r.DrainChange)
 	for _, i := range r.Copies {
-		cli.Printf(w, "left out %s %s: it is a copy from %s\n",
-			drainedServiceText(i.ServiceName), i.Address, cmp.Or(i.CopiedFrom, "another registry"))
+		cli.Printf(w, "left out %s %s: it is a copy from %s\n", hint.ServiceText(i.ServiceKey()), i.Address, cmp.Or(i.CopiedFrom, "another registry"))
 	}
-	switch {
-	case r.DryRun:
+	for _, i := range r.Last {
+		cli.Printf(w, "left out %s %s: it is the last instance in traffic\n", hint.ServiceText(i.ServiceKey()), i.Address)
+	}
+	if r.DryRun || r.Instances == 0 && !r.Redacted {
 		return
-	case r.Complete && r.Redacted:
-		cli.Printf(w, "complete after %s\n", (time.Duration(r.TookMs) * time.Millisecond).String())
-	case r.Complete:
-		cli.Printf(w, "complete after %s: ", (time.Duration(r.TookMs) * time.Millisecond).String())
-	default:
-		causes, _ := drainObstacles(r)
-		cli.Printf(w, "not complete: %s\n", causes)
 	}
-	known := ""
-	if len(r.SilentNodes) > 0 {
-		known = " at the nodes that answered"
-	}
-	if !r.Redacted {
-		cli.Printf(w, "%d of %d subscribers%s have acknowledged\n", r.Acknowledged, r.Acknowledged+r.Holding, known)
-	}
-	if r.Complete && r.ViaLink {
-		cli.Printf(w, "callers at the other side of a link were not asked; --settle gives them time\n")
+	writeSubscribers(w, r)
+	if r.SafeToStop {
+		cli.Printf(w, "safe to stop\n")
+	} else if len(r.Obstacles) > 0 {
+		cli.Printf(w, "do not stop yet: %s\n", cli.ObstacleText(r.Obstacles))
 	}
 	if len(r.Pending) > 0 {
 		cli.Printf(w, "\n")
@@ -235,10 +186,28 @@ func writeDrain(w io.Writer, r api.DrainResult) {
 	}
 }
 
+func writeSubscribers(w io.Writer, r api.DrainResult) {
+	line := "not complete"
+	if r.Complete {
+		line = "complete after " + (time.Duration(r.TookMs) * time.Millisecond).String()
+	}
+	known := ""
+	if len(r.SilentNodes) > 0 {
+		known = " at the nodes that answered"
+	}
+	if !r.Redacted {
+		line += fmt.Sprintf(": %d of %d subscribers%s have acknowledged", r.Acknowledged, r.Acknowledged+r.Holding, known)
+	}
+	cli.Printf(w, "%s\n", line)
+	if r.Complete && r.ViaLink {
+		cli.Printf(w, "callers at the other side of a link were not asked; --settle gives them time\n")
+	}
+}
+
 func pendingTable() cli.Table[api.Subscriber] {
 	return cli.Table[api.Subscriber]{
 		{Header: "PENDING", Cell: func(s api.Subscriber) any { return s.IP }},
-		{Header: "SERVICE", Cell: func(s api.Subscriber) any { return drainedServiceText(s.ServiceName) }},
+		{Header: "SERVICE", Cell: func(s api.Subscriber) any { return hint.ServiceText(s.ServiceKey()) }},
 		{Header: "CLIENT", Cell: func(s api.Subscriber) any { return s.Client }},
 		{Header: "NODE", Cell: func(s api.Subscriber) any { return s.Node }},
 		{Header: "AGENT", Cell: func(s api.Subscriber) any { return s.Agent }},
@@ -258,73 +227,27 @@ func pendingTable() cli.Table[api.Subscriber] {
 	}
 }
 
-// warnOfDrain shows the traffic that a complete drain does not stop.
-func warnOfDrain(w io.Writer, r api.DrainResult) {
-	if r.LeftOut {
+// warnOfLeftOut shows the instances at an address that a request has not selected.
+func warnOfLeftOut(w io.Writer, change api.DrainChange) {
+	if change.LeftOut {
 		cli.Printf(w, "warning: the address also has instances in services that you may not change; they were left out\n")
 	}
-	for _, id := range r.OtherNamespaces {
+	for _, id := range change.OtherNamespaces {
 		cli.Printf(w, "warning: left out namespace %s, where the address also has instances; repeat the command with -n %[1]s\n", id)
 	}
-	for _, s := range r.Emptied {
-		cli.Printf(w, "warning: this leaves %s without an instance in traffic; %s\n", drainedServiceText(s), cli.EmptyListRisk)
-	}
-	if left := time.Until(r.NextPoll); r.Polling > 0 && left > 0 {
-		cli.Printf(w, "warning: polling clients (%d) may keep their list for another %s; --settle waits for them\n",
-			r.Polling, (left.Truncate(time.Second) + time.Second).String())
-	}
 }
 
-const drainAtOrigin = "drain or disable those instances where they are registered"
-
-func incompleteDrain(h api.DrainResult) error {
-	if h.DryRun {
-		return fmt.Errorf("copies cannot be drained here (%d); %s", len(h.Copies), drainAtOrigin)
+// drainOutcome returns an error unless a drain has done all that was asked.
+func drainOutcome(r api.DrainResult, waited bool) error {
+	switch {
+	case r.Has(api.ObstacleLastInstance): // it is the first obstacle
+		return fmt.Errorf("%w: %s; %s", cli.ErrLastInstance, cli.ObstacleText(r.Obstacles[:1]), r.Obstacles[0].Fix)
+	case r.Complete || !waited && len(r.Copies) == 0:
+		return nil
+	case r.DryRun:
+		return fmt.Errorf("copies cannot be drained here (%d); drain or disable those instances where they are registered", len(r.Copies))
+	case len(r.Obstacles) == 0:
+		return errors.New("drained, but callers may still send requests; repeat the command to wait again")
 	}
-	causes, advice := drainObstacles(h)
-	return fmt.Errorf("drained, but callers may still send requests: %s; %s", causes, advice)
-}
-
-// drainObstacles returns the reasons why a drain is not complete, and the next step for the first of them.
-func drainObstacles(h api.DrainResult) (causes, advice string) {
-	const repeat = "repeat the command to wait again"
-	var all []string
-	note := func(applies bool, cause, step string) {
-		if applies {
-			all, advice = append(all, cause), cmp.Or(advice, step)
-		}
-	}
-	disconnected, denied := 0, 0
-	var links []string
-	for _, s := range h.Pending {
-		switch {
-		case s.Disconnected:
-			disconnected++
-		case s.Denied:
-			denied++
-		case s.App == copies.App:
-			links = append(links, s.IP)
-		}
-	}
-	note(len(h.Copies) > 0, fmt.Sprintf("copies from another registry were left out (%d)", len(h.Copies)), drainAtOrigin)
-	note(len(h.SilentNodes) > 0, "no answer from node "+strings.Join(h.SilentNodes, ", ")+", so its subscribers are unknown",
-		"start or remove a node that is down: see rollcall node list")
-	for _, n := range h.UnknownNodes {
-		note(true, n.Text, "")
-	}
-	note(len(h.PushOffNodes) > 0, "the switch pushEnabled is off at node "+strings.Join(h.PushOffNodes, ", "),
-		"turn it on with rollcall switch set pushEnabled true, and repeat the command")
-	note(len(h.ListingNodes) > 0, "still listed by node "+strings.Join(h.ListingNodes, ", "), repeat)
-	note(disconnected > 0, fmt.Sprintf("subscribers lost their connection before they acknowledged (%d)", disconnected),
-		"check that those clients have stopped or reconnected, because a repeated drain does not count them")
-	note(denied > 0, fmt.Sprintf("subscribers may not read the service, so they get no new list (%d)", denied),
-		"give them the permission, or stop them: see rollcall auth report")
-	slow := h.Holding - disconnected - denied - len(links)
-	slices.Sort(links)
-	note(len(links) > 0, "the link at "+strings.Join(slices.Compact(links), ", ")+" may still have a copy at its other registry",
-		"see the output of that link, or wait for its --hold, and repeat the command")
-	note(slow > 0 && len(h.PushOffNodes) == 0, fmt.Sprintf("subscribers have not acknowledged (%d)", slow), repeat)
-	note(len(all) == 0 && h.Redacted, "subscribers have not acknowledged", repeat)
-	note(len(all) == 0, "the node shut down during the wait", repeat)
-	return strings.Join(all, "; "), cmp.Or(advice, repeat)
+	return fmt.Errorf("drained, but callers may still send requests: %s; %s", cli.ObstacleText(r.Obstacles), r.Obstacles[0].Fix)
 }

@@ -38,7 +38,7 @@ func TestLink_Partitioned_YieldsOnlyToACurrentLinkFromItsOrigin(t *testing.T) {
 	path.cut()
 	awaitOutput(t, sick, "another link is current for 1 service")
 	require.Equal(t, 1, here.count(t, "shop", "orders"))
-	there.Expect("instance drain orders 127.0.0.1:80 -n shop --wait 1m", 0, "complete")
+	there.Expect("instance drain orders 127.0.0.1:80 -n shop --force --wait 1m", 0, "complete")
 	require.Zero(t, here.count(t, "shop", "orders"))
 	clitest.Eventually(t, func() bool { return here.count(t, "shop", "stock") == 2 })
 }

@@ -463,6 +463,8 @@ type StateReply struct {
 	DataLost        bool                   `protobuf:"varint,28,opt,name=data_lost,json=dataLost,proto3" json:"data_lost,omitempty"`                     // the persistent data was lost, and has not been replaced
 	Providers       []string               `protobuf:"bytes,29,rep,name=providers,proto3" json:"providers,omitempty"`                                    // NAME:HASH for each identity provider
 	CertificateName string                 `protobuf:"bytes,30,opt,name=certificate_name,json=certificateName,proto3" json:"certificate_name,omitempty"` // a name in the certificate for clients, if that lacks the IP address
+	Moving          int32                  `protobuf:"varint,31,opt,name=moving,proto3" json:"moving,omitempty"`                                         // gRPC connections that were asked to move, or may come back
+	Maintenance     bool                   `protobuf:"varint,32,opt,name=maintenance,proto3" json:"maintenance,omitempty"`                               // an operator has drained it, and it is not shutting down
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -691,6 +693,20 @@ func (x *StateReply) GetCertificateName() string {
 		return x.CertificateName
 	}
 	return ""
+}
+
+func (x *StateReply) GetMoving() int32 {
+	if x != nil {
+		return x.Moving
+	}
+	return 0
+}
+
+func (x *StateReply) GetMaintenance() bool {
+	if x != nil {
+		return x.Maintenance
+	}
+	return false
 }
 
 // RebalanceRequest asks a node to move its surplus of gRPC clients to other nodes.
@@ -2225,7 +2241,7 @@ const file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDesc = ""
 	"last_index\x18\x02 \x01(\x04R\tlastIndex\x12\x1d\n" +
 	"\n" +
 	"contact_ms\x18\x03 \x01(\x12R\tcontactMs\"\x0e\n" +
-	"\fStateRequest\"\xa4\x06\n" +
+	"\fStateRequest\"\xde\x06\n" +
 	"\n" +
 	"StateReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x17\n" +
@@ -2257,7 +2273,9 @@ const file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDesc = ""
 	"\asecrets\x18\x1b \x03(\tR\asecrets\x12\x1b\n" +
 	"\tdata_lost\x18\x1c \x01(\bR\bdataLost\x12\x1c\n" +
 	"\tproviders\x18\x1d \x03(\tR\tproviders\x12)\n" +
-	"\x10certificate_name\x18\x1e \x01(\tR\x0fcertificateNameJ\x04\b\x03\x10\x04J\x04\b\x16\x10\x17\"*\n" +
+	"\x10certificate_name\x18\x1e \x01(\tR\x0fcertificateName\x12\x16\n" +
+	"\x06moving\x18\x1f \x01(\x05R\x06moving\x12 \n" +
+	"\vmaintenance\x18  \x01(\bR\vmaintenanceJ\x04\b\x03\x10\x04J\x04\b\x16\x10\x17\"*\n" +
 	"\x10RebalanceRequest\x12\x16\n" +
 	"\x06factor\x18\x01 \x01(\x01R\x06factor\"\x10\n" +
 	"\x0eRebalanceReply\"\x9b\x01\n" +

@@ -9,7 +9,7 @@ export interface Routes {
   'DELETE drain': { query: {  }; body: undefined; result: Blob }
   'DELETE instance': { query: { serviceName: string; ip: string; port: number; groupName?: string; namespaceId?: string; clusterName?: string }; body: undefined; result: Blob }
   'DELETE instances': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean }; body: undefined; result: InstanceResults }
-  'DELETE instances/drain': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean }; body: undefined; result: DrainChange }
+  'DELETE instances/drain': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean; wait?: string }; body: undefined; result: UndrainResult }
   'DELETE namespaces': { query: { namespace: string }; body: undefined; result: undefined }
   'DELETE node/drain': { query: { node: string }; body: undefined; result: undefined }
   'DELETE nodes/{node}': { query: { node: string }; body: undefined; result: Blob }
@@ -50,7 +50,7 @@ export interface Routes {
   'GET events': { query: { namespace?: string; group?: string; service?: string; size?: number; after?: string; address?: string; kind?: string; actor?: string; since?: string; until?: string; dataId?: string; q?: string }; body: undefined; result: Events }
   'GET explain': { query: { namespace?: string; group?: string; service?: string; size?: number; after?: string; address?: string; cluster?: string; client?: string; removed?: boolean }; body: undefined; result: Explanations }
   'GET graph': { query: { namespace?: string; group?: string; service?: string; depth?: number }; body: undefined; result: Graph }
-  'GET holders': { query: { namespace?: string; group?: string; service?: string; address: string; cluster?: string }; body: undefined; result: Holders }
+  'GET holders': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; settle?: string }; body: undefined; result: Holders }
   'GET instances': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; size?: number; after?: string; consistent?: boolean }; body: undefined; result: ListOfInstance }
   'GET limits': { query: {  }; body: undefined; result: Limits }
   'GET map': { query: { namespace?: string }; body: undefined; result: Map }
@@ -99,9 +99,9 @@ export interface Routes {
   'POST configs/wait': { query: {  }; body: Partial<ConfigWait>; result: ConfigProgress }
   'POST console/link': { query: {  }; body: undefined; result: ConsoleLink }
   'POST drain': { query: {  }; body: undefined; result: Blob }
-  'POST holders/wait': { query: { namespace?: string; group?: string; service?: string; address: string; cluster?: string }; body: Partial<Wait>; result: HoldersProgress }
+  'POST holders/wait': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; settle?: string }; body: Partial<Wait>; result: HoldersProgress }
   'POST instances': { query: { namespace?: string; group?: string; service?: string }; body: Partial<Registration>; result: InstanceResult }
-  'POST instances/drain': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean; wait?: string; settle?: string; for?: string; reason?: string; keep?: boolean }; body: undefined; result: DrainResult }
+  'POST instances/drain': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean; wait?: string; settle?: string; for?: string; reason?: string; force?: boolean; keep?: boolean }; body: undefined; result: DrainResult }
   'POST keys': { query: { now?: boolean }; body: undefined; result: Blob }
   'POST leave': { query: {  }; body: undefined; result: Blob }
   'POST namespaces': { query: { namespace: string }; body: Partial<NamespaceChange>; result: Namespace }
@@ -726,15 +726,6 @@ export interface Decision {
   reason?: string
 }
 
-export interface DrainChange {
-  instances: number
-  items: Array<InstanceName> | null
-  leftOut: boolean
-  dryRun?: boolean
-  redacted?: boolean
-  otherNamespaces?: Array<string>
-}
-
 export interface DrainResult {
   instances: number
   items: Array<InstanceName> | null
@@ -742,6 +733,8 @@ export interface DrainResult {
   dryRun?: boolean
   redacted?: boolean
   otherNamespaces?: Array<string>
+  safeToStop: boolean
+  obstacles?: Array<Obstacle>
   complete: boolean
   acknowledged: number
   holding: number
@@ -758,11 +751,15 @@ export interface DrainResult {
   unknownAddress?: boolean
   noneInTraffic?: boolean
   unserved?: Array<ServiceName>
+  ignoring?: Array<Subscriber>
+  otherServices?: Array<ServiceName>
   caching?: number
   cachingMs?: number
   emptied?: Array<ServiceName>
   tookMs: number
   copies?: Array<InstanceName>
+  last?: Array<InstanceName>
+  continue?: string
 }
 
 export interface Edge {
@@ -878,6 +875,8 @@ export interface Health {
 }
 
 export interface Holders {
+  safeToStop: boolean
+  obstacles?: Array<Obstacle>
   complete: boolean
   acknowledged: number
   holding: number
@@ -894,11 +893,15 @@ export interface Holders {
   unknownAddress?: boolean
   noneInTraffic?: boolean
   unserved?: Array<ServiceName>
+  ignoring?: Array<Subscriber>
+  otherServices?: Array<ServiceName>
   caching?: number
   cachingMs?: number
 }
 
 export interface HoldersProgress {
+  safeToStop: boolean
+  obstacles?: Array<Obstacle>
   complete: boolean
   acknowledged: number
   holding: number
@@ -915,6 +918,8 @@ export interface HoldersProgress {
   unknownAddress?: boolean
   noneInTraffic?: boolean
   unserved?: Array<ServiceName>
+  ignoring?: Array<Subscriber>
+  otherServices?: Array<ServiceName>
   caching?: number
   cachingMs?: number
   continue: string
@@ -980,6 +985,7 @@ export interface Instance {
 
 export interface InstanceChange {
   clear?: boolean
+  reset?: Array<string>
   weight?: number
   enabled?: boolean
   metadata?: Record<string, string | null>
@@ -1337,6 +1343,9 @@ export interface NodeState {
   connections: number
   instances: number
   moving?: number
+  maintenance?: boolean
+  safeToStop: boolean
+  obstacles?: Array<Obstacle>
   differs: number
   holds?: Array<Replica>
   behind?: Array<string>
@@ -1350,6 +1359,14 @@ export interface NodeState {
 
 export interface Nodes {
   nodes: Array<NodeState> | null
+}
+
+export interface Obstacle {
+  code: string
+  text: string
+  textMessage: Message
+  fix?: string
+  lasting?: boolean
 }
 
 export interface Override {
@@ -1877,6 +1894,17 @@ export interface TimelineMark {
   config?: ConfigName
   version?: number
   value?: string
+}
+
+export interface UndrainResult {
+  instances: number
+  items: Array<InstanceName> | null
+  leftOut: boolean
+  dryRun?: boolean
+  redacted?: boolean
+  otherNamespaces?: Array<string>
+  complete?: boolean
+  obstacles?: Array<Obstacle>
 }
 
 export interface UnknownNode {

@@ -6,9 +6,8 @@ import { call } from '../../lib/api'
 import { number, plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { useLoad } from '../../lib/query'
-import { may } from '../../lib/session'
-import type { DrainResult, Instance } from '../../lib/types.gen'
-import { confirmations, type DrainOptions } from '../service/changes'
+import type { DrainResult } from '../../lib/types.gen'
+import { confirmations, type DrainOptions, refuseLast } from '../service/changes'
 import { mayWrite, written } from '../service/data'
 import { Opener } from '../service/dialogs'
 import { Drain, DrainDialog, drainedSince } from '../service/drain'
@@ -35,10 +34,6 @@ const t = messages({
       `${plural(n, 'instance')} ${n === 1 ? 'is' : 'are'} drained already. The reason and end of an earlier drain stay as they are.`,
     (n) => `${number(n)} 个实例此前已摘流，其原因和结束时间保持不变。`,
   ],
-  enabled: [
-    (n: number) => `${plural(n, 'instance')} of this host ${n === 1 ? 'is' : 'are'} not drained.`,
-    (n) => `该主机还有 ${number(n)} 个实例未摘流。`,
-  ],
 })
 
 export function HostDrainButton({ ip }: { ip: string }) {
@@ -48,15 +43,16 @@ export function HostDrainButton({ ip }: { ip: string }) {
 function DrainAll({ ip }: { ip: string }) {
   const plan = useLoad(ip, (signal) => call('POST instances/drain', { address: ip, keep: true, dryRun: true }, undefined, signal))
   const drain = async (options: DrainOptions) => {
-    await written(call('POST instances/drain', { address: ip, ...options, keep: true, wait: '0s' }))
+    const force = !!plan.data?.last // the dialog has named those services
+    refuseLast(await written(call('POST instances/drain', { address: ip, ...options, force, keep: true, wait: '0s' })))
     toast(confirmations.drained(ip))
   }
   return (
     <DrainDialog
       title={t.title(ip)}
-      action={plan.data?.emptied ? words.drainAnyway : words.drain}
+      action={plan.data?.last || plan.data?.emptied ? words.drainAnyway : words.drain}
       disabled={!plan.data}
-      damage={useDamage(plan.data?.items?.filter((i) => !i.gone && !i.kept) ?? [])}
+      damage={useDamage(plan.data ? affected(plan.data) : [])}
       onSubmit={drain}
     >
       <Await query={plan}>{(result) => <Plan of={result} />}</Await>
@@ -64,8 +60,12 @@ function DrainAll({ ip }: { ip: string }) {
   )
 }
 
-function Plan({ of: { items, emptied, leftOut, copies } }: { of: DrainResult }) {
-  const present = items?.filter((i) => !i.gone && !i.kept) ?? []
+/** Returns the instances that leave traffic if the user confirms a plan. */
+const affected = ({ items, last }: DrainResult) => [...(items ?? []), ...(last ?? [])].filter((i) => !i.gone && !i.kept)
+
+function Plan({ of: plan }: { of: DrainResult }) {
+  const { items, leftOut, copies } = plan
+  const [present, emptied] = [affected(plan), [...(plan.last ?? []), ...(plan.emptied ?? [])]]
   const kept = items?.filter((i) => !i.gone && i.kept).length ?? 0
   return (
     <>
@@ -75,7 +75,7 @@ function Plan({ of: { items, emptied, leftOut, copies } }: { of: DrainResult }) 
           <NamespaceBadge key={id} id={id} />
         ))}
       </p>
-      {emptied && (
+      {emptied.length > 0 && (
         <Notice tone="warn" title={t.emptied}>
           {emptied.map((s) => (
             <p key={[s.namespace, s.group, s.service].join('/')} class="row">
@@ -93,21 +93,18 @@ function Plan({ of: { items, emptied, leftOut, copies } }: { of: DrainResult }) 
 }
 
 /** Tells when a host with drained instances is safe to stop. The wait covers all its instances, also those not drained. */
-export function HostDrain({ ip, instances }: { ip: string; instances: Instance[] }) {
+export function HostDrain({ ip }: { ip: string }) {
   const { data } = useInstances({ address: ip, state: 'drained', size: 500 })
   const drained = data?.items ?? []
-  const enabled = instances.filter((i) => i.enabled).length
-  const partial = !may('service read', { namespace: '*', group: '*', name: '*' })
   return (
     <div class="drains" role="status">
       {drained.length > 0 && (
         <Drain
           key={drainedSince(drained)}
-          subject={enabled || partial ? words.count(data?.total ?? 0) : ip}
+          subject={ip}
+          part={words.count(data?.total ?? 0)}
           query={{ address: ip }}
           of={drained}
-          obstacle={enabled > 0 && t.enabled(enabled)}
-          partial={partial}
           actions={drained.some(mayWrite) && <BackButton of={drained.filter(mayWrite)} />}
         />
       )}

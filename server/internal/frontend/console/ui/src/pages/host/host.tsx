@@ -73,7 +73,7 @@ function Instances({ ip, list, view }: { ip: string; list: ReturnType<typeof use
   const leading = [{ title: common.service, cell: (s: ServiceName) => <Text whole>{s.service}</Text> }, ...placeColumns()]
   return (
     <>
-      <HostDrain ip={ip} instances={list.data?.items ?? []} />
+      <HostDrain ip={ip} />
       <Card flush title={<Counted title={words.instances} of={list.data && { total: list.data.total }} />}>
         <Await query={list}>
           {(page) => (

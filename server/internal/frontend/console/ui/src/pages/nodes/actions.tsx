@@ -4,6 +4,7 @@ import { Button } from '../../kit/button'
 import { Code, cli } from '../../kit/commands'
 import { Dialog, FormDialog } from '../../kit/dialog'
 import { Notice } from '../../kit/notice'
+import { Obstacles } from '../../kit/obstacles'
 import { toast, toastFailure } from '../../kit/toast'
 import { call } from '../../lib/api'
 import { messages } from '../../lib/i18n'
@@ -20,6 +21,7 @@ const t = messages({
     'Its clients have no node to move to. New clients may fail to connect, and load balancers that check readiness stop sending requests to the cluster, until a node accepts clients again.',
     '其客户端没有可迁往的节点。在有节点恢复接入之前，新客户端可能无法连接，检查就绪状态的负载均衡器也将停止向集群转发请求。',
   ],
+  needed: ['The node cannot be stopped afterwards', '摘流后该节点仍不能停止'],
   undrain: ['Accept clients', '恢复接入'],
   draining: [(node: string) => `${node} is moving its clients to other nodes`, (node) => `${node} 正在把客户端迁往其他节点`],
   accepting: [(node: string) => `${node} accepts clients again`, (node) => `${node} 已恢复接入客户端`],
@@ -55,13 +57,14 @@ export function NodeActions({ node, all }: { node: NodeState; all: NodeState[] }
   const [asking, setAsking] = useState(false)
   const [askingDrain, setAskingDrain] = useState(false)
   const last = !all.some((n) => n !== node && answers(n) && n.ready && !n.draining)
-  const toggle = () => (last && !node.draining ? setAskingDrain(true) : setDrain(node.name, !node.draining).catch(toastFailure))
+  const asks = !node.draining && (last || !!node.obstacles)
+  const toggle = () => (asks ? setAskingDrain(true) : setDrain(node.name, !node.draining).catch(toastFailure))
   const changes = all.length > 1 && may('admin')
   const elsewhere = answers(node) && !node.self
   const close = () => setAsking(false)
   return (
     <div class="row">
-      {changes && answers(node) && (
+      {all.length > 1 && may('operator write') && answers(node) && (
         <Button small writes onClick={toggle}>
           {node.draining ? t.undrain : t.drain}
         </Button>
@@ -83,8 +86,8 @@ export function NodeActions({ node, all }: { node: NodeState; all: NodeState[] }
           onSubmit={() => setDrain(node.name, true)}
           onClose={() => setAskingDrain(false)}
         >
-          <Notice tone="warn" title={t.last}>
-            {t.lastDrains}
+          <Notice tone="warn" title={last ? t.last : t.needed}>
+            {last ? t.lastDrains : <Obstacles of={node.obstacles} />}
           </Notice>
         </FormDialog>
       )}

@@ -65,7 +65,7 @@ export const differ = (all: NodeState[], now: number) =>
 /** Returns the faults that a node reports, as codes of problems. */
 export const faultsOf = (n: NodeState) =>
   Object.entries({
-    'node-not-ready': n.notReady,
+    'node-not-ready': !n.maintenance && n.notReady,
     'no-leader': n.noLeader,
     'node-read-only': n.readOnly,
     undecryptable: n.undecryptable,

@@ -1,6 +1,7 @@
 import { cli, curl } from '../../kit/commands'
 import { Badge, Status, Text, useNow } from '../../kit/display'
 import { Card, Page } from '../../kit/layout'
+import { Obstacles } from '../../kit/obstacles'
 import { Table } from '../../kit/table'
 import { common } from '../../kit/text'
 import { duration, number } from '../../lib/format'
@@ -30,6 +31,7 @@ const t = messages({
   ready: ['Ready', '就绪'],
   notReady: ['Not ready', '未就绪'],
   draining: ['Draining', '摘流中'],
+  safe: ['Safe to stop', '可以安全停止'],
   silent: ['No answer', '无应答'],
   clients: ['Clients', '客户端'],
   disk: ['Disk', '磁盘'],
@@ -84,7 +86,7 @@ export function NodesPage() {
             {
               title: common.state,
               cell: (n) => (outdated ? <Status tone="idle">{t.unknown}</Status> : <NodeStatus of={n} />),
-              watch: (n) => `${answers(n)} ${n.ready}`,
+              watch: (n) => `${answers(n)} ${n.ready} ${n.safeToStop}`,
             },
             { title: t.role, cell: known((n) => translate(t, n.role) + (n.voter ? '' : `, ${t.noVote}`)), watch: (n) => n.role },
             { title: common.address, phone: 'hide', cell: (n) => <Text mono>{n.address || n.lastAddress || '–'}</Text> },
@@ -117,7 +119,16 @@ function NodeStatus({ of: node }: { of: NodeState }) {
   const others = faults.filter((code) => code !== 'node-not-ready').map((code) => translate(titles, code))
   return (
     <>
-      <Status tone={faults.length ? 'warn' : 'good'}>{node.draining ? t.draining : node.ready ? t.ready : t.notReady}</Status>
+      {node.draining ? (
+        <Status tone={node.safeToStop ? 'good' : 'warn'}>{node.safeToStop ? t.safe : t.draining}</Status>
+      ) : (
+        <Status tone={faults.length ? 'warn' : 'good'}>{node.ready ? t.ready : t.notReady}</Status>
+      )}
+      {node.draining && (
+        <div class="muted">
+          <Obstacles of={node.obstacles} />
+        </div>
+      )}
       {others.length > 0 && <div class="muted">{others.join(' · ')}</div>}
     </>
   )

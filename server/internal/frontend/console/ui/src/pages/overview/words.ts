@@ -16,6 +16,7 @@ export const titles = messages({
   'nodes-disagree': ['Nodes disagree', '节点数据不一致'],
   'node-unreachable': ['A node cannot be reached', '节点不可达'],
   'node-not-ready': ['A node is not ready', '节点未就绪'],
+  'node-draining': ['A node is in maintenance', '节点维护中'],
   'node-no-vote': ['A node has no vote yet', '节点尚无投票权'],
   'node-secret': ['A secret is faulty', '密钥有误'],
   'provider-down': ['An identity provider is unavailable', '身份提供方不可用'],

@@ -131,7 +131,7 @@ function DrainWithReason({ of, last }: { of: Instance[]; last?: boolean }) {
       damage={useDamage(of)}
       action={warns ? words.drainAnyway : words.drain}
       disabled={warns === undefined && !asked.failure}
-      onSubmit={(options) => drain(of, options)}
+      onSubmit={(options) => drain(of, { ...options, force: !!warns })}
     >
       {warns && (
         <Notice tone="warn" title={t.last(of[0]?.service ?? '')}>

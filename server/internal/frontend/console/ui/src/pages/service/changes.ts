@@ -1,9 +1,10 @@
 import { toast } from '../../kit/toast'
 import { call, Failure } from '../../lib/api'
 import { messages } from '../../lib/i18n'
-import type { Instance, InstanceChange, ServiceName } from '../../lib/types.gen'
+import type { DrainResult, Instance, InstanceChange, ServiceName } from '../../lib/types.gen'
 import { keyOf, nameOf, written } from './data'
 import { words } from './text'
+import { type Edit, undoOf } from './undo'
 
 // Each change throws unless it has succeeded for all instances, and else confirms itself.
 
@@ -14,6 +15,10 @@ export const confirmations = messages({
   changed: [(who: string) => `Changed ${who}`, (who) => `已修改 ${who}`],
   cleared: [(who: string) => `Cleared the changes of ${who}`, (who) => `已清除 ${who} 的人工修改`],
   deregistered: [(who: string) => `Deregistered ${who}`, (who) => `已注销 ${who}`],
+  last: [
+    (who: string) => `${who} stays in traffic, because it has become the last instance of its callers.`,
+    (who) => `${who} 已是调用方的最后一个实例，仍保持接收流量。`,
+  ],
   partly: [(n: number, of: number) => `failed for ${n} of ${of}`, (n, of) => `${of} 个中有 ${n} 个失败`],
 })
 
@@ -56,10 +61,34 @@ export interface DrainOptions {
   reason?: string
   /** Leaves a drain as it is that someone has begun in the meantime. */
   keep?: boolean
+  /** Drains the last instance of a service with callers too. */
+  force?: boolean
+}
+
+/** Throws if the server has left a last instance in traffic. */
+export function refuseLast(result: DrainResult) {
+  if (!result.last) return result
+  const text = confirmations.last(result.last.map((i) => i.address).join(', '))
+  throw new Failure({ code: 'conflict', text, hint: '' }, { route: 'POST instances/drain' })
 }
 
 const startDrain = (list: Instance[], options?: DrainOptions) =>
-  written(byCluster(list, (target) => call('POST instances/drain', { ...target, ...options, wait: '0s' })))
+  written(byCluster(list, (target) => call('POST instances/drain', { ...target, ...options, wait: '0s' }).then(refuseLast)))
+
+/** Returns the present state of some instances. */
+async function reread(list: Instance[]) {
+  const pages = await byCluster(list, (target) => call('GET instances', { ...target, size: 500, consistent: true }))
+  return pages.flatMap((page) => page.items ?? [])
+}
+
+const sameInstance = (a: Instance, b: Instance) =>
+  keyOf(a) === keyOf(b) && JSON.stringify(nameOf(a)) === JSON.stringify(nameOf(b))
+
+/** Returns those of some instances whose drain nobody has replaced since. */
+async function withSameDrain(list: Instance[]) {
+  const sinceOf = (i: Instance) => i.override?.drain?.since
+  return (await reread(list)).filter((now) => list.some((i) => sameInstance(i, now) && sinceOf(i) === sinceOf(now)))
+}
 
 /** Brings back the drain that an instance had, with its end. */
 export function drainAgain(i: Instance) {
@@ -72,8 +101,12 @@ const isDrained = (i: Instance) => !!i.override?.drain
 export async function drain(list: Instance[], options?: DrainOptions) {
   const results = await startDrain(list, { ...options, keep: !list.some(isDrained) })
   const kept = new Set(results.flatMap((r) => r.items?.filter((i) => i.kept).map(keyOf) ?? []))
-  const begun = list.filter((i) => !isDrained(i) && !kept.has(keyOf(i)))
-  toast(confirmations.drained(who(list)), () => Promise.all([undrain(begun), ...list.filter(isDrained).map(drainAgain)]))
+  const drained = await reread(list.filter((i) => !kept.has(keyOf(i))))
+  toast(confirmations.drained(who(list)), async () => {
+    const own = await withSameDrain(drained)
+    const before = list.filter((i) => own.some((o) => sameInstance(i, o)))
+    await Promise.all([undrain(before.filter((i) => !isDrained(i))), ...before.filter(isDrained).map(drainAgain)])
+  })
 }
 
 /** Reports whether a drain of some instances of one service would take the last one in traffic from its callers. */
@@ -88,33 +121,29 @@ export async function leavesCallersWithout(list: Instance[]) {
     cluster: all('cluster'),
     dryRun: true,
   })
-  return !!plan.emptied && plan.acknowledged + plan.holding + plan.polling + (plan.silentNodes?.length ?? 0) > 0
+  return !!plan.last
 }
 
 export async function putBack(list: Instance[]) {
   const [drained, disabled] = [list.filter(isDrained), list.filter((i) => !i.enabled && !isDrained(i))]
   await Promise.all([undrain(drained), patch(disabled, { enabled: true })])
-  const after = await byCluster(list, (target) => call('GET instances', { ...target, size: 500, consistent: true }))
-  const out = after.flatMap((page) => page.items ?? []).filter((i) => !i.inTraffic)
+  const out = (await reread(list)).filter((i) => !i.inTraffic)
+  const disableAgain = (i: Instance) => patch([i], i.override?.enabled === false ? { enabled: false } : { reset: ['enabled'] })
   toast(out.length ? confirmations.stillOut(who(out)) : confirmations.back(who(list)), () =>
-    Promise.all([patch(disabled, { enabled: false }), ...drained.map(drainAgain)]),
+    Promise.all([...disabled.map(disableAgain), ...drained.map(drainAgain)]),
   )
 }
 
-export async function edit(list: Instance[], change: Pick<InstanceChange, 'weight' | 'metadata' | 'healthy'>) {
+export async function edit(list: Instance[], change: Edit) {
   await patch(list, change)
-  const undo = (i: Instance): InstanceChange => {
-    const keys = Object.keys(change.metadata ?? {})
-    // A key that is removed from a persistent instance leaves its registration, so clear does not bring it back.
-    const removes = keys.some((key) => change.metadata?.[key] === null)
-    if (!i.override && !removes && i.health.cause !== 'operator') return { clear: true }
-    return {
-      metadata: change.metadata && Object.fromEntries(keys.map((key) => [key, i.metadata?.[key] ?? null])),
-      weight: change.weight === undefined ? undefined : i.weight,
-      healthy: change.healthy === undefined ? undefined : i.health.healthy,
+  toast(confirmations.changed(who(list)), async () => {
+    const undo = (now: Instance) => {
+      const before = list.find((i) => sameInstance(i, now))
+      const reverse = before && undoOf(change, before, now)
+      return reverse && patch([now], reverse)
     }
-  }
-  toast(confirmations.changed(who(list)), () => Promise.all(list.map((i) => patch([i], undo(i)))))
+    await Promise.all((await reread(list)).map(undo))
+  })
 }
 
 export async function clearOverride(i: Instance) {

@@ -3,18 +3,17 @@ import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
 import { FormDialog } from '../../kit/dialog'
 import { Progress, Text } from '../../kit/display'
 import { Field, Input, Select } from '../../kit/form'
-import { type Damage, NamespaceBadge } from '../../kit/namespace'
+import type { Damage } from '../../kit/namespace'
 import { FailureNotice, Notice } from '../../kit/notice'
+import { Obstacles } from '../../kit/obstacles'
 import { common } from '../../kit/text'
 import { call, offlineSince, type Query } from '../../lib/api'
 import { useAtom } from '../../lib/atom'
 import { clock, duration, number, plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
-import { serviceLink } from '../../lib/links'
 import { useWait } from '../../lib/query'
 import { serviceTopic } from '../../lib/stream'
-import type { Holders, Instance, InstanceDrain, ServiceName } from '../../lib/types.gen'
-import { Countdown, useCacheTime } from './caches'
+import type { Instance, InstanceDrain, ServiceName } from '../../lib/types.gen'
 import { type DrainOptions, drain, timeLeft, who } from './changes'
 import { mayWrite, orNull, useLive } from './data'
 import { closeDialog, Opener } from './dialogs'
@@ -29,26 +28,17 @@ const t = messages({
     (n: number, of: number) => `${number(n)} of ${plural(of, 'caller')} ${of === 1 ? 'has' : 'have'} the new list.`,
     (n, of) => `${of} 个调用方中有 ${n} 个已收到新列表。`,
   ],
+  left: [(time: string) => `Wait ${time} more.`, (time) => `请再等待 ${time}。`],
   noCallers: ['There are no callers.', '没有调用方。'],
   waiting: ['Waiting for ', '正在等待 '],
-  poll: [(time: string) => `(next poll within ${time})`, (time) => `（${time}内再次轮询）`],
-  pushOff: [(nodes: string) => `Pushes are switched off on ${nodes}.`, (nodes) => `节点 ${nodes} 已关闭推送。`],
-  emptied: [
-    'No instance is left in traffic, and some SDKs ignore an empty list. Start another one first.',
-    '已没有实例接收流量，而部分 SDK 会忽略空列表。请先启动其他实例。',
-  ],
-  unserved: [
-    'These services have callers but no instance in traffic, and some SDKs ignore an empty list. Start another one first.',
-    '以下服务仍有调用方，但已没有实例接收流量，而部分 SDK 会忽略空列表。请先启动其他实例。',
-  ],
   readableOut: ['The services that you may read no longer use this host.', '你有权查看的服务已不再使用该主机。'],
   readable: [
     'This covers only the services that you may read. Before you stop the host, ask someone who may read all of them.',
     '仅涵盖你有权查看的服务。停止主机前，请向有权查看全部服务的人员确认。',
   ],
   caches: [
-    'This allows for the default cache of callers that have registered with Spring Cloud, but not for other caches.',
-    '已计入通过 Spring Cloud 注册的调用方的默认缓存时间，但未计入其他缓存。',
+    'This allows for the caches that the nodes have detected, but not for those of DNS clients and gateways.',
+    '已计入节点检测到的缓存，但未计入 DNS 客户端和网关的缓存。',
   ],
   viaLink: [
     'Callers at the other side of a link were not asked. Allow them time to get the new list.',
@@ -58,14 +48,6 @@ const t = messages({
   unknown: [
     'The node does not answer, so it is not known which callers have the new list.',
     '节点无应答，无法确认哪些调用方已收到新列表。',
-  ],
-  lost: [
-    (n: number) => `${plural(n, 'caller')} disconnected before acknowledging, and may still use the old list.`,
-    (n) => `${n} 个调用方在确认前断开了连接，可能仍在使用旧列表。`,
-  ],
-  denied: [
-    (n: number) => `${plural(n, 'caller')} may not read the service, and cannot get the new list.`,
-    (n) => `${n} 个调用方没有该服务的读权限，无法收到新列表。`,
   ],
   onRestart: ['The drain ends when the process starts again, or by hand.', '进程重新启动或手动上线后，摘流结束。'],
   until: [(time: string) => `The drain ends at ${time} at the latest.`, (time) => `摘流最晚于 ${time} 结束。`],
@@ -136,13 +118,6 @@ function ChangeDrain({ of }: { of: Instance[] }) {
   )
 }
 
-/** Returns the polling clients that may have a list from before a drain, which a node applies within a second. */
-function latePollers({ pollers, polling, pollingMore }: Holders, since: number) {
-  const unlisted = pollingMore || polling > (pollers?.length ?? 0) // these may be a whole interval behind
-  const interval = (p: { lastPoll: string; nextPoll: string }) => Date.parse(p.nextPoll) - Date.parse(p.lastPoll)
-  return (pollers ?? []).filter((p) => Date.parse(p.lastPoll) < since + 1000 + (unlisted ? interval(p) : 0))
-}
-
 /** Lists the first reasons of some drains. A reason that not all of them share is followed by its instances. */
 function reasonsOf(drained: Instance[]) {
   const reasons = [...new Set(drained.flatMap((i) => i.override?.drain?.reason || []))]
@@ -167,75 +142,52 @@ interface DrainProps {
   query: Query<'POST holders/wait'>
   topics?: string[]
   of: Instance[]
-  /** A known reason not to stop. It takes the place of the wait. */
-  obstacle?: string | false
-  /** The user may not read all services, so the host may have further instances. */
-  partial?: boolean
+  /** The subject if the server knows of further instances, or cannot show all. */
+  part?: string
   actions: ComponentChildren
 }
 
-/** Waits until no caller has some drained instances. Give it the key drainedSince. */
-export function Drain({ subject, query, topics, of, obstacle, partial, actions }: DrainProps) {
+/** Shows the server's decision whether some drained instances are safe to stop. Give it the key drainedSince. */
+export function Drain({ subject, part, query, topics, of, actions }: DrainProps) {
   const [every, setEvery] = useState(500)
-  const since = drainedSince(of)
   // The key stays while instances are put back, so that the wait still knows the callers that it has lost.
-  const key = JSON.stringify([query.namespace, query.group, query.service ?? query.address, since])
+  const key = JSON.stringify([query.namespace, query.group, query.service ?? query.address, drainedSince(of)])
   const { data, failure } = useWait(
-    obstacle ? '' : key,
+    key,
     (state, signal) => orNull(call('POST holders/wait', query, { continue: state }, signal)),
     { topics, every },
   )
   const holders = useAtom(offlineSince) || failure ? undefined : data
-  const late = holders ? latePollers(holders, since) : []
-  const lost = holders?.pending?.filter((s) => s.disconnected).length ?? 0
-  const denied = holders?.pending?.filter((s) => s.denied && !s.disconnected).length ?? 0
-  const reconnecting = holders?.unknownNodes?.flatMap((n) => (n.reason === 'reconnecting' ? n.node : [])) ?? []
-  const all = holders ? holders.acknowledged + holders.holding + holders.polling : 0
-  const done = all - (holders?.holding ?? 0) - late.length
-  const emptied = holders?.noneInTraffic && all > 0
-  const delivered = !!holders?.complete && done === all && !emptied
-  const cacheTime = useCacheTime(key, delivered ? holders : undefined, !!obstacle || (!!holders && !delivered))
-  const safe = delivered && !cacheTime
-  useEffect(() => setEvery(delivered || emptied ? 5000 : 500), [delivered, emptied])
+  const obstacles = holders?.obstacles ?? []
+  const has = (code: string) => obstacles.some((o) => o.code === code)
+  const [safe, listed] = [!!holders?.safeToStop, has('stop.listed')]
+  const onlyUnreadable = obstacles.length === 1 && has('stop.unreadable')
+  const idle = !!holders?.complete || listed
+  useEffect(() => setEvery(idle ? 5000 : 500), [idle])
 
+  const all = holders && !listed ? holders.acknowledged + holders.holding : 0
+  const done = holders?.acknowledged ?? 0
   const caller = (c: { app?: string; ip: string }) => (c.app && c.app !== 'unknown' ? `${c.app} ${c.ip}` : c.ip)
-  const awaited = [
-    ...(holders?.listingNodes ?? []).map((node) => `${common.node} ${node}`),
-    ...(holders?.pending ?? []).filter((s) => !s.disconnected).map(caller),
-    ...late.map((p) => `${caller(p)} ${t.poll(duration(Date.parse(p.nextPoll) - Date.now() + 999))}`),
-  ]
+  const awaited = listed ? [] : (holders?.pending ?? []).filter((s) => !s.disconnected).map(caller)
   const reasons = reasonsOf(of)
   // The wait is a POST, but changes nothing.
   const unanswered = failure && ['offline', 'redirected'].includes(failure.body.code)
-  const title = `${t.out(subject)} ${safe ? t.safe : holders || failure || obstacle ? t.notYet : ''}`
+  const out = t.out(part && (listed || has('stop.unreadable') || !holders) ? part : subject)
+  const title = onlyUnreadable && part ? t.readableOut : `${out} ${safe ? t.safe : holders || failure ? t.notYet : ''}`
   return (
-    <Notice tone={safe ? (partial ? 'info' : 'good') : 'warn'} title={safe && partial ? t.readableOut : title} actions={actions}>
+    <Notice tone={safe ? 'good' : onlyUnreadable ? 'info' : 'warn'} title={title} actions={actions}>
       <div class="drain" aria-live="off">
         {reasons && <Text>{t.because(reasons)}</Text>}
-        {cacheTime > 0 && <Countdown ms={cacheTime} />}
-        {all > 0 && !cacheTime && <Progress done={done} of={all} label={t.progress(done, all)} />}
+        {!!holders?.cachingMs && <strong role="timer">{t.left(duration(holders.cachingMs + 999))}</strong>}
+        {all > 0 && !holders?.cachingMs && <Progress done={done} of={all} label={t.progress(done, all)} />}
         <p>
-          {obstacle || (all > 0 ? t.progress(done, all) : safe && t.noCallers)} {endOf(of)}
+          {all > 0 ? t.progress(done, all) : safe && !holders?.polling && t.noCallers} {endOf(of)}
         </p>
+        <Obstacles of={obstacles} />
         {awaited.length > 0 && <Text>{t.waiting + awaited.slice(0, 5).join(', ') + (awaited.length > 5 ? ', …' : '')}</Text>}
-        {!!holders?.silentNodes?.length && <p>{common.missing(holders.silentNodes.join(', '))}</p>}
-        {holders?.pushOffNodes && <p>{t.pushOff(holders.pushOffNodes.join(', '))}</p>}
-        {reconnecting.length > 0 && <p>{common.reconnecting(reconnecting.join(', '))}</p>}
-        {denied > 0 && <p>{t.denied(denied)}</p>}
-        {lost > 0 && <p>{t.lost(lost)}</p>}
-        {emptied && <p>{query.service ? t.emptied : t.unserved}</p>}
-        {emptied &&
-          holders.unserved?.map((s) => (
-            <p key={serviceLink(s)} class="row">
-              <a href={serviceLink(s)}>
-                <Text>{s.service}</Text>
-              </a>
-              <NamespaceBadge id={s.namespace} />
-            </p>
-          ))}
         {safe && all > 0 && <p>{t.caches}</p>}
-        {delivered && holders?.viaLink && <p>{t.viaLink}</p>}
-        {partial && <p>{t.readable}</p>}
+        {holders?.complete && holders.viaLink && <p>{t.viaLink}</p>}
+        {part && has('stop.unreadable') && <p>{t.readable}</p>}
         {unanswered ? <p>{t.unknown}</p> : <FailureNotice of={failure} />}
       </div>
     </Notice>

@@ -77,7 +77,7 @@ const fields = messages({
 
 /** Bookkeeping of the server, and fields that only repeat the time, the actor or the version of their entry. */
 const internal =
-  /^(at|by|since|md5|index|madeMs|secret|sealed\w+|registered|operator|nodes|drained\.(by|since|enabled|starts.*)|selector\.labels.*|metadata\.rollcall\.start)$/
+  /^(at|by|since|stamp|md5|index|madeMs|secret|sealed\w+|registered|operator|nodes|drained\.(by|since|stamp|enabled|starts.*)|selector\.labels.*|metadata\.rollcall\.start)$/
 
 /** Returns the plain values within a value by their paths, such as metadata.zone. */
 function leaves(value: unknown, path = ''): [string, string][] {

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-7T4Q6QYP.js";import"./chunk-RSNRTO7L.js";import"./chunk-QOL4RKUK.js";import"./chunk-2MA2UXIU.js";import"./chunk-NXQT34AB.js";import"./chunk-QLM5PRSK.js";import"./chunk-6Y6GKOJ4.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

@@ -1,0 +1,67 @@
+package drain
+
+import (
+	"slices"
+	"strings"
+
+	"rollcall/api"
+	"rollcall/internal/protocol/traffic"
+	"rollcall/naming"
+	"rollcall/push"
+	"rollcall/server/internal/monitor/callers"
+	"rollcall/server/internal/request/agent"
+)
+
+// audience stands for the callers that ask for the same clusters of a service.
+type audience struct {
+	Service  naming.ServiceKey
+	Clusters string // comma-separated; empty: all
+}
+
+func (a audience) includes(cluster string) bool {
+	named := func(name string) bool { return strings.TrimSpace(name) == cluster }
+	return a.Clusters == "" || slices.ContainsFunc(strings.Split(a.Clusters, ","), named)
+}
+
+// noteCallers adds the audiences that a service has at this node, and whether one of them has lost its last instance
+// with the targets.
+func (wr *Waiter) noteCallers(a *holdersAnswer, svc naming.ServiceKey, ts targets, subscriptions []push.Progress, polls []push.Poll) {
+	if len(subscriptions)+len(polls) == 0 {
+		return
+	}
+	own := make(map[string]bool) // frameworks subscribe to the service of their application
+	var clusters []string        // of the targets
+	for _, p := range wr.registry.Publishers(svc) {
+		own[p.Client] = true
+		if ts.match(p.Instance) {
+			clusters = append(clusters, p.Instance.Cluster)
+		}
+	}
+	audiences := make(map[audience][]api.Caller)
+	add := func(clusters string, c push.Client, transport string) {
+		key := audience{svc, strings.TrimSpace(clusters)}
+		audiences[key] = append(audiences[key], callers.CallerOf(wr.node, c, transport))
+	}
+	for _, p := range subscriptions {
+		if !own[p.ID] && !p.Dropped {
+			add(p.Clusters, p.Client, p.Transport)
+		}
+	}
+	for _, p := range polls {
+		add(p.Clusters, p.Client, p.Transport)
+	}
+	for key, all := range audiences {
+		a.Called = append(a.Called, key)
+		hosts := wr.registry.ServiceInfo(svc, naming.Filter{Clusters: key.Clusters}).Hosts
+		concerned := key.Clusters == "" || slices.ContainsFunc(clusters, key.includes)
+		if !concerned || slices.ContainsFunc(hosts, traffic.Receives) {
+			continue
+		}
+		a.Emptied = append(a.Emptied, svc)
+		for _, c := range all {
+			if len(hosts) == 0 && agent.Of(c.Agent).IgnoresEmptyList {
+				a.Ignoring = appendHolders(a.Ignoring, api.Subscriber{Caller: c, ServiceName: api.ServiceNameOf(svc)})
+			}
+		}
+	}
+}

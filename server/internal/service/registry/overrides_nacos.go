@@ -1,0 +1,143 @@
+package registry
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+// ChangeInstance sets fields of an instance's override for a tool of Nacos; see [withoutRepeated]. The instance must be
+// registered, or have been lost recently. An override survives a repeated registration. It ends when the instance is
+// deregistered, or some time after it was lost.
+func (r *Registry) ChangeInstance(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, c naming.Change) error {
+	if err := naming.CheckKey(svc); err != nil {
+		return err
+	}
+	if err := r.AwaitConsistent(ctx); err != nil {
+		return err
+	}
+	s, ok := r.router.ServiceAt(svc, k)
+	if !ok && !r.empty.has(svc) {
+		return serviceUnknown(svc)
+	}
+	i := s.Find(k)
+	if i == nil {
+		i = r.clients.RecentlyLost(svc, k)
+	}
+	if i == nil {
+		return &naming.InvalidError{
+			Fault: naming.FaultInstanceUnknown, Field: "ip",
+			Text: fmt.Sprintf("instance not found: %s in cluster %s of service %s; register it first", k.Address(), k.Cluster, svc.Grouped()),
+		}
+	}
+	if err := naming.CheckChange(&c, r.cfg.MetadataLimit); err != nil {
+		return err
+	}
+	if err := checkEndTime(c.Until); err != nil {
+		return err
+	}
+	entries, err := metadataFields(c.Metadata)
+	if err != nil {
+		return err
+	}
+	if c.Metadata != nil {
+		entries = slices.Insert(entries, 0, consistency.Field{Path: []string{"metadata"}})
+	}
+	fields, err := consistency.Fields(naming.Change{Weight: c.Weight, Enabled: c.Enabled, Until: c.Until})
+	if err != nil {
+		return err
+	}
+	i = published(&s, i)
+	return r.changeOverride(ctx, svc, i, withoutRepeated(append(fields, entries...), i, s.Overrides[k]))
+}
+
+// withoutRepeated turns the fields that only repeat a published value into removals, unless an override, which may be
+// nil, has that value too. Tools of Nacos send all that they show, which would hide what the client registers later.
+// An explicit enabled=false always stays.
+func withoutRepeated(fields []consistency.Field, i *naming.Instance, o *naming.Override) []consistency.Field {
+	o, fields = cmp.Or(o, new(naming.Override)), slices.Clone(fields)
+	for n, f := range fields {
+		repeats := false
+		switch {
+		case f.Path[0] == "weight":
+			explicit := o.Weight != nil && *o.Weight == i.Weight
+			repeats = !explicit && bytes.Equal(f.Value, field(i.Weight).Value)
+		case f.Path[0] == "metadata" && len(f.Path) == 2:
+			value, isPublished := i.Metadata[f.Path[1]]
+			stored, overridden := o.Metadata[f.Path[1]]
+			explicit := overridden && stored == value
+			repeats = isPublished && !explicit && bytes.Equal(f.Value, field(value).Value)
+		}
+		if repeats {
+			fields[n].Value = nil
+		}
+	}
+	return fields
+}
+
+// ChangeMetadata sets and removes metadata in the overrides of several instances, or of all
+// instances of the service if keys is nil. It returns the changed instances and skips unknown
+// ones. If the result would be invalid for one instance, none is changed.
+func (r *Registry) ChangeMetadata(ctx context.Context, svc naming.ServiceKey, keys []naming.InstanceKey, set map[string]string, remove []string) ([]*naming.Instance, error) {
+	if err := naming.CheckKey(svc); err != nil {
+		return nil, err
+	}
+	if err := naming.CheckMetadata(set, r.cfg.MetadataLimit); err != nil {
+		return nil, err
+	}
+	if len(set) > 0 { // removals always work
+		if err := r.checkBatch(len(keys)); err != nil {
+			return nil, err
+		}
+	}
+	fields, err := metadataFields(set)
+	if err != nil {
+		return nil, err
+	}
+	for _, key := range remove {
+		fields = append(fields, consistency.Field{Path: []string{"metadata", key}})
+	}
+	if err := r.AwaitConsistent(ctx); err != nil {
+		return nil, err
+	}
+	s := r.serviceFor(svc, keys)
+	if keys == nil {
+		for _, i := range s.Instances {
+			keys = append(keys, i.Key())
+		}
+	}
+	fieldsFor := func(i *naming.Instance) []consistency.Field {
+		return withoutRepeated(fields, published(&s, i), s.OverrideOf(i))
+	}
+	var found []*naming.Instance
+	for _, k := range keys {
+		i := s.Find(k)
+		if i == nil {
+			continue
+		}
+		if _, err := r.overrideUpdate(svc, published(&s, i), fieldsFor(i)); err != nil {
+			return nil, err
+		}
+		found = append(found, i)
+	}
+	for n, i := range found {
+		if err := r.changeOverride(ctx, svc, published(&s, i), fieldsFor(i)); err != nil {
+			return found[:n], err
+		}
+	}
+	return found, nil
+}
+
+// metadataFields returns a field of an override for each entry of the metadata.
+func metadataFields(metadata map[string]string) ([]consistency.Field, error) {
+	fields, err := consistency.Fields(metadata)
+	for n := range fields {
+		fields[n].Path = []string{"metadata", fields[n].Path[0]}
+	}
+	return fields, err
+}
