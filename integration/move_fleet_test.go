@@ -32,6 +32,7 @@ type memberProcess struct {
 	port, servers string
 	targets       io.WriteCloser
 	ready, exited chan struct{}
+	kill          func() error // sends SIGKILL
 	log           logBuffer
 }
 
@@ -74,11 +75,18 @@ func (f *callingFleet) start(t *testing.T, m *fleetMember, servers string) {
 	t.Helper()
 	port, err := freePort()
 	require.NoError(t, err)
-	p := &memberProcess{port: strconv.Itoa(port), servers: servers, ready: make(chan struct{}), exited: make(chan struct{})}
+	f.startAt(t, m, servers, strconv.Itoa(port))
+}
+
+// startAt is start with a given port. It does not wait until the process has registered.
+func (f *callingFleet) startAt(t *testing.T, m *fleetMember, servers, port string) {
+	t.Helper()
+	p := &memberProcess{port: port, servers: servers, ready: make(chan struct{}), exited: make(chan struct{})}
 	cmd := group(f.t.Context(), filepath.Join("clients", m.client, "member"), slices.Concat(f.env[m.client], []string{
 		"HOME=" + f.t.TempDir(), "SERVERS=" + servers, "SERVICE=" + m.service, "PORT=" + p.port, "OFFERS=" + strings.Join(m.offers, ","),
 	}))
-	cmd.Stderr = &p.log
+	cmd.Stderr, p.kill = &p.log, cmd.Cancel
+	var err error
 	p.targets, err = cmd.StdinPipe()
 	require.NoError(t, err)
 	out, err := cmd.StdoutPipe()
@@ -92,8 +100,10 @@ func (f *callingFleet) start(t *testing.T, m *fleetMember, servers string) {
 		}
 		_ = cmd.Wait() // reports the signal at the end of the test
 	}()
-	_, err = fmt.Fprintln(p.targets, strings.Join(m.calls, "\n"))
-	require.NoError(t, err)
+	for _, target := range m.calls {
+		_, err = fmt.Fprintln(p.targets, target)
+		require.NoError(t, err)
+	}
 	m.process = p
 }
 

@@ -25,8 +25,10 @@ public class Member {
         System.setOut(System.err); // the framework logs to standard output
         String port = System.getenv("PORT");
         ApplicationConfig application = Provider.application(System.getenv("SERVICE"));
-        application.setRegisterMode("instance");
-        application.setMetadataType("remote");
+        if (!System.getenv().containsKey("DEFAULTS")) {
+            application.setRegisterMode("instance");
+            application.setMetadataType("remote");
+        }
         RegistryConfig registry = Provider.registry();
         registry.setParameters(new HashMap<>(Map.of("namespace", System.getenv("NAMESPACE"))));
         DubboBootstrap dubbo = DubboBootstrap.getInstance().application(application).registry(registry)

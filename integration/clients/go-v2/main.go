@@ -20,6 +20,8 @@ func main() {
 		story.Main("go-v2", dial)
 	} else if os.Args[1] == "application" {
 		runApplication()
+	} else if os.Args[1] == "member" {
+		runMember()
 	} else if err := runConfig(); err != nil {
 		log.Fatal(err)
 	}

@@ -54,8 +54,8 @@ public class Member {
                 "--spring.cloud.nacos.discovery.graceful-shutdown-wait-time=0",
                 "--spring.cloud.nacos.config.enabled=false",
                 "--spring.cloud.nacos.config.import-check.enabled=false",
-                // The cache would hide an empty list for up to 35 s.
-                "--spring.cloud.loadbalancer.cache.enabled=false",
+                // The cache would hide an empty list for up to 35 s. It is on by default.
+                "--spring.cloud.loadbalancer.cache.enabled=" + System.getenv().containsKey("DEFAULTS"),
                 "--server.address=127.0.0.1",
                 "--server.port=" + System.getenv("PORT"));
         protocol.println("ready");
