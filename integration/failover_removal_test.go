@@ -170,6 +170,7 @@ func TestDeregistration_KeepsTheInstanceOfAnotherOpenConnection(t *testing.T) {
 		for _, n := range c.Nodes {
 			Connect(t, n.GRPCAddr()).Deregister(t, s, Instance("127.0.0.1", 1)).OK(t)
 		}
+		pause(t, 200*time.Millisecond) // the instance is hidden until all nodes know that its client has answered
 		always(t, 5*time.Second, listsPorts(c, s.Name, 1))
 		c.Nodes[0].Kill(t)
 		always(t, 10*time.Second, listsPorts(c, s.Name, 1))
