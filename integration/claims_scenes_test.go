@@ -262,6 +262,6 @@ func (s *claimScene) otherNamespace(t *testing.T) {
 	t.Helper()
 	s.provide(t, "public")
 	s.provide(t, "staging")
-	said := prepareClaims(t, s.node, "instance", "drain", claimedIP, "-n", "public", "--force")
-	require.Contains(t, said, "staging", "the host is still in traffic there")
+	said := runClaim(t, s.node, "instance", "drain", claimedIP, "-n", "public", "--force")
+	require.ErrorContains(t, said.err(), "still gets calls in shop (namespace staging)")
 }
