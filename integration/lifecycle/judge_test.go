@@ -150,7 +150,7 @@ func (j *judge) checkLiving(a *address, l list) {
 		j.counts.exempt["late reconnect"]++
 	case j.movedAcrossPartition(p, l):
 		j.counts.exempt["move across a partition"]++
-	case j.mayApplyOverride(earlier, l):
+	case j.mayApplyOverride(earlier, l) || j.mayInheritOverride(a, earlier, p, l):
 		j.counts.exempt["override of a predecessor"]++
 	case a.overlapping && j.looksLikeReconnect(earlier, p, l):
 		j.counts.exempt["second publisher"]++
@@ -258,6 +258,20 @@ func (j *judge) mayApplyOverride(earlier []*life, l list) bool {
 			return false
 		}
 		if len(p.disables) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// mayInheritOverride is mayApplyOverride for the nodes that have registered a life, which decide for all nodes whether it
+// is a new one. Any node can be the owner of an HTTP client.
+func (j *judge) mayInheritOverride(a *address, earlier []*life, p *life, l list) bool {
+	for node := range nodeCount {
+		registered := slices.ContainsFunc(p.registrations, func(r *request) bool { return r.node == node })
+		theirs := l
+		theirs.node = node
+		if (registered || a.kind == overHTTP) && !j.isQuiet(l) && j.mayApplyOverride(earlier, theirs) {
 			return true
 		}
 	}

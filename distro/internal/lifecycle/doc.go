@@ -42,5 +42,7 @@
 //     meanwhile, until it has heard from the client again.
 //   - An adopted entry does not count as held either, or an instance that has expired at one node would live on at
 //     another. It does not cover its original, whose node may still have the client.
+//   - Only the node that takes a registration decides its life, even if another node has a deregistration first. That one
+//     may lack the entry which shows a second process, and an override that it ended would not return.
 //   - Connections and HTTP clients do not cover each other, because one process is never both.
 package lifecycle
