@@ -91,6 +91,29 @@ func TestInstanceDrain_TakesTheLastInstanceOfAServiceWithoutCallers(t *testing.T
 	})
 }
 
+func TestInstanceDrain_AScriptAtTheHostOfAnInstanceIsACallerOnlyIfItPolls(t *testing.T) {
+	simulateStage(t, func(t *testing.T, s *stage) {
+		const address = "127.0.0.1:1" // the queries come from this host
+		s.connect(s.n1).Register(t, s.service, Instance("127.0.0.1", 1)).OK(t)
+		query := func(agent string) int {
+			s.n1.Query(t, "GET", "/nacos/v1/ns/instance/list", s.service.Params(), WithHeader("User-Agent", agent))
+			_, code := s.drain(s.n1, address, "--dry-run")
+			return code
+		}
+		require.Zero(t, query("curl/8.0"))
+		pause(t, 5*time.Second)
+		require.Equal(t, exitLastInstance, query("curl/8.0"))
+		pause(t, time.Minute)
+		require.Zero(t, query("curl/8.0"))
+		require.Equal(t, exitLastInstance, query("Nacos-Java-Client:v1.4.7"))
+
+		pause(t, time.Minute)
+		query("curl/8.0")
+		result, _ := s.drain(s.n1, address, "--wait=0")
+		require.True(t, result.SafeToStop, "a single query leaves no cache to wait for")
+	})
+}
+
 func TestInstanceDrain_LeavesTheLastInstanceOfAClusterThatCallersAskFor(t *testing.T) {
 	simulateStage(t, func(t *testing.T, s *stage) {
 		for port, cluster := range []string{"east", "west", "north"} {

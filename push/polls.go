@@ -25,6 +25,7 @@ const maxPollClusters = 256
 type Poll struct {
 	Subscription
 	Transport string
+	First     time.Time // of the queries that have followed each other without a gap
 	At        time.Time
 	Next      time.Time // when the list expires in the cache of the client
 }
@@ -75,6 +76,9 @@ func (e *Engine) Polled(client Client, transport string, list *naming.ServiceInf
 		}}}
 		clients[p.Subscription] = p
 		s.size++
+	}
+	if p.expired(now) { // also a new one
+		p.First = now
 	}
 	p.At, p.Next = now, next
 }

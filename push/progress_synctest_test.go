@@ -150,7 +150,7 @@ func TestPolls_AreCountedOnceExpireAndAreBounded(t *testing.T) {
 			e.Polled(Client{ID: id}, "grpc", list)
 		}
 		polls, more := e.Polls(list.Key)
-		require.Equal(t, []Poll{{Subscription{Client: Client{ID: "one"}}, "grpc", time.Now(), time.Now().Add(10 * time.Second)}}, polls)
+		require.Equal(t, []Poll{{Subscription{Client: Client{ID: "one"}}, "grpc", time.Now(), time.Now(), time.Now().Add(10 * time.Second)}}, polls)
 		require.False(t, more)
 
 		for n := range 2 * pollsPerShard {

@@ -77,6 +77,12 @@ const (
 	ResponseAfterAck                  // by a push; the client drops the response that follows, since it is not newer
 )
 
+// IsSDK reports whether an agent is named as those of the SDKs are, unlike that of a script or a browser.
+func IsSDK(agent string) bool {
+	name, _, _ := strings.Cut(agent, ":")
+	return strings.HasSuffix(name, "-Client")
+}
+
 // Of returns the behavior of an agent, such as Nacos-Java-Client:v2.5.1. An unknown one gets cautious values.
 func Of(agent string) SDK {
 	const s, mib = time.Second, 1 << 20

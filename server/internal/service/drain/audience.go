@@ -3,6 +3,7 @@ package drain
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"rollcall/api"
 	"rollcall/internal/protocol/traffic"
@@ -52,16 +53,31 @@ func (wr *Waiter) noteCallers(a *holdersAnswer, svc naming.ServiceKey, ts target
 	}
 	for key, all := range audiences {
 		a.Called = append(a.Called, key)
-		hosts := wr.registry.ServiceInfo(svc, naming.Filter{Clusters: key.Clusters}).Hosts
+		listed := wr.registry.ServiceInfo(svc, naming.Filter{Clusters: key.Clusters}).Hosts
 		concerned := key.Clusters == "" || slices.ContainsFunc(clusters, key.includes)
-		if !concerned || slices.ContainsFunc(hosts, traffic.Receives) {
+		if !concerned || slices.ContainsFunc(listed, traffic.Receives) {
 			continue
 		}
 		a.Emptied = append(a.Emptied, svc)
 		for _, c := range all {
-			if len(hosts) == 0 && agent.Of(c.Agent).IgnoresEmptyList {
+			if len(listed) == 0 && agent.Of(c.Agent).IgnoresEmptyList {
 				a.Ignoring = appendHolders(a.Ignoring, api.Subscriber{Caller: c, ServiceName: api.ServiceNameOf(svc)})
 			}
 		}
 	}
+}
+
+// withoutLookups leaves out the scripts at the hosts of a service that have read its list only once. That is how a
+// deployment checks its registration.
+func (wr *Waiter) withoutLookups(svc naming.ServiceKey, polls []push.Poll) []push.Poll {
+	if len(polls) == 0 {
+		return nil
+	}
+	hosts := make(map[string]bool)
+	for _, p := range wr.registry.Publishers(svc) {
+		hosts[naming.CanonicalHost(p.Instance.IP)] = true
+	}
+	return slices.DeleteFunc(slices.Clone(polls), func(p push.Poll) bool {
+		return hosts[naming.CanonicalHost(p.IP)] && !agent.IsSDK(p.Agent) && p.At.Sub(p.First) < time.Second
+	})
 }

@@ -151,8 +151,9 @@ func (wr *Waiter) count(a *holdersAnswer, svc naming.ServiceKey, ts targets, sub
 		}
 	}
 	polls, more := wr.engine.Polls(svc)
-	a.Recent = append(a.Recent, recentCallers(svc, wr.registry.LastChange(svc), subscriptions, polls)...)
-	wr.noteCallers(a, svc, ts, subscriptions, polls)
+	calling := wr.withoutLookups(svc, polls)
+	a.Recent = append(a.Recent, recentCallers(svc, wr.registry.LastChange(svc), subscriptions, calling)...)
+	wr.noteCallers(a, svc, ts, subscriptions, calling)
 	a.Polling += len(polls)
 	a.PollingMore = a.PollingMore || more
 	for _, p := range polls {
