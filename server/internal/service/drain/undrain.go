@@ -60,8 +60,7 @@ func (d *Drainer) UndrainAndWait(ctx context.Context, caller Permissions, s Sele
 
 // round ends the drains of the instances that run, and returns what is still missing.
 func (c *comeback) round(ctx context.Context) (obstacles []api.Obstacle, err error) {
-	note := func(code, instances string) {
-		text := message.New(code, "instances", instances)
+	note := func(text *api.Message) {
 		obstacles = append(obstacles, message.Obstacle(text, "check that the process runs, and registers this address"))
 	}
 	plan, err := c.drainer.find(ctx, c.caller, c.selection)
@@ -71,10 +70,10 @@ func (c *comeback) round(ctx context.Context) (obstacles []api.Obstacle, err err
 		return nil, err
 	}
 	if names, missing := plan.leaveOutAbsent(c.selection); missing {
-		note("back.unregistered", names)
+		note(message.New("back.unregistered", "instances", names))
 	}
 	if silent := plan.leaveOutSilent(ctx, c.began); len(silent) > 0 {
-		note("back.silent", instanceList(silent))
+		note(message.New("back.silent", "instances", instanceList(silent)))
 	}
 	if slices.ContainsFunc(plan.items, item.drained) {
 		change, err := plan.Undrain(ctx, false)
