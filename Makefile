@@ -13,8 +13,8 @@ export GOFLAGS += -trimpath '-toolexec=env GOGC=400'
 GO ?= go
 VERSION ?= $(shell packaging/version.sh)
 UI := server/internal/frontend/console/ui
-GOLANGCI := $(CURDIR)/bin/golangci-lint-v2.15.0
-NFPM := $(CURDIR)/bin/nfpm-v2.48.0
+GOLANGCI := $(CURDIR)/bin/golangci-lint-v2.16.0
+NFPM := $(CURDIR)/bin/nfpm-v2.49.1
 
 .PHONY: help run demo build docs console proto fmt
 help: ## list the targets
