@@ -34,6 +34,10 @@ const CollectionApproval = "approval"
 // AwaitRestoreRecord names the record that exists while a cluster that has lost its data waits for a restore.
 func AwaitRestoreRecord() RecordKey { return RecordKey{Collection: "lost-data", Name: "await-restore"} }
 
+// ClosedAccessRecord names the record that exists once a cluster has had a login. Nothing removes it, not even a
+// restore, so anonymous access never opens again by itself.
+func ClosedAccessRecord() RecordKey { return RecordKey{Collection: "access", Name: "closed"} }
+
 // RecordKey names a record. It is comparable.
 type RecordKey struct {
 	Collection string
