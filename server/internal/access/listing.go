@@ -25,3 +25,17 @@ func (g *Guard) ListedConfigs(c *Caller, namespace string) func(naming.ServiceKe
 	}
 	return func(k naming.ServiceKey) bool { return g.ListsConfig(c, k) }
 }
+
+// MentionsConfig reports whether problems, events, the audit and counts may mention a configuration to a caller.
+// Monitoring needs all of them. Unlike [Guard.ListsConfig], it allows neither the content nor its checksum.
+func (g *Guard) MentionsConfig(c *Caller, k naming.ServiceKey) bool {
+	return c.May(ReadOperator, naming.ServiceKey{}) || g.ListsConfig(c, k)
+}
+
+// MentionedConfigs is [Guard.ListedConfigs] for [Guard.MentionsConfig].
+func (g *Guard) MentionedConfigs(c *Caller, namespace string) func(naming.ServiceKey) bool {
+	if c.May(ReadOperator, naming.ServiceKey{}) {
+		return nil
+	}
+	return g.ListedConfigs(c, namespace)
+}

@@ -53,9 +53,9 @@ func (q *request) mayRead(l *api.AuditLine) bool {
 	case l.Service != "":
 		return q.Caller().May(access.ReadService, naming.ServiceKey{Namespace: l.Namespace, Group: l.Group, Name: l.Service})
 	case l.Kind == api.AuditConfiguration:
-		return q.Caller().May(access.ReadConfig, naming.ServiceKey{Namespace: l.Namespace, Group: l.Group, Name: l.Name})
+		return q.Backend.Accounts.MentionsConfig(q.Caller(), naming.ServiceKey{Namespace: l.Namespace, Group: l.Group, Name: l.Name})
 	case l.Kind == api.AuditProposal: // the entry does not identify each of its configurations
-		return q.Caller().May(access.ReadConfig, naming.ServiceKey{Namespace: l.Namespace, Group: "*", Name: "*"})
+		return q.Backend.Accounts.MentionsConfig(q.Caller(), naming.ServiceKey{Namespace: l.Namespace, Group: "*", Name: "*"})
 	}
 	return slices.Contains([]string{api.AuditSwitch, api.AuditNamespace, api.AuditNode, api.AuditRequest}, l.Kind) ||
 		q.Caller().May(access.Admin, naming.ServiceKey{})

@@ -25,17 +25,18 @@ func listEvents(q *request, query api.EventQuery, _ none) (api.Events, error) {
 			err = q.Require(access.ReadService, k)
 		}
 	case query.DataID == api.AllConfigs:
-		err = q.Require(access.ReadConfig, naming.ServiceKey{})
+		err = q.requireConfigEvents(naming.ServiceKey{})
 	case query.DataID != "":
 		k.Name = query.DataID
-		err = q.Require(access.ReadConfig, k)
+		err = q.requireConfigEvents(k)
 	default:
 		err = q.requireEvents("")
 	}
 	if err != nil {
 		return api.Events{}, err
 	}
-	page, err := q.Backend.Events.QueryWithConfigs(q.Context(), query, q.Visible(), q.configsWithEvents())
+	page, err := q.Backend.Events.QueryWithConfigs(q.Context(), query, q.Visible(), q.Backend.Accounts.MentionedConfigs(q.Caller(), ""))
+	q.hideChecksums(page.Items)
 	q.Backend.Applications.Name(q.Context(), &page)
 	return page, err
 }
@@ -50,11 +51,19 @@ func (q *request) requireEvents(namespace string) error {
 	return q.Require(access.ReadService, k)
 }
 
-// configsWithEvents returns the filter for the configurations whose events the caller may see; nil: all.
-func (q *request) configsWithEvents() func(naming.ServiceKey) bool {
-	visible := func(k naming.ServiceKey) bool { return q.Backend.Accounts.ListsConfig(q.Caller(), k) }
-	if visible(naming.ServiceKey{Namespace: "*", Group: "*", Name: "*"}) {
+func (q *request) requireConfigEvents(k naming.ServiceKey) error {
+	if q.Backend.Accounts.MentionsConfig(q.Caller(), k) {
 		return nil
 	}
-	return visible
+	return q.Require(access.ReadConfig, k)
+}
+
+// hideChecksums removes the checksum of each content that the caller may not read, because it confirms a guess.
+func (q *request) hideChecksums(events []api.Event) {
+	for n, e := range events {
+		k := naming.ServiceKey{Namespace: e.Namespace, Group: e.Group, Name: e.DataID}
+		if e.MD5 != "" && !q.Backend.Accounts.ListsConfig(q.Caller(), k) {
+			events[n].MD5 = ""
+		}
+	}
 }

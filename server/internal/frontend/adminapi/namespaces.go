@@ -59,7 +59,7 @@ func (q *request) describeNamespace(id string, configs map[string]int) (api.Name
 	n := q.Backend.Registry.NamespaceUsage(id, q.VisibleIn(id, ""))
 	setting := q.Backend.Proposals.Setting(id)
 	n.Approvers, n.ApprovalExcept = setting.Approvers, setting.Except
-	lists := q.Backend.Accounts.ListedConfigs(q.Caller(), id)
+	lists := q.Backend.Accounts.MentionedConfigs(q.Caller(), id)
 	if configs[id] == 0 || lists == nil {
 		n.Configurations = configs[id]
 		return n, nil

@@ -25,7 +25,7 @@ func overviewRoutes() []route {
 func getOverview(q *request, _, _ none) (api.Overview, error) {
 	o := q.Backend.Overview.Report(q.Context(), q.problemReader())
 	for id, count := range q.Backend.Configs.Counts() {
-		if lists := q.Backend.Accounts.ListedConfigs(q.Caller(), id); lists != nil {
+		if lists := q.Backend.Accounts.MentionedConfigs(q.Caller(), id); lists != nil {
 			keys, _ := q.Backend.Configs.Keys(q.Context(), appconfig.Filter{Namespace: id, Key: lists}) // the problem undecryptable reports an error
 			count = len(keys)
 		}

@@ -15,7 +15,7 @@ import (
 )
 
 func (q *request) problemReader() overview.Reader {
-	return overview.Reader{Services: q.Visible(), Configs: q.Backend.Accounts.ListedConfigs(q.Caller(), "")}
+	return overview.Reader{Services: q.Visible(), Configs: q.Backend.Accounts.MentionedConfigs(q.Caller(), "")}
 }
 
 func listProblems(q *request, _, _ none) (api.List[api.Problem], error) {

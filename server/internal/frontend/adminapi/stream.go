@@ -213,10 +213,11 @@ func (s *stream) updates(c live.Changes) (out []api.Update) {
 		case s.Namespace != "" && s.Namespace != e.Namespace:
 			return true
 		case e.DataID != "":
-			return !s.Backend.Accounts.ListsConfig(s.Caller(), naming.ServiceKey{Namespace: e.Namespace, Group: e.Group, Name: e.DataID})
+			return !s.Backend.Accounts.MentionsConfig(s.Caller(), naming.ServiceKey{Namespace: e.Namespace, Group: e.Group, Name: e.DataID})
 		}
 		return visible != nil && !visible(naming.ServiceKey{Namespace: e.Namespace, Group: e.Group, Name: e.Service})
 	})
+	s.hideChecksums(events)
 	if c.MoreEvents || len(events) > 0 {
 		out = append(out, api.Update{Topic: api.TopicEvents, Reset: c.MoreEvents, Events: events})
 	}
