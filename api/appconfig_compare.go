@@ -23,9 +23,6 @@ type ConfigComparison struct {
 	List[ComparedConfig]
 	// Counts has the number of configurations in each state, whichever the query selects. It is counted for the first page.
 	Counts map[string]int `json:"counts"`
-	// Partial means that the caller's permissions do not cover both namespaces. The comparison has only the names that
-	// the caller may read in both.
-	Partial bool `json:"partial,omitempty"`
 }
 
 // ComparedConfig is a name that at least one of two namespaces has.

@@ -76,4 +76,5 @@ type AuditQuery struct {
 	Service   string    `query:"service"`
 	Routine   *bool     `query:"routine"`
 	DataID    string    `query:"dataId"` // of a configuration; with the same defaults as Service
+	Text      string    `query:"q"`      // part of the name of a service, configuration or other changed thing, in any letter case
 }

@@ -81,6 +81,8 @@ type Holders struct {
 	Unserved []ServiceName `json:"unserved,omitempty"`
 	// Ignoring are the first MaxHolders of their callers whose SDK ignores an empty list, and so keeps the instances.
 	Ignoring []Subscriber `json:"ignoring,omitempty"`
+	// ClientsHidden is set if Pending, Pollers or Ignoring lack clients that the caller may not identify; see [Hidden].
+	ClientsHidden bool `json:"clientsHidden,omitempty"`
 	// OtherServices still have one of the addresses in traffic, or callers that use it.
 	OtherServices []ServiceName `json:"otherServices,omitempty"`
 	// CachingMs is the time that is left once all subscribers have acknowledged, until the last caller has stopped using
@@ -197,6 +199,7 @@ const (
 	NeighborService     = "service"
 	NeighborApplication = "application"
 	NeighborAddress     = "address"
+	NeighborHidden      = "hidden" // counts the applications and addresses that the caller may not identify; see [Hidden]
 )
 
 // Neighbor is a caller or a callee of the service Of.

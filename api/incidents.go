@@ -130,6 +130,9 @@ type Map struct {
 	Edges     []Edge   `json:"edges"`
 	Truncated bool     `json:"truncated,omitempty"` // the edges with the fewest clients are left out
 	Missing   []string `json:"missing,omitempty"`   // nodes that did not answer
+	Partial   bool     `json:"partial,omitempty"`   // as in [List]
+	// ClientsHidden is set if applications are left out, because the caller may not identify them; see [Hidden].
+	ClientsHidden bool `json:"clientsHidden,omitempty"`
 }
 
 // Vertex is a service or an application in a [Map].

@@ -5,8 +5,9 @@ type Namespace struct {
 	ID          string `json:"id"` // clients and all other calls use this, not the name
 	Name        string `json:"name"`
 	Description string `json:"description"`
-	// Production makes the console highlight the namespace, and ask for its id before a bulk removal.
-	Production bool `json:"production,omitempty"`
+	// Production is absent for an unmarked namespace. With true, the console highlights the namespace, and asks for its
+	// id before a bulk removal. With false, its problems are only notices.
+	Production *bool `json:"production,omitempty"`
 	// Approvers is the role whose members approve changes of configurations; empty: changes need no approval.
 	Approvers string `json:"approvers,omitempty"`
 	// ApprovalExcept has the groups whose configurations need no approval, separated by commas.
@@ -34,6 +35,7 @@ type NamespaceChange struct {
 	Name        *string `json:"name,omitempty"`
 	Description *string `json:"description,omitempty"`
 	Production  *bool   `json:"production,omitempty"`
+	Unmark      bool    `json:"unmark,omitempty"` // remove the production mark; not with Production
 	// An empty Approvers turns approval off, and clears ApprovalExcept.
 	Approvers      *string `json:"approvers,omitempty"`
 	ApprovalExcept *string `json:"approvalExcept,omitempty"`

@@ -7,6 +7,9 @@ type Overview struct {
 	Summary string `json:"summary"` // for people
 	// SummaryMessage is the summary for programs.
 	SummaryMessage *Message `json:"summaryMessage,omitempty"`
+	// Partial is set for a caller without the permission operator read. The overview then has only the problems and
+	// the numbers of the services and configurations that the caller may see, and Safe is false.
+	Partial bool `json:"partial,omitempty"`
 	// Safe reports that no problem has the severity failing or degraded: maintenance may go on with the next node.
 	Safe     bool      `json:"safe"`
 	MayFail  int       `json:"mayFail"`  // further voting nodes that may fail before the quorum is lost

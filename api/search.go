@@ -16,6 +16,7 @@ type SearchResult struct {
 	Services       int      `json:"services"`
 	Configurations int      `json:"configurations"`
 	Missing        []string `json:"missing,omitempty"` // nodes that did not answer
+	Partial        bool     `json:"partial,omitempty"` // as in [List]
 }
 
 // The kinds of a [SearchHit].

@@ -66,6 +66,8 @@ type ConfigDelivery struct {
 	Current       int              `json:"current"`
 	Pending       int              `json:"pending"`
 	Listeners     []ConfigListener `json:"listeners,omitempty"` // the first 20 pending ones
+	// ClientsHidden is set if Listeners is left out, because the caller may not identify them; see [Hidden].
+	ClientsHidden bool `json:"clientsHidden,omitempty"`
 	// Own and Others divide Current and Pending. Own are the listeners that get the version. Others get another gray
 	// release or the main content, so they do not confirm this version.
 	Own    *ConfigAudience  `json:"own,omitempty"`

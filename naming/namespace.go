@@ -6,7 +6,7 @@ import "strings"
 // that nobody recorded.
 type Namespace struct {
 	ID, Name, Description string
-	Production            bool // it changes only how the console treats the namespace
+	Production            *bool // nil: unmarked
 }
 
 // maxNamespaceText bounds the name and the description of a namespace, in
@@ -33,3 +33,6 @@ func CheckNamespaceDescription(s string) error {
 	}
 	return nil
 }
+
+// Quiet reports whether the namespace is marked as not production, which turns its problems into notices.
+func (n Namespace) Quiet() bool { return n.Production != nil && !*n.Production }

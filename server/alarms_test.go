@@ -2,16 +2,19 @@ package server
 
 import (
 	"net/url"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/consistency"
+	adminclient "rollcall/internal/admin"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/internal/testing/simulation"
 	"rollcall/internal/wire"
-	"rollcall/naming"
 	"rollcall/server/internal/config/appconfig"
 )
 
@@ -53,7 +56,7 @@ func TestMute_NamesItsSubject_AndAddsUp(t *testing.T) {
 	})
 }
 
-func TestSeverity_ARefusalMustRepeat_InProduction(t *testing.T) {
+func TestSeverity_ARefusalMustRepeat(t *testing.T) {
 	simulation.Run(t, func(t *testing.T) {
 		n := runNode(t, nodeConfig(t))
 		refuse := func() api.Severity {
@@ -61,8 +64,104 @@ func TestSeverity_ARefusalMustRepeat_InProduction(t *testing.T) {
 			return problemtest.Await(t, statusOf(t, n), "registration-refused").Severity
 		}
 		require.Equal(t, []api.Severity{"notice", "notice", "warning"}, []api.Severity{refuse(), refuse(), refuse()})
-		require.NoError(t, n.registry.CreateNamespace(t.Context(), naming.Namespace{ID: "prod", Name: "prod", Production: true}))
-		require.Equal(t, api.SeverityNotice, refuse())
+	})
+}
+
+// breakService gives a service a caller, and removes its only instance.
+func breakService(t *testing.T, n *Node, namespace, name string) {
+	t.Helper()
+	token := OperatorToken(n.cfg.DataDir, n.HTTPAddr())
+	query := "?ip=127.0.0.1&port=80&namespaceId=" + namespace + "&serviceName=" + name
+	connectAndCall(t, n, wire.TypeSubscribeService,
+		`{"namespace":"`+namespace+`","serviceName":"`+name+`","groupName":"DEFAULT_GROUP","subscribe":true}`)
+	requireResponse(t, n, token, "POST /nacos/v1/ns/instance"+query, "^200")
+	requireResponse(t, n, token, "DELETE /nacos/v1/ns/instance"+query, "^200")
+}
+
+func TestSeverity_OnlyANamespaceMarkedAsNotProductionIsQuiet(t *testing.T) {
+	simulation.Run(t, func(t *testing.T) {
+		n := runNode(t, nodeConfig(t))
+		admin := adminOf(t, n)
+		_, err := admin.CreateNamespace(t.Context(), "prod", api.NamespaceChange{Production: new(true)})
+		require.NoError(t, err)
+		breakService(t, n, "bank", "pay")
+		outage := func() api.Problem { return problemtest.Await(t, statusOf(t, n), api.ProblemNoInstances) }
+		require.Equal(t, api.SeverityWarning, outage().Severity)
+		require.Contains(t, outage().Remedy, "`rollcall namespace add bank --production=false`")
+		_, err = admin.CreateNamespace(t.Context(), "bank", api.NamespaceChange{})
+		require.NoError(t, err)
+		require.Contains(t, outage().Remedy, "`rollcall namespace set bank --production=false`")
+
+		mark := func(c api.NamespaceChange, want api.Severity) {
+			t.Helper()
+			changed, err := admin.ChangeNamespace(t.Context(), "bank", c)
+			require.NoError(t, err)
+			require.Equal(t, c.Production, changed.Production)
+			require.Equal(t, want, outage().Severity)
+			require.Equal(t, c.Unmark, strings.Contains(outage().Remedy, "--production"))
+		}
+		// Release 0.6.0 sets only this field, and means "unmarked" by false.
+		markAsLastRelease := func(production bool) {
+			key := consistency.RecordKey{Collection: "namespaces", Name: "bank"}
+			require.NoError(t, n.router.Set(t.Context(), key, nil, map[string]bool{"production": production}))
+			require.Equal(t, api.SeverityWarning, outage().Severity)
+		}
+		markAsLastRelease(false)
+		mark(api.NamespaceChange{Production: new(false)}, api.SeverityNotice)
+		markAsLastRelease(true)
+		mark(api.NamespaceChange{Production: new(false)}, api.SeverityNotice)
+		mark(api.NamespaceChange{Unmark: true}, api.SeverityWarning)
+		mark(api.NamespaceChange{Production: new(true)}, api.SeverityWarning)
+		_, err = admin.ChangeNamespace(t.Context(), "bank", api.NamespaceChange{Production: new(true), Unmark: true})
+		require.ErrorContains(t, err, "unmark cannot be combined")
+	})
+}
+
+func TestMute_WriterOfAService_SeesAndMutesOnlyItsProblems(t *testing.T) {
+	simulation.Run(t, func(t *testing.T) {
+		cfg := nodeConfig(t)
+		cfg.Auth = DefaultConfig().Auth
+		n := runNode(t, cfg)
+		admin, team := adminOf(t, n), userWithRule(t, n, "team", "public:*:naming/read")
+		require.NoError(t, admin.AddRule(t.Context(), "team", api.Rule{Resource: "public:*:naming/own", Action: "w"}))
+		mute := func(by *adminclient.Client, subject, lasts string) error {
+			_, err := by.Mute(t.Context(), api.MuteRequest{Code: api.ProblemNoInstances, Subject: subject, For: lasts})
+			return err
+		}
+		warned := func(by *adminclient.Client) (names []string) {
+			o, err := by.Overview(t.Context())
+			require.NoError(t, err)
+			require.Equal(t, by == team, o.Partial)
+			for _, p := range o.Problems {
+				if p.Code == api.ProblemNoInstances || by == team {
+					names = append(names, p.Service)
+				}
+			}
+			slices.Sort(names)
+			return names
+		}
+		o, err := team.Overview(t.Context())
+		require.NoError(t, err)
+		require.Contains(t, o.Summary, "nothing was checked")
+		require.False(t, o.Safe)
+		require.Empty(t, o.Nodes)
+
+		for _, name := range []string{"foreign", "own", "read"} {
+			breakService(t, n, "public", name)
+		}
+		wait(t, func() bool { return len(warned(admin)) == 3 })
+		require.Equal(t, []string{"own", "read"}, warned(team))
+		require.ErrorContains(t, mute(team, "read", "1h"), "permission")
+		require.NoError(t, mute(team, "", "1h"))
+		require.Equal(t, []string{"foreign", "read"}, warned(admin))
+
+		require.NoError(t, mute(admin, "", "1h"))
+		require.ErrorContains(t, mute(team, "foreign", "0"), "permission")
+		require.NoError(t, mute(team, "", "0"))
+		require.Equal(t, []string{"own"}, warned(admin))
+		require.ErrorContains(t, mute(team, "", "0"), "there is no mute")
+		require.NoError(t, mute(team, "own", "1h"))
+		require.Empty(t, warned(admin))
 	})
 }
 

@@ -203,7 +203,8 @@ func (f *fixture) checkAccess(t *testing.T, n *Node, want fixtureAccess) {
 		require.NoError(t, err)
 		marks := make(map[string]bool)
 		for _, namespace := range namespaces.Items {
-			marks[namespace.ID] = namespace.Production
+			marks[namespace.ID] = namespace.Production != nil
+			require.NotEqual(t, new(false), namespace.Production, "no release before the third value has a quiet namespace")
 		}
 		require.Equal(t, want.Production, marks)
 	}

@@ -411,7 +411,7 @@ func TestIncident_ACrashLoopIsListedFirst_AndItsChangeIsShownOnlyToReaders(t *te
 		get(ben, "services?sort=failing&size=1&after="+list.Next, &list)
 		require.Equal(t, "billing", list.Items[0].Service)
 
-		require.NoError(t, n.registry.CreateNamespace(t.Context(), naming.Namespace{ID: "prod", Name: "prod", Production: true}))
+		require.NoError(t, n.registry.ChangeNamespace(t.Context(), naming.DefaultNamespace, api.NamespaceChange{Production: new(false)}))
 		require.Equal(t, api.SeverityNotice, problemtest.Await(t, status, api.ProblemInstancesRestarting).Severity)
 		require.NoError(t, admin.DismissOutage(t.Context(), api.ServiceName{Service: "orders"}))
 		problemtest.AwaitEnd(t, status, api.ProblemInstancesRestarting)

@@ -26,7 +26,7 @@ func TestOverview_UserOfOneNamespace_LearnsNothingOfAnother(t *testing.T) {
 		require.NoError(t, err)
 		read := func() map[string]string {
 			answers := make(map[string]string)
-			for _, path := range []string{"problems", "service/problems?service=orders", "map", "namespaces", "events"} {
+			for _, path := range []string{"problems", "overview", "service/problems?service=orders", "map", "namespaces", "events"} {
 				answers[path], _ = callWith(t, n, token, "GET /rollcall/v1/"+path, nil)
 				require.Regexp(t, "^200", answers[path], path)
 			}
@@ -50,7 +50,7 @@ func TestOverview_UserOfOneNamespace_LearnsNothingOfAnother(t *testing.T) {
 		breakOrders("public", 2)
 		before := read()
 		require.Contains(t, before["problems"], api.ProblemNoInstances)
-		require.Equal(t, before["service/problems?service=orders"], before["problems"])
+		require.Equal(t, before["service/problems?service=orders"], strings.Replace(before["problems"], `,"partial":true`, "", 1))
 
 		ctx, cancel := context.WithTimeout(t.Context(), 3*nodeWait)
 		defer cancel()
@@ -60,7 +60,7 @@ func TestOverview_UserOfOneNamespace_LearnsNothingOfAnother(t *testing.T) {
 			if update.Revision == 1 { // the stream is open
 				breakOrders("vault", 3)
 				for _, path := range []string{
-					"overview", "nodes", "clients", "stream?topics=nodes", "map?namespace=vault",
+					"nodes", "clients", "stream?topics=nodes", "map?namespace=vault",
 					"service/problems?namespace=vault&service=orders", "stream?namespace=vault&topics=services",
 					"stream?namespace=vault&topics=events", "stream?namespace=vault&topics=service:orders",
 				} {

@@ -100,11 +100,12 @@ func mayDiffer() *regexp.Regexp {
 func requireServed(t *testing.T, statuses map[string]map[string]bool) {
 	t.Helper()
 	neverServed := regexp.MustCompile(strings.Join([]string{
-		`^(POST|DELETE) .*/service$|/dismiss$`,                        // all services have instances
-		`^PUT .*/health(/instance)?$|^P.*/checks/\w+$`,                // they are ephemeral
-		`/session/start$`,                                             // the nodes have no provider
-		`/configs/undo$`,                                              // no ID can be guessed; package adminapi tests its permissions
-		`^GET .*/baseline$`,                                           // no user reads a whole namespace
+		`^(POST|DELETE) .*/service$|/dismiss$`,         // all services have instances
+		`^PUT .*/health(/instance)?$|^P.*/checks/\w+$`, // they are ephemeral
+		`/mute$`,            // no service has a warning; see TestMute_WriterOfAService_SeesAndMutesOnlyItsProblems
+		`/session/start$`,   // the nodes have no provider
+		`/configs/undo$`,    // no ID can be guessed; package adminapi tests its permissions
+		`^GET .*/baseline$`, // no user reads a whole namespace
 		`/v3/.*/(history|beta)$|/(session|login|password)$|/\{file}$`, // the test has no such row, release, password or file
 	}, "|"))
 	for e, seen := range statuses {

@@ -140,7 +140,7 @@ func (w *world) ask(t *testing.T, a attempt) string {
 		a.target = strings.ReplaceAll(a.target, name, id)
 	}
 	answer := w.send(t, w.token, a)
-	if next := gjson.Get(answer, "next").String(); next != "" && strings.Contains(a.target, "/proposals?") {
+	if next := fieldOf(answer, "next").String(); next != "" && strings.Contains(a.target, "/proposals?") {
 		_, position, err := paging.Read[string](api.Page{After: next})
 		require.NoError(t, err)
 		_, id, _ := strings.Cut(position, " ") // it follows the time of the proposal

@@ -37,6 +37,10 @@ func pageAfter(cursor string, have, limit int) api.Page {
 func appendPage[T any](all *api.List[T], page api.List[T]) {
 	all.Items = append(all.Items, page.Items...)
 	all.Total, all.Next = len(all.Items), page.Next
+	all.Partial, all.ClientsHidden = page.Partial, page.ClientsHidden
+	if page.ClientsHidden {
+		all.Total = page.Total
+	}
 	all.Missing = slices.Compact(slices.Sorted(slices.Values(append(all.Missing, page.Missing...))))
 }
 

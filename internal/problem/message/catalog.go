@@ -62,6 +62,9 @@ var catalog = map[string]string{
 	"summary.failing-service": "The service {service} is failing[ (and {more} more problem{more:s})]. The cluster itself is safe.",
 	"summary.degraded":        "The cluster is degraded: {problem}.",
 	"summary.failing":         "The cluster is failing: {problem}.",
+	"summary.partial": "Problems in what you may see: {count} ([{services} service{services:s}|{configurations} configuration{configurations:s}]). " +
+		"The state of the cluster needs the role monitor.",
+	"summary.nothing-visible": "You may see no service and no configuration, so nothing was checked. The state of the cluster needs the role monitor.",
 	"summary.only-notices":    "There are no problems, but {notices:, and }.",
 	"summary.with-notices":    "{summary} Note that {notices:, and }.",
 
@@ -209,6 +212,7 @@ var catalog = map[string]string{
 	"fix.start-link": "start `rollcall link[ {from}]` again, and keep it running until no instance is registered there; " +
 		"if the instances of a service are retired, run `rollcall service dismiss SERVICE`",
 	"fix.end-outage":       "bring an instance back; `{events}` shows what happened. If the service is retired, run `{dismiss}`[; for a job, `{mute}`]",
+	"fix.mark-namespace":   "{fix}. If {namespace} is not production, `{command}` turns its warnings into notices",
 	"fix.undrain":          "if the drained instances run, put them back with `{command}`; otherwise start one",
 	"fix.replace-lost":     "bring the instances back; `{events}` shows what happened. After a scale-down, run `{dismiss}`",
 	"fix.stop-restarts":    "check the logs of these processes, and their network; `{events}` shows each end",

@@ -48,6 +48,9 @@ func (t *Tool) Print(w io.Writer, v any, fill func(io.Writer)) error {
 
 // PrintList is [Tool.Print] for a result with names, which -o name prints one per line.
 func (t *Tool) PrintList(c *cobra.Command, v any, names []string, fill func(io.Writer)) error {
+	if list, ok := v.(interface{ IsPartial() bool }); ok && list.IsPartial() && len(names) == 0 {
+		NotePartial(c)
+	}
 	if t.Output != "name" {
 		return t.Print(c.OutOrStdout(), v, fill)
 	}
@@ -140,7 +143,7 @@ func (t *Tool) NoteEmpty(c *cobra.Command, found int, what string) {
 	case t.AllNamespaces:
 		Printf(c.ErrOrStderr(), "note: no namespace has a %s, as far as you may read them\n", what)
 	default:
-		Printf(c.ErrOrStderr(), "note: the namespace %s has no %s: check the spelling, "+
+		Printf(c.ErrOrStderr(), "note: the namespace %s has no %s that you may read: check the spelling, "+
 			"--namespace (an id, not a name) and --group\n", t.Namespace, what)
 	}
 }

@@ -152,6 +152,9 @@ func matchRelease(q *request, asked api.ConfigRuleMatchQuery, _ none) (out api.C
 	if err != nil {
 		return out, err
 	}
+	if err := q.RequireIdentifies(access.WriteConfig, k); err != nil {
+		return out, err
+	}
 	hasRule := asked.Addresses+asked.Tag+asked.Labels != ""
 	switch {
 	case asked.Percent == nil && !hasRule:

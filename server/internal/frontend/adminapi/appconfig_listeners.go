@@ -85,6 +85,10 @@ func listListened(q *request, asked api.AddressListenersQuery, _ none) (list api
 	if err != nil {
 		return list, err
 	}
+	if err := q.RequireIdentifies(access.WriteConfig, naming.ServiceKey{Namespace: filter.Namespace}); err != nil {
+		return list, err
+	}
+	filter.Key = q.Identified(access.WriteConfig, filter.Key)
 	sel.Address, sel.Present = ip.Unmap().String(), true
 	all, missing := q.Backend.Listeners.ListenedBy(q.Context(), sel.Address, filter.Namespace, filter.Key)
 	var keys []naming.ServiceKey

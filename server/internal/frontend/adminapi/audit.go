@@ -1,6 +1,7 @@
 package adminapi
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -25,7 +26,15 @@ func listAudit(q *request, query api.AuditQuery, _ none) (list api.List[api.Audi
 	if !query.Until.IsZero() && query.Until.Before(query.Since) {
 		return list, conflictingValue("until", "exchange them", "parameter until is before since")
 	}
-	lines := slices.DeleteFunc(q.Backend.Audit.Lines(query), func(l api.AuditLine) bool { return !q.mayRead(&l) })
+	if isAdminKind(query.Kind) {
+		if err := q.Require(access.Admin, naming.ServiceKey{}); err != nil {
+			return list, err
+		}
+	}
+	text := strings.ToLower(strings.TrimSpace(query.Text))
+	lines := slices.DeleteFunc(q.Backend.Audit.Lines(query), func(l api.AuditLine) bool {
+		return !q.mayRead(&l) || !strings.Contains(strings.ToLower(l.Service+" "+l.Name), text)
+	})
 	if kinds := api.AuditKinds(); len(lines) == 0 && query.Kind != "" && !slices.Contains(kinds, query.Kind) {
 		return list, badValue("kind", listKnown("kinds", kinds), "parameter kind is %q", web.Printable(query.Kind))
 	}
@@ -35,6 +44,7 @@ func listAudit(q *request, query api.AuditQuery, _ none) (list api.List[api.Audi
 	}
 	begin := max(0, end-size)
 	list = api.List[api.AuditLine]{Items: append([]api.AuditLine{}, lines[begin:end]...), Total: len(lines)}
+	list.Partial = q.auditIsPartial(query)
 	slices.Reverse(list.Items)
 	for n := range list.Items {
 		q.Backend.Audit.Reword(&list.Items[n])
@@ -43,6 +53,30 @@ func listAudit(q *request, query api.AuditQuery, _ none) (list api.List[api.Audi
 		list.Next = paging.Cursor(lines[begin].ID)
 	}
 	return list, nil
+}
+
+// isAdminKind reports whether only administrators may read the entries of a kind.
+func isAdminKind(kind string) bool {
+	return slices.Contains([]string{api.AuditUser, api.AuditRole, api.AuditToken, api.AuditKey, api.AuditRestore}, kind)
+}
+
+// auditIsPartial reports whether a query can match entries that the caller may not read.
+func (q *request) auditIsPartial(query api.AuditQuery) bool {
+	if q.Has(access.Admin, naming.ServiceKey{}) {
+		return false
+	}
+	widest := api.AuditLine{
+		Kind: query.Kind, Namespace: cmp.Or(query.Namespace, "*"), Group: cmp.Or(query.Group, "*"),
+		Service: query.Service, Name: cmp.Or(query.DataID, "*"),
+	}
+	ofServices := []string{api.AuditService, api.AuditCluster, api.AuditInstance, api.AuditOverride, api.AuditDrain, api.AuditHealth}
+	switch {
+	case query.DataID != "":
+		widest.Kind = api.AuditConfiguration
+	case slices.Contains(ofServices, query.Kind):
+		widest.Service = cmp.Or(query.Service, "*")
+	}
+	return !q.mayRead(&widest)
 }
 
 // mayRead reports whether the caller may read the thing that a line is about.
@@ -57,6 +91,6 @@ func (q *request) mayRead(l *api.AuditLine) bool {
 	case l.Kind == api.AuditProposal: // the entry does not identify each of its configurations
 		return q.Backend.Accounts.MentionsConfig(q.Caller(), naming.ServiceKey{Namespace: l.Namespace, Group: "*", Name: "*"})
 	}
-	return slices.Contains([]string{api.AuditSwitch, api.AuditNamespace, api.AuditNode, api.AuditRequest}, l.Kind) ||
+	return slices.Contains([]string{api.AuditSwitch, api.AuditNamespace, api.AuditNode, api.AuditRequest, api.AuditMute}, l.Kind) ||
 		q.Caller().May(access.Admin, naming.ServiceKey{})
 }

@@ -72,6 +72,7 @@ func call[Q, B, R any](method, path string, permission access.Permission, summar
 				}
 				result, err := handler(q, query, body)
 				if err == nil {
+					q.restrict(&result)
 					encoded, err = json.Marshal(result)
 				}
 				return err

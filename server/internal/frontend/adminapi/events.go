@@ -6,6 +6,7 @@ import (
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
+	"rollcall/server/internal/monitor/events"
 )
 
 func eventRoutes() []route {
@@ -35,7 +36,11 @@ func listEvents(q *request, query api.EventQuery, _ none) (api.Events, error) {
 	if err != nil {
 		return api.Events{}, err
 	}
-	page, err := q.Backend.Events.QueryWithConfigs(q.Context(), query, q.Visible(), q.Backend.Accounts.MentionedConfigs(q.Caller(), ""))
+	reader := events.Reader{
+		Services: q.Visible(), Configs: q.Backend.Accounts.MentionedConfigs(q.Caller(), ""),
+		Identified: q.Identified(access.WriteService, nil),
+	}
+	page, err := q.Backend.Events.QueryWithConfigs(q.Context(), query, reader)
 	q.hideChecksums(page.Items)
 	q.Backend.Applications.Name(q.Context(), &page)
 	return page, err
@@ -59,11 +64,11 @@ func (q *request) requireConfigEvents(k naming.ServiceKey) error {
 }
 
 // hideChecksums removes the checksum of each content that the caller may not read, because it confirms a guess.
-func (q *request) hideChecksums(events []api.Event) {
-	for n, e := range events {
+func (q *request) hideChecksums(all []api.Event) {
+	for n, e := range all {
 		k := naming.ServiceKey{Namespace: e.Namespace, Group: e.Group, Name: e.DataID}
 		if e.MD5 != "" && !q.Backend.Accounts.ListsConfig(q.Caller(), k) {
-			events[n].MD5 = ""
+			all[n].MD5 = ""
 		}
 	}
 }

@@ -27,6 +27,7 @@ func getExplanations(q *request, query api.ExplainQuery, _ none) (api.Explanatio
 		return api.Explanations{}, err
 	}
 	out, err := q.Backend.Explainer.Explain(q.Context(), question)
+	q.hideInProblems(out.Refused) // an error quotes them too
 	if errors.Is(err, explain.ErrNoService) {
 		err = q.noSuchService(question.Service)
 	}
@@ -67,6 +68,13 @@ func (q *request) explainQuestion(query api.ExplainQuery) (question explain.Ques
 	}
 	if err := selection.CheckExplain(query); err != nil {
 		return question, err
+	}
+	question.Identified = q.Identified(access.WriteService, nil)
+	if query.Client != "" {
+		if err := q.RequireIdentifies(access.WriteService, question.Service); err != nil {
+			return question, err
+		}
+		question.Visible = q.Identified(access.WriteService, question.Visible)
 	}
 	if query.Address != "" {
 		a, _ := selection.ParseAddress(query.Address) // CheckExplain has read it

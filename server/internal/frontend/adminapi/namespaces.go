@@ -101,7 +101,7 @@ func (q *request) noSuchNamespace(id string) *api.Error {
 
 func createNamespace(q *request, at api.NamespaceQuery, c api.NamespaceChange) (api.Namespace, error) {
 	n := naming.Namespace{ID: at.Namespace, Name: *cmp.Or(c.Name, &at.Namespace), Description: *cmp.Or(c.Description, new(""))}
-	n.Production = c.Production != nil && *c.Production
+	n.Production = c.Production
 	created := false
 	out, err := q.withApproval(n.ID, c, func() error {
 		err := q.Backend.Registry.CreateNamespace(q.Context(), n)
@@ -120,10 +120,10 @@ func createNamespace(q *request, at api.NamespaceQuery, c api.NamespaceChange) (
 
 func changeNamespace(q *request, at api.NamespaceQuery, c api.NamespaceChange) (api.Namespace, error) {
 	if c == (api.NamespaceChange{}) {
-		return api.Namespace{}, missingValue("body", "send name, description, production, approvers or approvalExcept", "the body changes nothing")
+		return api.Namespace{}, missingValue("body", "send name, description, production, unmark, approvers or approvalExcept", "the body changes nothing")
 	}
 	return q.withApproval(at.Namespace, c, func() error {
-		if c.Name != nil || c.Description != nil || c.Production != nil {
+		if c.Name != nil || c.Description != nil || c.Production != nil || c.Unmark {
 			return q.Backend.Registry.ChangeNamespace(q.Context(), at.Namespace, c)
 		}
 		if !q.namespaceExists(at.Namespace) {
@@ -136,6 +136,9 @@ func changeNamespace(q *request, at api.NamespaceQuery, c api.NamespaceChange) (
 // withApproval runs a write of a namespace, and then applies the fields of a change that concern approval. It checks
 // them first, so that a mistake changes nothing.
 func (q *request) withApproval(id string, c api.NamespaceChange, write func() error) (api.Namespace, error) {
+	if c.Unmark && c.Production != nil {
+		return api.Namespace{}, conflictingValue("unmark", "send one of them", "body.unmark cannot be combined with body.production")
+	}
 	if c.Approvers == nil && c.ApprovalExcept == nil {
 		return q.namespaceAfter(id, write())
 	}

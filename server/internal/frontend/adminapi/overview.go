@@ -2,8 +2,10 @@ package adminapi
 
 import (
 	"errors"
+	"math"
 
 	"rollcall/api"
+	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/monitor/history"
@@ -11,11 +13,13 @@ import (
 
 func overviewRoutes() []route {
 	return []route{
-		call("GET", "overview", access.ReadOperator, "Problems with their fixes, counts, nodes, and the largest users; needs no quorum", getOverview, anytime),
-		call("GET", "problems", access.ReadService, "Problems of all readable services and configurations, up to 10 seconds old", listProblems),
-		call("GET", "service/problems", access.ReadService, "Problems of a service, up to 10 seconds old", serviceProblems),
+		call("GET", "overview", access.LoggedIn,
+			"Problems with their fixes and counts; with operator read also nodes and the largest users. Needs no quorum", getOverview, anytime),
+		call("GET", "problems", access.LoggedIn, "Problems of readable or writable services and of readable configurations, up to 10 seconds old", listProblems),
+		call("GET", "service/problems", access.LoggedIn, "Problems of a service that the caller may read or write, up to 10 seconds old", serviceProblems),
 		call("GET", "config/problems", access.ReadConfig, "Problems of a configuration, up to 10 seconds old", configProblems),
-		call("PUT", "mute", access.WriteOperator, "Turn the warnings with a code, or those of one subject, into notices for some time", muteProblem),
+		call("PUT", "mute", access.WriteService,
+			"Turn warnings into notices for some time; those that concern no writable service need operator write", muteProblem),
 		call("POST", "service/dismiss", access.WriteService, "End the problems of a service that was retired or scaled down", dismissOutage),
 		call("GET", "activity", access.ReadOperator, "Rate of changes and delay of pushes of this node in the last 15 minutes", getActivity, anytime),
 		call("GET", "refusals", access.ReadOperator, "Callers that any node refused, or would refuse if it did not only observe", listRefusals, anytime),
@@ -23,15 +27,31 @@ func overviewRoutes() []route {
 }
 
 func getOverview(q *request, _, _ none) (api.Overview, error) {
-	o := q.Backend.Overview.Report(q.Context(), q.problemReader())
+	reader := q.problemReader()
+	if q.Has(access.ReadOperator, naming.ServiceKey{}) {
+		o := q.Backend.Overview.Report(q.Context(), reader)
+		o.Counts.Configurations = q.countListedConfigs()
+		return o, nil
+	}
+	if err := q.RequireLists(); err != nil {
+		return api.Overview{}, err
+	}
+	counts := api.Counts{Configurations: q.countListedConfigs()}
+	for _, n := range q.Backend.Registry.LargestNamespaces(math.MaxInt, q.Visible()) {
+		counts.Namespaces, counts.Services, counts.Instances = counts.Namespaces+1, counts.Services+n.Services, counts.Instances+n.Instances
+	}
+	return q.Backend.Overview.PartialReport(q.Context(), reader, counts), nil
+}
+
+func (q *request) countListedConfigs() (total int) {
 	for id, count := range q.Backend.Configs.Counts() {
 		if lists := q.Backend.Accounts.MentionedConfigs(q.Caller(), id); lists != nil {
 			keys, _ := q.Backend.Configs.Keys(q.Context(), appconfig.Filter{Namespace: id, Key: lists}) // the problem undecryptable reports an error
 			count = len(keys)
 		}
-		o.Counts.Configurations += count
+		total += count
 	}
-	return o, nil
+	return total
 }
 
 func dismissOutage(q *request, name api.ServiceName, _ none) (none, error) {

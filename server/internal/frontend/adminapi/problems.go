@@ -11,21 +11,34 @@ import (
 	"rollcall/internal/problem/problemapi"
 	"rollcall/internal/text/nearest"
 	"rollcall/naming"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/monitor/overview"
 )
 
+// problemReader selects the services that the caller may read or write, and the configurations that it may list.
 func (q *request) problemReader() overview.Reader {
-	return overview.Reader{Services: q.Visible(), Configs: q.Backend.Accounts.MentionedConfigs(q.Caller(), "")}
+	reader := overview.Reader{Configs: q.Backend.Accounts.MentionedConfigs(q.Caller(), "")}
+	if visible, caller := q.Visible(), q.Caller(); visible != nil {
+		reader.Services = func(k naming.ServiceKey) bool { return visible(k) || caller.May(access.WriteService, k) }
+	}
+	return reader
 }
 
 func listProblems(q *request, _, _ none) (api.List[api.Problem], error) {
-	all := q.Backend.Overview.Latest.Readable(q.problemReader())
-	return api.List[api.Problem]{Items: all, Total: len(all)}, nil
+	if err := q.RequireLists(); err != nil {
+		return api.List[api.Problem]{}, err
+	}
+	reader := q.problemReader()
+	all := q.Backend.Overview.Latest.Readable(reader)
+	return api.List[api.Problem]{Items: all, Total: len(all), Partial: reader.Services != nil || reader.Configs != nil}, nil
 }
 
 func serviceProblems(q *request, name api.ServiceName, _ none) (api.List[api.Problem], error) {
 	k, err := q.allowedService(name)
-	if err != nil {
+	if err == nil && !q.Caller().May(access.WriteService, k) {
+		err = q.Require(access.ReadService, k)
+	}
+	if err = cmp.Or(err, q.RequireLists()); err != nil {
 		return api.List[api.Problem]{}, err
 	}
 	return q.problemsAbout(problem.Service(k)), nil
@@ -62,7 +75,16 @@ func muteProblem(q *request, _ none, r api.MuteRequest) (api.Mute, error) {
 	subject := naming.ServiceKey{
 		Namespace: cmp.Or(r.Namespace, naming.DefaultNamespace), Group: cmp.Or(r.Group, naming.DefaultGroup), Name: r.Subject,
 	}
-	m, err := q.Backend.Overview.Mute(q.Context(), q.problemReader(), r.Code, subject, lasts)
+	var writable func(naming.ServiceKey) bool
+	if !q.Has(access.WriteOperator, naming.ServiceKey{}) {
+		writable = func(k naming.ServiceKey) bool { return q.Has(access.WriteService, k) }
+		if r.Subject != "" {
+			if err := q.Allow(subject); err != nil {
+				return api.Mute{}, err
+			}
+		}
+	}
+	m, err := q.Backend.Overview.Mute(q.Context(), q.problemReader(), writable, r.Code, subject, lasts)
 	switch {
 	case errors.Is(err, overview.ErrNoWarning) && r.Subject != "":
 		return m, &api.Error{
@@ -71,7 +93,10 @@ func muteProblem(q *request, _ none, r api.MuteRequest) (api.Mute, error) {
 				naming.Clip(r.Subject), naming.Clip(subject.Namespace), r.Code),
 		}
 	case errors.Is(err, overview.ErrNoWarning):
-		const hint = "a mute applies only to the warnings that rollcall status shows now"
+		hint := "a mute applies only to the warnings that rollcall status shows now"
+		if writable != nil {
+			hint += ", and without the role operator only to those of services that you may write"
+		}
 		return m, &api.Error{Code: api.CodeNotFound, Text: fmt.Sprintf("there is no warning %s to mute", r.Code), Hint: hint}
 	case errors.Is(err, overview.ErrNotMuted) && r.Subject != "":
 		return m, &api.Error{

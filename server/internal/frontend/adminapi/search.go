@@ -21,8 +21,9 @@ func searchAll(q *request, asked api.SearchQuery, _ none) (out api.SearchResult,
 	query := search.Query{
 		Text: strings.TrimSpace(asked.Text), Namespace: cmp.Or(asked.Namespace, naming.DefaultNamespace),
 		Services: q.Visible(), Configs: q.Backend.Accounts.ListedConfigs(q.Caller(), ""),
-		Operator: q.Backend.Accounts.Observes() || q.Caller().May(access.ReadOperator, naming.ServiceKey{}),
+		Operator: q.Has(access.ReadOperator, naming.ServiceKey{}),
 	}
+	query.Listened = q.Identified(access.WriteConfig, query.Configs)
 	switch {
 	case query.Text == "":
 		return out, missingValue("q", "send a part of a name, or an address", "parameter q is blank")

@@ -19,6 +19,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
+	"rollcall/server/internal/monitor/events"
 	"rollcall/server/internal/monitor/live"
 )
 
@@ -206,7 +207,7 @@ func (s *stream) updates(c live.Changes) (out []api.Update) {
 	if services.Reset || services.Services != nil {
 		out = append(out, services)
 	}
-	events := slices.DeleteFunc(c.Events, func(e api.Event) bool {
+	shown := slices.DeleteFunc(c.Events, func(e api.Event) bool {
 		switch {
 		case e.Service == "" && e.DataID == "":
 			return visible != nil && !s.Caller().May(access.ReadOperator, naming.ServiceKey{})
@@ -217,9 +218,13 @@ func (s *stream) updates(c live.Changes) (out []api.Update) {
 		}
 		return visible != nil && !visible(naming.ServiceKey{Namespace: e.Namespace, Group: e.Group, Name: e.Service})
 	})
-	s.hideChecksums(events)
-	if c.MoreEvents || len(events) > 0 {
-		out = append(out, api.Update{Topic: api.TopicEvents, Reset: c.MoreEvents, Events: events})
+	s.hideChecksums(shown)
+	identified := s.Identified(access.WriteService, nil)
+	for n := range shown {
+		events.HideClient(&shown[n], identified)
+	}
+	if c.MoreEvents || len(shown) > 0 {
+		out = append(out, api.Update{Topic: api.TopicEvents, Reset: c.MoreEvents, Events: shown})
 	}
 	if s.nodes {
 		if nodes := s.Backend.Operator.Nodes(); !reflect.DeepEqual(nodes, s.lastNodes) {

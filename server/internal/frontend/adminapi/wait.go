@@ -3,11 +3,14 @@ package adminapi
 import (
 	"cmp"
 	"context"
+	"encoding/base64"
 	"net/http"
+	"strings"
 	"time"
 
 	"rollcall/api"
 	"rollcall/naming"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/config/gray"
@@ -17,7 +20,7 @@ import (
 
 func waitForHolders(q *request, query api.HoldersQuery, body api.Wait) (p api.HoldersProgress, err error) {
 	var w drain.Wait
-	timeout, err := readWait(body, &w)
+	timeout, err := q.readWait(body, &w)
 	if err != nil {
 		return p, err
 	}
@@ -25,7 +28,7 @@ func waitForHolders(q *request, query api.HoldersQuery, body api.Wait) (p api.Ho
 	if err != nil {
 		return p, err
 	}
-	p.Continue, err = confirm.Encode(w)
+	p.Continue, err = q.encodeWait(w, access.WriteService)
 	return p, err
 }
 
@@ -35,7 +38,7 @@ func waitForListeners(q *request, _ none, body api.ConfigWait) (p api.ConfigProg
 		return p, err
 	}
 	w := delivery.Wait{Began: time.Now().Add(-since)}
-	timeout, err := readWait(body.Wait, &w)
+	timeout, err := q.readWait(body.Wait, &w)
 	if err != nil {
 		return p, err
 	}
@@ -46,7 +49,7 @@ func waitForListeners(q *request, _ none, body api.ConfigWait) (p api.ConfigProg
 	ctx, cancel := q.waitContext(timeout)
 	defer cancel()
 	p = q.Backend.Listeners.Await(ctx, &w, versions, timeout)
-	p.Continue, err = confirm.Encode(w)
+	p.Continue, err = q.encodeWait(w, access.WriteConfig)
 	return p, err
 }
 
@@ -75,17 +78,42 @@ func (q *request) allowedVersions(asked []api.ConfigVersion) ([]delivery.Version
 }
 
 // readWait returns the timeout of a request, and reads the state of the wait that it continues, if any.
-func readWait(body api.Wait, state any) (time.Duration, error) {
+func (q *request) readWait(body api.Wait, state any) (time.Duration, error) {
 	timeout, err := time.ParseDuration(cmp.Or(body.Timeout, "0"))
 	if err != nil || timeout < 0 || timeout > api.MaxWaitTimeout {
 		return 0, badValue("timeout", "send a duration with a unit, such as 30s or 2m",
 			"body.timeout is %q: it must be from 0s to %s", web.Printable(body.Timeout), api.MaxWaitTimeout)
 	}
-	if body.Continue != "" && confirm.Decode(body.Continue, state) != nil {
+	if body.Continue != "" && q.decodeWait(body.Continue, state) != nil {
 		return 0, badValue("continue", "send the field continue of the previous answer unchanged, or none to begin a new wait",
 			"body.continue cannot be read")
 	}
 	return timeout, nil
+}
+
+// encryptedWait begins the encrypted state of a wait. A plain one has no dot.
+const encryptedWait = "encrypted."
+
+// encodeWait returns the state of a wait for the caller. The state lists clients, so it is encrypted unless the caller
+// may identify all of them.
+func (q *request) encodeWait(state any, write access.Permission) (string, error) {
+	text, err := confirm.Encode(state)
+	if err != nil || q.Identified(write, nil) == nil {
+		return text, err
+	}
+	return encryptedWait + base64.RawURLEncoding.EncodeToString(q.Sealer().Protect([]byte(text))), nil
+}
+
+func (q *request) decodeWait(text string, state any) error {
+	if encoded, encrypted := strings.CutPrefix(text, encryptedWait); encrypted {
+		protected, err := base64.RawURLEncoding.DecodeString(encoded)
+		if err != nil {
+			return err
+		}
+		plain, _, _ := q.Sealer().Reveal(protected) // after a failure it is empty, which Decode refuses
+		text = string(plain)
+	}
+	return confirm.Decode(text, state)
 }
 
 // waitContext gives the request the time for a wait. The context ends when this node shuts down, so that the

@@ -2,12 +2,15 @@ package httpapi
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/delivery"
 )
 
@@ -30,10 +33,22 @@ func (s *Server) configListeners(q *request) (any, error) {
 			}
 		}
 		if found.Next == nil || len(found.Missing) > 0 {
+			if !q.pass.Identifies(access.WriteConfig, k) {
+				sums = withoutAddresses(sums)
+			}
 			return q.listenerStatus("config", sums, found.Missing)
 		}
 		sel.After = *found.Next
 	}
+}
+
+// withoutAddresses numbers the checksums of some listeners, because the answer of Nacos has no place for a count.
+func withoutAddresses(sums map[string]string) map[string]string {
+	numbered := make(map[string]string, len(sums))
+	for n, sum := range slices.Sorted(maps.Values(sums)) {
+		numbered[fmt.Sprint(api.Hidden, " ", n+1)] = sum
+	}
+	return numbered
 }
 
 // listenedConfigs answers with the checksums of the configurations that an address listens to.
@@ -46,7 +61,11 @@ func (s *Server) listenedConfigs(q *request) (any, error) {
 	if !all {
 		namespace = q.configNamespace()
 	}
-	found, missing := q.pass.Backend.Listeners.ListenedBy(q.Context(), q.params["ip"], namespace, q.guard.ListedConfigs(q.pass.Caller(), namespace))
+	if err := q.pass.RequireIdentifies(access.WriteConfig, naming.ServiceKey{Namespace: namespace}); err != nil {
+		return nil, err
+	}
+	shown := q.pass.Identified(access.WriteConfig, q.guard.ListedConfigs(q.pass.Caller(), namespace))
+	found, missing := q.pass.Backend.Listeners.ListenedBy(q.Context(), q.params["ip"], namespace, shown)
 	sums := make(map[string]string)
 	for _, l := range found {
 		name := l.Key.Name + "+" + l.Key.Group

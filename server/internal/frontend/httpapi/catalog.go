@@ -5,9 +5,11 @@ import (
 	"strconv"
 	"strings"
 
+	"rollcall/api"
 	"rollcall/internal/wire"
 	"rollcall/naming"
 	"rollcall/push"
+	"rollcall/server/internal/access"
 )
 
 // findInCatalog is find with the error of the catalog.
@@ -277,5 +279,10 @@ func (s *Server) subscribers(q *request, svc naming.ServiceKey, everywhere bool)
 	slices.SortFunc(all, func(a, b push.Subscription) int {
 		return strings.Compare(naming.Address(a.IP, a.Port), naming.Address(b.IP, b.Port))
 	})
-	return slices.CompactFunc(all, func(a, b push.Subscription) bool { return a.IP == b.IP && a.Port == b.Port })
+	all = slices.CompactFunc(all, func(a, b push.Subscription) bool { return a.IP == b.IP && a.Port == b.Port })
+	if !q.pass.Identifies(access.WriteService, svc) { // the answers of Nacos can say that only in their rows
+		hidden := push.Subscription{Client: push.Client{IP: api.Hidden, Agent: api.Hidden, App: api.Hidden}}
+		return slices.Repeat([]push.Subscription{hidden}, len(all))
+	}
+	return all
 }

@@ -20,7 +20,7 @@ func TestLog_EventsOfConfigurations_StayApartAndSurviveARestart(t *testing.T) {
 	require.Empty(t, n.all(t, api.EventQuery{}))
 	n.stop()
 
-	list, err := cluster{}.start(t, "n1", dir).QueryWithConfigs(t.Context(), api.EventQuery{DataID: "shop"}, nil, nil)
+	list, err := cluster{}.start(t, "n1", dir).QueryWithConfigs(t.Context(), api.EventQuery{DataID: "shop"}, Reader{})
 	require.NoError(t, err)
 	require.Len(t, list.Items, 2)
 	e.ID, e.Time, e.Node, e.Count = list.Items[0].ID, list.Items[0].Time, "n1", 1

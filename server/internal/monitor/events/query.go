@@ -22,15 +22,21 @@ const maxRound = 2 * api.MaxPageSize
 // selects the services that the caller may see; nil: all, and the events of nodes. It waits [fanout.Timeout]
 // for a node that does not answer. The only errors are those of an invalid query and of the context.
 func (l *Log) Query(ctx context.Context, q api.EventQuery, visible func(naming.ServiceKey) bool) (api.Events, error) {
-	return l.query(ctx, q, visible, nil, []naming.ServiceKey{})
+	return l.query(ctx, q, Reader{Services: visible}, []naming.ServiceKey{})
 }
 
-// QueryWithConfigs is [Log.Query] that includes the configurations that configs selects; nil: all.
-func (l *Log) QueryWithConfigs(ctx context.Context, q api.EventQuery, services, configs func(naming.ServiceKey) bool) (api.Events, error) {
-	return l.query(ctx, q, services, configs, nil)
+// Reader has the filters of a caller; nil: all.
+type Reader struct {
+	Services, Configs func(naming.ServiceKey) bool
+	Identified        func(naming.ServiceKey) bool // see [HideClient]
 }
 
-func (l *Log) query(ctx context.Context, q api.EventQuery, services, configs func(naming.ServiceKey) bool, onlyConfigs []naming.ServiceKey) (api.Events, error) {
+// QueryWithConfigs is [Log.Query] that includes the events of configurations.
+func (l *Log) QueryWithConfigs(ctx context.Context, q api.EventQuery, reader Reader) (api.Events, error) {
+	return l.query(ctx, q, reader, nil)
+}
+
+func (l *Log) query(ctx context.Context, q api.EventQuery, reader Reader, onlyConfigs []naming.ServiceKey) (api.Events, error) {
 	f, err := filterOf(q)
 	if err != nil {
 		return api.Events{}, err
@@ -45,13 +51,16 @@ func (l *Log) query(ctx context.Context, q api.EventQuery, services, configs fun
 	case <-ctx.Done():
 		return api.Events{}, ctx.Err()
 	}
-	s := search{log: l, filter: f, result: api.Events{List: api.List[api.Event]{Items: []api.Event{}}}}
-	s.restrict(ctx, withWords(services, q.Text), withWords(configs, q.Text))
+	s := search{log: l, filter: f, identified: reader.Identified, result: api.Events{List: api.List[api.Event]{Items: []api.Event{}}}}
+	s.restrict(ctx, withWords(reader.Services, q.Text), withWords(reader.Configs, q.Text))
 	more := true
 	for round := size + 1; more && len(s.result.Items) <= size && ctx.Err() == nil; round = min(4*round, maxRound) {
 		before, more = s.readRound(ctx, before, round)
 	}
 	out := s.result
+	if reader.Identified != nil && q.Actor+q.Address != "" { // the nodes have also counted the matches of hidden values
+		out.Total = 0
+	}
 	if len(out.Items) > size {
 		out.Items = out.Items[:size]
 		before, more = positionOf(&out.Items[size-1]), true
@@ -101,6 +110,8 @@ type search struct {
 	log    *Log
 	filter filter
 	result api.Events
+
+	identified func(naming.ServiceKey) bool
 }
 
 // ask asks the nodes that have answered so far.
@@ -161,7 +172,12 @@ func (s *search) readRound(ctx context.Context, before position, size int) (end 
 	if len(answers) > 1 && len(events) > 0 {
 		events = s.withoutCopies(ctx, events)
 	}
-	s.result.Items = append(s.result.Items, events...)
+	for _, e := range events {
+		HideClient(&e, s.identified)
+		if s.identified == nil || s.filter.matches(&e) { // a filter must not confirm a hidden value
+			s.result.Items = append(s.result.Items, e)
+		}
+	}
 	return end, more
 }
 

@@ -86,14 +86,14 @@ func TestExplain_FirstStopIsTheAnswer(t *testing.T) {
 		},
 		"hidden by the other kind": {
 			func(f *facts) {
-				f.instance.Ephemeral, f.instance.InTraffic, f.publications = false, false, []publication{{"c1", true, false}}
+				f.instance.Ephemeral, f.instance.InTraffic, f.publications = false, false, []publication{{usable: true}}
 			},
 			"kind", "wrong-kind", "is out of traffic: a persistent instance hides the ephemeral registration of the same address",
 		},
 		"hidden by another publisher": {
 			func(f *facts) {
 				f.instance.Connection, f.instance.OtherPublishers, f.instance.Enabled, f.instance.InTraffic = "c2", []string{"c1"}, false, false
-				f.publications = []publication{{"c1", true, false}, {"c2", false, false}}
+				f.publications = []publication{{other: true, usable: true}, {}}
 			},
 			"publisher", "other-publisher", "is out of traffic: the newer registration of c2 hides that of c1 (10:01:00 UTC, on n2, by c2)",
 		},

@@ -66,6 +66,7 @@ type Question struct {
 	Cluster, Client string
 	Removed         bool
 	Visible         func(naming.ServiceKey) bool // nil: all
+	Identified      func(naming.ServiceKey) bool // the services whose clients the answer may identify; nil: all
 	Size            int
 	After           string // Next of the page before
 }
@@ -90,6 +91,9 @@ func (x *Explainer) Explain(ctx context.Context, q Question) (out api.Explanatio
 	if err != nil {
 		return out, err
 	}
+	for n := range history.Items {
+		events.HideClient(&history.Items[n], q.Identified)
+	}
 	x.addHistory(q, subjects, history.Items)
 	if len(subjects) == 0 && !q.Removed {
 		if err := x.addUnknown(q, subjects, history); err != nil {
@@ -111,6 +115,9 @@ func (x *Explainer) Explain(ctx context.Context, q Question) (out api.Explanatio
 	for n, key := range page {
 		s := subjects[key]
 		f := x.factsOf(s, gathered[s.service], history)
+		if f.instance != nil && q.Identified != nil && !q.Identified(s.service) {
+			instances.HidePublishers(f.instance)
+		}
 		out.Items[n], out.Missing = explain(f), union(out.Missing, f.missing)
 	}
 	if q.Address != nil && len(keys) == 1 && len(page) == 1 {
@@ -160,7 +167,7 @@ func (x *Explainer) factsOf(s *subject, g *gathering, history api.Events) *facts
 	}
 	for _, d := range x.from.Router.Store(true).AtAddress(s.service, s.address.IP, s.address.Port) {
 		if i := d.Instance; i.Cluster == s.cluster {
-			f.publications = append(f.publications, publication{d.Publisher, traffic.Receives(i), i.IsCopy()})
+			f.publications = append(f.publications, publication{slices.Contains(f.instance.OtherPublishers, d.Publisher), traffic.Receives(i), i.IsCopy()})
 		}
 	}
 	return f

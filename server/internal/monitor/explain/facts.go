@@ -48,9 +48,9 @@ type protection struct {
 
 // publication is the registration of the address by one client.
 type publication struct {
-	publisher string
-	usable    bool // enabled, healthy and with a weight
-	copied    bool // by a link
+	other  bool // its publisher is among the OtherPublishers of the instance
+	usable bool // enabled, healthy and with a weight
+	copied bool // by a link
 }
 
 // latest returns the first of the events that has one of the kinds, or a zero event.

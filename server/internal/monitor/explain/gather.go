@@ -11,6 +11,7 @@ import (
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/monitor/events"
 	"rollcall/server/internal/request/panics"
 	"rollcall/server/internal/service/drain"
 )
@@ -124,6 +125,9 @@ func (x *Explainer) gather(ctx context.Context, q Question, svc naming.ServiceKe
 		if g.subscribers = slices.DeleteFunc(g.subscribers, func(s api.Subscriber) bool { return !isClient(s.Caller, q.Client) }); len(g.subscribers) == 1 {
 			filter.Clusters = g.subscribers[0].Clusters
 		}
+	}
+	for n := range settings.Items {
+		events.HideClient(&settings.Items[n], q.Identified)
 	}
 	g.protection = protectionOf(&service, filter)
 	g.protection.events = slices.DeleteFunc(settings.Items, func(e api.Event) bool {

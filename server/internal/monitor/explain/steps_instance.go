@@ -78,16 +78,19 @@ func publisher(f *facts) outcome {
 		return outcome{result: api.ResultOK}
 	}
 	winner := cmp.Or(i.Connection, i.Address)
-	isOwn := func(id string) bool {
-		return !slices.ContainsFunc(f.publications, func(p publication) bool { return p.publisher == id && p.copied })
+	copies := 0
+	for _, p := range f.publications {
+		if p.other && p.copied {
+			copies++
+		}
 	}
-	if !slices.ContainsFunc(i.OtherPublishers, isOwn) {
+	if copies >= len(i.OtherPublishers) {
 		return ok(message.New("publisher.copies", "others", i.OtherPublishers))
 	}
 	text := message.New("publisher.hidden", "publisher", winner, "others", i.OtherPublishers)
 	usable := func(other bool) bool {
 		return slices.ContainsFunc(f.publications, func(p publication) bool {
-			return p.usable && slices.Contains(i.OtherPublishers, p.publisher) == other
+			return p.usable && p.other == other
 		})
 	}
 	if i.InTraffic || usable(false) || !usable(true) {

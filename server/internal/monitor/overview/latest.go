@@ -72,8 +72,11 @@ func (l *Latest) About(subject problem.Subject, reader Reader) []api.Problem {
 
 // Readable is About for all services and configurations that the reader may see. It has no problem of the cluster.
 func (l *Latest) Readable(reader Reader) []api.Problem {
-	return l.list(reader, func(s problem.Subject) bool { return s.Key.Namespace != "" && s.Key.Name != "" })
+	return l.list(reader, namesResource)
 }
+
+// namesResource reports whether a subject is a service or a configuration.
+func namesResource(s problem.Subject) bool { return s.Key.Namespace != "" && s.Key.Name != "" }
 
 func (l *Latest) list(reader Reader, selects func(problem.Subject) bool) []api.Problem {
 	var found []finding
@@ -82,7 +85,7 @@ func (l *Latest) list(reader Reader, selects func(problem.Subject) bool) []api.P
 			found = append(found, f)
 		}
 	}
-	o := summarize(nil, 0, l.reporter.addChanges(shorten(found), reader))
+	o := summarize(nil, 0, l.reporter.describe(found, reader))
 	return append(o.Problems, o.Notices...)
 }
 

@@ -64,7 +64,7 @@ func (l *Latest) listingOf(began time.Time, g gathered) Listing {
 			Evidence: Evidence{Nodes: f.witnesses, Size: f.size},
 			Alarming: f.describe != nil && f.unnamed == 0 && f.severity != api.SeverityNotice,
 			Describe: func(readable func(naming.ServiceKey) bool) api.Problem {
-				return l.reporter.addChanges(shorten([]finding{f}), Reader{Configs: readable})[0]
+				return l.reporter.describe([]finding{f}, Reader{Configs: readable})[0]
 			},
 		}
 		if k := problem.KindOf(f.kind); k != nil {

@@ -121,8 +121,11 @@ func (r *Reporter) mutes() map[api.ProblemCode]*mute {
 // Mute turns warnings with a code into notices, in addition to those that are muted already. It takes the present ones
 // that the reader sees, or with a subject those about it. A service need not have the warning now. A duration of 0
 // ends the mute of the subject, or all of the code.
+//
+// Unless writable is nil, it changes only the mutes of the services that this filter accepts.
 func (r *Reporter) Mute(
-	ctx context.Context, reader Reader, code api.ProblemCode, subject naming.ServiceKey, lasts time.Duration,
+	ctx context.Context, reader Reader, writable func(naming.ServiceKey) bool,
+	code api.ProblemCode, subject naming.ServiceKey, lasts time.Duration,
 ) (api.Mute, error) {
 	result := api.Mute{Code: code, Subject: subject.Name}
 	if err := r.from.Records.WaitConsistent(ctx); err != nil {
@@ -133,6 +136,10 @@ func (r *Reporter) Mute(
 		isWarning := f.severity == api.SeverityWarning || !f.mutedUntil.IsZero()
 		if f.code != code || !isWarning {
 			return true
+		}
+		if writable != nil {
+			ofWritableService := namesResource(f.about) && !f.about.Config && writable(f.about.Key)
+			return !ofWritableService || named && f.about.Key != subject
 		}
 		return named && !f.isAbout(subject)
 	})
@@ -149,24 +156,34 @@ func (r *Reporter) Mute(
 	}
 	// A placeholder finding stands for the whole service, so that the mute also covers its future warnings.
 	// Unmuting must work for a service that is no longer known.
-	namesVisibleService := named && reader.sees(problem.Service(subject))
+	namesVisibleService := named && reader.sees(problem.Service(subject)) && (writable == nil || writable(subject))
 	if namesVisibleService && (lasts == 0 || r.from.History.Knows(subject)) {
 		chosen = append(chosen, ofService(code, subject, nil))
 	}
 	if lasts > 0 && len(chosen) == 0 {
 		return result, ErrNoWarning
 	}
-	return result, r.from.Records.UntilUnchanged(ctx, func() error { return r.storeMute(ctx, result, chosen) })
+	if writable != nil && len(chosen) == 0 {
+		return result, ErrNotMuted
+	}
+	wholeCode := !named && writable == nil
+	return result, r.from.Records.UntilUnchanged(ctx, func() error { return r.storeMute(ctx, result, chosen, wholeCode) })
 }
 
-func (r *Reporter) storeMute(ctx context.Context, change api.Mute, chosen []finding) error {
+// storeMute applies a change to the chosen findings. With wholeCode, the end of a mute applies to all subjects.
+func (r *Reporter) storeMute(ctx context.Context, change api.Mute, chosen []finding, wholeCode bool) error {
 	key := consistency.RecordKey{Collection: collectionMutes, Name: string(change.Code)}
 	record := r.from.Records.Record(key)
 	m := readMute(record.Value)
 	u := consistency.Update{RecordKey: key, IfVersion: &record.Version, Note: &consistency.Note{Key: key}}
 	before := m.Until
-	if change.Subject != "" && len(chosen) > 0 {
-		before = m.expiryOf(chosen[0])
+	if !wholeCode && len(chosen) > 0 {
+		before = time.Time{}
+		for _, f := range chosen {
+			if end := m.expiryOf(f); end.After(before) {
+				before = end
+			}
+		}
 	}
 	if time.Now().Before(before) {
 		u.Note.Before = api.Mute{Code: change.Code, Subject: change.Subject, Until: before}
@@ -175,7 +192,7 @@ func (r *Reporter) storeMute(ctx context.Context, change api.Mute, chosen []find
 	}
 	if !change.Until.IsZero() {
 		u.Note.After = change
-	} else if change.Subject == "" {
+	} else if wholeCode {
 		clear(m.Ends)
 	}
 	m.accept(chosen, change.Until)

@@ -20,6 +20,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/problem/message"
 	"rollcall/internal/problem/problemapi"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/config/appconfig"
@@ -113,7 +114,7 @@ func (r *Reporter) share(_ context.Context, _ shareRequest) (share, error) {
 // Report returns the overview. It lists and counts only what the reader may see.
 func (r *Reporter) Report(ctx context.Context, reader Reader) api.Overview {
 	g := r.gather(ctx, reader, 0)
-	o := summarize(g.nodes, g.mayFail, r.addChanges(shorten(g.findings), reader))
+	o := summarize(g.nodes, g.mayFail, r.describe(g.findings, reader))
 	mentionSettings(&o, g.settings)
 	o.Counts.Subscriptions, o.Missing = g.subscriptions, g.missing
 	namespaces := r.from.Registry.LargestNamespaces(math.MaxInt, reader.Services)
@@ -123,6 +124,23 @@ func (r *Reporter) Report(ctx context.Context, reader Reader) api.Overview {
 	}
 	o.Counts.Namespaces, o.Namespaces = len(namespaces), namespaces[:min(len(namespaces), largest)]
 	o.Services = r.from.Registry.LargestServices(largest, reader.Services)
+	return o
+}
+
+// PartialReport returns the overview for a reader who may not see the cluster. It has only the problems of the
+// reader's services and configurations. counts has the numbers of those.
+func (r *Reporter) PartialReport(ctx context.Context, reader Reader, counts api.Counts) api.Overview {
+	found := slices.DeleteFunc(slices.Clone(r.gather(ctx, reader, gatherInterval).findings), func(f finding) bool {
+		return !namesResource(f.about) || !reader.sees(f.about)
+	})
+	o := summarize([]api.NodeState{}, 0, r.describe(found, reader))
+	o.Safe, o.Partial, o.Counts = false, true, counts
+	o.SummaryMessage = message.New("summary.partial", "count", len(o.Problems),
+		"services", counts.Services, "configurations", counts.Configurations)
+	if counts.Services+counts.Configurations+len(found) == 0 {
+		o.SummaryMessage = message.New("summary.nothing-visible")
+	}
+	o.Summary = message.Text(o.SummaryMessage)
 	return o
 }
 

@@ -39,6 +39,7 @@ type Finder struct {
 type Query struct {
 	Text, Namespace   string
 	Services, Configs func(naming.ServiceKey) bool // nil: all
+	Listened          func(naming.ServiceKey) bool // the configurations whose listeners it may identify; nil: all
 	Operator          bool                         // clients and nodes
 }
 
@@ -58,7 +59,7 @@ func (f *Finder) Find(ctx context.Context, q Query) (out api.SearchResult, err e
 		asking.Go(func() { removals = f.removalsAt(ctx, address, q) })
 	}
 	if ip, err := netip.ParseAddr(naming.WithoutBrackets(q.Text)); err == nil {
-		asking.Go(func() { listened, silent = f.Listeners.ListenedBy(ctx, ip.Unmap().String(), "", q.Configs) })
+		asking.Go(func() { listened, silent = f.Listeners.ListenedBy(ctx, ip.Unmap().String(), "", q.Listened) })
 	}
 
 	best := newRanking(q)

@@ -24,7 +24,51 @@ const collectionDefaultNamespace = "default-namespace"
 type namespace struct {
 	Name        string `json:"name"`
 	Description string `json:"description"`
-	Production  bool   `json:"production,omitempty"`
+	mark
+}
+
+// mark is the production mark in a record. Release 0.6.0 writes production: false for an unmarked namespace, so the
+// third value has a field of its own. That release leaves Quiet as it is when it sets Production, which therefore wins.
+type mark struct {
+	Production *bool `json:"production,omitempty"`
+	Quiet      *bool `json:"quiet,omitempty"`
+}
+
+func (m mark) value() *bool {
+	switch {
+	case m.Production != nil && *m.Production:
+		return new(true)
+	case m.Quiet != nil && *m.Quiet:
+		return new(false)
+	}
+	return nil
+}
+
+// changeTo returns the fields that must be set to give the mark a value; nil: unmarked.
+func (m mark) changeTo(production *bool) mark {
+	change := func(stored *bool, wanted bool) *bool {
+		if (stored != nil && *stored) == wanted {
+			return nil
+		}
+		return &wanted
+	}
+	return mark{change(m.Production, production != nil && *production), change(m.Quiet, production != nil && !*production)}
+}
+
+// inverse returns the values that a result of changeTo replaces.
+func (m mark) inverse() mark {
+	not := func(value *bool) *bool {
+		if value == nil {
+			return nil
+		}
+		return new(!*value)
+	}
+	return mark{not(m.Production), not(m.Quiet)}
+}
+
+func decodeNamespace(record consistency.Record) (n namespace) {
+	_ = json.Unmarshal(record.Value, &n) // watchNamespaces reports it
+	return n
 }
 
 // Namespaces returns the default namespace and then the created ones, sorted by id. Services
@@ -46,9 +90,8 @@ func (r *Registry) defaultNamespace() naming.Namespace {
 }
 
 func (r *Registry) readNamespace(record consistency.Record) naming.Namespace {
-	var n namespace
-	_ = json.Unmarshal(record.Value, &n) // watchNamespaces reports it
-	return naming.Namespace{ID: record.Name, Name: n.Name, Description: n.Description, Production: n.Production}
+	n := decodeNamespace(record)
+	return naming.Namespace{ID: record.Name, Name: n.Name, Description: n.Description, Production: n.value()}
 }
 
 // watchNamespaces receives the changes of the stores, and reports the namespaces that cannot be read.
@@ -96,7 +139,7 @@ func (r *Registry) CreateNamespace(ctx context.Context, n naming.Namespace) erro
 	if err := r.roomForNamespace(); err != nil {
 		return err
 	}
-	err := r.router.Set(ctx, namespaceKey(n.ID), new(uint64), namespace{n.Name, n.Description, n.Production})
+	err := r.router.Set(ctx, namespaceKey(n.ID), new(uint64), namespace{n.Name, n.Description, mark{}.changeTo(n.Production)})
 	if errors.Is(err, consistency.ErrConflict) {
 		return valueError(naming.FaultNamespaceExists, naming.RuleExists, "namespaceId", n.ID, "that namespace exists. Choose another id")
 	}
@@ -114,40 +157,49 @@ func (r *Registry) ChangeNamespace(ctx context.Context, id string, c api.Namespa
 	if err := checkNamespace(n); err != nil {
 		return err
 	}
+	marks := c.Production != nil || c.Unmark
 	if n.ID == naming.DefaultNamespace {
-		if c.Production != nil && c.Name == nil && c.Description == nil {
-			return r.markDefaultNamespace(ctx, *c.Production)
+		if marks && c.Name == nil && c.Description == nil {
+			return r.markDefaultNamespace(ctx, c.Production)
 		}
 		const predicate = "[public] is the default namespace, whose name is fixed"
 		return &naming.InvalidError{Fault: naming.FaultNamespace, Field: "namespaceId", Text: "namespaceId " + predicate, Predicate: predicate}
 	}
 	return r.router.UntilUnchanged(ctx, func() error {
-		version := r.router.Record(namespaceKey(n.ID)).Version
-		if version == 0 {
+		record := r.router.Record(namespaceKey(n.ID))
+		if record.Version == 0 {
 			return namespaceUnknown(n.ID)
 		}
-		return r.router.Set(ctx, namespaceKey(n.ID), &version, struct {
+		var change mark
+		if marks {
+			change = decodeNamespace(record).changeTo(c.Production)
+		}
+		// The write is never empty, because only its condition shows that the record was current.
+		if change == (mark{}) && c.Name == nil && c.Description == nil {
+			change.Production = cmp.Or(c.Production, new(false))
+		}
+		return r.router.Set(ctx, namespaceKey(n.ID), &record.Version, struct {
 			Name        *string `json:"name,omitempty"`
 			Description *string `json:"description,omitempty"`
-			Production  *bool   `json:"production,omitempty"`
-		}{c.Name, c.Description, c.Production})
+			mark
+		}{c.Name, c.Description, change})
 	})
 }
 
-// markDefaultNamespace sets whether the default namespace is production. The audit shows it as a change of that namespace.
-func (r *Registry) markDefaultNamespace(ctx context.Context, production bool) error {
-	before, after := map[string]bool{"production": !production}, map[string]bool{"production": production}
-	fields, err := consistency.Fields(after)
-	if err != nil {
-		return err
-	}
-	note := &consistency.Note{Key: namespaceKey(naming.DefaultNamespace), Before: before, After: after}
+// markDefaultNamespace sets the mark of the default namespace. The audit shows it as a change of that namespace.
+func (r *Registry) markDefaultNamespace(ctx context.Context, production *bool) error {
 	return r.router.UntilUnchanged(ctx, func() error {
-		version := r.router.Record(defaultNamespaceKey()).Version
-		if r.defaultNamespace().Production == production {
+		record := r.router.Record(defaultNamespaceKey())
+		after := decodeNamespace(record).changeTo(production)
+		if after == (mark{}) {
 			return nil
 		}
-		return r.router.Update(ctx, consistency.Update{RecordKey: defaultNamespaceKey(), Set: fields, IfVersion: &version, Note: note})
+		fields, err := consistency.Fields(after)
+		if err != nil {
+			return err
+		}
+		note := &consistency.Note{Key: namespaceKey(naming.DefaultNamespace), Before: after.inverse(), After: after}
+		return r.router.Update(ctx, consistency.Update{RecordKey: defaultNamespaceKey(), Set: fields, IfVersion: &record.Version, Note: note})
 	})
 }
 

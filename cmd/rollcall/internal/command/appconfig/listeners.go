@@ -3,6 +3,7 @@ package appconfig
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"slices"
@@ -77,6 +78,10 @@ func (l *listenersCommand) run(c *cobra.Command, cl *admin.Client, args []string
 	if err != nil {
 		return err
 	}
+	if list.ClientsHidden && list.Total > 0 {
+		count := fmt.Sprintf("%s: %d current, %d pending", cli.Counted(list.Current+list.Pending, "listener"), list.Current, list.Pending)
+		return cmp.Or(t.PrintCount(c, list, count), listenersUnknown(list.Missing, list.Uncertain, list.UnknownNodes))
+	}
 	switch {
 	case !list.Complete || *l.wait.limit > 0 || t.Structured():
 	case list.Current == 0:
@@ -108,7 +113,7 @@ func (l *listenersCommand) ofAddress(c *cobra.Command, cl *admin.Client) error {
 		if l.pending {
 			who = "pending client"
 		}
-		cli.Printf(c.ErrOrStderr(), "note: no %s at %s listens to a configuration that you may read in %s\n",
+		cli.Printf(c.ErrOrStderr(), "note: no %s at %s listens to a configuration whose listeners you may see in %s\n",
 			who, l.address, cli.ScopeText(q.Namespace, group))
 	}
 	err = t.Print(c.OutOrStdout(), list, func(w io.Writer) { l.table().Write(w, t.Wide(), list.Items) })

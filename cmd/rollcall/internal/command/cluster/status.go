@@ -34,6 +34,7 @@ func Status(env *cli.Env) *cobra.Command {
 		Long: `Show the problems of the cluster and its services, worst first, each with its fix. Below them are
 the nodes, how many failures they can tolerate, and the namespaces and services that use the most memory.
 The command needs no quorum. The exit code is 1 if there is a problem; a notice leaves it at 0.
+Without the role monitor, it shows only the problems of the services and configurations that you may see.
 
 With --wait it returns as soon as the cluster is safe: every member is up, ready, up to date and has
 its vote, and the voters reach each other's Raft ports. Then the exit code is 0, also with warnings
@@ -50,6 +51,9 @@ a replacement. It keeps asking while the server restarts.`,
 			s, err := clusterStatus(c.Context(), t)
 			if err == nil {
 				err = printStatus(t, c, s)
+			}
+			if err == nil && s.SummaryMessage != nil && s.SummaryMessage.Code == "summary.nothing-visible" {
+				err = errors.New("nothing was checked: ask an administrator whether your roles name the right namespace")
 			}
 			if n := len(s.Problems); err == nil && n > 0 {
 				err = fmt.Errorf("%s, the worst is %s", cli.Counted(n, "problem"), s.Problems[0].Code)
@@ -91,6 +95,8 @@ func awaitSafety(t *cli.Tool, c *cobra.Command, limit time.Duration) error {
 			reason = err.Error()
 		}
 		switch {
+		case s.Partial:
+			return errors.New("--wait needs the state of the cluster, which you may not see: ask an administrator for the role monitor")
 		case s.Safe && asked.Sub(safeSince) >= statusInterval:
 			return printStatus(t, c, s)
 		case s.Safe:
@@ -136,6 +142,9 @@ func printStatus(t *cli.Tool, c *cobra.Command, s api.Overview) error {
 			cli.Printf(w, "\n")
 		}
 		t.PrintProblems(w, listed)
+		if s.Partial {
+			return
+		}
 		statusNodes(t, w, s)
 		n := s.Counts
 		cli.Printf(w, "\n%s, %s, %s, %s, %s\n", cli.Counted(n.Namespaces, "namespace"), cli.Counted(n.Services, "service"),

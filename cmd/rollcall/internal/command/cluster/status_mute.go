@@ -30,7 +30,8 @@ func newStatusMute(t *cli.Tool) *cobra.Command {
 		Short:         "Accept warnings with a code for some time",
 		Long: `Turn the present warnings with a code into notices, on all nodes. They stay in the list, but no longer
 change the exit code. A warning with that code about another service, node or file is still reported.
-Problems with the severity failing or degraded cannot be muted.
+Problems with the severity failing or degraded cannot be muted. Without the role operator, the command applies only
+to the services that you may write.
 
 SUBJECT limits the mute to one service, configuration, node or webhook. A service need not have the warning now,
 if it has run within a day. So you can declare that a job may be without instances.

@@ -65,12 +65,15 @@ shown to administrators only. Without --namespace, --data-id and SERVICE, all na
 			if err != nil {
 				return err
 			}
-			if q.Service != "" && list.Total == 0 {
+			if q.Service != "" && list.Total == 0 && !list.Partial {
 				return fmt.Errorf("no recorded change of service %s in namespace %s matches: "+
 					"check the filters, and the name with `rollcall service list`", args[0], q.Namespace)
 			}
 			if list.Total == 0 && q.Namespace+q.Group != "" && !t.Structured() {
 				cli.Printf(c.ErrOrStderr(), "note: searched only in %s\n", cli.ScopeText(cmp.Or(q.Namespace, api.AllNamespaces), q.Group))
+			}
+			if list.Partial && list.Total > 0 { // PrintList says it for an empty list
+				defer cli.NotePartial(c)
 			}
 			ids := cli.NamesOf(list.Items, func(e api.AuditLine) string { return e.ID })
 			return t.PrintList(c, list, ids, func(w io.Writer) { writeAudit(t, w, list.Items) })
@@ -142,7 +145,7 @@ func fetchAudit(ctx context.Context, cl *admin.Client, q api.AuditQuery, limit i
 		if err != nil {
 			return all, err
 		}
-		all.Items, all.Total, q.After = append(all.Items, page.Items...), page.Total, page.Next
+		all.Items, all.Total, all.Partial, q.After = append(all.Items, page.Items...), page.Total, page.Partial, page.Next
 		if page.Next == "" || len(all.Items) == limit {
 			return all, nil
 		}

@@ -164,6 +164,9 @@ func printEvents(t *cli.Tool, c *cobra.Command, cl *admin.Client, q api.EventQue
 	if len(list.Items) == 0 && !t.Structured() {
 		cli.Printf(c.ErrOrStderr(), "no such events in %s; events are stored since %s\n",
 			cli.ScopeText(cmp.Or(q.Namespace, api.AllNamespaces), q.Group), list.Since.Local().Format(time.DateTime))
+		if list.Partial {
+			cli.NotePartial(c)
+		}
 		return nil
 	}
 	ids := cli.NamesOf(list.Items, func(e api.Event) string { return e.ID })

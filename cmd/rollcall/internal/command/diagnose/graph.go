@@ -43,6 +43,9 @@ that its connection publishes, else after its application, else after its addres
 			if err != nil {
 				return err
 			}
+			if slices.ContainsFunc(g.Callers, func(n api.Neighbor) bool { return n.Kind == api.NeighborHidden }) {
+				defer cli.NoteHiddenClients(c)
+			}
 			var names []string
 			for _, n := range slices.Concat(g.Callers, g.Callees) {
 				switch {

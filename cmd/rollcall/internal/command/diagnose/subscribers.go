@@ -63,6 +63,9 @@ func showSubscribers(t *cli.Tool, c *cobra.Command, cl *admin.Client, svc api.Se
 		return err
 	}
 	slices.SortStableFunc(list.Items, func(a, b api.Subscriber) int { return cmp.Compare(b.BehindMs, a.BehindMs) })
+	if list.ClientsHidden && list.Total > 0 {
+		return cmp.Or(t.PrintCount(c, list, cli.Counted(list.Total, "subscriber")), clientsMissing(list.Missing))
+	}
 	if len(list.Items) == 0 && !t.Structured() {
 		cli.Printf(c.ErrOrStderr(), "note: %s has no subscribers; rollcall graph also shows the clients that only poll\n", svc.Service)
 	}
@@ -122,16 +125,21 @@ func showHolders(t *cli.Tool, c *cobra.Command, cl *admin.Client, q api.HoldersQ
 		return fmt.Errorf("%s has no instance at %s, and no subscriber has one: the address is wrong, or the instance was removed; "+
 			"rollcall instance list %[1]s shows the addresses, rollcall events %[1]s the removals", q.Service, q.Address)
 	}
+	if h.ClientsHidden {
+		defer cli.NoteHiddenClients(c)
+	}
 	err = t.PrintList(c, h, cli.NamesOf(h.Pending, subscriberID), func(w io.Writer) {
 		cli.Printf(w, "%d of %d subscribers have %s in their lists.\n", h.Holding, h.Holding+h.Acknowledged, q.Address)
 		if len(h.ListingNodes) > 0 {
 			cli.Printf(w, "It is still listed by %s.\n", strings.Join(h.ListingNodes, ", "))
 		}
-		if h.Holding > 0 {
+		if len(h.Pending) > 0 {
 			subscriberTable().Write(w, t.Wide(), h.Pending)
 		}
 		if h.Polling > 0 {
 			cli.Printf(w, "\nClients that only poll, and may have it: %d\n", h.Polling)
+		}
+		if len(h.Pollers) > 0 {
 			pollerTable().Write(w, t.Wide(), h.Pollers)
 		}
 	})

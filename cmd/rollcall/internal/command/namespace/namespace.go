@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 
 	"github.com/spf13/cobra"
 
@@ -48,6 +49,7 @@ func newList(t *cli.Tool) *cobra.Command {
 
 func table(rows []api.Namespace) cli.Table[api.Namespace] {
 	approval := slices.ContainsFunc(rows, func(n api.Namespace) bool { return n.Approvers != "" })
+	marks := slices.ContainsFunc(rows, func(n api.Namespace) bool { return n.Production != nil })
 	return cli.Table[api.Namespace]{
 		{Header: "ID", Cell: func(n api.Namespace) any { return n.ID }},
 		{Header: "NAME", Cell: func(n api.Namespace) any {
@@ -67,9 +69,17 @@ func table(rows []api.Namespace) cli.Table[api.Namespace] {
 		}},
 		{Header: "APPROVERS", Omit: !approval, Cell: func(n api.Namespace) any { return cmp.Or(n.Approvers+exceptText(n), "-") }},
 		{Header: "METADATA", Wide: true, Cell: func(n api.Namespace) any { return fmt.Sprintf("%d KB", (n.MetadataBytes+1023)>>10) }},
-		{Header: "PRODUCTION", Wide: true, Cell: func(n api.Namespace) any { return n.Production }},
+		{Header: "PRODUCTION", Omit: !marks, Cell: func(n api.Namespace) any { return markOf(n) }},
 		{Header: "DESCRIPTION", Wide: true, Cell: func(n api.Namespace) any { return n.Description }},
 	}
+}
+
+// markOf returns the production mark of a namespace: true, false or "-".
+func markOf(n api.Namespace) string {
+	if n.Production == nil {
+		return "-"
+	}
+	return strconv.FormatBool(*n.Production)
 }
 
 // exceptText follows the approvers of a namespace with the groups that need no approval.
@@ -110,11 +120,16 @@ func newSet(t *cli.Tool) *cobra.Command {
 		Short: "Change the name or the description of a namespace, mark it as production, or require approval",
 		Long: `Change the name or the description of a namespace, mark it as production, or require approval.
 
+--production=false turns the problems of the namespace into notices: they no longer fail rollcall status, fire alerts
+or reach webhooks. --production makes the console highlight the namespace, and ask for its id before a bulk removal.
+A namespace without a mark alerts as production does. No mark affects another namespace.
+
 With --approvers, a change of its configurations must be proposed, and is published when another member of that role
 approves it: see rollcall proposal. This applies to administrators and applications too.`,
 		Example: `  rollcall namespace set shop --name Shop
   rollcall namespace set shop --description ""
   rollcall namespace set public --production
+  rollcall namespace set dev --production=false
   rollcall namespace set prod --approvers ops --approval-except SENTINEL_GROUP`,
 		Check: checkID,
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
@@ -124,7 +139,7 @@ approves it: see rollcall proposal. This applies to administrators and applicati
 				return err
 			}
 			same := func(b api.Namespace) bool {
-				return b.ID == n.ID && b.Name == n.Name && b.Description == n.Description && b.Production == n.Production &&
+				return b.ID == n.ID && b.Name == n.Name && b.Description == n.Description && markOf(b) == markOf(n) &&
 					b.Approvers == n.Approvers && b.ApprovalExcept == n.ApprovalExcept
 			}
 			if slices.ContainsFunc(before.Items, same) {
@@ -134,21 +149,24 @@ approves it: see rollcall proposal. This applies to administrators and applicati
 		},
 	})
 	flags.addTo(t, c)
-	c.MarkFlagsOneRequired("name", "description", "production", "approvers", "approval-except")
+	c.Flags().BoolVar(&flags.unmark, "unmark", false, "remove the production mark")
+	c.MarkFlagsMutuallyExclusive("production", "unmark")
+	c.MarkFlagsOneRequired("name", "description", "production", "unmark", "approvers", "approval-except")
 	return c
 }
 
 // changeFlags are the flags of add and set.
 type changeFlags struct {
-	name, description string
-	production        bool
-	approvers, except string
+	name, description  string
+	production, unmark bool
+	approvers, except  string
 }
 
 func (f *changeFlags) addTo(t *cli.Tool, c *cobra.Command) {
 	c.Flags().StringVar(&f.name, "name", "", "name that consoles show; that of a new namespace is its id by default")
 	c.Flags().StringVar(&f.description, "description", "", "what the namespace is for")
-	c.Flags().BoolVar(&f.production, "production", false, "highlight it in the console, and ask for its id there before a bulk removal")
+	c.Flags().BoolVar(&f.production, "production", false,
+		"true: the console highlights it; false: its problems are only notices; without a mark it alerts")
 	c.Flags().StringVar(&f.approvers, "approvers", "", "role whose members approve changes of configurations; empty: no approval")
 	cli.CompleteFlag(c, "approvers", t.RoleArg().Complete)
 	cli.StringFlag(c.Flags(), input.List, &f.except, "approval-except", "", "groups that need no approval, separated by commas; empty: none")
@@ -157,7 +175,7 @@ func (f *changeFlags) addTo(t *cli.Tool, c *cobra.Command) {
 func (f *changeFlags) change(c *cobra.Command) api.NamespaceChange {
 	return api.NamespaceChange{
 		Name: cli.ChangedFlag(c, "name", f.name), Description: cli.ChangedFlag(c, "description", f.description),
-		Production:     cli.ChangedFlag(c, "production", f.production),
+		Production: cli.ChangedFlag(c, "production", f.production), Unmark: f.unmark,
 		Approvers:      cli.ChangedFlag(c, "approvers", cli.RoleName(f.approvers)),
 		ApprovalExcept: cli.ChangedFlag(c, "approval-except", f.except),
 	}
@@ -172,7 +190,11 @@ func printChange(t *cli.Tool, c *cobra.Command, verb string, n api.Namespace) er
 	default:
 		approval = ": changes need approval by a member of " + n.Approvers + exceptText(n)
 	}
-	return t.PrintList(c, n, []string{n.ID}, func(w io.Writer) { cli.Printf(w, "%s namespace %s%s\n", verb, n.ID, approval) })
+	var quiet string
+	if c.Flags().Changed("production") && markOf(n) == "false" {
+		quiet = ", whose problems are only notices"
+	}
+	return t.PrintList(c, n, []string{n.ID}, func(w io.Writer) { cli.Printf(w, "%s namespace %s%s%s\n", verb, n.ID, quiet, approval) })
 }
 
 func newRemove(t *cli.Tool) *cobra.Command {

@@ -41,7 +41,7 @@ func TestNamespaceSet_Production_IsAuditedAndBackedUp_AndGoesWithItsNamespace(t 
 	marked := func() []string {
 		return strings.Fields(sh.OK("namespace", "list", "--jq", ".items[] | select(.production) | .id"))
 	}
-	sh.Expect("namespace set public --production=false", 0, "unchanged")
+	sh.Expect("namespace set public --unmark", 0, "unchanged")
 	sh.Expect("namespace set public --production --name Other", 1, "name is fixed")
 	sh.Expect("namespace set shop --production", 1, "no namespace shop")
 	require.Empty(t, marked())
@@ -55,7 +55,8 @@ func TestNamespaceSet_Production_IsAuditedAndBackedUp_AndGoesWithItsNamespace(t 
 	backup := filepath.Join(t.TempDir(), "backup")
 	sh.OK("snapshot", "save", backup)
 
-	sh.OK("namespace", "set", "public", "--production=false")
+	sh.Expect("namespace set public --production=false", 0, "changed namespace public, whose problems are only notices")
+	require.Equal(t, "false\n", sh.OK("namespace", "list", "--jq", `.items[] | select(.id == "public") | .production`))
 	sh.OK("namespace", "remove", "shop", "--yes")
 	sh.OK("namespace", "add", "shop")
 	require.Empty(t, marked())

@@ -37,6 +37,7 @@ type listing struct {
 	Total   int                `json:"total"`
 	Counts  *api.ServiceCounts `json:"counts,omitempty"` // nil: the server has only the lists of Nacos
 	Missing []string           `json:"missing,omitempty"`
+	Partial bool               `json:"partial,omitempty"`
 
 	groups    []string // of the namespace, if the server lists them
 	namesOnly bool     // the items have no counts
@@ -98,7 +99,9 @@ func (l *lister) run(c *cobra.Command, cl *admin.Client, q api.ServicesQuery) er
 		return l.FailWithEmpty(c, listing{Services: []string{}, Items: []api.ServiceRow{}}, err)
 	}
 	cli.WarnOfMissing(c, list.Missing, "the subscribers there are not counted")
-	if list.Total == 0 && !l.Structured() {
+	if list.Total == 0 && list.Partial {
+		cli.NotePartial(c)
+	} else if list.Total == 0 && !l.Structured() {
 		cli.Printf(c.ErrOrStderr(), "note: %s\n", whyNoServices(q, list.groups))
 	}
 	names := cli.NamesOf(list.Items, func(row api.ServiceRow) string { return l.RelativeName(row.Group, row.Service) })
@@ -108,6 +111,7 @@ func (l *lister) run(c *cobra.Command, cl *admin.Client, q api.ServicesQuery) er
 func (l *lister) fetch(ctx context.Context, cl *admin.Client, q api.ServicesQuery) (listing, error) {
 	found, err := cl.FindServices(ctx, q, 0)
 	list := listing{Items: found.Items, Total: found.Total, Counts: new(found.Counts), Missing: found.Missing, groups: found.Groups}
+	list.Partial = found.Partial
 	if err != nil || !l.Structured() {
 		return list, err
 	}

@@ -1,0 +1,37 @@
+package events
+
+import (
+	"slices"
+
+	"rollcall/api"
+	"rollcall/consistency"
+	"rollcall/internal/problem/message"
+	"rollcall/naming"
+)
+
+// HideClient removes what identifies a client from the event of a service, unless identified accepts that service.
+// A nil filter accepts all. Operators and nodes stay as actors, and instances keep their addresses.
+func HideClient(e *api.Event, identified func(naming.ServiceKey) bool) {
+	if e.Service == "" || identified == nil || identified(serviceOf(e)) {
+		return
+	}
+	if e.Actor != "" && !hasPublicActor(e) {
+		e.Actor, e.App = api.Hidden, ""
+	}
+	switch {
+	case e.Kind == api.EventConnectionLost:
+		e.Text = "its connection ended, and its client did not return"
+	case slices.Contains([]api.EventKind{api.EventPushFailed, api.EventPushDenied, api.EventSubscriberDropped}, e.Kind):
+		e.Address, e.Text = api.Hidden, message.Text(worded(e.Kind, api.Hidden, ""))
+	}
+}
+
+// hasPublicActor reports whether the actor of an event is certainly an operator or a node.
+func hasPublicActor(e *api.Event) bool {
+	causes := []consistency.Cause{
+		consistency.CauseOperator, consistency.CauseHeartbeatExpired, consistency.CauseNodeLost, consistency.CauseCheckFailed,
+		consistency.CauseCheckPassed, consistency.CauseChecksOff, consistency.CauseInstanceGone, consistency.CauseOverrideExpired,
+		consistency.CauseServiceExpired, consistency.CauseEndReached,
+	}
+	return e.Actor == e.Node || slices.ContainsFunc(causes, func(c consistency.Cause) bool { return c.String() == e.Cause })
+}
