@@ -75,7 +75,7 @@ func TestConfigurations_DailyTasks(t *testing.T) {
 	b.visit("configuration?group=SHOP&id=billing.yaml")
 	b.editorHas("pool: 5")
 	b.typeAtLine(1, "0")
-	b.until("the draft is stored", func() bool { return eval[bool](b, "Object.keys(localStorage).some((key) => key.includes('draft'))") })
+	b.until("the draft is stored", func() bool { return eval[bool](b, "Object.keys(sessionStorage).some((key) => key.includes('draft'))") })
 	b.visit("configurations")
 	b.sees("billing.yaml Draft")
 

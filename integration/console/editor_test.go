@@ -52,23 +52,19 @@ func TestEditor_DraftSurvivesUntilLogout(t *testing.T) {
 	b.sees("Version 3 is published")
 	require.Equal(t, "a: 12\nb: 1\nc: 3\n", appYAML(t, n).Content)
 
-	// Two tabs keep a draft each, also if the second has started from that of the first.
-	b.typeAtLine(2, "7")
+	// A draft belongs to its tab, which asks before it closes.
+	const asks = "!dispatchEvent(new Event('beforeunload', {cancelable: true}))"
+	require.False(t, eval[bool](b, asks))
+	b.typeAtLine(1, "9")
+	b.until("the tab asks", func() bool { return eval[bool](b, asks) })
+	require.NotContains(t, eval[string](b, "JSON.stringify(localStorage)"), "a: 1")
+	eval[bool](b, "!localStorage.setItem(`rollcall.user ${location.pathname} \"ben\" draft public G old `, 'left by 0.6.0')")
 	second := b.sibling()
 	second.visit("configuration?id=app.yaml")
-	second.editorHas("b: 17")
+	second.editorHas("a: 12\n")
+	require.NotContains(t, eval[string](second, "JSON.stringify(localStorage)"), "left by 0.6.0")
 	second.typeAtLine(3, "8")
-	b.sees("Only this tab has the draft")
-	b.typeAtLine(1, "9")
-	second.sees("There is another draft")
-	second.reload()
-	second.editorHas("a: 12\n", "c: 38")
-	second.shoot("configuration-two-drafts")
-	second.click("Open that draft")
-	second.editorHas("a: 129", "c: 3\n")
-	second.click("Open that draft")
 	second.publishDraft(4)
-	require.Equal(t, "a: 12\nb: 17\nc: 38\n", appYAML(t, n).Content)
 	b.reload()
 	b.editorHas("a: 129")
 	b.sees("has published version 4 in the meantime")
@@ -95,7 +91,7 @@ func TestEditor_DraftSurvivesUntilLogout(t *testing.T) {
 	b.shoot("configuration-logout")
 	b.click("Discard and log out")
 	b.sees("Welcome to Rollcall") // a refused request can open the login dialog before the logout is complete
-	require.NotContains(t, eval[string](b, "JSON.stringify(localStorage)"), "secret")
+	require.NotContains(t, eval[string](b, "JSON.stringify([localStorage, sessionStorage])"), "secret")
 }
 
 func TestEditor_ComparesAndShowsClientCode(t *testing.T) {

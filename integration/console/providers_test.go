@@ -195,5 +195,5 @@ func TestProviders_PeopleLogIn_AndAnAdministratorBindsThem(t *testing.T) {
 	anna.click("Log out")
 	anna.click("Discard and log out")
 	anna.sees("Welcome to Rollcall")
-	require.NotContains(t, eval[string](anna, "JSON.stringify(localStorage)"), "draft")
+	require.NotContains(t, eval[string](anna, "JSON.stringify([localStorage, sessionStorage])"), "draft")
 }

@@ -96,7 +96,7 @@ func TestShell_ProductionNamespace_IsMarkedAndRemembered(t *testing.T) {
 	b.click("New namespace")
 	b.fill("ID", "prod")
 	b.fill("Name", "Shop")
-	b.click("Mark as production")
+	b.choose("Production mark", "Production")
 	b.shoot("namespace-new")
 	b.click("Create")
 	b.sees("Shop Production prod")
@@ -114,6 +114,10 @@ func TestShell_ProductionNamespace_IsMarkedAndRemembered(t *testing.T) {
 	b.click("css=.toast:last-child [data-writes]")
 	b.until("public is no longer marked", func() bool { return !eval[bool](b, coloured) })
 	b.sees("implicit Production")
+	b.click("More actions: implicit")
+	b.click("Mark as not production: no alerts")
+	b.sees("implicit Not production")
+	require.Equal(t, "false\n", n.RequireTool(t, "namespace", "list", "--jq", `.items[] | select(.id == "implicit") | .production`))
 
 	rename := integration.Params{"namespace": "prod", "namespaceShowName": "Live"}
 	require.Equal(t, "true", n.Do(t, "PUT", "/nacos/v1/console/namespaces", rename).Body)

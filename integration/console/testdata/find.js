@@ -78,3 +78,6 @@ window.probe = {
     return out
   },
 }
+
+// The question before a reload would block the tab. A test can dispatch the event itself.
+addEventListener('beforeunload', (event) => event.isTrusted && event.stopImmediatePropagation())

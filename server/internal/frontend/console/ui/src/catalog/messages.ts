@@ -50,6 +50,9 @@ export const templates: Record<string, string> = {
   'summary.failing-service': '服务 {service} 发生故障[（另有 {more} 个问题）]。集群本身运行正常。',
   'summary.degraded': '集群已降级：{problem}。',
   'summary.failing': '集群故障：{problem}。',
+  'summary.partial':
+    '你可见的范围（[{services} 个服务|{configurations} 个配置]）内有 {count} 个问题。查看集群状态需要 monitor 角色。',
+  'summary.nothing-visible': '你无权查看任何服务或配置，因此未做任何检查。查看集群状态需要 monitor 角色。',
   'summary.only-notices': '没有发现问题，但请注意：{notices:；}。',
   'summary.with-notices': '{summary}另请注意：{notices:；}。',
 
@@ -192,6 +195,7 @@ export const templates: Record<string, string> = {
   'fix.replace-lost': '恢复这些实例，`{events}` 可查看经过。若是缩容，执行 `{dismiss}`',
   'fix.stop-restarts': '检查这些进程的日志和网络，`{events}` 可查看每次终止',
   'fix.undo-change': '如需撤销 {config} 的版本 {version}，执行 `{command}`',
+  'fix.mark-namespace': '{fix}。如果 {namespace} 不是生产环境，`{command}` 可将其警告降为提示',
   'fix.read-change': '`{command}` 可查看该变更。若与其无关，{otherwise}',
   'fix.repair-instances': '修复这些实例，`{command}` 可查看原因',
   'fix.correct-check': '修正健康检查的设置，`{command}` 可查看结果',

@@ -71,16 +71,29 @@ export function Await<T>({ query, children }: { query: Loaded<T>; children: (dat
   return (
     <>
       {failure?.body.code !== 'offline' && <FailureNotice of={failure} retry={reload} />}
-      {data !== undefined ? children(data) : !failure && <p class="loading">{common.loading}</p>}
+      <Answer.Provider value={data ?? {}}>
+        {data !== undefined ? children(data) : !failure && <p class="loading">{common.loading}</p>}
+      </Answer.Provider>
     </>
   )
 }
 
-/** Takes the place of an empty list, and says why it is empty and what to do. */
+/** What the answer of the nearest Await says about the permissions of the user. */
+const Answer = createContext<{ partial?: boolean; clientsHidden?: boolean; total?: number }>({})
+
+/** Takes the place of an empty list, and says why it is empty and what to do. It never calls a withheld list empty. */
 export function Empty({ title, children }: { title: string; children?: ComponentChildren }) {
+  const { partial, clientsHidden, total } = useContext(Answer)
+  if (clientsHidden && total)
+    return (
+      <div class="empty">
+        <p class="title">{common.hiddenClients(total)}</p>
+        {common.whoIdentifies}
+      </div>
+    )
   return (
     <div class="empty">
-      <p class="title">{title}</p>
+      <p class="title">{partial ? common.nothingVisible : title}</p>
       {children}
     </div>
   )

@@ -4,6 +4,16 @@ import { operatorName } from '../lib/session'
 
 /** Words that many pages use. */
 export const common = messages({
+  nothingVisible: ['Nothing here that you may see', '此处没有你有权查看的内容'],
+  partial: ['This is only what you may see. There may be more.', '此处仅显示你有权查看的内容，可能还有更多。'],
+  hiddenClients: [
+    (n: number) => `You may not see ${n === 1 ? 'this client' : `these ${n} clients`}`,
+    (n) => `你无权查看这 ${n} 个客户端`,
+  ],
+  whoIdentifies: [
+    'Clients are identified only to users who may write their service or configuration, or have the role monitor.',
+    '只有对相应服务或配置有写权限的用户，或拥有 monitor 角色的用户，才能查看客户端的身份。',
+  ],
   cancel: ['Cancel', '取消'],
   close: ['Close', '关闭'],
   save: ['Save', '保存'],

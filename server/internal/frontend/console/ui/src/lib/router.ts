@@ -85,6 +85,18 @@ export function redirect(link: string) {
   if (location.hash === place.get().hash) location.replace(link)
 }
 
+/** Forgets the namespace that a URL without a page opens. */
+export function forgetNamespace() {
+  startNamespace.set('')
+  place.set(read())
+}
+
+/** Goes to the start, as in a new browser. It asks no question about unsaved input. */
+export function startOver() {
+  history.replaceState(null, '', '#/')
+  forgetNamespace()
+}
+
 /** Removes the token of a login link from the URL. It leaves the choice of the namespace open. */
 export function dropLoginToken() {
   history.replaceState(history.state, '', place.get().undecided ? '#/' : hrefWith({ login: undefined }))

@@ -1,4 +1,4 @@
-import { askForLogin, call, failureOf, loginRequest, offlineSince, send } from './api'
+import { askForLogin, call, type Failure, failureOf, loginRequest, offlineSince, send } from './api'
 import { atom, useAtom } from './atom'
 import type { Login, PasswordChange, Rule, Session } from './types.gen'
 
@@ -38,6 +38,7 @@ function accept({ noLeader: leaderless, ...next }: Session) {
 
 function begin(next: Session) {
   logins++
+  logoutFailure.set(undefined)
   accept(next)
   loginRequest.get()?.(true)
 }
@@ -54,13 +55,16 @@ export function changePassword(change: PasswordChange) {
   return changed.then(begin)
 }
 
+/** Why the last logout has not taken effect on all nodes. */
+export const logoutFailure = atom<Failure | undefined>(undefined)
+
 export async function logOut() {
-  try {
-    await call('DELETE session', {})
-  } finally {
-    logins++
-    await readSession().then(accept)
-  }
+  const failure = await call('DELETE session', {}).then(() => undefined, failureOf)
+  logoutFailure.set(failure)
+  logins++
+  await readSession().then(accept, (error) => {
+    if (!failure) throw error
+  })
 }
 
 const answerTimeout = 5000

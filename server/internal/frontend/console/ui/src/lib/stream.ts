@@ -80,7 +80,7 @@ async function read(topics: string[], namespace: string, closed: AbortSignal) {
     { signal: AbortSignal.any([closed, silent.signal]) },
   )
   const reader = body?.pipeThrough(new TextDecoderStream()).getReader()
-  for (let rest = ''; reader; ) {
+  for (let rest = ''; reader;) {
     const timer = setTimeout(() => silent.abort(), longestSilence)
     const { value } = await reader.read().finally(() => clearTimeout(timer))
     if (value === undefined) return

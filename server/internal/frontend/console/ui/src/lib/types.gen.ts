@@ -25,7 +25,7 @@ export interface Routes {
   'GET appconfig': { query: { namespaceId?: string }; body: undefined; result: Configs }
   'GET appconfig/syntax': { query: { namespace?: string }; body: undefined; result: SyntaxSetting }
   'GET appconfig/versions': { query: { dataId: string; group: string; namespaceId?: string; groupName?: string; tenant?: string }; body: undefined; result: Configs }
-  'GET audit': { query: { size?: number; after?: string; since?: string; until?: string; actor?: string; kind?: string; namespace?: string; group?: string; service?: string; routine?: boolean; dataId?: string }; body: undefined; result: ListOfAuditLine }
+  'GET audit': { query: { size?: number; after?: string; since?: string; until?: string; actor?: string; kind?: string; namespace?: string; group?: string; service?: string; routine?: boolean; dataId?: string; q?: string }; body: undefined; result: ListOfAuditLine }
   'GET baseline': { query: { namespace?: string }; body: undefined; result: Baseline }
   'GET ca': { query: {  }; body: undefined; result: Blob }
   'GET checks': { query: { serviceName?: string; groupName?: string; namespaceId?: string; state?: string }; body: undefined; result: Checks }
@@ -457,8 +457,9 @@ export interface ConfigComparison {
   total: number
   next?: string
   missing?: Array<string>
-  counts: Record<string, number> | null
   partial?: boolean
+  clientsHidden?: boolean
+  counts: Record<string, number> | null
 }
 
 export interface ConfigDelivery {
@@ -471,6 +472,7 @@ export interface ConfigDelivery {
   current: number
   pending: number
   listeners?: Array<ConfigListener>
+  clientsHidden?: boolean
   own?: ConfigAudience
   others?: Array<ConfigAudience>
 }
@@ -511,6 +513,8 @@ export interface ConfigListeners {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
   complete: boolean
   current: number
   pending: number
@@ -752,6 +756,7 @@ export interface DrainResult {
   noneInTraffic?: boolean
   unserved?: Array<ServiceName>
   ignoring?: Array<Subscriber>
+  clientsHidden?: boolean
   otherServices?: Array<ServiceName>
   caching?: number
   cachingMs?: number
@@ -815,6 +820,8 @@ export interface Events {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
   since?: string
 }
 
@@ -841,6 +848,8 @@ export interface Explanations {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
   refused?: Array<Problem>
   problems?: Array<Problem>
 }
@@ -894,6 +903,7 @@ export interface Holders {
   noneInTraffic?: boolean
   unserved?: Array<ServiceName>
   ignoring?: Array<Subscriber>
+  clientsHidden?: boolean
   otherServices?: Array<ServiceName>
   caching?: number
   cachingMs?: number
@@ -919,6 +929,7 @@ export interface HoldersProgress {
   noneInTraffic?: boolean
   unserved?: Array<ServiceName>
   ignoring?: Array<Subscriber>
+  clientsHidden?: boolean
   otherServices?: Array<ServiceName>
   caching?: number
   cachingMs?: number
@@ -1061,6 +1072,8 @@ export interface ListOfAddressOverride {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfAgent {
@@ -1068,6 +1081,8 @@ export interface ListOfAgent {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfAuditLine {
@@ -1075,6 +1090,8 @@ export interface ListOfAuditLine {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfCheckSettings {
@@ -1082,6 +1099,8 @@ export interface ListOfCheckSettings {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfClient {
@@ -1089,6 +1108,8 @@ export interface ListOfClient {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfConfigListener {
@@ -1096,6 +1117,8 @@ export interface ListOfConfigListener {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfConfigRelease {
@@ -1103,6 +1126,8 @@ export interface ListOfConfigRelease {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfConfigState {
@@ -1110,6 +1135,8 @@ export interface ListOfConfigState {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfConfigValue {
@@ -1117,6 +1144,8 @@ export interface ListOfConfigValue {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfInstance {
@@ -1124,6 +1153,8 @@ export interface ListOfInstance {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfNamespace {
@@ -1131,6 +1162,8 @@ export interface ListOfNamespace {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfProbe {
@@ -1138,6 +1171,8 @@ export interface ListOfProbe {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfProblem {
@@ -1145,6 +1180,8 @@ export interface ListOfProblem {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfProposal {
@@ -1152,6 +1189,8 @@ export interface ListOfProposal {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfProposedChange {
@@ -1159,6 +1198,8 @@ export interface ListOfProposedChange {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfProvider {
@@ -1166,6 +1207,8 @@ export interface ListOfProvider {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfRecentBatch {
@@ -1173,6 +1216,8 @@ export interface ListOfRecentBatch {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfRefusal {
@@ -1180,6 +1225,8 @@ export interface ListOfRefusal {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfServiceConfig {
@@ -1187,6 +1234,8 @@ export interface ListOfServiceConfig {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfSubscriber {
@@ -1194,6 +1243,8 @@ export interface ListOfSubscriber {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfSwitch {
@@ -1201,6 +1252,8 @@ export interface ListOfSwitch {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfWebhook {
@@ -1208,6 +1261,8 @@ export interface ListOfWebhook {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface ListOfWebhookResult {
@@ -1215,6 +1270,8 @@ export interface ListOfWebhookResult {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface LocalValue {
@@ -1248,6 +1305,8 @@ export interface Map {
   edges: Array<Edge> | null
   truncated?: boolean
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
 }
 
 export interface Message {
@@ -1291,6 +1350,7 @@ export interface NamespaceChange {
   name?: string
   description?: string
   production?: boolean
+  unmark?: boolean
   approvers?: string
   approvalExcept?: string
 }
@@ -1382,6 +1442,7 @@ export interface Override {
 export interface Overview {
   summary: string
   summaryMessage?: Message
+  partial?: boolean
   safe: boolean
   mayFail: number
   problems: Array<Problem> | null
@@ -1688,6 +1749,7 @@ export interface SearchResult {
   services: number
   configurations: number
   missing?: Array<string>
+  partial?: boolean
 }
 
 export interface Secret {
@@ -1748,6 +1810,8 @@ export interface ServiceList {
   total: number
   next?: string
   missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
   counts: ServiceCounts
   groups: Array<string> | null
 }

@@ -5,7 +5,9 @@ import { Field, Input } from '../kit/form'
 import { Icon } from '../kit/icon'
 import { Card, Page } from '../kit/layout'
 import { lazy } from '../kit/lazy'
+import { FailureText } from '../kit/message'
 import { FailureNotice, Notice } from '../kit/notice'
+import { common } from '../kit/text'
 import { toastFailure } from '../kit/toast'
 import { askForLogin, loginRequest } from '../lib/api'
 import { useAtom } from '../lib/atom'
@@ -14,7 +16,7 @@ import { messages } from '../lib/i18n'
 import { logInWith } from '../lib/oidc'
 import { useAction, useQuery } from '../lib/query'
 import { href, usePlace } from '../lib/router'
-import { isStranger, loadSession, logIn, loginEnded, logOut, operatorName, session } from '../lib/session'
+import { isStranger, loadSession, logIn, loginEnded, logOut, logoutFailure, operatorName, session } from '../lib/session'
 import { countDrafts } from '../pages/configuration/draft'
 import { ChangePassword, passwordText } from './password'
 import { LinkCommand, offerAdministrator, startText } from './start'
@@ -25,8 +27,8 @@ export const loginText = messages({
   or: ['or', '或'],
   logOut: ['Log out', '退出登录'],
   drafts: [
-    (n: number) => `This browser has unpublished drafts of ${plural(n, 'configuration')}. Logging out discards them.`,
-    (n) => `此浏览器中有 ${n} 个配置的草稿尚未发布，退出登录将丢弃这些草稿。`,
+    (n: number) => `This tab has unpublished drafts of ${plural(n, 'configuration')}. Logging out discards them.`,
+    (n) => `此标签页中有 ${n} 个配置的草稿尚未发布，退出登录将丢弃这些草稿。`,
   ],
   discard: ['Discard and log out', '丢弃并退出登录'],
   welcome: ['Welcome to Rollcall', '欢迎使用 Rollcall'],
@@ -38,6 +40,15 @@ export const loginText = messages({
   ],
   ended: ['Your session has ended', '登录已失效'],
   kept: ['Your input is kept. The page gets no updates until you log in.', '你的输入已保留。重新登录前，本页不会更新。'],
+  stillValid: ['The logout has not taken effect', '退出登录尚未生效'],
+  stillValidWhy: [
+    'Your session may still be accepted, also after you close the browser.',
+    '即使关闭浏览器，你的会话仍可能被接受。',
+  ],
+  noPassword: [
+    'No password? This command prints a login link on the machine of a node:',
+    '没有密码？在节点所在的机器上运行此命令可获得登录链接：',
+  ],
   operator: ['Operator', '本机运维'],
 })
 const t = loginText
@@ -102,6 +113,9 @@ function LoginForm() {
         {t.logIn}
       </Button>
       <ProviderButtons />
+      <small class="muted">
+        {t.noPassword} <code>rollcall console</code>
+      </small>
     </form>
   )
 }
@@ -144,6 +158,26 @@ export function EndedNotice() {
     <Notice tone="warn" title={t.ended} actions={<Button onClick={askForLogin}>{t.logIn}</Button>}>
       {t.kept}
     </Notice>
+  )
+}
+
+/** Stays until a logout has succeeded, or somebody logs in. */
+export function LogoutNotice() {
+  const failure = useAtom(logoutFailure)
+  const { run, busy } = useAction(logOut)
+  if (!failure) return null
+  const again = session.get()?.user && (
+    <Button busy={busy} onClick={run}>
+      {common.retry}
+    </Button>
+  )
+  return (
+    <div class="refused-link">
+      <Notice tone="bad" title={t.stillValid} actions={again}>
+        <p>{t.stillValidWhy}</p>
+        <FailureText of={failure} />
+      </Notice>
+    </div>
   )
 }
 

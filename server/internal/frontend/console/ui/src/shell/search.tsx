@@ -75,7 +75,7 @@ function useHits(q: string) {
     ...lists,
     ...pages.filter((p) => p.misspelled),
   ]
-  return { hits, loading: stale, failure, missing: data?.missing }
+  return { hits, loading: stale, failure, missing: data?.missing, partial: data?.partial }
 }
 
 /** Finds everything that the user may read, in all namespaces. */
@@ -86,7 +86,7 @@ export function HeaderSearch() {
   const [position, setPosition] = useState(0)
   const [entered, setEntered] = useState(false)
   const q = focused ? text.trim() : ''
-  const { hits, loading, failure, missing } = useHits(q)
+  const { hits, loading, failure, missing, partial } = useHits(q)
   const active = Math.min(position, hits.length - 1)
   useKey('/', () => input.current?.focus())
   const origin = useRef<Element | null>(null) // Esc returns to the field in which the user pressed Ctrl+K
@@ -134,7 +134,9 @@ export function HeaderSearch() {
     else return
     event.preventDefault()
   }
-  const lack = missing ? common.missing(missing.join(', ')) : !hits.length && (loading ? common.loading : t.none)
+  const lack = missing
+    ? common.missing(missing.join(', '))
+    : !hits.length && (loading ? common.loading : partial ? common.nothingVisible : t.none)
   const notice = failure ? translate(failures, failure.body.code) : lack
   return (
     <div class="finder">

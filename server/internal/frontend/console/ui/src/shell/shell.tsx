@@ -9,7 +9,7 @@ import { isStranger, session, unboundIdentity, visit } from '../lib/session'
 import { Banner } from './banner'
 import { Content } from './content'
 import { Header } from './header'
-import { LoginDialog, LoginPage } from './login'
+import { LoginDialog, LoginPage, LogoutNotice } from './login'
 import { FirstStart } from './start'
 
 const t = messages({
@@ -45,6 +45,7 @@ export function Shell() {
       <Header key={visits} />
       <main ref={main} tabIndex={-1}>
         <FirstStart />
+        <LogoutNotice />
         {known && content()}
       </main>
       <LoginDialog />

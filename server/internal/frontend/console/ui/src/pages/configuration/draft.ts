@@ -1,6 +1,6 @@
 import { useLayoutEffect, useMemo, useReducer } from 'preact/hooks'
 import { orNothing } from '../../lib/atom'
-import { visit } from '../../lib/session'
+import { loginEnded, visit } from '../../lib/session'
 import { userStorage } from '../../lib/storage'
 import type { Clashes } from './code'
 import type { Name, Version } from './model'
@@ -25,7 +25,7 @@ export type Draft = {
 /** Names the drafts of a configuration, or of one of its gray releases. */
 export const slotOf = (name: Name, release = '') => `draft ${name.namespace} ${name.group} ${name.dataId} ${release}`
 
-/** Reports whether this browser has stored a draft of a configuration, or of one of its gray releases. */
+/** Reports whether this tab has stored a draft of a configuration, or of one of its gray releases. */
 export const hasDraft = (name: Name) => userStorage.keys(slotOf(name)).length > 0
 
 /** Returns the gray releases that have a draft, also those that have ended. */
@@ -34,10 +34,10 @@ export const draftedReleases = (name: Name) => userStorage.keys(slotOf(name)).fi
 /** Counts the configurations that have a draft. */
 export const countDrafts = () => new Set(userStorage.keys('draft ').map((rest) => rest.split(' ', 3).join(' '))).size
 
-/** Returns the drafts that all tabs have stored in a slot, the newest first. */
+/** Returns the drafts of a slot, the open one first. */
 const read = (slot: string) => orNothing((): Draft[] => [JSON.parse(userStorage.get(slot) ?? '')].flat()) ?? []
 
-/** The draft of this tab, whether it will survive a reload, and the other drafts of its slot. */
+/** The open draft, whether it will survive a reload, and the drafts of its slot that an undo has displaced. */
 type Drafts = { draft?: Draft; stored: boolean; others: Draft[] }
 
 function draftsOf(all: Draft[], draft: Draft | undefined): Drafts {
@@ -47,27 +47,20 @@ function draftsOf(all: Draft[], draft: Draft | undefined): Drafts {
 
 // The drafts on show, and those that the browser has refused to store.
 const held = new Map<string, Drafts & { render?: () => void }>()
-visit.watch(() => {
-  held.clear()
-  orNothing(() => {
-    for (const key of Object.keys(sessionStorage)) if (key.startsWith('draft ')) sessionStorage.removeItem(key)
-  })
-})
+visit.watch(() => held.clear())
+
+// Drafts end with the tab. After the login has ended, the tab may be leaving for the identity provider.
+addEventListener('beforeunload', (event) => countDrafts() > 0 && !loginEnded.get() && event.preventDefault())
 
 function hold(slot: string, drafts: Drafts) {
   const { draft, stored } = drafts
-  orNothing(() => (draft ? sessionStorage.setItem(slot, String(draft.id)) : sessionStorage.removeItem(slot)))
   const render = held.get(slot)?.render
   if (render || (draft && !stored)) held.set(slot, { ...drafts, render })
   else held.delete(slot)
   render?.()
 }
 
-addEventListener('storage', () => {
-  for (const [slot, { draft }] of held) hold(slot, draftsOf(read(slot), draft))
-})
-
-/** Replaces or removes one draft, also while its editor is closed. What another tab has made of it stays. */
+/** Replaces or removes one draft, also while its editor is closed. */
 export function saveDraft(slot: string, next: Draft | undefined, replaced = held.get(slot)?.draft) {
   const draft = next && { ...next, id: Math.random(), savedMs: Date.now() }
   const { others } = draftsOf(read(slot), replaced)
@@ -77,23 +70,21 @@ export function saveDraft(slot: string, next: Draft | undefined, replaced = held
   hold(slot, { draft, stored, others })
 }
 
-/** Makes a draft that of this tab. The present one joins the others; if there is no space for it, it stays on show. */
+/** Opens a draft. The present one joins the others; if there is no space for it, it stays on show. */
 export function openDraft(slot: string, draft: Draft) {
   const present = held.get(slot)
   if (present?.draft && !present.stored) saveDraft(slot, present.draft)
   const { draft: left, stored } = held.get(slot) ?? {}
   if (left && !stored) return
-  const opened = draftsOf(read(slot), draft)
-  if (opened.stored) hold(slot, opened)
-  else saveDraft(slot, draft, draft)
+  saveDraft(slot, draft, draft)
 }
 
-/** Starts with the draft that this tab has saved last, or else the newest. Edits in another tab do not change it. */
+/** Starts with the draft that was saved last. */
 export function useDraft(slot: string): Drafts {
   const [, render] = useReducer<number, void>((n) => n + 1, 0)
   const first = useMemo(() => {
-    const [all, own] = [read(slot), orNothing(() => sessionStorage.getItem(slot))]
-    return held.get(slot) ?? draftsOf(all, all.find((d) => String(d.id) === own) ?? all[0])
+    const all = read(slot)
+    return held.get(slot) ?? draftsOf(all, all[0])
   }, [slot])
   useLayoutEffect(() => {
     held.set(slot, { ...first, render })

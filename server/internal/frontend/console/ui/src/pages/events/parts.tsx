@@ -92,6 +92,8 @@ export function Name({ children: name }: { children: string }) {
   )
 }
 
+const hidden = '(hidden)' // api.Hidden
+
 /**
  * Links to what an event is about, without what the query has fixed. The name leads to the instance, and the
  * address to its host. Without a name, the address leads to the instance.
@@ -118,7 +120,7 @@ function Subject({ of: e, query = {}, children }: { of: Event; query?: Query<'GE
         </a>
       )}
       {named && <Scope of={e} />}
-      {address && address !== query.address && (
+      {address && address !== query.address && address !== hidden && (
         <a href={named ? hostLink(address.replace(/:\d+$/, '')) : details}>
           <Text mono>{address.replace(/:0$/, '')}</Text>
         </a>

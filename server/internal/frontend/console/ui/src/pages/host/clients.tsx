@@ -84,7 +84,9 @@ export function Listened({ ip }: { ip: string }) {
               rows={found.items?.map((l, n) => ({ ...l, key: `${configLink(l)} ${l.client || n}` }))}
               rowKey={(l) => l.key}
               view={JSON.stringify([page, list.stale])}
-              empty={<None>{found.missing?.length ? words.noneKnown : t.notListening}</None>}
+              empty={
+                <None>{found.partial ? common.nothingVisible : found.missing?.length ? words.noneKnown : t.notListening}</None>
+              }
               columns={[
                 {
                   title: 'Data ID',

@@ -61,7 +61,7 @@ function Host({ ip }: { ip: string }) {
       {invalid && <FailureNotice of={list.failure} />}
       {!invalid && may('service read') && <Instances ip={ip} list={list} view={JSON.stringify(query)} />}
       {!invalid && may('operator read') && <Clients ip={ip} />}
-      {!invalid && may('configuration read') && <Listened ip={ip} />}
+      {!invalid && may('configuration read') && (may('configuration write') || may('operator read')) && <Listened ip={ip} />}
       <Dialogs />
     </Page>
   )

@@ -136,7 +136,7 @@ function connect(vertices: Vertex[], edges: Edge[], { focus, find, group }: View
 function byDistance(first: Item[], step: (i: Item) => Item[]): Item[][] {
   const seen = new Set(first)
   const tiers: Item[][] = []
-  for (let tier = first; tier.length > 0; ) {
+  for (let tier = first; tier.length > 0;) {
     tiers.push(tier)
     tier = [...new Set(tier.flatMap(step))].filter((i) => !seen.has(i))
     for (const i of tier) seen.add(i)

@@ -16,6 +16,7 @@ import { arrange, type Layout, placed } from './layout'
 import './map.css'
 
 const t = messages({
+  hidden: ['You may not see all applications that call these services.', '你无权查看调用这些服务的全部应用。'],
   title: ['Map', '服务地图'],
   about: ['Who subscribes to whom, with the instances in traffic.', '服务间的订阅关系，以及接收流量的实例数。'],
   truncated: ['The arrows with the fewest clients are left out.', '已省略客户端最少的连线。'],
@@ -56,7 +57,7 @@ export function NamespaceMap({ around, problems }: Props) {
         <>
           {t.title} <NamespaceBadge id={namespace} />{' '}
           <span class="map-about">
-            {t.about} {query.data?.truncated && t.truncated}
+            {t.about} {query.data?.truncated && t.truncated} {query.data?.clientsHidden && t.hidden}
           </span>
         </>
       }

@@ -21,6 +21,7 @@ const t = messages({
   title: ['Overview', '概览'],
   fine: ['Everything is all right', '一切正常'],
   fineHere: ['No problems in your services and configurations', '你的服务和配置没有问题'],
+  blind: ['You may see no service and no configuration, so nothing was checked', '你无权查看任何服务或配置，因此未做任何检查'],
   notices: [(n: number) => `No problems, but ${plural(n, 'notice', 'notices')}`, (n) => `没有问题，但有 ${n} 条提示`],
   unknown: ['The present state is unknown', '当前状态未知'],
   problems: [(n: number) => `${plural(n, 'problem needs', 'problems need')} attention`, (n) => `${n} 个问题需要处理`],
@@ -35,11 +36,11 @@ export function OverviewPage() {
   const usage = useQuery('GET namespaces', { size: 500 }, { every: 3000 }).data
   const empty = overview.data?.counts ? !overview.data.counts.services : usage?.items?.every((n) => !n.services)
   return (
-    <Page title={t.title} commands={may('operator read') ? [cli(['status']), curl('overview')] : [curl('problems')]}>
+    <Page title={t.title} commands={[cli(['status']), curl('overview')]}>
       <Await query={overview}>
         {(report) => (
           <>
-            <Problems of={report} />
+            <Problems of={report} blind={!report.nodes && !!usage && !usage.items?.some((n) => n.services + n.configurations)} />
             {seesServices && empty === false && (
               <NamespaceMap problems={[...(report.problems ?? []), ...(report.notices ?? [])]} />
             )}
@@ -69,17 +70,20 @@ export function OverviewPage() {
   )
 }
 
-function Problems({ of: report }: { of: Partial<Overview> }) {
+/** A blind user may see no service and no configuration, so the absence of problems proves nothing. */
+function Problems({ of: report, blind }: { of: Partial<Overview>; blind: boolean }) {
   const problems = report.problems ?? []
   const notices = report.notices ?? []
   const listed = [...problems, ...notices]
   const outdated = useOutdated()
-  const fine = report.nodes ? t.fine : t.fineHere
+  const fine = report.nodes ? t.fine : blind ? t.blind : t.fineHere
   const summary = problems.length ? t.problems(bySubject(problems).length) : notices.length ? t.notices(notices.length) : fine
   return (
     <div class="stack problems">
       <p class="verdict" role="status">
-        <Status tone={outdated ? 'idle' : listed[0] ? toneOf(listed[0]) : 'good'}>{outdated ? t.unknown : summary}</Status>
+        <Status tone={outdated ? 'idle' : listed[0] ? toneOf(listed[0]) : blind ? 'idle' : 'good'}>
+          {outdated ? t.unknown : summary}
+        </Status>
       </p>
       <ProblemCards of={listed} />
     </div>

@@ -9,6 +9,7 @@ import { clock, number } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
 import { configLink, serviceLink } from '../../lib/links'
 import { defaultGroup, href, usePlace } from '../../lib/router'
+import { may } from '../../lib/session'
 import type { Message, Problem, ServiceName } from '../../lib/types.gen'
 import { mayWrite } from '../service/data'
 import { isIncident } from '../service/trouble'
@@ -19,6 +20,11 @@ const t = messages({
   show: ['Show', '查看'],
   more: [(n: string) => `Show ${n} more`, (n) => `展开其余 ${n} 项`],
   muted: [(until: string) => `Muted until ${until}`, (until) => `已静默至 ${until}`],
+  unmarked: [
+    (ids: string) => `If ${ids} is not production, an administrator can mark it so. Its warnings then become notices.`,
+    (ids) => `如果 ${ids} 不是生产环境，管理员可将其标记为非生产环境，其警告将降为提示。`,
+  ],
+  mark: ['Namespaces', '命名空间'],
   dismiss: ['Dismiss', '忽略'],
   dismisses: [
     'Do this only if the service is retired. Its callers still have no instance, but that is no longer reported.',
@@ -70,6 +76,8 @@ export function bySubject(problems: Problem[]): Joined[] {
 
 const kindOf = (p: Problem) => `${p.code} ${p.severity === 'notice'}`
 
+const suggestsMark = (p: Problem) => p.remedyMessage?.code === 'fix.mark-namespace'
+
 const referenceOf = (p: Problem) => p.remedy?.match(/docs\/\S+/)?.[0]
 
 /** One card for each kind of problem, in the order of the server. Only the first fix with a reference to the manual shows it. */
@@ -91,7 +99,8 @@ export function ProblemCards({ of }: { of: Problem[] }) {
 function ProblemCard({ of: all, cited }: { of: Joined[]; cited: (p: Problem) => boolean }) {
   const [open, setOpen] = useState(false)
   const shown = open || all.length <= unfolded + 1 ? all : all.slice(0, unfolded)
-  const own = ({ remedyMessage }: Problem) => {
+  const own = (p: Problem) => {
+    const remedyMessage = suggestsMark(p) ? p.remedyMessage?.parts?.fix?.[0] : p.remedyMessage
     // ChangedBefore has buttons for the undo and the diff.
     if (remedyMessage?.code === 'fix.undo-change') return ''
     const code = (remedyMessage?.code === 'fix.read-change' ? remedyMessage.parts?.otherwise?.[0] : remedyMessage)?.code ?? ''
@@ -100,6 +109,7 @@ function ProblemCard({ of: all, cited }: { of: Joined[]; cited: (p: Problem) => 
   }
   const fixes = new Map(shown.flatMap((p) => [p, ...p.others]).map((p) => [own(p) ?? p.remedy, p]))
   fixes.delete('')
+  const unmarked = new Set(shown.flatMap((p) => (suggestsMark(p) && own(p) !== undefined ? (p.namespace ?? []) : [])))
   const [first] = all
   if (!first) return null
   return (
@@ -119,6 +129,11 @@ function ProblemCard({ of: all, cited }: { of: Joined[]; cited: (p: Problem) => 
           {own(p) ?? <Said text={p.remedy} message={p.remedyMessage} cited={cited(p)} />}
         </div>
       ))}
+      {unmarked.size > 0 && (
+        <div class="muted">
+          {t.unmarked([...unmarked].join(', '))} {may('admin') && <a href={href('settings', { tab: 'namespaces' })}>{t.mark}</a>}
+        </div>
+      )}
     </Notice>
   )
 }

@@ -79,7 +79,7 @@ function Details({ of: i }: { of: Instance }) {
             [common.time, i.registered && <Time at={i.registered} as="clock" />],
             [common.node, i.node],
             [t.connection, i.connection ? connection : i.ephemeral && 'HTTP'],
-            [t.others, i.otherPublishers?.map((id, n) => <Publisher key={id} id={id} n={n} />)],
+            [t.others, i.otherPublishers?.map((id, n) => <Publisher key={n} id={id} n={n} />)],
             [t.heartbeat, i.lastHeartbeat && <Time at={i.lastHeartbeat} />],
           ]}
         />

@@ -3,7 +3,7 @@ import { Text } from '../../kit/display'
 import { Checkbox, Search, Select } from '../../kit/form'
 import { Card } from '../../kit/layout'
 import { namespaces } from '../../kit/namespace'
-import { Await, Empty } from '../../kit/notice'
+import { Await, Empty, Notice } from '../../kit/notice'
 import { Pager, setFilter, usePaging } from '../../kit/paging'
 import { Table } from '../../kit/table'
 import { actorText, common } from '../../kit/text'
@@ -22,6 +22,11 @@ import { Values } from './values'
 const t = messages({
   actor: ['By', '操作者'],
   findActor: ['Whole user name or IP address', '完整的用户名或 IP 地址'],
+  findName: ['Name of a service, configuration or user', '服务、配置或用户的名称'],
+  partial: [
+    'You may not see all changes: those of users, roles, tokens, keys and restores are shown only to administrators.',
+    '你无权查看全部变更：用户、角色、令牌、密钥和恢复操作的记录仅对管理员显示。',
+  ],
   change: ['Change', '变更'],
   values: ['Before and after', '变更前后'],
   kind: ['Kind', '类型'],
@@ -89,20 +94,26 @@ const option = (text: string): [string, string] => [text, text]
 
 export function Audit() {
   const { params } = usePlace()
-  const [actor = '', kind = '', namespace = '', hours = '', operators = ''] = ['actor', 'kind', 'in', 'hours', 'operators'].map(
-    (name) => params.get(name) ?? '',
-  )
+  const [q = '', actor = '', kind = '', namespace = '', hours = '', operators = ''] = [
+    'q',
+    'actor',
+    'kind',
+    'in',
+    'hours',
+    'operators',
+  ].map((name) => params.get(name) ?? '')
   const spans = ['1', '24', '168', '720']
   const since = useMemo(
     () => (spans.includes(hours) ? new Date(Date.now() - Number(hours) * hour).toISOString() : undefined),
     [hours],
   )
-  const query = { actor, kind, namespace, since, routine: operators ? false : undefined, ...usePaging() }
+  const query = { q, actor, kind, namespace, since, routine: operators ? false : undefined, ...usePaging() }
   const list = useQuery('GET audit', query, { ...polled, keep: true })
   const known = useAtom(namespaces)?.map((n) => n.id) ?? []
   return (
     <>
       <div class="row">
+        <Search label={t.findName} value={q} onChange={(q) => setFilter({ q })} />
         <Search label={t.findActor} value={actor} onChange={(actor) => setFilter({ actor })} />
         <Select
           label={t.kind}
@@ -126,6 +137,7 @@ export function Audit() {
           {t.operators}
         </Checkbox>
       </div>
+      {list.data?.partial && <Notice tone="info" title={t.partial} />}
       <Card flush>
         <Await query={list}>
           {(page) => (

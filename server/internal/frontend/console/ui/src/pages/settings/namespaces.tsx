@@ -4,7 +4,7 @@ import { Button } from '../../kit/button'
 import { CopyButton } from '../../kit/commands'
 import { FormDialog } from '../../kit/dialog'
 import { Badge, Status, Text } from '../../kit/display'
-import { Checkbox, Field, Input, Select } from '../../kit/form'
+import { Field, Input, Select } from '../../kit/form'
 import { Card } from '../../kit/layout'
 import { namespaceChanges, ProductionBadge, reloadNamespaces } from '../../kit/namespace'
 import { Await, Empty } from '../../kit/notice'
@@ -27,12 +27,7 @@ const t = messages({
   add: ['New namespace', '新建命名空间'],
   edit: ['Edit', '编辑'],
   copy: [(id: string) => `Copy the ID ${id}`, (id) => `复制 ID ${id}`],
-  mark: ['Mark as production', '标记为生产环境'],
-  unmark: ['Remove the production mark', '取消生产环境标记'],
-  production: [
-    'It gets its own colour, and a change of several items in it asks for its ID.',
-    '生产环境以专用颜色显示，批量变更前需输入其 ID。',
-  ],
+  environment: ['Production mark', '生产环境标记'],
   approvers: ['Approvers', '审批角色'],
   noApproval: ['None: changes need no approval', '无：变更无需审批'],
   approves: [
@@ -52,6 +47,36 @@ const t = messages({
   none: ['No namespaces', '没有命名空间'],
 })
 
+const marks = ['unmarked', 'production', 'quiet'] as const
+type Mark = (typeof marks)[number]
+
+const markNames = messages({
+  unmarked: ['Not marked', '未标记'],
+  production: ['Production', '生产环境'],
+  quiet: ['Not production', '非生产环境'],
+})
+
+const markActions = messages({
+  unmarked: ['Remove the mark', '取消标记'],
+  production: ['Mark as production', '标记为生产环境'],
+  quiet: ['Mark as not production: no alerts', '标记为非生产环境：不再告警'],
+})
+
+const markEffects = messages({
+  unmarked: ['Its problems raise alerts.', '其中的问题会触发告警。'],
+  production: [
+    'Its problems raise alerts. It gets its own colour, and a change of several items in it asks for its ID.',
+    '其中的问题会触发告警。它以专用颜色显示，批量变更前需输入其 ID。',
+  ],
+  quiet: [
+    'Its problems are only notices: they raise no alert and reach no webhook.',
+    '其中的问题仅作为提示，不会触发告警或 Webhook。',
+  ],
+})
+
+const markOf = (n?: Namespace): Mark => (n?.production === undefined ? 'unmarked' : n.production ? 'production' : 'quiet')
+const marking = (mark: Mark): NamespaceChange => (mark === 'unmarked' ? { unmark: true } : { production: mark === 'production' })
+
 const gauges = messages({
   'limit-services': ['of the allowed services', '服务数上限'],
   'limit-instances': ['of the allowed instances', '实例数上限'],
@@ -68,9 +93,9 @@ async function remove({ id, name, description, production, approvers, approvalEx
   toast(words.deleted(id), () => create(id, { name, description, production, approvers, approvalExcept }))
 }
 
-async function toggleProduction({ id, created, production = false }: Namespace) {
-  await (created ? patch : create)(id, { production: !production })
-  toast(words.changed(id), () => patch(id, { production }))
+async function setMarkOf(n: Namespace, mark: Mark) {
+  await (n.created ? patch : create)(n.id, marking(mark))
+  toast(words.changed(n.id), () => patch(n.id, marking(markOf(n))))
 }
 
 export function Namespaces() {
@@ -98,9 +123,13 @@ export function Namespaces() {
       <Button writes onClick={edit(n)}>
         {n.created ? t.edit : words.create}
       </Button>
-      <Button writes onClick={() => toggleProduction(n).catch(toastFailure)}>
-        {n.production ? t.unmark : t.mark}
-      </Button>
+      {marks
+        .filter((mark) => mark !== markOf(n))
+        .map((mark) => (
+          <Button key={mark} writes onClick={() => setMarkOf(n, mark).catch(toastFailure)}>
+            {markActions[mark]}
+          </Button>
+        ))}
       {n.id !== defaultNamespace &&
         (n.services + n.configurations > 0 ? (
           <p class="choice muted">{t.inUse}</p>
@@ -131,7 +160,8 @@ export function Namespaces() {
                     cell: (n) => (
                       <Described by={n.id === defaultNamespace ? t.default : n.description}>
                         <Text>{n.name || n.id}</Text> {!n.created && <Badge>{t.implicit}</Badge>}
-                        {n.production && <ProductionBadge />}{' '}
+                        {n.production && <ProductionBadge />}
+                        {n.production === false && <Badge>{markNames.quiet}</Badge>}{' '}
                         {n.approvers && <Badge tone="info">{t.approval(roleName(n.approvers))}</Badge>}
                       </Described>
                     ),
@@ -178,22 +208,27 @@ function Edit({ of, onClose }: Closable & { of?: Namespace }) {
   const [id, setID] = useState(of?.id ?? '')
   const [name, setName] = useState(of?.name ?? '')
   const [description, setDescription] = useState(of?.description ?? '')
-  const [production, setProduction] = useState(!!of?.production)
+  const [mark, setMark] = useState(markOf(of))
   const [approvers, setApprovers] = useState(of?.approvers ?? '')
   const [except, setExcept] = useState(of?.approvalExcept ?? '')
   const roles = new Set([...(useAccounts('roles').data ?? []).map((role) => role.name), approvers].filter(Boolean))
   const named = of?.id !== defaultNamespace
   const submit = async () => {
-    const before = { production: !!of?.production, approvers: of?.approvers ?? '', approvalExcept: of?.approvalExcept ?? '' }
-    const after = { production, approvers, approvalExcept: approvers && except.trim() }
+    const before = { approvers: of?.approvers ?? '', approvalExcept: of?.approvalExcept ?? '' }
+    const after = { approvers, approvalExcept: approvers && except.trim() }
     // Only changed fields are sent, so that saving or undoing does not revert what someone else has set meanwhile.
     const changing = (values: typeof before) =>
       Object.fromEntries(Object.entries(values).filter(([key]) => Reflect.get(before, key) !== Reflect.get(after, key)))
-    const body = { ...(named && { name: name || id, description }), ...changing(after) }
+    const remarked = mark !== markOf(of)
+    const body = { ...(named && { name: name || id, description }), ...changing(after), ...(remarked && marking(mark)) }
     if (of?.created) {
       await patch(id, body)
       toast(words.changed(id), () =>
-        patch(id, { ...(named && { name: of.name, description: of.description }), ...changing(before) }),
+        patch(id, {
+          ...(named && { name: of.name, description: of.description }),
+          ...changing(before),
+          ...(remarked && marking(markOf(of))),
+        }),
       )
     } else {
       await create(id, body)
@@ -223,12 +258,9 @@ function Edit({ of, onClose }: Closable & { of?: Namespace }) {
           </Field>
         </>
       )}
-      <div class="field">
-        <Checkbox value={production} onChange={setProduction}>
-          {t.mark}
-        </Checkbox>
-        <small>{t.production}</small>
-      </div>
+      <Field label={t.environment} hint={markEffects[mark]}>
+        <Select value={mark} onChange={setMark} options={marks.map((one) => [one, markNames[one]])} />
+      </Field>
       <Field label={t.approvers} hint={t.approves}>
         <Select
           value={approvers}

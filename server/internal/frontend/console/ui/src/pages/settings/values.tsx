@@ -20,6 +20,7 @@ const fields = messages({
   name: ['Name', '名称'],
   description: ['Description', '描述'],
   production: ['Production', '生产环境'],
+  quiet: ['Not production', '非生产环境'],
   syntax: ['Syntax check', '语法检查'],
   value: ['Value', '值'],
   user: ['User', '用户'],

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-4D7LZHUP.js";import"./chunk-5VWAMNGB.js";import"./chunk-YCSQGT4C.js";import"./chunk-BZ6UAIUJ.js";import"./chunk-NUZSQKMC.js";import"./chunk-OWWKSQ2W.js";import"./chunk-XKEUVEXL.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
