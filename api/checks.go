@@ -88,7 +88,7 @@ type CheckChange struct {
 
 	TLS        *bool   `json:"tls,omitempty"`
 	ServerName *string `json:"serverName,omitempty"`
-	Verify     *bool   `json:"verify,omitempty"`
+	Verify     *bool   `json:"verify,omitempty"` // absent: turned on when the check begins to send credentials over TLS
 
 	Path         *string `json:"path,omitempty"`
 	Headers      *string `json:"headers,omitempty"`

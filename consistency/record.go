@@ -20,7 +20,7 @@ const (
 	CollectionVerdicts  = "verdicts"  // see [VerdictKey]
 )
 
-// CollectionDataKey holds the sealed key of configurations. Programs that do not know it would
+// CollectionDataKey holds the sealed key of configurations and credentials. Programs that do not know it would
 // misread the records that it encrypts, so a replicated store keeps it from them.
 const CollectionDataKey = "data-key"
 
@@ -48,6 +48,11 @@ type RecordKey struct {
 // Compare orders keys by service, collection and name.
 func (k RecordKey) Compare(o RecordKey) int {
 	return cmp.Or(k.Service.Compare(o.Service), cmp.Compare(k.Collection, o.Collection), cmp.Compare(k.Name, o.Name))
+}
+
+// ClusterKey names the settings of a cluster.
+func ClusterKey(svc naming.ServiceKey, cluster string) RecordKey {
+	return RecordKey{Collection: CollectionClusters, Service: svc, Name: cluster}
 }
 
 // OverrideKey names the override of an instance.
@@ -170,6 +175,17 @@ func (u *Update) Apply(value []byte) ([]byte, error) {
 		}
 	}
 	return value, nil
+}
+
+// EncryptsCredentials reports whether the update stores a check with [naming.Checker.Encrypted]. An older release would
+// send the masks instead, so a replicated store writes it in a format that those refuse.
+func (u *Update) EncryptsCredentials() bool {
+	if u.Collection != CollectionClusters {
+		return false
+	}
+	value, _ := u.Apply(nil) // an invalid update stores nothing
+	cluster := decode[naming.Cluster](value)
+	return cluster != nil && cluster.Checker.Encrypted != ""
 }
 
 func setField(object json.RawMessage, path []string, value json.RawMessage) (json.RawMessage, error) {

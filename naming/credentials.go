@@ -65,13 +65,46 @@ func (c *Checker) secretFields() [2]secretField {
 
 // Masked returns the checker with [HiddenPassword] in place of each credential: the password, headers
 // and query parameters with names such as Authorization, Cookie or token, the user of a URL, and headers
-// that are not name:value.
+// that are not name:value. It has no ciphertext.
 func (c Checker) Masked() Checker {
+	c.Encrypted = ""
 	if c.Password != "" {
 		c.Password = HiddenPassword
 	}
 	for _, f := range c.secretFields() {
 		*f.text = f.replace(func(string, string) string { return HiddenPassword })
+	}
+	return c
+}
+
+// HasCredentials reports whether the checker sends anything that [Checker.Masked] hides.
+func (c Checker) HasCredentials() bool { return c.Masked() != c }
+
+// HasMasks reports whether [HiddenPassword] stands in place of any credential.
+func (c Checker) HasMasks() bool {
+	found := c.Password == HiddenPassword
+	for _, f := range c.secretFields() {
+		f.replace(func(_, value string) string {
+			found = found || strings.TrimSpace(value) == HiddenPassword
+			return value
+		})
+	}
+	return found
+}
+
+// Unverified reports whether the checker sends credentials over TLS without verifying the certificate.
+func (c Checker) Unverified() bool { return c.TLS && !c.Verify && c.HasCredentials() }
+
+// WithVerify returns the checker with the verification that an operator has chosen. Without a choice, credentials go only
+// to a verified server, unless the checker replaces one of its type that was unverified already.
+func (c Checker) WithVerify(choice *bool, previous Checker) Checker {
+	switch {
+	case choice != nil:
+		c.Verify = *choice
+	case !c.TLS:
+		c.Verify = false
+	case c.Unverified():
+		c.Verify = !previous.Unverified() || previous.Type != c.Type
 	}
 	return c
 }
@@ -124,4 +157,19 @@ func (f secretField) replace(with func(name, value string) string) string {
 		}
 	}
 	return out.String() + text[done:]
+}
+
+var urlPassword = regexp.MustCompile(`://[^/]*:[^/]*@`)
+
+// MaskURLs returns a text with [HiddenPassword] in place of the user and the password of each URL.
+func MaskURLs(text string) string {
+	return urlPassword.ReplaceAllLiteralString(text, "://"+HiddenPassword+"@")
+}
+
+// LooksSecret reports whether a field, such as an entry of metadata, may hold a credential. Events and the audit hide
+// its value.
+func LooksSecret(name, value string) bool {
+	field := strings.ToLower(name + "=" + value)
+	words := []string{"passw", "pwd", "secret", "token", "credential", "auth", "cookie", "key"}
+	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(field, word) }) || urlPassword.MatchString(field)
 }

@@ -88,6 +88,10 @@ type Checker struct {
 	Password string `json:"password,omitempty"`
 	Command  string `json:"command,omitempty"`
 
+	// Encrypted is set in a stored checker with credentials. It has the ciphertext of Path, Headers and Password, which
+	// are masked then. Such a checker cannot probe.
+	Encrypted string `json:"credentials,omitempty"`
+
 	Service string `json:"service,omitempty"` // of GRPC, which the server is asked for
 
 	TLS        bool   `json:"tls,omitempty"` // of all types, like the following

@@ -106,6 +106,7 @@ func (f *fsm) valueOf(change any) []byte {
 
 func (f *fsm) addLine(line *AuditLine, v consistency.Version) {
 	line.TimeMs, line.Version = f.timeMs, v.Time
+	line.redact()
 	if f.trail.add(line) && f.audited != nil {
 		f.audited(line)
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -15,7 +16,7 @@ import (
 
 // The FSM computes the values of a line, so the rules of this file are part of auditFormat: nodes
 // with other rules would have other lines. A record that needs other rules is written with a
-// [consistency.Note].
+// [consistency.Note]. Only mask can become stricter, because redact applies it to older lines.
 
 const (
 	maxAuthorBytes = 200  // of a user, an address and an agent
@@ -97,6 +98,30 @@ func shown(v any) []byte {
 	return b
 }
 
+// redact masks what an older program has left in a line: passwords in URLs and metadata, and checksums of contents,
+// which confirm guesses.
+func (x *AuditLine) redact() { x.Before, x.After = redacted(x.GetBefore()), redacted(x.GetAfter()) }
+
+// clippedURL matches the user and the password of a URL at the end of a clipped value.
+var clippedURL = regexp.MustCompile(`://[^/"]*:[^/"]*$`)
+
+func redacted(b []byte) []byte {
+	has := func(word string) bool { return bytes.Contains(b, []byte(word)) }
+	if !has(`"md5"`) && !has(`://`) && !has(`"metadata"`) { // a start reads thousands of lines
+		return b
+	}
+	var clipped string
+	if json.Unmarshal(b, &clipped) == nil {
+		return encodeValue(clippedURL.ReplaceAllLiteralString(naming.MaskURLs(clipped), "://"+naming.HiddenPassword))
+	}
+	object, ok := decodeValue(b).(map[string]any)
+	if !ok {
+		return b
+	}
+	delete(object, "md5")
+	return shown(object)
+}
+
 // mask replaces the secrets in the value of a field, in place.
 func mask(parent, name string, v any) any {
 	if _, flag := v.(bool); flag || v == nil {
@@ -115,9 +140,13 @@ func mask(parent, name string, v any) any {
 			v[n] = mask(parent, name, value)
 		}
 	case string:
-		if path, _, query := strings.Cut(v, "?"); query && parent == "checker" {
-			return path + "?" + masked
+		if parent == "metadata" && naming.LooksSecret(name, v) {
+			return masked
 		}
+		if path, _, query := strings.Cut(v, "?"); query && parent == "checker" {
+			v = path + "?" + masked
+		}
+		return naming.MaskURLs(v)
 	}
 	return v
 }

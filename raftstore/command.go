@@ -19,10 +19,13 @@ import (
 
 // newestFormat is the newest format of operations that this program reads; see
 // command.proto. There is no format 3, because backups of the first release have that number.
-const newestFormat = 7
+const newestFormat = 8
 
 // oldestMemberFormat is the newest format of release 0.6.0, the oldest one that can be in a cluster with this program.
 const oldestMemberFormat = 7
+
+// credentialsFormat is the first format with encrypted credentials of health checks.
+const credentialsFormat = 8
 
 // approvalFormat is the first format with the approval settings of namespaces.
 const approvalFormat = 7
@@ -247,6 +250,8 @@ func updateOperation(u consistency.Update) *Operation {
 	op.Cause, op.Actor = uint32(u.Cause), u.Actor
 	out := &Operation{Change: &Operation_Update{op}}
 	switch {
+	case u.EncryptsCredentials():
+		out.Format = credentialsFormat
 	case u.Collection == consistency.CollectionApproval:
 		out.Format = approvalFormat
 	case len(u.With) > 0, u.Collection == consistency.CollectionDataKey:

@@ -44,6 +44,9 @@
 // of format 5, and the leader sets that format once every member reads it. Until then changes succeed
 // without lines.
 //
+// Each program masks every line by its own rules, also the lines of an older snapshot or backup. So what an older program
+// has revealed is gone from the next backup. During a rolling upgrade, nodes can differ in what they mask.
+//
 // # Bootstrap and membership
 //
 // Config.Expect selects how a node without data starts:
@@ -135,6 +138,9 @@
 // [consistency.CollectionApproval], because an older program would ignore that record and publish without
 // approval. A group that only has a condition on such a record has format 6. So a cluster that has never
 // turned approval on has nothing in format 7, and neither has a snapshot after it was turned off everywhere.
+//
+// Format 8 has no new encoding either. It marks the settings of a cluster whose check has encrypted credentials, because an
+// older program would probe with the masks.
 //
 // The first release has another encoding, which package legacy decodes. Its backups are read
 // directly, [Convert] replaces the folder of a standalone node, and [Export] makes a backup from

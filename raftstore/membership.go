@@ -343,6 +343,19 @@ func (s *Store) CheckFormat(operation []byte) error {
 	return s.checkMembers(format)
 }
 
+// NeedsPlainCredentials reports whether a member has reported that it cannot read encrypted credentials of health
+// checks. A member without a report is no reason for plain text: the leader refuses the encrypted write, and names it.
+func (s *Store) NeedsPlainCredentials() bool {
+	if s.node() == nil || s.fsm.format.Load() >= credentialsFormat {
+		return false
+	}
+	formats := s.view().formats
+	return slices.ContainsFunc(s.servers(), func(server raft.Server) bool {
+		reads := formats[string(server.ID)]
+		return reads != 0 && reads < credentialsFormat
+	})
+}
+
 // replaced returns whether a dead server has a healthy successor: a living node with its
 // name or address.
 func (v *view) replaced(id string, healthy func(id string) bool) bool {

@@ -208,6 +208,7 @@ func (i *image) add(r *SnapshotRecord) error {
 	}
 	i.format = max(i.format, op.GetFormat())
 	if line := op.GetLine(); line != nil {
+		line.redact()
 		i.lines = append(i.lines, line)
 		return nil
 	}

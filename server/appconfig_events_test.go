@@ -196,11 +196,10 @@ func TestConfigChanges_GrayReleasesAreRecorded_AndHousekeepingIsNot(t *testing.T
 	lines := auditOf(t, n, api.AuditQuery{Kind: api.AuditConfiguration})
 	require.Len(t, lines, len(list.Items))
 	type version struct {
-		Version, Origin    int64
-		MD5, Release, Note string
-		Broken             bool
+		Version, Origin int64
+		Release, Note   string
+		Broken          bool
 	}
-	const one, two, bracket = "c4ca4238a0b923820dcc509a6f75849b", "c81e728d9d4c2f636f067f89cc14862c", "815417267f76f6f460a4a61f9db75fdb"
 	want := []struct {
 		kind   api.EventKind
 		action string
@@ -208,19 +207,19 @@ func TestConfigChanges_GrayReleasesAreRecorded_AndHousekeepingIsNot(t *testing.T
 	}{
 		{api.EventConfigRemoved, "deleted", version{Version: 8, Note: "unused"}},
 		{api.EventGrayStopped, "gray-stopped", version{Version: 7, Release: "tag_a"}},
-		{api.EventGrayPublished, "gray-published", version{Version: 6, MD5: one, Release: "tag_a", Note: "try"}},
-		{api.EventGrayPromoted, "gray-promoted", version{Version: 5, Origin: 4, MD5: two}},
-		{api.EventGrayPublished, "gray-published", version{Version: 4, MD5: two, Release: "tag_a", Note: "try"}},
-		{api.EventGrayPublished, "gray-published", version{Version: 3, MD5: bracket, Release: "tag_a", Note: "try", Broken: true}},
-		{api.EventConfigChanged, "changed", version{Version: 2, MD5: one}},
-		{api.EventConfigCreated, "created", version{Version: 1, MD5: one}},
+		{api.EventGrayPublished, "gray-published", version{Version: 6, Release: "tag_a", Note: "try"}},
+		{api.EventGrayPromoted, "gray-promoted", version{Version: 5, Origin: 4}},
+		{api.EventGrayPublished, "gray-published", version{Version: 4, Release: "tag_a", Note: "try"}},
+		{api.EventGrayPublished, "gray-published", version{Version: 3, Release: "tag_a", Note: "try", Broken: true}},
+		{api.EventConfigChanged, "changed", version{Version: 2}},
+		{api.EventConfigCreated, "created", version{Version: 1}},
 	}
 	require.Len(t, lines, len(want))
 	for i, w := range want {
 		e, after := list.Items[i], version{}
 		require.NoError(t, json.Unmarshal(lines[i].After, &after))
 		require.Equal(t, []any{w.action, w.version}, []any{lines[i].Action, after})
-		require.Equal(t, []any{w.kind, w.version}, []any{e.Kind, version{e.Version, e.Origin, e.MD5, e.Release, e.Text, e.Broken}})
+		require.Equal(t, []any{w.kind, w.version}, []any{e.Kind, version{e.Version, e.Origin, e.Release, e.Text, e.Broken}})
 		require.Equal(t, lines[i].Actor+"@"+lines[i].From, e.Actor)
 	}
 }

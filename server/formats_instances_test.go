@@ -49,16 +49,21 @@ func TestFormats_ChecksOfRelease060_SendTheirCredentials(t *testing.T) {
 	simulation.Run(t, func(t *testing.T) {
 		f := readRelease(t, "3fa0bae3")
 		runNode(t, f.config(folderConfig(t, f.unpack(t, "standalone-15"))))
-		want := f.Parts["standalone-15"].Probes
-
-		request, err := http.ReadRequest(bufio.NewReader(acceptProbe(t, want.HTTP.Address)))
-		require.NoError(t, err)
-		require.Equal(t, want.HTTP.Path, request.RequestURI)
-		require.Equal(t, want.HTTP.Authorization, request.Header.Get("Authorization"))
-
-		login, proof := mysqlLogin(t, acceptProbe(t, want.MySQL.Address), want.MySQL.Password)
-		require.Contains(t, login, want.MySQL.User+"\x00\x14"+proof)
+		f.Parts["standalone-15"].checkProbes(t)
 	})
+}
+
+// checkProbes listens at the addresses of the checks, and compares the credentials that arrive.
+func (i fixtureInstances) checkProbes(t *testing.T) {
+	t.Helper()
+	want := i.Probes
+	request, err := http.ReadRequest(bufio.NewReader(acceptProbe(t, want.HTTP.Address)))
+	require.NoError(t, err)
+	require.Equal(t, want.HTTP.Path, request.RequestURI)
+	require.Equal(t, want.HTTP.Authorization, request.Header.Get("Authorization"))
+
+	login, proof := mysqlLogin(t, acceptProbe(t, want.MySQL.Address), want.MySQL.Password)
+	require.Contains(t, login, want.MySQL.User+"\x00\x14"+proof)
 }
 
 // acceptProbe returns the first connection to an address.

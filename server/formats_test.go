@@ -32,6 +32,9 @@ import (
 // firstRelease is the format of the first release.
 const firstRelease = "3"
 
+// passwordInURLs is in metadata of the fixture of release 0.6.0.
+const passwordInURLs = "Pv7-gtwe-25Ns"
+
 // fixtureAge keeps the previous versions and the replaced token keys of a fixture, whatever the date.
 const fixtureAge = 100 * 365 * 24 * time.Hour
 
@@ -138,7 +141,7 @@ func (f *fixture) check(t *testing.T, n *Node, name string) {
 			}
 		}
 		if want.Body != nil {
-			model := f.compared(want.Body)
+			model := withoutSecrets(target, f.compared(want.Body))
 			require.Equal(t, model, withFieldsOf(model, f.compared(got)), target)
 		}
 	}
@@ -167,6 +170,35 @@ func (f *fixture) compared(answer any) any {
 		}
 	}
 	return object
+}
+
+// withoutSecrets returns an answer of an older program without the checksums and passwords that its audit and its events
+// revealed.
+func withoutSecrets(target string, answer any) any {
+	if !strings.HasPrefix(target, "/rollcall/v1/audit") && !strings.HasPrefix(target, "/rollcall/v1/events") {
+		return answer
+	}
+	switch v := answer.(type) {
+	case map[string]any:
+		out := make(map[string]any)
+		for name, value := range v {
+			if name != "md5" {
+				out[name] = withoutSecrets(target, value)
+			}
+		}
+		return out
+	case []any:
+		out := make([]any, len(v))
+		for n, value := range v {
+			out[n] = withoutSecrets(target, value)
+		}
+		return out
+	case string:
+		if strings.Contains(v, passwordInURLs) {
+			return "***"
+		}
+	}
+	return answer
 }
 
 // withFieldsOf returns a JSON value without the fields that the model lacks. Metadata stays whole.

@@ -14,6 +14,7 @@ import (
 	"rollcall/server/internal/monitor/live"
 	"rollcall/server/internal/monitor/recipients"
 	"rollcall/server/internal/service/checks"
+	"rollcall/server/internal/service/credentials"
 	"rollcall/server/internal/service/presence"
 	"rollcall/server/internal/service/registry"
 	"rollcall/server/internal/service/timers"
@@ -25,6 +26,7 @@ type useCases struct {
 	push    *push.Engine
 	timers  *timers.Wheel
 	tls     *access.TLS
+	vault   *credentials.Vault
 	checker *checks.Checker
 	viewers *live.Hub
 	events  *events.Log
@@ -55,9 +57,10 @@ func (n *Node) newUseCases(s *stores) (_ *useCases, err error) {
 	if s.cluster != nil {
 		cluster.Cluster, probing = s.cluster, s.cluster
 	}
-	n.registry = registry.New(n.cfg.registry(), n.router, n.presence, u.timers, &n.drain, u.push, cluster, n.log, n.metrics)
+	u.vault = credentials.New(n.router, n.guard, n.persistent.NeedsPlainCredentials, n.log)
+	n.registry = registry.New(n.cfg.registry(), n.router, n.presence, u.timers, &n.drain, u.push, cluster, u.vault, n.log, n.metrics)
 
-	u.checker = checks.New(n.cfg.checks(s.members), s.persistent, probing, u.timers, n.registry.Switches, n.guard.Last, n.log, n.metrics)
+	u.checker = checks.New(n.cfg.checks(s.members), s.persistent, u.vault, probing, u.timers, n.registry.Switches, n.guard.Last, n.log, n.metrics)
 
 	u.events = events.New(filepath.Join(n.cfg.DataDir, "events"), n.router, n.presence, s.fanout, n.log)
 	u.events.NodeStarted(n.cfg.Node, s.boot)

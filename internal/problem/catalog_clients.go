@@ -137,6 +137,22 @@ var (
 		Text: "the TCP check of {instance} can make MySQL block the nodes",
 		Fix:  "use the check type `mysql`; see docs/use/health-checks.md",
 	})
+	CheckUnverified = define(Kind{
+		Name: "check-unverified", Code: "check-unverified", Log: "a health check sends credentials to an unverified server",
+		Text: "the check of cluster {cluster} sends credentials without verifying the server's certificate",
+		Fix:  "run `rollcall checks set SERVICE --cluster {cluster} --verify`; see docs/use/health-checks.md",
+	})
+	CredentialsLost = define(Kind{
+		Name: "credentials-lost", Code: "check-credentials-lost", Log: "a health check has lost its credentials",
+		Text: "the check of cluster {cluster} does not run, because a restore has left out the key of its credentials",
+		Fix:  "set them again with `rollcall checks set SERVICE --cluster {cluster}`",
+	})
+	CredentialsUnencrypted = define(Kind{
+		Name: "credentials-unencrypted", Code: "write-failed", Delay: time.Minute,
+		Unless: append([]string{"undecryptable", "node-secret"}, withoutWrites...),
+		Log:    "the credentials of health checks are not encrypted yet",
+		Text:   "{nodes} cannot encrypt the credentials of health checks: {detail}", Fix: checkWrites,
+	})
 )
 
 // The faults of stored records.

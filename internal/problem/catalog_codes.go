@@ -291,6 +291,11 @@ var codes = []Code{
 		"correct the check, or allow its address; `rollcall checks SERVICE` shows the cause",
 	},
 	{
+		"check-credentials-lost", warning,
+		"a health check does not run, because a restore with `--without-sealed` has left out its credentials",
+		"set the password, headers and path again with `rollcall checks set`",
+	},
+	{
 		"check-unreachable", warning,
 		"a health check has never reached its instance, and is ignored",
 		"let the nodes reach the instance, or turn the check off",
@@ -356,6 +361,11 @@ var codes = []Code{
 		"setting", notice,
 		"a setting is doubtful, or a password is weak",
 		"change the setting as the message advises, or run `rollcall user password`",
+	},
+	{
+		"check-unverified", notice,
+		"a health check sends credentials over TLS without verifying the certificate",
+		"[turn verification on](../use/health-checks.md#check-over-tls)",
 	},
 	{
 		"callers-refused", notice,

@@ -179,7 +179,7 @@ func (p *pair) start(t *testing.T, self string, ephemeral *distro.Store, persist
 	n.Registry = registry.New(registry.Config{
 		BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second, EmptyServiceExpiry: time.Minute,
 		OverrideExpiry: time.Minute, MetadataLimit: naming.DefaultMetadataLimit,
-	}, router, n.tracker, wheel, state, engine, n.cluster, log, metrics)
+	}, router, n.tracker, wheel, state, engine, n.cluster, nil, log, metrics)
 	runtest.Serve(t, n.cluster.Run)
 	runtest.Start(t, wheel.Run)
 	n.Connect(nil)

@@ -7,12 +7,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
+	"rollcall/server/internal/cluster/datakey"
 	"rollcall/server/internal/config/gray"
 )
 
 func TestOutlines_ReadsTheLargestHead_AndRefusesABomb(t *testing.T) {
 	t.Parallel()
-	key := make([]byte, keySize)
+	key := make([]byte, datakey.Size)
 	ring, err := newKeyring(key, 0)
 	require.NoError(t, err)
 	read := func(h *head) (outline, error) {

@@ -2,18 +2,17 @@ package appconfig
 
 import (
 	"bytes"
-	"crypto/aes"
 	"crypto/cipher"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"slices"
 
 	"rollcall/internal/config/contents"
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
 	"rollcall/consistency"
+	"rollcall/server/internal/cluster/datakey"
 )
 
 // A value is the mark and one or more parts, each after its length in four bytes. A part is compressed,
@@ -21,43 +20,30 @@ import (
 const (
 	mark         = "rollcall6" // legacy values begin with a random nonce
 	partOverhead = 4 + 12 + 16 // the length, and the nonce and the tag of GCM
-	keySize      = 32
 )
 
 // errOtherKey means that the key of the cluster does not open a record. No secret helps then.
 var errOtherKey = fmt.Errorf("%w: the configuration was encrypted with another secret key, which a restore has replaced: publish it again, or remove it",
 	consistency.ErrNotReady)
 
-func newCipher(key []byte) (cipher.AEAD, error) {
-	block, err := aes.NewCipher(key)
-	if err != nil {
-		return nil, err
-	}
-	return cipher.NewGCMWithRandomNonce(block)
-}
-
-// keyring is the data key. While it is being replaced, the former keys follow it.
+// keyring is the data key with the heads that it has decrypted.
 type keyring struct {
-	secret  []byte // the keys, one after the other
-	version uint64 // of their record; 0: there is none
-	ciphers []cipher.AEAD
+	*datakey.Ring
 	// heads has the heads that were sealed or decoded last, by name. The writer, the event log and the
 	// index all need the head of a publication.
 	heads *lru.Cache[string, head]
 }
 
 func newKeyring(secret []byte, version uint64) (*keyring, error) {
-	ring := &keyring{secret: secret, version: version}
-	ring.heads, _ = lru.New[string, head](writers) // the size is valid
-	for key := range slices.Chunk(secret, keySize) {
-		c, err := newCipher(key)
-		if err != nil {
-			return nil, fmt.Errorf("data key: %w", err)
-		}
-		ring.ciphers = append(ring.ciphers, c)
+	ring, err := datakey.NewRing(secret, version)
+	if err != nil {
+		return nil, err
 	}
-	return ring, nil
+	heads, _ := lru.New[string, head](writers) // the size is valid
+	return &keyring{ring, heads}, nil
 }
+
+func newCipher(key []byte) (cipher.AEAD, error) { return datakey.NewCipher(key) }
 
 func (s *Store) keyring() (*keyring, error) {
 	secret, version, err := s.keys.DataKey()
@@ -65,18 +51,12 @@ func (s *Store) keyring() (*keyring, error) {
 		return nil, err
 	}
 	ring := s.ring.Load()
-	if ring == nil || ring.version != version || !bytes.Equal(ring.secret, secret) {
+	if ring == nil || ring.Version != version || !bytes.Equal(ring.Secret, secret) {
 		if ring, err = newKeyring(secret, version); err == nil {
 			s.ring.Store(ring)
 		}
 	}
 	return ring, err
-}
-
-// unchanged returns the condition of each write with these keys. Without it a record could arrive
-// after its key was dropped, or replaced by a restore.
-func (k *keyring) unchanged() consistency.Update {
-	return consistency.Update{RecordKey: consistency.DataKeyRecord(), IfVersion: &k.version}
 }
 
 // sealedSize returns the size of a value with some compressed parts.
@@ -94,8 +74,8 @@ func partLabel(name string, n int) []byte { return append([]byte(name), byte(n))
 func (k *keyring) seal(key consistency.RecordKey, parts ...[]byte) consistency.Update {
 	value := append(make([]byte, 0, sealedSize(parts...)), mark...)
 	for n, p := range parts {
-		value = binary.BigEndian.AppendUint32(value, uint32(len(p)+k.ciphers[0].Overhead()))
-		value = k.ciphers[0].Seal(value, nil, p, partLabel(key.Name, n))
+		value = binary.BigEndian.AppendUint32(value, uint32(len(p)+partOverhead-4))
+		value = k.Encrypt(value, p, partLabel(key.Name, n))
 	}
 	return consistency.Update{RecordKey: key, Value: value}
 }
@@ -115,10 +95,8 @@ func split(value []byte) (parts [][]byte) {
 // unseal returns a compressed part of a record, and whether a former key has encrypted it.
 func (k *keyring) unseal(r consistency.Record, n int) (part []byte, stale bool, err error) {
 	if parts := split(r.Value); n < len(parts) {
-		for age, c := range k.ciphers {
-			if part, err := c.Open(nil, nil, parts[n], partLabel(r.Name, n)); err == nil {
-				return part, age > 0, nil
-			}
+		if part, stale, ok := k.Decrypt(parts[n], partLabel(r.Name, n)); ok {
+			return part, stale, nil
 		}
 	}
 	return nil, false, errOtherKey

@@ -21,6 +21,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/consistency/storetest"
 	"rollcall/naming"
+	"rollcall/server/internal/cluster/datakey"
 	"rollcall/server/internal/config/gray"
 	"rollcall/server/internal/config/watch"
 )
@@ -111,7 +112,7 @@ func (k *keys) SetDataKey(ctx context.Context, secret []byte, ifVersion uint64) 
 // replaceDataKey replaces the data key without the records.
 func (r *records) replaceDataKey(t *testing.T) {
 	t.Helper()
-	require.NoError(t, r.Router.Update(t.Context(), consistency.Update{RecordKey: consistency.DataKeyRecord(), Value: newKey()}))
+	require.NoError(t, r.Router.Update(t.Context(), consistency.Update{RecordKey: consistency.DataKeyRecord(), Value: datakey.New()}))
 }
 
 // storedBytes returns the size of all heads and versions.

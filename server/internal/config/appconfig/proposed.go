@@ -96,7 +96,7 @@ func (s *Store) SaveProposed(ctx context.Context, name string, p *Proposed) erro
 		ring, err := s.makeKey(ctx)
 		if err == nil {
 			u := ring.seal(proposedKey(name), p.parts...)
-			u.With = []consistency.Update{ring.unchanged()}
+			u.With = []consistency.Update{ring.Unchanged()}
 			if size, over := len(p.parts[partContent]), writeSize(u)-maxWrite; over > 0 {
 				return contents.TooLarge(size, size-over)
 			}

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
+	"rollcall/server/internal/cluster/datakey"
 )
 
 func TestReplaceKey_OfANodeThatDied_IsCompletedByAnother(t *testing.T) {
@@ -20,7 +21,7 @@ func TestReplaceKey_OfANodeThatDied_IsCompletedByAnother(t *testing.T) {
 		synctest.Wait()
 		former, version, err := s.keys.DataKey()
 		require.NoError(t, err)
-		next := newKey()
+		next := datakey.New()
 		require.NoError(t, s.keys.SetDataKey(t.Context(), append(next, former...), version))
 		time.Sleep(time.Minute)
 		require.Equal(t, next, r.Record(consistency.DataKeyRecord()).Value)

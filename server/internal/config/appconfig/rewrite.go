@@ -2,7 +2,6 @@ package appconfig
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,24 +11,20 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/internal/cluster/datakey"
 	"rollcall/server/internal/config/gray"
+	"rollcall/server/internal/service/credentials"
 )
 
-func newKey() []byte {
-	key := make([]byte, keySize)
-	_, _ = rand.Read(key) // never fails
-	return key
-}
-
-// ReplaceKey makes a new data key, encrypts all records with it, and then drops the former key. Reads and
-// writes go on meanwhile. If it is interrupted after the first step, the nodes complete it by themselves.
+// ReplaceKey makes a new data key, encrypts all records and the credentials of checks with it, and then drops the former key.
+// Reads and writes go on meanwhile. If it is interrupted after the first step, the nodes complete it by themselves.
 func (s *Store) ReplaceKey(ctx context.Context) error {
 	err := s.records.UntilUnchanged(ctx, func() error {
 		ring, err := s.makeKey(ctx)
 		if err != nil {
 			return err
 		}
-		return s.keys.SetDataKey(ownWork(ctx), append(newKey(), ring.secret...), ring.version)
+		return s.keys.SetDataKey(ownWork(ctx), append(datakey.New(), ring.Secret...), ring.Version)
 	})
 	if err == nil {
 		consistency.Audit(ctx, consistency.Note{Key: consistency.DataKeyRecord(), Action: "replaced"})
@@ -58,17 +53,17 @@ func (s *Store) ConvertLegacy(ctx context.Context) error {
 // rewrite brings all records into the newest format and under the newest key, once there is a data key.
 // No record with a former key can arrive during a pass, because each write has the keys as its condition.
 func (s *Store) rewrite(ctx context.Context) error {
-	if ring, err := s.keyring(); err != nil || ring.version == 0 {
+	if ring, err := s.keyring(); err != nil || ring.Version == 0 {
 		return err
 	}
 	ctx = ownWork(ctx)
 	return s.records.UntilUnchanged(ctx, func() error {
 		ring, err := s.keyring()
-		if err != nil || ring.version == 0 {
+		if err != nil || ring.Version == 0 {
 			return err
 		}
 		records := s.records.Records(naming.ServiceKey{}, Collection)
-		if len(ring.ciphers) == 1 {
+		if !ring.Rotating() {
 			records = slices.DeleteFunc(records, func(r consistency.Record) bool { return !isLegacy(r.Value) })
 		} else {
 			records = slices.Concat(records, s.records.Records(naming.ServiceKey{}, CollectionVersions),
@@ -83,10 +78,13 @@ func (s *Store) rewrite(ctx context.Context) error {
 			defer room.Release(size)
 			return s.rewriteRecord(ctx, records[n], ring)
 		})
-		if err != nil || len(ring.ciphers) == 1 {
+		if err != nil || !ring.Rotating() {
 			return err
 		}
-		return s.keys.SetDataKey(ctx, ring.secret[:keySize], ring.version)
+		if err := credentials.Rotate(ctx, s.records, ring.Ring); err != nil {
+			return err
+		}
+		return s.keys.SetDataKey(ctx, ring.Secret[:datakey.Size], ring.Version)
 	})
 }
 
@@ -107,7 +105,7 @@ func (s *Store) rewriteRecord(ctx context.Context, r consistency.Record, ring *k
 	} else {
 		err = s.encryptAgain(ctx, r, ring)
 	}
-	if now, _ := s.keyring(); errors.Is(err, consistency.ErrConflict) && now != nil && now.version == ring.version {
+	if now, _ := s.keyring(); errors.Is(err, consistency.ErrConflict) && now != nil && now.Version == ring.Version {
 		return nil // a write with the newest key has replaced the record; or the last step meets the conflict again
 	}
 	return err
@@ -123,7 +121,7 @@ func (s *Store) encryptAgain(ctx context.Context, r consistency.Record, ring *ke
 		parts[n] = part
 	}
 	u := ring.seal(r.RecordKey, parts...)
-	u.IfVersion, u.With, u.Untracked = &r.Version, []consistency.Update{ring.unchanged()}, true
+	u.IfVersion, u.With, u.Untracked = &r.Version, []consistency.Update{ring.Unchanged()}, true
 	return s.records.Update(ctx, u)
 }
 
@@ -144,8 +142,8 @@ func (s *Store) convert(ctx context.Context, c *snapshot, ring *keyring) error {
 	}
 	u := ring.seal(c.record.RecordKey, h.pack())
 	// Versions that do not fit go ahead. Nothing reads them before the head is there.
-	for u.With = append(versions, ring.unchanged()); len(u.With) > 1 && writeSize(u) > maxWrite; u.With = u.With[1:] {
-		if err := s.update(ctx, c, consistency.Update{With: []consistency.Update{u.With[0], ring.unchanged()}}); err != nil {
+	for u.With = append(versions, ring.Unchanged()); len(u.With) > 1 && writeSize(u) > maxWrite; u.With = u.With[1:] {
+		if err := s.update(ctx, c, consistency.Update{With: []consistency.Update{u.With[0], ring.Unchanged()}}); err != nil {
 			return err
 		}
 	}

@@ -16,6 +16,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/internal/cluster/datakey"
 	"rollcall/server/internal/config/gray"
 )
 
@@ -96,7 +97,7 @@ func TestReplaceKey_WhileClientsWrite_LosesNothing(t *testing.T) {
 		}
 		wg.Wait()
 		key := r.Record(consistency.DataKeyRecord()).Value
-		require.Len(t, key, keySize)
+		require.Len(t, key, datakey.Size)
 		require.NotEqual(t, former, key)
 		require.Equal(t, []string{"2 changed 2", "1 created 1"}, s.story(t, id("first")))
 		for n := range configs {
@@ -125,10 +126,10 @@ func TestReplaceKey_Interrupted_AnotherNodeCompletesIt(t *testing.T) {
 		synctest.Wait()
 		r.before = nil
 		other := start(t, r, 1<<20)
-		require.Len(t, r.Record(consistency.DataKeyRecord()).Value, 2*keySize)
+		require.Len(t, r.Record(consistency.DataKeyRecord()).Value, 2*datakey.Size)
 		require.Len(t, other.story(t, id("a")), 3)
 		time.Sleep(cleanInterval + time.Minute)
-		require.Len(t, r.Record(consistency.DataKeyRecord()).Value, keySize)
+		require.Len(t, r.Record(consistency.DataKeyRecord()).Value, datakey.Size)
 		require.Equal(t, []string{"3 changed 3", "2 changed 2", "1 created 1"}, other.story(t, id("a")))
 	})
 }

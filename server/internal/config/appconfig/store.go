@@ -17,6 +17,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/problem"
 	"rollcall/naming"
+	"rollcall/server/internal/cluster/datakey"
 	"rollcall/server/internal/config/gray"
 	"rollcall/server/internal/config/parsing"
 	"rollcall/server/internal/config/watch"
@@ -34,6 +35,7 @@ const (
 type Records interface {
 	Record(k consistency.RecordKey) consistency.Record
 	Records(svc naming.ServiceKey, collection string) []consistency.Record
+	Services(namespace string) []naming.ServiceKey
 	Update(ctx context.Context, u consistency.Update) error
 	UntilUnchanged(ctx context.Context, write func() error) error
 	WaitConsistent(ctx context.Context) error
@@ -41,8 +43,7 @@ type Records interface {
 
 // Keys keep the keys that encrypt the records; see [access.Guard]. The derived key is that of legacy records.
 type Keys interface {
-	DataKey() (secret []byte, version uint64, err error)
-	SetDataKey(ctx context.Context, secret []byte, ifVersion uint64) error
+	datakey.Keys
 	Derive(label string) ([]byte, error)
 }
 

@@ -33,7 +33,7 @@ func (s *Store) maintain() {
 			err = s.expire(s.ctx)
 			s.makeRoom(s.ctx)
 		case <-resume.C:
-			if ring, _ := s.keyring(); ring == nil || len(ring.ciphers) < 2 {
+			if ring, _ := s.keyring(); ring == nil || !ring.Rotating() {
 				continue
 			}
 		case <-s.wakeCh:
@@ -140,7 +140,7 @@ func (s *Store) makeRoom(ctx context.Context) {
 		if err != nil {
 			return err
 		}
-		if ring.version != 0 { // the conversion is about to protect their versions
+		if ring.Version != 0 { // the conversion is about to protect their versions
 			maps.DeleteFunc(heads, func(_ naming.ServiceKey, h *head) bool { return h.legacy })
 		}
 		return s.drop(ctx, oldest(heads, bytes, s.limits.Bytes/100))
@@ -226,6 +226,6 @@ func (s *Store) dropFrom(ctx context.Context, c *snapshot, chosen cut) error {
 		return err
 	}
 	u := ring.sealHead(c.record.RecordKey, h)
-	u.With = append(deletions(c.key, dropped), ring.unchanged())
+	u.With = append(deletions(c.key, dropped), ring.Unchanged())
 	return s.update(ctx, c, u)
 }

@@ -2,7 +2,6 @@ package appconfig
 
 import (
 	"encoding/json"
-	"strings"
 
 	"rollcall/internal/config/contents"
 
@@ -92,11 +91,10 @@ func (s *Store) decodeVersion(r consistency.Record, content bool) (*Version, err
 	return v, err
 }
 
-// audited returns the audit's line for a version that follows present, which may be nil. The audit drops
-// the fields that both sides share, so the former side has only what differs.
+// audited returns the audit's line for a version that follows present, which may be nil. It has no
+// checksum, which would confirm a guess of the content.
 func (v *Version) audited(k consistency.RecordKey, present *Version) *consistency.Note {
 	type side struct {
-		MD5     string `json:"md5,omitempty"`
 		Version int64  `json:"version"`
 		Origin  int64  `json:"origin,omitempty"`
 		Release string `json:"release,omitempty"`
@@ -107,7 +105,7 @@ func (v *Version) audited(k consistency.RecordKey, present *Version) *consistenc
 		Author    string `json:"author,omitempty"` // of the proposal; the actor is the approver
 		Emergency bool   `json:"emergency,omitempty"`
 	}
-	after := side{MD5: v.Checksum, Version: v.Number, Origin: v.Origin, Release: v.Rule.Name(), Broken: v.Broken}
+	after := side{Version: v.Number, Origin: v.Origin, Release: v.Rule.Name(), Broken: v.Broken}
 	maxNote := 800 // the audit cuts off a value above 1,024 bytes, and the version with it
 	if a := v.Approval; a.Proposal != "" {
 		after.Proposal, after.Author, after.Emergency = a.Proposal, v.User, a.Emergency != ""
@@ -124,7 +122,7 @@ func (v *Version) audited(k consistency.RecordKey, present *Version) *consistenc
 		note.Action = "gray-published"
 	}
 	if present != nil {
-		note.Before = side{MD5: strings.TrimPrefix(present.Checksum, v.Checksum), Version: present.Number}
+		note.Before = side{Version: present.Number}
 	}
 	return note
 }

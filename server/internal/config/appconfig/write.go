@@ -12,6 +12,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/internal/cluster/datakey"
 )
 
 const (
@@ -109,7 +110,7 @@ func (s *Store) commit(ctx context.Context, d draft, dryRun bool) (growth, error
 		return growth{}, cmp.Or(s.convert(ctx, c, ring), consistency.ErrConflict) // and start again
 	}
 	u := ring.sealHead(c.record.RecordKey, h)
-	u.Note, u.With = note, append(deletions(c.key, dropped), ring.unchanged(), ring.seal(versionKey(c.key, v.Number), parts...))
+	u.Note, u.With = note, append(deletions(c.key, dropped), ring.Unchanged(), ring.seal(versionKey(c.key, v.Number), parts...))
 	u.With = append(u.With, d.with...)
 	if over := writeSize(u) + 2*len(v.Note) - maxWrite; over > 0 {
 		return growth{}, contents.TooLarge(len(parts[partContent]), len(parts[partContent])-over)
@@ -161,14 +162,14 @@ func writeSize(u consistency.Update) (size int) {
 // makeKey returns the data key. The first call makes it.
 func (s *Store) makeKey(ctx context.Context) (*keyring, error) {
 	ring, err := s.keyring()
-	if err != nil || ring.version != 0 {
+	if err != nil || ring.Version != 0 {
 		return ring, err
 	}
-	if err := s.keys.SetDataKey(ownWork(ctx), newKey(), 0); err != nil {
+	if err := datakey.Create(ctx, s.keys); err != nil {
 		return nil, err
 	}
 	s.wake()
-	if ring, err = s.keyring(); err == nil && ring.version == 0 {
+	if ring, err = s.keyring(); err == nil && ring.Version == 0 {
 		err = consistency.ErrConflict // a restore has removed it
 	}
 	return ring, err

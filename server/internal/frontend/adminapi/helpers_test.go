@@ -40,6 +40,7 @@ import (
 	"rollcall/server/internal/monitor/live"
 	"rollcall/server/internal/monitor/overview"
 	"rollcall/server/internal/service/checks"
+	checkcredentials "rollcall/server/internal/service/credentials"
 	"rollcall/server/internal/service/instances"
 	"rollcall/server/internal/service/presence"
 	"rollcall/server/internal/service/registry"
@@ -124,10 +125,12 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	log, router := problem.NewReporter(nil), consistency.NewRouter(ephemeral, n.persistent)
 	wheel, state := timers.New(log.Logger), new(presence.DrainState)
 	tracker := presence.New(presence.Config{Grace: wait, MoveGrace: wait, Remember: wait}, router, ephemeral, wheel, state, log.Logger)
+	guard := access.New(cfg, router, peernet.New("", log), log, nil)
+	vault := checkcredentials.New(router, guard, func() bool { return false }, log)
 	reg := registry.New(registry.Config{
 		Address: "10.0.1.1:8848", BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second,
 		EmptyServiceExpiry: time.Hour, OverrideExpiry: time.Hour, MetadataLimit: naming.DefaultMetadataLimit,
-	}, router, tracker, wheel, state, engine, registry.Standalone{Clock: ephemeral}, log, metrics)
+	}, router, tracker, wheel, state, engine, registry.Standalone{Clock: ephemeral}, vault, log, metrics)
 	engine.Connect(reg)
 	runtest.Start(t, engine.Run)
 	runtest.Start(t, wheel.Run)
@@ -136,14 +139,13 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	t.Cleanup(func() { require.NoError(t, ephemeral.Close()) })
 	reg.Connect(noConnections{})
 	runtest.Start(t, reg.Run)
-	guard := access.New(cfg, router, peernet.New("", log), log, nil)
 	configs := appconfig.New(router, guard, appconfig.DefaultLimits(), log, nil)
 	router.Listen(configs.Changed)
 	runtest.Start(t, configs.Run)
 	transit := confirm.NewTransit(confirm.Undisturbed("n1"))
 	n.backend = &Backend{Registry: reg, Configs: configs, Listeners: delivery.New(fanout.New("n1", nil), configs, router, transit), Accounts: guard, Operator: o, Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: "1.2.3", Log: log}
 	n.backend.Proposals = proposal.New(router, configs, n.backend.Listeners, guard, log)
-	checker := checks.New(checks.Config{Node: "n1", Rate: 100, InFlight: 10, Loopback: true}, n.persistent, checks.Alone{}, wheel, reg.Switches, guard.Last, log, metrics)
+	checker := checks.New(checks.Config{Node: "n1", Rate: 100, InFlight: 10, Loopback: true}, n.persistent, vault, checks.Alone{}, wheel, reg.Switches, guard.Last, log, metrics)
 	runtest.Start(t, checker.Run)
 	n.backend.Instances = instances.New(reg, router, tracker, checker, nil, fanout.New("n1", nil))
 	n.backend.Overview = overview.New(overview.Sources{}, fanout.New("n1", nil), log.Logger)

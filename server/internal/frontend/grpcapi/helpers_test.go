@@ -142,7 +142,7 @@ func serve(t *testing.T, cfg Config, l net.Listener) *node {
 	n.registry = &interrupted{Registry: registry.New(registry.Config{
 		BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second, EmptyServiceExpiry: time.Minute,
 		MetadataLimit: naming.DefaultMetadataLimit,
-	}, router, tracker, wheel, state, n.engine, registry.Standalone{Clock: ephemeral}, log, n.metrics)}
+	}, router, tracker, wheel, state, n.engine, registry.Standalone{Clock: ephemeral}, nil, log, n.metrics)}
 	n.router = router
 	guard := access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", log), log, nil)
 	n.configs = appconfig.New(router, guard, appconfig.DefaultLimits(), log, nil)

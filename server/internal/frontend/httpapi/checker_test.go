@@ -52,7 +52,7 @@ func TestCluster_HidesAndKeepsCredentials(t *testing.T) {
 	shown := gjson.Get(n.do(t, "GET /nacos/v1/ns/service?serviceName=s&groupName=g", nil, nil).body, "clusters.0.healthChecker").Raw
 	n.putChecker(t, http.StatusOK, shown)
 	s, _ := n.registry.Service(naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"})
-	c := s.ClusterOf("DEFAULT").Checker
+	c := n.vault.Decrypt(s.Key, "DEFAULT", s.ClusterOf("DEFAULT").Checker)
 	require.Equal(t, []string{"/?token=hidden-word", "Authorization:Bearer hidden-word|X-Env:dev"}, []string{c.Path, c.Headers})
 }
 

@@ -35,7 +35,8 @@ func TestCluster_PasswordOfACheckerIsHidden(t *testing.T) {
 	} {
 		n.putChecker(t, http.StatusOK, `{"type":"MYSQL","user":"mon","cmd":"select 1"`+step.field+`}`)
 		s, _ := n.registry.Service(naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"})
-		require.Equal(t, naming.Checker{Type: "MYSQL", User: "mon", Password: step.stored, Command: "select 1"}, s.Clusters["DEFAULT"].Checker)
+		stored := n.vault.Decrypt(s.Key, "DEFAULT", s.Clusters["DEFAULT"].Checker)
+		require.Equal(t, naming.Checker{Type: "MYSQL", User: "mon", Password: step.stored, Command: "select 1"}, stored)
 		for _, path := range []string{"v1/ns/service", "v2/ns/service", "v3/admin/ns/service", "v1/ns/catalog/service"} {
 			r := n.do(t, "GET /nacos/"+path+"?serviceName=s&groupName=g", nil, nil)
 			require.Equal(t, http.StatusOK, r.status, r.body)

@@ -32,6 +32,7 @@ import (
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/frontend/web"
+	"rollcall/server/internal/service/credentials"
 	"rollcall/server/internal/service/presence"
 	"rollcall/server/internal/service/registry"
 	"rollcall/server/internal/service/timers"
@@ -53,6 +54,7 @@ type node struct {
 	persistent *replica
 	engine     *push.Engine
 	guard      *access.Guard
+	vault      *credentials.Vault
 	router     *consistency.Router
 	metrics    *prometheus.Registry
 	status     problemtest.Status
@@ -118,10 +120,12 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 	router := consistency.NewRouter(ephemeral, n.persistent)
 	wheel, state := timers.New(log.Logger), new(presence.DrainState)
 	tracker := presence.New(presence.Config{Grace: wait, MoveGrace: wait, Remember: wait}, router, ephemeral, wheel, state, log.Logger)
+	n.guard = access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", log), log, nil)
+	n.vault = credentials.New(router, n.guard, func() bool { return false }, log)
 	n.registry = registry.New(registry.Config{
 		Address: "10.0.1.1:8848", BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second,
 		EmptyServiceExpiry: time.Hour, OverrideExpiry: time.Hour, MetadataLimit: naming.DefaultMetadataLimit,
-	}, router, tracker, wheel, state, n.engine, registry.Standalone{Clock: ephemeral}, log, n.metrics)
+	}, router, tracker, wheel, state, n.engine, registry.Standalone{Clock: ephemeral}, n.vault, log, n.metrics)
 	n.engine.Connect(n.registry)
 	runtest.Start(t, n.engine.Run)
 	runtest.Start(t, wheel.Run)
@@ -137,7 +141,6 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 	socket, err := new(net.ListenConfig).ListenPacket(t.Context(), "udp", "127.0.0.1:0")
 	require.NoError(t, err)
 	n.router = router
-	n.guard = access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", log), log, nil)
 	configs := appconfig.New(router, n.guard, appconfig.DefaultLimits(), log, nil)
 	n.persistent.Listen(configs.Changed)
 	runtest.Start(t, configs.Run)

@@ -93,7 +93,7 @@ func FuzzReaders(f *testing.F) {
 			if own(err) && settings.ProtectThreshold-settings.ProtectThreshold == 0 { // the registry refuses what is not finite
 				require.True(t, json.Valid(object(settingsFields(&settings)...)))
 			}
-			_, err = q.checker()
+			_, _, err = q.checker()
 			own(err)
 			_, _, err = q.redirect()
 			own(err)

@@ -61,12 +61,12 @@ func (w *week) startNode(t *testing.T, receiver http.RoundTripper) {
 	require.NoError(t, err)
 	heartbeats := presence.New(presence.Config{}, consistency.NewRouter(unused, records), unused, wheel, drain, w.log.Logger)
 	services := registry.New(registry.Config{}, router, heartbeats, wheel, drain, engine,
-		registry.Standalone{Clock: unused}, w.log, metrics)
+		registry.Standalone{Clock: unused}, nil, w.log, metrics)
 	require.NoError(t, services.CreateNamespace(t.Context(), naming.Namespace{ID: "prod", Name: "prod", Production: true}))
 	guard := access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", w.log), w.log, nil)
 	w.configs = appconfig.New(router, guard, appconfig.DefaultLimits(), w.log, nil)
 	records.Listen(w.configs.Changed)
-	checker := checks.New(checks.Config{Rate: 1, InFlight: 1}, records, checks.Alone{}, wheel, services.Switches, guard.Last,
+	checker := checks.New(checks.Config{Rate: 1, InFlight: 1}, records, nil, checks.Alone{}, wheel, services.Switches, guard.Last,
 		w.log, metrics)
 
 	w.readers = recipients.NewLog("")

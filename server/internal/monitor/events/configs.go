@@ -28,7 +28,7 @@ func (l *Log) WatchConfigs(configs Configs) {
 			l.Record(api.Event{
 				ID: idOf(c.Collection, c.Name, c.Version.Time), Kind: configKind(v), Namespace: k.Namespace, Group: k.Group, DataID: k.Name,
 				Actor: cmp.Or(strings.Trim(v.User+"@"+v.From, "@"), c.Actor), Text: v.Note,
-				Version: v.Number, Origin: v.Origin, MD5: v.Checksum, Release: v.Rule.Name(), Broken: v.Broken,
+				Version: v.Number, Origin: v.Origin, Release: v.Rule.Name(), Broken: v.Broken,
 			})
 		}
 	})

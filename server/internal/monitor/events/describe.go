@@ -42,6 +42,9 @@ func (l *Log) describe(it *item) *api.Event {
 	case consistency.CollectionClusters:
 		e.Kind, e.Cluster, e.Text = api.EventServiceChanged, c.Name, "settings of cluster "+c.Name
 		e.Old, e.New = difference(clusterFields(c.Old), clusterFields(c.New))
+		if e.Old == e.New && c.Cause == consistency.CauseNone && c.Source == consistency.SourceLive {
+			return nil // a node has encrypted the same credentials with another key
+		}
 	}
 	if e.Kind == "" {
 		return nil

@@ -2,7 +2,6 @@ package events
 
 import (
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,15 +19,6 @@ func clip(text string) string { return printable.Clip(text, maxText) }
 // fields are values by names such as "weight" and "metadata.zone".
 type fields map[string]string
 
-var urlPassword = regexp.MustCompile(`://[^/]*:[^/]*@`)
-
-// isCredential reports whether "name=value" may hold a secret.
-func isCredential(field string) bool {
-	field = strings.ToLower(field)
-	words := []string{"passw", "pwd", "secret", "token", "credential", "auth", "cookie", "key"}
-	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(field, word) }) || urlPassword.MatchString(field)
-}
-
 // difference returns the fields that differ, as "name=value" on each side that has them. Users put
 // passwords into metadata, so it hides values that look like one.
 func difference(before, after fields) (from, to string) {
@@ -41,7 +31,7 @@ func difference(before, after fields) (from, to string) {
 			if len(value) > maxText { // an event has no room for it
 				value = "(" + strconv.Itoa(len(value)) + " bytes)"
 			}
-			if isCredential(clip(name) + "=" + value) {
+			if naming.LooksSecret(clip(name), value) {
 				value = naming.HiddenPassword
 			}
 			parts = append(parts, clip(name)+"="+value)

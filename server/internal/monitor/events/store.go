@@ -44,7 +44,7 @@ func factsOf(e *api.Event) facts {
 	}
 	// Only the events of configurations pay for these fields.
 	return facts(strings.Join([]string{
-		joined, strings.ToValidUTF8(e.DataID, "?"), e.MD5, strings.ToValidUTF8(e.Release, "?"),
+		joined, strings.ToValidUTF8(e.DataID, "?"), strings.ToValidUTF8(e.Release, "?"),
 		strconv.FormatInt(e.Version, 10), strconv.FormatInt(e.Origin, 10), strconv.FormatBool(e.Broken),
 	}, separator))
 }
@@ -56,7 +56,7 @@ func (f facts) unpack(e *api.Event) {
 		*text, rest, _ = strings.Cut(rest, separator)
 	}
 	var version, origin string
-	for _, text := range [...]*string{&e.DataID, &e.MD5, &e.Release, &version, &origin} {
+	for _, text := range [...]*string{&e.DataID, &e.Release, &version, &origin} {
 		*text, rest, _ = strings.Cut(rest, separator)
 	}
 	if e.Version, e.Origin, e.Broken = 0, 0, rest == "true"; e.DataID != "" {

@@ -44,6 +44,7 @@ func Apply(cluster *naming.Cluster, change api.CheckChange) (err error) {
 	c := &cluster.Checker
 	if change.Type != nil && *change.Type != c.Type {
 		c.Type, c.Path, c.Headers, c.ExpectedCode, c.Service, c.User, c.Password, c.Command = *change.Type, "", "", 0, "", "", "", ""
+		c.Encrypted = ""
 	}
 	if err := cmp.Or(checkRanges(change), checkType(c.Type, change)); err != nil {
 		return err
@@ -58,7 +59,7 @@ func Apply(cluster *naming.Cluster, change api.CheckChange) (err error) {
 		c.Timeout = time.Duration(*change.TimeoutMs) * time.Millisecond
 	}
 	take(map[*int]*int{&c.Rise: change.Rise, &c.Fall: change.Fall, &c.ExpectedCode: change.ExpectedCode})
-	take(map[*bool]*bool{&c.Strict: change.Strict, &c.TLS: change.TLS, &c.Verify: change.Verify})
+	take(map[*bool]*bool{&c.Strict: change.Strict, &c.TLS: change.TLS})
 	take(map[*string]*string{
 		&c.ServerName: change.ServerName, &c.Path: change.Path, &c.Headers: change.Headers, &c.Service: change.GRPCService,
 		&c.User: change.User, &c.Password: change.Password, &c.Command: change.Command,
@@ -66,11 +67,14 @@ func Apply(cluster *naming.Cluster, change api.CheckChange) (err error) {
 	if c.Type == naming.CheckHTTP {
 		c.ExpectedCode = cmp.Or(c.ExpectedCode, 200)
 	}
-	if err := checkRequest(*c); err != nil {
+	if *c, err = c.Unmasked(stored); err != nil {
 		return err
 	}
-	*c, err = c.Unmasked(stored)
-	return err
+	if change.Reset {
+		stored = naming.Checker{}
+	}
+	*c = c.WithVerify(change.Verify, stored)
+	return checkRequest(*c)
 }
 
 // take copies each value that is not nil to its key.

@@ -13,6 +13,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/problem"
 	"rollcall/naming"
+	"rollcall/server/internal/service/credentials"
 	"rollcall/server/internal/service/probe"
 )
 
@@ -74,6 +75,7 @@ type Timers interface {
 type Checker struct {
 	cfg      Config
 	store    Store
+	vault    *credentials.Vault
 	cluster  Cluster
 	timers   Timers
 	switches func() naming.Switches
@@ -112,13 +114,14 @@ type Checker struct {
 
 // New returns a checker that is not started. Register Changed with the persistent store before that
 // starts. remote returns when a client on another machine last made a request.
-func New(cfg Config, store Store, cluster Cluster, timers Timers, switches func() naming.Switches,
+func New(cfg Config, store Store, vault *credentials.Vault, cluster Cluster, timers Timers, switches func() naming.Switches,
 	remote func() time.Time, log *problem.Reporter, reg prometheus.Registerer,
 ) *Checker {
 	_, alone := cluster.(Alone)
 	g := &probe.Guard{Allow: cfg.Allow, Deny: cfg.Deny, Loopback: cfg.Loopback, Alone: alone, NodePort: cfg.NodePort}
 	c := &Checker{
-		cfg: cfg, store: store, cluster: cluster, timers: timers, switches: switches, remote: remote, log: log.With("component", "checks"),
+		cfg: cfg, store: store, vault: vault, cluster: cluster, timers: timers, switches: switches, remote: remote,
+		log:    log.With("component", "checks"),
 		prober: probe.New(g.Permit, min(maxIdle, cfg.InFlight/2)), seed: maphash.MakeSeed(), flightCh: make(chan struct{}, cfg.InFlight),
 		notices: rate.NewLimiter(rate.Every(time.Minute), noticeBurst), writeCh: make(chan struct{}, maxWrites),
 		reviews:   reviews{services: make(map[naming.ServiceKey]bool), verdicts: make(map[Instance]bool)},

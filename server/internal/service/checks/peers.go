@@ -113,7 +113,8 @@ func (c *Checker) Probe(ctx context.Context, instances []Instance) []Result {
 			results[n].Text = "this node does not know the instance"
 			continue
 		}
-		e := probe.Endpoint{Host: probe.HostOf(i.IP), Port: checkedPort(instance, cluster), Settings: probe.SettingsOf(cluster.Checker)}
+		settings := probe.SettingsOf(c.vault.Decrypt(i.Service, i.Cluster, cluster.Checker))
+		e := probe.Endpoint{Host: probe.HostOf(i.IP), Port: checkedPort(instance, cluster), Settings: settings}
 		probes.Go(func() { results[n] = c.probe(ctx, e, false) })
 		yieldAfter(n)
 	}
@@ -133,7 +134,7 @@ func (c *Checker) find(i Instance) *naming.Instance {
 
 // clusterOf returns the settings of an instance's cluster, like [naming.Service.ClusterOf].
 func (c *Checker) clusterOf(i Instance) *naming.Cluster {
-	r := c.store.Record(consistency.RecordKey{Collection: consistency.CollectionClusters, Service: i.Service, Name: i.Cluster})
+	r := c.store.Record(consistency.ClusterKey(i.Service, i.Cluster))
 	if cluster := new(naming.Cluster); r.Version != 0 && json.Unmarshal(r.Value, cluster) == nil {
 		return cluster
 	}

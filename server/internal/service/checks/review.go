@@ -23,7 +23,7 @@ type reviews struct {
 	idle     bool // no pass is planned or running; false before Start, which plans the first one
 }
 
-// Moved plans a review of all services, because hosts may have other owners.
+// Moved plans a review of all services, because hosts may have other owners, or this node other keys.
 func (c *Checker) Moved() { c.planReview(naming.ServiceKey{}) }
 
 // Changed is a listener of the persistent store.
@@ -34,7 +34,7 @@ func (c *Checker) Changed(e consistency.ServiceChanged) {
 			return
 		}
 	}
-	if e.Service != (naming.ServiceKey{}) {
+	if e.Service != (naming.ServiceKey{}) || e.Collection == consistency.CollectionDataKey { // the key concerns all services
 		c.planReview(e.Service)
 	}
 }

@@ -172,7 +172,7 @@ func (c *Checker) assign(s *naming.Service) {
 			continue
 		}
 		if _, ok := clusters[i.Cluster]; !ok {
-			clusters[i.Cluster] = probe.SettingsOf(cluster.Checker)
+			clusters[i.Cluster] = probe.SettingsOf(c.vault.Decrypt(s.Key, i.Cluster, cluster.Checker))
 		}
 		t, e := old[k].target, probe.Endpoint{Host: probe.HostOf(i.IP), Port: checkedPort(i, cluster), Settings: clusters[i.Cluster]}
 		if t == nil || t.endpoint() != e {

@@ -41,6 +41,9 @@ type attempt struct {
 
 // Probe probes an endpoint once. It blocks up to the timeout of the settings.
 func (p *Prober) Probe(e Endpoint) Result {
+	if e.Settings.Value().Encrypted != "" {
+		return Result{Class: Misconfigured, Text: "this node cannot decrypt the credentials; `rollcall status` shows why"}
+	}
 	a := attempt{e, time.Now().Add(e.Settings.Value().Timeout)}
 	var r Result
 	switch kind := e.Settings.Value().Type; kind {

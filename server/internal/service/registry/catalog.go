@@ -12,8 +12,9 @@ import (
 )
 
 // UpdateCluster changes the settings of one cluster of an existing service. Metadata that are
-// nil do not change, and neither do credentials that are [naming.HiddenPassword].
-func (r *Registry) UpdateCluster(ctx context.Context, svc naming.ServiceKey, cluster string, c naming.Cluster) error {
+// nil do not change, and neither do credentials that are [naming.HiddenPassword]. verify is the caller's choice for
+// [naming.Checker.WithVerify].
+func (r *Registry) UpdateCluster(ctx context.Context, svc naming.ServiceKey, cluster string, c naming.Cluster, verify *bool) error {
 	if err := naming.CheckKey(svc); err != nil {
 		return err
 	}
@@ -26,21 +27,13 @@ func (r *Registry) UpdateCluster(ctx context.Context, svc naming.ServiceKey, clu
 	if err := naming.CheckMetadata(c.Metadata, maxServiceMetadata); err != nil {
 		return err
 	}
-	if err := r.AwaitConsistent(ctx); err != nil {
+	return r.EditCluster(ctx, svc, cluster, func(stored *naming.Cluster) error {
+		checker, err := c.Checker.Unmasked(stored.Checker)
+		previous := stored.Checker
+		*stored = c
+		stored.Checker = checker.WithVerify(verify, previous)
 		return err
-	}
-	s, _ := r.router.Service(svc)
-	var err error
-	if c.Checker, err = c.Checker.Unmasked(s.ClusterOf(cluster).Checker); err != nil {
-		return err
-	}
-	if err := checkLengths(c.Checker); err != nil {
-		return err
-	}
-	if err := r.ensureSettings(ctx, svc); err != nil {
-		return err
-	}
-	return r.set(ctx, consistency.RecordKey{Collection: consistency.CollectionClusters, Service: svc, Name: cluster}, nil, c)
+	})
 }
 
 // checkLengths bounds the texts of a checker, in bytes.

@@ -43,7 +43,6 @@ func TestEmptyService_ListedUntilItIsCleaned(t *testing.T) {
 
 func TestEmptyService_RegistrationResets(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fixture) {
-		require.NoError(t, f.CreateService(t.Context(), service("a"), naming.Settings{Kind: naming.KindEphemeral}))
 		for range 5 {
 			pass(50 * time.Second)
 			require.NoError(t, f.Register(t.Context(), service("a"), "conn", host("10.0.0.1")))
@@ -58,7 +57,7 @@ func TestEmptyService_RegistrationResets(t *testing.T) {
 	})
 }
 
-func TestEmptyService_SettingsAndOverridesGoWithIt(t *testing.T) {
+func TestEmptyService_KeepsItsSettings_AndLosesItsOverrides(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fixture) {
 		require.NoError(t, f.CreateService(t.Context(), service("b"), naming.Settings{Kind: naming.KindPersistent}))
 		f.register(t, service("b"), host("10.0.0.1", persistent))
@@ -67,11 +66,17 @@ func TestEmptyService_SettingsAndOverridesGoWithIt(t *testing.T) {
 		require.True(t, f.listed(service("b")))
 		s, _ := f.Service(service("b"))
 		require.NotNil(t, s.Settings)
+		check := naming.Cluster{Checker: naming.Checker{Type: naming.CheckHTTP, Path: "/health"}}
+		require.NoError(t, f.UpdateCluster(t.Context(), service("b"), "DEFAULT", check, nil))
 		require.NoError(t, f.DeregisterAddress(t.Context(), service("b"), false, naming.InstanceKey{IP: "10.0.0.1", Port: 80}))
 		pass(61 * time.Second)
-		require.False(t, f.listed(service("b")))
-		st, _ := f.router.Stat(service("b"))
-		require.Equal(t, consistency.Stat{}, st)
+		require.Zero(t, f.overrides(service("b")))
+		pass(24 * time.Hour)
+		require.True(t, f.listed(service("b")))
+		kept, _ := f.Service(service("b"))
+		require.Equal(t, s.Settings, kept.Settings)
+		require.Equal(t, &check, kept.ClusterOf("DEFAULT"))
+		require.Empty(t, f.empty.bySubject)
 	}, func(c *config) { c.KeepOverrides, c.OverrideExpiry = true, time.Hour })
 }
 
@@ -215,11 +220,10 @@ func TestRecords_OfInstancesOfTheLastRun_Stay(t *testing.T) {
 	}, func(c *config) { c.ephemeral.File = file })
 }
 
-// lose registers an instance in a new service with settings, overrides it, and closes its
+// lose registers an instance in a new service, overrides it, and closes its
 // connection.
 func (f *fixture) lose(t *testing.T) {
 	t.Helper()
-	require.NoError(t, f.CreateService(t.Context(), service("a"), naming.Settings{}))
 	require.NoError(t, f.Register(t.Context(), service("a"), "conn", host("10.0.0.1")))
 	f.override(t, service("a"), "10.0.0.1", 5)
 	pass(5 * time.Second)

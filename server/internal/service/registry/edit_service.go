@@ -70,14 +70,16 @@ func (r *Registry) Kind(svc naming.ServiceKey) naming.Kind {
 	return kind
 }
 
-// EditCluster changes the settings of a cluster of an existing service. change gets a copy of them, again
-// after each concurrent write.
+// EditCluster changes the settings of a cluster of an existing service. change gets a copy of them with the
+// decrypted credentials, again after each concurrent write.
 func (r *Registry) EditCluster(ctx context.Context, svc naming.ServiceKey, name string, change func(*naming.Cluster) error) error {
-	key := consistency.RecordKey{Collection: consistency.CollectionClusters, Service: svc, Name: name}
+	key := consistency.ClusterKey(svc, name)
 	return r.router.UntilUnchanged(ctx, func() error {
 		version := r.router.Record(key).Version
 		s, _ := r.router.ServiceAt(svc, naming.InstanceKey{Cluster: name})
 		c := *s.ClusterOf(name)
+		stored := c.Checker
+		c.Checker = r.vault.Decrypt(svc, name, stored)
 		if err := change(&c); err != nil {
 			return err
 		}
@@ -87,6 +89,14 @@ func (r *Registry) EditCluster(ctx context.Context, svc naming.ServiceKey, name 
 		if err := r.ensureSettings(ctx, svc); err != nil {
 			return err
 		}
-		return r.set(ctx, key, &version, c)
+		u := consistency.Update{RecordKey: key, IfVersion: &version}
+		var err error
+		if c.Checker, u.With, err = r.vault.Encrypt(ctx, key, stored, c.Checker); err != nil {
+			return err
+		}
+		if u.Set, err = consistency.Fields(c); err != nil {
+			return err
+		}
+		return r.update(ctx, u)
 	})
 }

@@ -186,7 +186,7 @@ func open(tb testing.TB, persistent *storetest.Fake, adjust ...func(*config)) *f
 	router, log := consistency.NewRouter(ephemeral, persistent), slog.New(slog.DiscardHandler)
 	wheel, state := timers.New(log), new(presence.DrainState)
 	tracker := presence.New(cfg.presence, router, ephemeral, wheel, state, log)
-	f.Registry = New(cfg.Config, router, tracker, wheel, state, f.pushes, f.others, problem.NewReporter(log), f.metrics)
+	f.Registry = New(cfg.Config, router, tracker, wheel, state, f.pushes, f.others, nil, problem.NewReporter(log), f.metrics)
 	tracker.Connect(func(_ string, alive func()) { go alive() })
 	require.NoError(tb, ephemeral.Start(tracker))
 	tb.Cleanup(func() { require.NoError(tb, ephemeral.Close()) })

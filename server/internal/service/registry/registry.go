@@ -11,6 +11,7 @@ import (
 	"rollcall/internal/problem"
 	"rollcall/internal/protocol/quirks"
 	"rollcall/naming"
+	"rollcall/server/internal/service/credentials"
 	"rollcall/server/internal/service/presence"
 	"rollcall/server/internal/service/refused"
 	"rollcall/server/internal/service/timers"
@@ -23,7 +24,7 @@ type Config struct {
 
 	BeatInterval       time.Duration // between two heartbeats, unless the instance has its own
 	CacheTime          time.Duration // how long clients may keep a list
-	EmptyServiceExpiry time.Duration // how long a service without instances is kept
+	EmptyServiceExpiry time.Duration // how long a service without instances and settings is kept
 	OverrideExpiry     time.Duration // how long an override outlives its instance
 	Grace              time.Duration // how long gRPC clients may take to register again after a restore
 	KeepOverrides      bool          // after an explicit deregistration too, until they expire
@@ -56,6 +57,7 @@ type Registry struct {
 	drain       *presence.DrainState
 	engine      PushEngine
 	cluster     Cluster
+	vault       *credentials.Vault
 	connections Connections // set by Start
 	listeners   []func(naming.ServiceKey)
 	log         *problem.Reporter
@@ -81,10 +83,11 @@ type Registry struct {
 
 // New returns a registry that is not started. It registers its metrics with reg.
 func New(cfg Config, router *consistency.Router, clients *presence.Tracker, wheel *timers.Wheel,
-	state *presence.DrainState, engine PushEngine, cluster Cluster, log *problem.Reporter, reg prometheus.Registerer,
+	state *presence.DrainState, engine PushEngine, cluster Cluster, vault *credentials.Vault,
+	log *problem.Reporter, reg prometheus.Registerer,
 ) *Registry {
 	r := &Registry{
-		cfg: cfg, router: router, clients: clients, timers: wheel, drain: state, engine: engine, cluster: cluster,
+		cfg: cfg, router: router, clients: clients, timers: wheel, drain: state, engine: engine, cluster: cluster, vault: vault,
 		log: log.With("component", "registry"), started: time.Now(), cleanCh: make(chan func(context.Context), cleanQueue),
 	}
 	r.ids.Store(uint64(time.Now().UnixMilli()) << 12)

@@ -80,7 +80,7 @@ An empty value or 0 selects the default.`,
 	f.Bool("strict", false, "an instance that was never reached becomes unhealthy too")
 	f.Bool("tls", false, "connect with TLS")
 	f.String("server-name", "", "name in the TLS handshake")
-	f.Bool("verify", false, "the certificate must be valid")
+	f.Bool("verify", false, "verify the certificate; on by default if the check sends credentials")
 	f.String("path", "", "http: path and query")
 	f.StringArray("header", nil, "http: name:value; can be repeated, and replaces all previous headers")
 	f.Int("expected-code", 0, "http: the status that passes")

@@ -45,6 +45,13 @@ export const clients: Record<string, string> = {
   'fix.condition.list-too-large': '缩短元数据、拆分服务，或调高 SDK 的上限；参见 `docs/reference/limits.md`',
   'condition.check-harmful': '对 {instance} 的 TCP 检查可能导致 MySQL 封禁各节点',
   'fix.condition.check-harmful': '改用 `mysql` 检查类型；参见 `docs/use/health-checks.md`',
+  'condition.check-unverified': '集群 {cluster} 的健康检查在未验证服务器证书的情况下发送凭据',
+  'fix.condition.check-unverified':
+    '运行 `rollcall checks set SERVICE --cluster {cluster} --verify`；参见 `docs/use/health-checks.md`',
+  'condition.credentials-lost': '集群 {cluster} 的健康检查未运行：恢复备份时未包含其凭据的密钥',
+  'fix.condition.credentials-lost': '用 `rollcall checks set SERVICE --cluster {cluster}` 重新设置凭据',
+  'condition.credentials-unencrypted': '{nodes} 无法加密健康检查的凭据：{detail:detail}',
+  'fix.condition.credentials-unencrypted': checkWrites,
 
   'condition.namespace-unreadable': '无法读取命名空间 {namespace} 的设置：{detail:detail}',
   'fix.condition.namespace-unreadable': '重新设置其名称、描述和生产标记；其中的服务和配置不受影响',

@@ -60,6 +60,8 @@ export const titles = messages({
   'access-lost': ['A client has lost access', '客户端已失去访问权限'],
   'list-too-large': ['A list is too large for its subscribers', '实例列表对订阅者过大'],
   overloaded: ['A node is overloaded', '节点过载'],
+  'check-credentials-lost': ['A health check has lost its credentials', '健康检查的凭据已丢失'],
+  'check-unverified': ['A health check does not verify its server', '健康检查未验证服务器'],
   'check-harmful': ['A health check can harm its target', '健康检查可能影响目标'],
   setting: ['A setting needs a review', '设置需要检查'],
   'callers-refused': ['Callers are refused', '调用方被拒绝'],

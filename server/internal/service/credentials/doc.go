@@ -1,0 +1,17 @@
+// Package credentials encrypts the credentials of health checks with the data key.
+//
+// The record of a cluster has the masked checker, which is all that readers need, and the masked fields once more as
+// ciphertext in [naming.Checker.Encrypted]. Only probes and changes of the check decrypt them.
+//
+// Release 0.6.0 stores credentials as plain text, and would send the masks. So they stay plain text while a member
+// runs that release. [Vault.Run] encrypts them afterwards, and again after the restore of an old backup.
+//
+// # Goroutines
+//
+//   - Run encrypts plain text and reports the problems of stored checks, after each change of a check or a key.
+//
+// # Decisions
+//
+//   - The ciphertext is a field of the cluster's record, so a reader never sees a check with the credentials of another.
+//   - Every node migrates. The writes are conditional, so the first one wins.
+package credentials

@@ -1,0 +1,114 @@
+package credentials
+
+import (
+	"context"
+	"encoding/json"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/consistency"
+	"rollcall/consistency/storetest"
+	"rollcall/internal/problem"
+	"rollcall/naming"
+	"rollcall/server/internal/cluster/datakey"
+)
+
+// fixture keeps the data key as plain text.
+type fixture struct {
+	*consistency.Router
+	vault     *Vault
+	upgrading bool
+}
+
+func newFixture() *fixture {
+	f := &fixture{Router: consistency.NewRouter(storetest.NewFake(), storetest.NewFake())}
+	f.vault = New(f, f, func() bool { return f.upgrading }, problem.NewReporter(nil))
+	return f
+}
+
+func (f *fixture) DataKey() (secret []byte, version uint64, err error) {
+	r := f.Record(consistency.DataKeyRecord())
+	return r.Value, r.Version, nil
+}
+
+func (f *fixture) SetDataKey(ctx context.Context, secret []byte, ifVersion uint64) error {
+	return f.Update(ctx, consistency.Update{RecordKey: consistency.DataKeyRecord(), Value: secret, IfVersion: &ifVersion})
+}
+
+func key(service string) consistency.RecordKey {
+	return consistency.ClusterKey(naming.ServiceKey{Namespace: "public", Group: "G", Name: service}, "c")
+}
+
+func mysql() naming.Checker {
+	return naming.Checker{Type: naming.CheckMySQL, User: "probe", Password: "h1dden"}
+}
+
+// write returns the update that stores a checker.
+func (f *fixture) write(t *testing.T, service string, c naming.Checker) (u consistency.Update) {
+	t.Helper()
+	require.NoError(t, f.UntilUnchanged(t.Context(), func() (err error) {
+		cluster := naming.Cluster{CheckPort: 81}
+		if cluster.Checker, u.With, err = f.vault.Encrypt(t.Context(), key(service), checkerOf(f.Record(key(service))), c); err != nil {
+			return err
+		}
+		u.RecordKey = key(service)
+		u.Value, err = json.Marshal(cluster)
+		return err
+	}))
+	return u
+}
+
+func (f *fixture) read(service string) naming.Checker {
+	k := key(service)
+	return f.vault.Decrypt(k.Service, k.Name, checkerOf(f.Record(k)))
+}
+
+func TestVault_DuringAnUpgrade_KeepsPlainText_AndMigratesAfterwards(t *testing.T) {
+	f := newFixture()
+	f.upgrading = true
+	u := f.write(t, "db", mysql())
+	require.False(t, u.EncryptsCredentials())
+	require.NoError(t, f.Update(t.Context(), u))
+	require.NoError(t, f.vault.Migrate(t.Context()))
+	require.Equal(t, mysql(), checkerOf(f.Record(key("db"))))
+
+	f.upgrading = false
+	require.NoError(t, f.vault.Migrate(t.Context()))
+	require.NotContains(t, string(f.Record(key("db")).Value), "h1dden")
+	require.Contains(t, string(f.Record(key("db")).Value), `"checkPort":81`)
+	require.Equal(t, mysql(), f.read("db"))
+}
+
+func TestVault_CheckWithoutCredentials_NeedsNoKeyAndNoNewFormat(t *testing.T) {
+	f := newFixture()
+	u := f.write(t, "web", naming.Checker{Type: naming.CheckHTTP, Path: "/up?full=1", Headers: "Accept:text/plain"})
+	require.False(t, u.EncryptsCredentials())
+	require.Zero(t, f.Record(consistency.DataKeyRecord()).Version)
+}
+
+func TestVault_CiphertextOfAnotherCheck_IsNotDecrypted(t *testing.T) {
+	f := newFixture()
+	u := f.write(t, "db", mysql())
+	u.RecordKey = key("other")
+	require.NoError(t, f.Update(t.Context(), u))
+	require.Equal(t, naming.HiddenPassword, f.read("other").Password)
+	require.NotEmpty(t, f.read("other").Encrypted)
+}
+
+func TestRotate_NoCheckNeedsThePreviousKey_AndALateWriteWithItFails(t *testing.T) {
+	f := newFixture()
+	require.NoError(t, f.Update(t.Context(), f.write(t, "db", mysql())))
+	late := f.write(t, "late", mysql())
+	previous, version, _ := f.DataKey()
+	before := Decrypted(f.Record(key("db")), previous)
+	next := datakey.New()
+	require.NoError(t, f.SetDataKey(t.Context(), append(next, previous...), version))
+	ring, err := f.vault.ring()
+	require.NoError(t, err)
+	require.NoError(t, Rotate(t.Context(), f, ring))
+	require.ErrorIs(t, f.Update(t.Context(), late), consistency.ErrConflict)
+	require.NoError(t, f.SetDataKey(t.Context(), next, ring.Version))
+	require.Equal(t, mysql(), f.read("db"))
+	require.Equal(t, before.Value, Decrypted(f.Record(key("db")), next).Value)
+}
