@@ -142,6 +142,11 @@ func (f *fixture) check(t *testing.T, n *Node, name string) {
 		}
 		if want.Body != nil {
 			model := withoutSecrets(target, f.compared(want.Body))
+			if strings.HasPrefix(target, "/rollcall/v1/roles") { // the description of a built-in role is not stored
+				for _, role := range model.(map[string]any)["items"].([]any) {
+					delete(role.(map[string]any), "builtIn")
+				}
+			}
 			require.Equal(t, model, withFieldsOf(model, f.compared(got)), target)
 		}
 	}

@@ -174,7 +174,8 @@ func TestStream_EveryNodeEmitsEachCause(t *testing.T) {
 		require.NotZero(t, override.At)
 		require.Equal(t, naming.Override{Enabled: new(false), By: "ann@127.0.0.9", At: override.At, Stamp: override.Stamp}, override)
 
-		require.NoError(t, third.registry.CreateService(ctx, svc("grpc"), naming.Settings{}))
+		kind := consistency.RecordKey{Collection: "ephemeral", Service: svc("grpc")} // it expires with the service
+		require.NoError(t, third.router.Update(ctx, consistency.Update{RecordKey: kind, Value: []byte("{}")}))
 		connect(second, "grpc", "c2", 80)
 		emitted("grpc", consistency.CauseRegistered, "c2")
 		connect(second, "grpc", "c2", 81)

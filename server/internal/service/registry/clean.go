@@ -10,8 +10,10 @@ import (
 	"rollcall/naming"
 )
 
-// An override expires some time after its instance, or after the last instance of its service. The settings of a service
-// and of its clusters never expire. Overrides are persistent, while ephemeral instances are known only by gossip, so a partitioned or
+// The records of a service expire some time after its last instance has gone, except for the settings that somebody has
+// set. An override expires some time after its instance.
+//
+// These records are persistent, while ephemeral instances are known only by gossip, so a partitioned or
 // paused node may miss an instance that is back. Therefore every node tracks the absence, but only one that has led the
 // cluster for the whole period deletes, and only the versions that it saw at the beginning.
 
@@ -122,7 +124,7 @@ func (r *Registry) listed(s subject) bool {
 	return service.Find(s.instance) != nil
 }
 
-// expiring returns the overrides that end with an absence.
+// expiring returns the records that end with an absence. Verdicts are left to package checks.
 func (r *Registry) expiring(a *absence) []consistency.Record {
 	if a.nodeLost {
 		return nil
@@ -131,10 +133,13 @@ func (r *Registry) expiring(a *absence) []consistency.Record {
 		record := r.router.Record(consistency.OverrideKey(a.service, a.instance))
 		return slices.DeleteFunc([]consistency.Record{record}, func(c consistency.Record) bool { return c.Version == 0 })
 	}
-	return slices.DeleteFunc(r.router.Records(a.service, consistency.CollectionOverrides), func(c consistency.Record) bool {
-		k, _ := naming.ParseInstanceKey(c.Name)
-		own := r.absent.of(subject{a.service, k})
-		return own != nil && own.nodeLost
+	return slices.DeleteFunc(r.router.Records(a.service, ""), func(c consistency.Record) bool {
+		if c.Collection == consistency.CollectionOverrides {
+			k, _ := naming.ParseInstanceKey(c.Name)
+			own := r.absent.of(subject{a.service, k})
+			return own != nil && own.nodeLost
+		}
+		return c.Collection != collectionEphemeral
 	})
 }
 
@@ -178,7 +183,7 @@ func (r *Registry) later(write func(context.Context)) {
 // cleanTimeout bounds one write of clean.
 const cleanTimeout = 5 * time.Second
 
-// Run removes expired overrides until ctx ends, by making the writes that later has queued.
+// Run removes expired services and overrides until ctx ends, by making the writes that later has queued.
 func (r *Registry) Run(ctx context.Context) {
 	for {
 		select {

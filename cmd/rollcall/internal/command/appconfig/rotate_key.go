@@ -13,8 +13,10 @@ func newRotateKey(t *cli.Tool) *cobra.Command {
 	return t.Command(cli.Spec{
 		Name:  "rotate-key",
 		Short: "Replace the key that encrypts configurations",
-		Long: `Make a new data key, encrypt the configurations of all namespaces and their versions with it, and
-drop the previous key. Reads and publications go on meanwhile, and clients notice nothing. If the command
+		Long: `Make a new data key, encrypt all configurations, their versions and the credentials of health checks
+with it, and drop the previous key.
+
+Reads and publications go on meanwhile, and clients notice nothing. If the command
 or its node is interrupted, the nodes complete the work. Older backups keep the previous key.`,
 		Example: `  rollcall appconfig rotate-key
   rollcall appconfig rotate-key --server node1:8848`,
