@@ -70,7 +70,8 @@ type Problem struct {
 type MuteRequest struct {
 	Code ProblemCode `json:"code"`
 	For  string      `json:"for"` // a duration, such as 72h; 0 ends the mute
-	// Subject limits the mute to one service, configuration, node or other subject. Empty: all present warnings.
+	// Subject limits the mute to one service, configuration, node or other subject. Empty: all present warnings,
+	// or those in Namespace and Group if they are set.
 	Subject   string `json:"subject,omitempty"`
 	Namespace string `json:"namespace,omitempty"` // of a service or configuration, like Group; empty: the default
 	Group     string `json:"group,omitempty"`

@@ -182,3 +182,17 @@ func TestTimeline_HasThePublicationsOfAHealthyService(t *testing.T) {
 		require.Len(t, askAboutCallers[api.Timeline](t, n, "service/timeline?service=orders").Marks, 2)
 	})
 }
+
+func TestMute_OfANamespace_LeavesTheOthersAlarming(t *testing.T) {
+	simulation.Run(t, func(t *testing.T) {
+		n := runNode(t, nodeConfig(t))
+		breakService(t, n, "dev", "orders")
+		breakService(t, n, "prod", "orders")
+		wait(t, func() bool { return len(outagesAt(t, n)) == 2 })
+		_, err := adminOf(t, n).Mute(t.Context(), api.MuteRequest{Code: api.ProblemNoInstances, Namespace: "dev", For: "1h"})
+		require.NoError(t, err)
+		left := outagesAt(t, n)
+		require.Len(t, left, 1)
+		require.Equal(t, "prod", left[0].Namespace)
+	})
+}

@@ -46,7 +46,7 @@ func TestAccess_WhatAUserMayNotSee_IsNeverCalledAbsent(t *testing.T) {
 	t.Parallel()
 	n := integration.StartNode(t)
 	register(t, n, "orders", 8080, nil)
-	n.Do(t, "GET", "/nacos/v1/ns/instance/list", integration.Params{"serviceName": "orders", "udpPort": "40000", "clientIP": "127.0.0.1"})
+	application(t, n, "storefront", "2.5.1").Subscribe(t, integration.Service{Name: "orders"}, "")
 	n.RequireTool(t, "namespace", "create", "empty")
 	n.AddUser(t, "root", "ROLE_ADMIN")
 	n.RequireTool(t, "role", "allow", "team", "r", "public:*:naming/ordres")
@@ -59,6 +59,7 @@ func TestAccess_WhatAUserMayNotSee_IsNeverCalledAbsent(t *testing.T) {
 
 	b = openAs(t, n, "reader", "service?name=orders&tab=callers")
 	b.sees("You may not see this client")
+	require.NotContains(t, b.text(), "storefront")
 	b.check("callers-hidden")
 
 	b = openAs(t, n, "monitor", "settings?tab=audit")

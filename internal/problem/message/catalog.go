@@ -62,7 +62,8 @@ var catalog = map[string]string{
 	"summary.failing-service": "The service {service} is failing[ (and {more} more problem{more:s})]. The cluster itself is safe.",
 	"summary.degraded":        "The cluster is degraded: {problem}.",
 	"summary.failing":         "The cluster is failing: {problem}.",
-	"summary.partial": "Problems in what you may see: {count} ([{services} service{services:s}|{configurations} configuration{configurations:s}]). " +
+	"summary.partial": "{count} problem{count:s} in what you may see ({services} service{services:s}, " +
+		"{configurations} configuration{configurations:s}). " +
 		"The state of the cluster needs the role monitor.",
 	"summary.nothing-visible": "You may see no service and no configuration, so nothing was checked. The state of the cluster needs the role monitor.",
 	"summary.only-notices":    "There are no problems, but {notices:, and }.",

@@ -57,6 +57,21 @@ func (q *request) problemsAbout(subject problem.Subject) api.List[api.Problem] {
 	return api.List[api.Problem]{Items: all, Total: len(all)}
 }
 
+// muteScope returns the filter for the subjects whose mutes a request may change; nil: all.
+func (q *request) muteScope(r api.MuteRequest, subject naming.ServiceKey, operator bool) func(problem.Subject) bool {
+	if operator && (r.Subject != "" || r.Namespace+r.Group == "") {
+		return nil
+	}
+	return func(s problem.Subject) bool {
+		k := s.Key
+		selected := k == subject
+		if r.Subject == "" {
+			selected = cmp.Or(r.Namespace, k.Namespace) == k.Namespace && cmp.Or(r.Group, k.Group) == k.Group
+		}
+		return selected && (operator || k.Name != "" && !s.Config && q.Has(access.WriteService, k))
+	}
+}
+
 func muteProblem(q *request, _ none, r api.MuteRequest) (api.Mute, error) {
 	if problemapi.Rank(r.Code) < 0 {
 		code := naming.Clip(string(r.Code))
@@ -75,16 +90,13 @@ func muteProblem(q *request, _ none, r api.MuteRequest) (api.Mute, error) {
 	subject := naming.ServiceKey{
 		Namespace: cmp.Or(r.Namespace, naming.DefaultNamespace), Group: cmp.Or(r.Group, naming.DefaultGroup), Name: r.Subject,
 	}
-	var writable func(naming.ServiceKey) bool
-	if !q.Has(access.WriteOperator, naming.ServiceKey{}) {
-		writable = func(k naming.ServiceKey) bool { return q.Has(access.WriteService, k) }
-		if r.Subject != "" {
-			if err := q.Allow(subject); err != nil {
-				return api.Mute{}, err
-			}
+	operator := q.Has(access.WriteOperator, naming.ServiceKey{})
+	if !operator && r.Subject != "" {
+		if err := q.Allow(subject); err != nil {
+			return api.Mute{}, err
 		}
 	}
-	m, err := q.Backend.Overview.Mute(q.Context(), q.problemReader(), writable, r.Code, subject, lasts)
+	m, err := q.Backend.Overview.Mute(q.Context(), q.problemReader(), q.muteScope(r, subject, operator), r.Code, subject, lasts)
 	switch {
 	case errors.Is(err, overview.ErrNoWarning) && r.Subject != "":
 		return m, &api.Error{
@@ -94,7 +106,7 @@ func muteProblem(q *request, _ none, r api.MuteRequest) (api.Mute, error) {
 		}
 	case errors.Is(err, overview.ErrNoWarning):
 		hint := "a mute applies only to the warnings that rollcall status shows now"
-		if writable != nil {
+		if !operator {
 			hint += ", and without the role operator only to those of services that you may write"
 		}
 		return m, &api.Error{Code: api.CodeNotFound, Text: fmt.Sprintf("there is no warning %s to mute", r.Code), Hint: hint}

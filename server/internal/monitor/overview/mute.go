@@ -122,9 +122,9 @@ func (r *Reporter) mutes() map[api.ProblemCode]*mute {
 // that the reader sees, or with a subject those about it. A service need not have the warning now. A duration of 0
 // ends the mute of the subject, or all of the code.
 //
-// Unless writable is nil, it changes only the mutes of the services that this filter accepts.
+// Unless scope is nil, it changes only the mutes of the subjects that this filter accepts.
 func (r *Reporter) Mute(
-	ctx context.Context, reader Reader, writable func(naming.ServiceKey) bool,
+	ctx context.Context, reader Reader, scope func(problem.Subject) bool,
 	code api.ProblemCode, subject naming.ServiceKey, lasts time.Duration,
 ) (api.Mute, error) {
 	result := api.Mute{Code: code, Subject: subject.Name}
@@ -134,12 +134,8 @@ func (r *Reporter) Mute(
 	named := subject.Name != ""
 	chosen := slices.DeleteFunc(slices.Clone(r.gather(ctx, reader, gatherInterval).findings), func(f finding) bool {
 		isWarning := f.severity == api.SeverityWarning || !f.mutedUntil.IsZero()
-		if f.code != code || !isWarning {
+		if f.code != code || !isWarning || scope != nil && !scope(f.about) {
 			return true
-		}
-		if writable != nil {
-			ofWritableService := namesResource(f.about) && !f.about.Config && writable(f.about.Key)
-			return !ofWritableService || named && f.about.Key != subject
 		}
 		return named && !f.isAbout(subject)
 	})
@@ -156,17 +152,17 @@ func (r *Reporter) Mute(
 	}
 	// A placeholder finding stands for the whole service, so that the mute also covers its future warnings.
 	// Unmuting must work for a service that is no longer known.
-	namesVisibleService := named && reader.sees(problem.Service(subject)) && (writable == nil || writable(subject))
+	namesVisibleService := named && reader.sees(problem.Service(subject)) && (scope == nil || scope(problem.Service(subject)))
 	if namesVisibleService && (lasts == 0 || r.from.History.Knows(subject)) {
 		chosen = append(chosen, ofService(code, subject, nil))
 	}
 	if lasts > 0 && len(chosen) == 0 {
 		return result, ErrNoWarning
 	}
-	if writable != nil && len(chosen) == 0 {
+	if scope != nil && len(chosen) == 0 {
 		return result, ErrNotMuted
 	}
-	wholeCode := !named && writable == nil
+	wholeCode := !named && scope == nil
 	return result, r.from.Records.UntilUnchanged(ctx, func() error { return r.storeMute(ctx, result, chosen, wholeCode) })
 }
 

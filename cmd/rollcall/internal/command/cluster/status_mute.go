@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"io"
 	"strings"
 	"time"
@@ -35,7 +36,8 @@ to the services that you may write.
 
 SUBJECT limits the mute to one service, configuration, node or webhook. A service need not have the warning now,
 if it has run within a day. So you can declare that a job may be without instances.
-Mutes add up, and --for 0 without SUBJECT ends all of a code.`,
+Without SUBJECT, --namespace and --group select the present warnings.
+Mutes add up, and --for 0 without SUBJECT or these flags ends all of a code.`,
 		Example: `  rollcall status mute old-drain --for 72h
   rollcall status mute no-instances nightly-report --namespace prod --for 8760h
   rollcall status mute old-drain --for 0`,
@@ -55,8 +57,9 @@ Mutes add up, and --for 0 without SUBJECT ends all of a code.`,
 				if group, name, grouped := naming.SplitGrouped(r.Subject); grouped && name != "" {
 					r.Group, r.Subject = group, name
 				}
-			} else if c.Flags().Changed("namespace") || c.Flags().Changed("group") {
-				cli.Printf(c.ErrOrStderr(), "warning: without SUBJECT, this applies to all namespaces and groups\n")
+			} else {
+				r.Namespace = *cmp.Or(cli.ChangedFlag(c, "namespace", t.Namespace), new(""))
+				r.Group = *cmp.Or(cli.ChangedFlag(c, "group", t.Group), new(""))
 			}
 			m, err := cl.Mute(c.Context(), r)
 			if err != nil {

@@ -60,3 +60,30 @@ func TestCallers_CommandsShowSubscribersClientsAndTheGraph(t *testing.T) {
 		require.ErrorContains(t, sh.Run(args...).Err, want)
 	}
 }
+
+func TestCommands_SayWhatAUserMayNotSee(t *testing.T) {
+	t.Parallel()
+	sh, n := clitest.Start(t)
+	connectProvider(t, n, "orders")
+	connectProvider(t, n, "web", "orders")
+	as := func(name, role string) clitest.Shell {
+		require.NoError(t, n.Admin.AddUser(t.Context(), name, "", "", []string{role}, true))
+		token, err := n.Admin.AddSecret(t.Context(), name)
+		require.NoError(t, err)
+		return sh.With("ROLLCALL_TOKEN", token)
+	}
+	sh.OK("role", "allow", "team", "r", "public:*:naming/orders")
+	sh.OK("role", "allow", "typo", "r", "public:*:naming/ordres")
+	team, typo, monitor := as("anna", "team"), as("ben", "typo"), as("prometheus", "monitor")
+
+	require.NotContains(t, team.Expect("subscribers orders", 0, "1 subscriber\n"), "127.0.0.1")
+	team.Expect("subscribers orders -o name", 1, "identified only to users who may write")
+	team.Expect("graph orders", 0, "(hidden)")
+	require.NotContains(t, team.Expect("status", 0, "0 problems in what you may see (1 service, 0 configurations)"), "NODE")
+	team.Expect("status --wait 1m", 1, "role monitor")
+	typo.Expect("status", 1, "nothing was checked")
+	typo.Expect("service list", 0, "only what you may see")
+	typo.Expect("events", 0, "only what you may see")
+	monitor.Expect("audit", 0, "only what you may see")
+	monitor.Expect("audit --kind user", 1, "permission")
+}

@@ -51,7 +51,7 @@ export const templates: Record<string, string> = {
   'summary.degraded': '集群已降级：{problem}。',
   'summary.failing': '集群故障：{problem}。',
   'summary.partial':
-    '你可见的范围（[{services} 个服务|{configurations} 个配置]）内有 {count} 个问题。查看集群状态需要 monitor 角色。',
+    '你可见的范围（{services} 个服务，{configurations} 个配置）内有 {count} 个问题。查看集群状态需要 monitor 角色。',
   'summary.nothing-visible': '你无权查看任何服务或配置，因此未做任何检查。查看集群状态需要 monitor 角色。',
   'summary.only-notices': '没有发现问题，但请注意：{notices:；}。',
   'summary.with-notices': '{summary}另请注意：{notices:；}。',

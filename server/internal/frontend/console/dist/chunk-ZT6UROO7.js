@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-VMEY46P4.js";import"./chunk-JIHWI766.js";import"./chunk-5OIOIHHL.js";import"./chunk-VOZLPPPL.js";import"./chunk-P7K4IDYB.js";import"./chunk-5ODHGWSX.js";import"./chunk-O3TGZPV4.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
