@@ -53,6 +53,8 @@ func TestAccess_WhatAUserMayNotSee_IsNeverCalledAbsent(t *testing.T) {
 
 	b := openAs(t, n, "team", "overview")
 	b.sees("You may see no service and no configuration")
+	b.sees("Nothing here that you may see")
+	require.NotContains(t, b.text(), "No services yet")
 	b.shoot("overview-nothing-visible")
 	b.visit("services")
 	b.sees("Nothing here that you may see")
@@ -65,7 +67,7 @@ func TestAccess_WhatAUserMayNotSee_IsNeverCalledAbsent(t *testing.T) {
 	b = openAs(t, n, "monitor", "settings?tab=audit")
 	b.sees("You may not see all changes", "Namespace created empty")
 	b.shoot("audit-partial")
-	b.fill("Name of a service, configuration or user", "root")
+	b.fill("Name of what was changed", "root")
 	b.sees("Nothing here that you may see")
 	b.choose("Kind", "User")
 	b.sees("You lack the permission")

@@ -1,6 +1,11 @@
 /** English and Chinese. A single text is the Chinese: the English of the server then fits the console. */
 export type Wording = string | [en: string, zh: string]
 
+const lastAdministrator: Wording = [
+  'This is the last administrator. Make another user an administrator first.',
+  '这是最后一个管理员，请先将其他用户设为管理员。',
+]
+
 /** The names that the console has for the fields of requests. */
 export const fields: Record<string, [en: string, zh: string]> = {
   '': ['The value', '内容'],
@@ -322,9 +327,25 @@ export const errors: Record<string, Wording> = {
   'unknown.username': [`${subject} does not exist.`, `${subject}不存在。`],
   'unknown.role': [`${subject} does not exist. Create it first.`, `${subject}不存在，请先创建。`],
   'exists.role': [`The user has the role[ {value}] already.`, '该用户已拥有角色{value}。'],
-  'reserved.username': [
-    'This is the last administrator. Make another user an administrator first.',
-    '这是最后一个管理员，请先将其他用户设为管理员。',
+  'reserved.username': lastAdministrator,
+  'DELETE secrets/{id} reserved': lastAdministrator,
+  'DELETE binding reserved': lastAdministrator,
+  'DELETE users/{user}/roles/{role} reserved': lastAdministrator,
+  'POST secrets reserved': [
+    'Only an enabled application can get a token. This name is that of a disabled one, or of a user with a password.',
+    '只有已启用的应用才能获得令牌。该名称属于已禁用的应用，或属于使用密码登录的用户。',
+  ],
+  'DELETE roles/{role} reserved': [
+    'The members of this role approve the changes of a namespace. Choose other approvers there first.',
+    '该角色的成员负责审批某个命名空间的变更，请先为该命名空间选择其他审批角色。',
+  ],
+  'removal-pending': [
+    'These nodes may still grant the access: {value}. Repeat the action to wait for them again, or stop them.',
+    '以下节点可能仍会放行：{value}。请重复此操作以再次等待，或停止这些节点。',
+  ],
+  'PUT roles/{role} invalid.resource': [
+    'Use the ID of the namespace, not its name. An ID has up to 64 ASCII letters, digits, `_` and `-`, and no spaces.',
+    '请使用命名空间的 ID，而不是名称。ID 最多 64 个字符，只能包含 ASCII 字母、数字、`_` 和 `-`，不能有空格。',
   ],
   'invalid.password': [
     'A password has at least 10 characters, 6 of them different, and at most 72 bytes. It must not contain the name of the user, ' +

@@ -1,12 +1,11 @@
 import { type ComponentChildren, createContext } from 'preact'
 import { useContext, useLayoutEffect, useState } from 'preact/hooks'
 import type { Failure } from '../lib/api'
-import { translate } from '../lib/i18n'
 import type { Loaded } from '../lib/query'
 import { Button } from './button'
 import { Status, type Tone } from './display'
 import { FailureText } from './message'
-import { common, failures } from './text'
+import { common, headlineOf } from './text'
 
 interface NoticeProps {
   tone: Tone
@@ -34,11 +33,7 @@ export function FailureNotice({ of, retry }: { of: Failure | undefined; retry?: 
   const { code } = of.body
   const mayPass = !['invalid', 'forbidden', 'not-found'].includes(code)
   return (
-    <Notice
-      tone="bad"
-      title={of.body.reason === 'provider-down' ? common.providerDown : translate(failures, code)}
-      actions={mayPass && retry && <Button onClick={retry}>{common.retry}</Button>}
-    >
+    <Notice tone="bad" title={headlineOf(of.body)} actions={mayPass && retry && <Button onClick={retry}>{common.retry}</Button>}>
       <FailureText of={of} />
     </Notice>
   )

@@ -1,11 +1,13 @@
 import { number } from '../lib/format'
-import { messages } from '../lib/i18n'
+import { messages, translate } from '../lib/i18n'
 import { operatorName } from '../lib/session'
 
 /** Words that many pages use. */
 export const common = messages({
   nothingVisible: ['Nothing here that you may see', '此处没有你有权查看的内容'],
-  partial: ['This is only what you may see. There may be more.', '此处仅显示你有权查看的内容，可能还有更多。'],
+  removalPending: ['Stored, but not yet in effect on all nodes', '已保存，但尚未在所有节点生效'],
+  inEffect: ['The change is in effect on all nodes', '变更已在所有节点生效'],
+  waitAgain: ['Wait again', '再次等待'],
   hiddenClients: [
     (n: number) => `You may not see ${n === 1 ? 'this client' : `these ${n} clients`}`,
     (n) => `你无权查看这 ${n} 个客户端`,
@@ -54,6 +56,11 @@ export const common = messages({
 
 /** Returns the author of a change, such as "anna@10.0.0.7", with the operator's name in the present language. */
 export const actorText = (actor: string) => actor.replace(operatorName, common.operator)
+
+export function headlineOf({ code, reason }: { code: string; reason?: string }): string {
+  if (reason === 'provider-down') return common.providerDown
+  return reason === 'removal-pending' ? common.removalPending : translate(failures, code)
+}
 
 /** Headlines of failures, by the code of the error. */
 export const failures = messages({

@@ -1,13 +1,12 @@
 import { type Failure, failureOf } from '../lib/api'
 import { atom, useAtom } from '../lib/atom'
-import { translate } from '../lib/i18n'
 import { useKey } from '../lib/keys'
 import { visit } from '../lib/session'
 import { Button } from './button'
 import { Status, Text } from './display'
 import { Icon } from './icon'
 import { FailureText } from './message'
-import { common, failures } from './text'
+import { common, headlineOf } from './text'
 
 interface Toast {
   text: string
@@ -38,7 +37,7 @@ export function toast(text: string, undo?: () => Promise<unknown>) {
 /** Reports the failure of an action that has no place of its own for it. It stays until the user closes it. */
 export function toastFailure(error: unknown) {
   const failure = failureOf(error)
-  show({ text: translate(failures, failure.body.code), failure })
+  show({ text: headlineOf(failure.body), failure })
 }
 
 export function Toasts() {
@@ -46,6 +45,10 @@ export function Toasts() {
   const undo = (of: (typeof all)[number]) => () => {
     close(of.id)
     of.undo?.().catch(toastFailure)
+  }
+  const waitAgain = (of: (typeof all)[number]) => () => {
+    close(of.id)
+    of.failure?.origin.again?.().then(() => toast(common.inEffect), toastFailure)
   }
   const latest = all.find((one) => one.undo)
   useKey('u', latest && undo(latest))
@@ -63,6 +66,11 @@ export function Toasts() {
               )}
             </div>
           </Status>
+          {present.failure?.origin.again && (
+            <Button small writes onClick={waitAgain(present)}>
+              {common.waitAgain}
+            </Button>
+          )}
           {present.undo && (
             <Button small writes onClick={undo(present)}>
               {common.undo}

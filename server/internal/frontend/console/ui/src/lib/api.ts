@@ -13,6 +13,8 @@ interface Origin {
   changes?: boolean
   /** Names the part of a bulk change that has failed. */
   subject?: string
+  /** Repeats a removal of access that some nodes lack, which only waits for them again. */
+  again?: () => Promise<unknown>
 }
 
 /** A failed call. Its code is one of docs/reference/http-api.md, "offline" if no node has answered, or "redirected". */

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import { Button } from '../../kit/button'
 import { Await, Empty } from '../../kit/notice'
 import { Table } from '../../kit/table'
+import { common } from '../../kit/text'
 import type { Query } from '../../lib/api'
 import { clock } from '../../lib/format'
 import { messages } from '../../lib/i18n'
@@ -80,7 +81,7 @@ function Shown({ latest, view, query, compact, paused, most }: Props & { latest:
         )}
       </div>
       {compact ? (
-        <Brief rows={rows} query={query} />
+        <Brief rows={rows} query={query} partial={list.partial} />
       ) : (
         <>
           <Table
@@ -122,8 +123,8 @@ const PageLink = ({ after, children }: { after?: string; children: string }) => 
   </a>
 )
 
-function Brief({ rows, query }: { rows: Row[]; query: Props['query'] }) {
-  if (!rows.length) return <p class="muted">{t.none}</p>
+function Brief({ rows, query, partial }: { rows: Row[]; query: Props['query']; partial?: boolean }) {
+  if (!rows.length) return <p class="muted">{partial ? common.nothingVisible : t.none}</p>
   return (
     <ul class="brief" aria-label={t.title}>
       {rows.map((row) => {

@@ -32,6 +32,7 @@ const t = messages({
 export function OverviewPage() {
   const { namespace } = usePlace()
   const seesServices = may('service read', { namespace })
+  const seesAll = may('service read', { namespace, group: '*', name: '*' })
   const overview = useOverview({ topics: seesServices ? ['services'] : [], every: 3000 })
   const usage = useQuery('GET namespaces', { size: 500 }, { every: 3000 }).data
   const empty = overview.data?.counts ? !overview.data.counts.services : usage?.items?.every((n) => !n.services)
@@ -45,7 +46,7 @@ export function OverviewPage() {
               <NamespaceMap problems={[...(report.problems ?? []), ...(report.notices ?? [])]} />
             )}
             <Figures of={report} usage={usage} />
-            {seesServices && empty && (
+            {seesServices && empty && seesAll && (
               <Card flush>
                 <NoServices />
               </Card>

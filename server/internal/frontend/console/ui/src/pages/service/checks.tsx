@@ -58,11 +58,13 @@ export function CheckFacts({ of }: { of: CheckSettings }) {
 
 export function CheckDialog({ service, of }: { service: ServiceName; of: CheckSettings }) {
   const [before] = useState(of)
-  const [form, setForm] = useState(of)
+  const [form, setForm] = useState({ ...of, verify: of.tls ? of.verify : true })
   const set = (key: Key | 'type') => (value: string | boolean) => setForm((old) => ({ ...old, [key]: value }))
   const save = () => {
     // Untouched defaults stay defaults. A new type starts afresh, so it gets all that the form shows.
-    const keys = keysOf(form).filter((key) => form[key] !== before[key] || (form.type !== before.type && form[key]))
+    // Without a value, the server decides whether a new check over TLS verifies the certificate.
+    const shown = (key: Key) => (form.type !== before.type && form[key]) || (key === 'verify' && !before.tls)
+    const keys = keysOf(form).filter((key) => form[key] !== before[key] || shown(key))
     const values = Object.fromEntries(keys.map((key) => [key, numbers.includes(key) ? Number(form[key]) : form[key]]))
     return saved(call('PATCH checks/settings', { ...service, cluster: of.cluster }, { ...values, type: form.type }))
   }

@@ -1,5 +1,5 @@
 import { useEffect } from 'preact/hooks'
-import { call, type Query, type Result, type Route, request } from '../../lib/api'
+import { call, Failure, failureOf, type Query, type Result, type Route, request } from '../../lib/api'
 import { atom } from '../../lib/atom'
 import { useLoad, useQuery } from '../../lib/query'
 import type { Binding } from '../../lib/types.gen'
@@ -26,15 +26,27 @@ export const useProviders = () => useQuery('GET providers', {}, polled).data?.it
 
 type Change = Extract<Route, `${'POST' | 'PUT' | 'DELETE'} ${'users' | 'roles' | 'secrets'}${string}`>
 
+/** Sends a change, and reloads the lists. A removal that some nodes lack can be repeated from its failure. */
+async function apply<T>(send: () => Promise<T>): Promise<T> {
+  try {
+    return await send()
+  } catch (error) {
+    const { body, origin } = failureOf(error)
+    throw body.reason === 'removal-pending' ? new Failure(body, { ...origin, again: () => apply(send) }) : error
+  } finally {
+    changed()
+  }
+}
+
 /** Changes an account. The parameters go into the body; only DELETE has none. */
 export const change = <R extends Change>(route: R, parameters: Query<R>) =>
-  request(route, parameters, { form: !route.startsWith('DELETE') }).finally(changed)
+  apply(() => request(route, parameters, { form: !route.startsWith('DELETE') }))
 
 export const grant = (user: string, role: string, on: boolean) =>
   change(`${on ? 'PUT' : 'DELETE'} users/{user}/roles/{role}`, { user, role })
 
 export const bind = (role: string, binding: Binding, on: boolean) =>
-  request(`${on ? 'PUT' : 'DELETE'} binding`, { role, ...binding }).finally(changed)
+  apply(() => request(`${on ? 'PUT' : 'DELETE'} binding`, { role, ...binding }))
 
 /** Creates a user, or an application if the password is empty. */
 export async function addUser(username: string, password: string, roles: string[], force: boolean) {

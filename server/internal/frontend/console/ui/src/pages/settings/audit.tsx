@@ -22,7 +22,7 @@ import { Values } from './values'
 const t = messages({
   actor: ['By', '操作者'],
   findActor: ['Whole user name or IP address', '完整的用户名或 IP 地址'],
-  findName: ['Name of a service, configuration or user', '服务、配置或用户的名称'],
+  findName: ['Name of what was changed', '变更对象的名称'],
   partial: [
     'You may not see all changes: those of users, roles, tokens, keys and restores are shown only to administrators.',
     '你无权查看全部变更：用户、角色、令牌、密钥和恢复操作的记录仅对管理员显示。',

@@ -17,7 +17,10 @@ const t = messages({
 const builtIn = messages({
   ROLE_ADMIN: ['Everything', '全部权限'],
   operator: ['Everything but users, namespaces, backups and cluster membership', '除用户、命名空间、备份和集群成员外的全部权限'],
-  monitor: ['Read all services, configurations, nodes, clients and metrics', '读取所有服务、配置、节点、客户端和指标'],
+  monitor: [
+    'Read all services, nodes, clients and metrics, but no content of configurations',
+    '读取所有服务、节点、客户端和指标，但不能读取配置内容',
+  ],
   reader: ['Read all services and configurations', '读取所有服务和配置'],
   writer: ['Read and write all services and configurations', '读写所有服务和配置'],
 })

@@ -125,7 +125,7 @@ function Add({ onMade, onClose }: Closable & { onMade: (made: Made) => void }) {
   }
   return (
     <FormDialog title={t.add} action={words.create} disabled={!users} onSubmit={submit} onClose={onClose}>
-      <Field label={words.application} hint={known && t.known}>
+      <Field label={words.application} hint={known && !known.password && !known.disabled && t.known}>
         <Input required value={name} onChange={setName} />
       </Field>
       {known ? (

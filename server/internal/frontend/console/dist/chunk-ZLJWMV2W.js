@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-YYEFW3CD.js";import"./chunk-Z6ASEQRE.js";import"./chunk-XFTIQ27N.js";import"./chunk-ZR3WRPAP.js";import"./chunk-5EVWRFFU.js";import"./chunk-SH4Z3MLT.js";import"./chunk-VSXSDOHZ.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
