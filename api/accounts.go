@@ -1,6 +1,9 @@
 package api
 
-import "time"
+import (
+	"strconv"
+	"time"
+)
 
 // User is a person or an application that can log in.
 type User struct {
@@ -18,6 +21,23 @@ type Role struct {
 	BuiltIn string `json:"builtIn,omitempty"`
 	// Bindings give the role to identities of providers.
 	Bindings []Binding `json:"bindings,omitempty"`
+	// UnknownNamespaces are those of its rules that nobody has created or used.
+	UnknownNamespaces []UnknownNamespace `json:"unknownNamespaces,omitempty"`
+}
+
+// UnknownNamespace is a namespace of a rule that does not exist, which is often a typo.
+type UnknownNamespace struct {
+	ID         string `json:"id"`
+	Suggestion string `json:"suggestion,omitempty"` // the namespace with that display name, or with a similar ID
+}
+
+// Warning describes the namespace for people.
+func (u UnknownNamespace) Warning() string {
+	text := "there is no namespace " + strconv.QuoteToASCII(u.ID) + " yet, so its rules allow nothing"
+	if u.Suggestion == "" {
+		return text
+	}
+	return text + ": did you mean the ID " + u.Suggestion + "?"
 }
 
 // Rule allows reading (r), writing (w) or both (rw) to the services that match a resource:

@@ -39,6 +39,7 @@ const (
 	ReasonUnknownOutcome   = "unknown-outcome"   // a change may still take effect
 	ReasonNoLeader         = "no-leader"         // persistent data needs a leader, and the cluster has none
 	ReasonReadOnly         = "read-only"         // a node cannot write to its disk
+	ReasonRemovalPending   = "removal-pending"   // a removal of access is stored, but the nodes in Value lack it
 	ReasonEncoding         = "encoding"          // the file in Value is not UTF-8 text
 )
 

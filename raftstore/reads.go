@@ -164,7 +164,7 @@ func (s *Store) awaitReady() {
 		case l.id == "" && s.hasState() && staleIn <= 0:
 			previous := s.ready.Swap(readyStale)
 			if previous != readyStale {
-				problem.Passing(s.log, "no raft leader, serving persistent data from before the start",
+				problem.Passing(s.log, "no raft leader, serving only registration and discovery",
 					"index", s.fsm.index.load())
 			}
 		}
@@ -209,6 +209,9 @@ func (s *Store) leaderlessFor() time.Duration {
 // Stale returns whether the store serves the state from before its start because there
 // has been no leader since.
 func (s *Store) Stale() bool { return s.ready.Load() == readyStale }
+
+// CaughtUp returns whether this node has once applied everything that was committed before its start.
+func (s *Store) CaughtUp() bool { return s.ready.Load() == readyComplete }
 
 // Ready returns nil if reads are complete: the node has applied everything that was
 // committed before its start, and its disk lets it follow the leader. It also returns nil if the store is [Store.Stale].

@@ -41,7 +41,9 @@ func TestMonitorRole_SeesThatConfigurationsChange_ButNoContentOrChecksum(t *test
 	_, overview := get("/rollcall/v1/overview")
 	require.Contains(t, overview, `"configurations":1`)
 
-	wait(t, func() bool { return len(eventNames(t, operator.WithToken(token), api.EventQuery{DataID: api.AllConfigs})) > 0 })
+	wait(t, func() bool {
+		return len(eventNames(t, operator.WithToken(token), api.EventQuery{DataID: api.AllConfigs})) > 0
+	})
 	_, events := get("/rollcall/v1/events")
 	require.Contains(t, events, "db.yaml")
 	require.NotContains(t, events, "md5")

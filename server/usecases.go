@@ -83,6 +83,7 @@ func (n *Node) newGuard(u *useCases) (err error) {
 	}
 	settings := n.cfg.access(token, auditLog, u.notes.Add)
 	settings.AwaitsRestore = n.persistent.AwaitsRestore
+	settings.CaughtUp = n.persistent.CaughtUp
 	settings.Providers, err = n.newProviders()
 	if err != nil {
 		return err

@@ -1,6 +1,8 @@
 package account
 
 import (
+	"cmp"
+	"fmt"
 	"strings"
 
 	"rollcall/api"
@@ -25,11 +27,8 @@ func ParseRule(resource, action string) (Rule, error) {
 	if action != "r" && action != "w" && action != "rw" {
 		return r, invalid("action", "action is '"+naming.Clip(action)+"': it must be r, w or rw")
 	}
-	namespace, rest, _ := strings.Cut(resource, ":")
-	r.namespace = namespace
-	if namespace == "" {
-		r.namespace = naming.DefaultNamespace
-	}
+	_, rest, _ := strings.Cut(resource, ":")
+	r.namespace = NamespaceOf(resource)
 	for _, kind := range [...]string{KindNaming, KindConfig} {
 		if group, name, ok := strings.Cut(rest, ":"+kind+"/"); ok && group != "" && name != "" {
 			r.group, r.kind, r.name = group, kind, name
@@ -42,6 +41,23 @@ func ParseRule(resource, action string) (Rule, error) {
 	}
 	r.kind, r.name = "*", "*"
 	return r, nil
+}
+
+// NamespaceOf returns the namespace of a resource, in which * stands for any text.
+func NamespaceOf(resource string) string {
+	namespace, _, _ := strings.Cut(resource, ":")
+	return cmp.Or(namespace, naming.DefaultNamespace)
+}
+
+// CheckNamespaceOf refuses a new rule for a resource that matches no possible namespace.
+func CheckNamespaceOf(resource string) error {
+	namespace := NamespaceOf(resource)
+	if literal := strings.ReplaceAll(namespace, "*", ""); literal == "" || naming.CheckNamespace(literal) == nil {
+		return nil
+	}
+	return invalid("resource", fmt.Sprintf("resource is %q: no namespace can have the ID %q, because an ID has at most 64 ASCII "+
+		"letters, digits, _ and -. Use the ID that `rollcall namespace list` shows, not the display name",
+		naming.Clip(resource), naming.Clip(namespace)))
 }
 
 // Covers reports whether the rule allows reading or writing a resource. An empty part of the key

@@ -81,6 +81,10 @@ func (c *Client) refusal(status int, header http.Header, text []byte) error {
 	e.code, message = c.messageOf(status, text[:min(len(text), 64<<10)])
 	if cause := causeOf(status, header, message); cause != nil {
 		e.cause = cause
+		if cause.Reason == api.ReasonRemovalPending { // the status would suggest that nothing was stored
+			e.text = printable.Text(message)
+			return e
+		}
 	}
 	if strings.HasSuffix(message, unknownUser) {
 		e.advice = loginAdvice

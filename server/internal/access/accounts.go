@@ -21,8 +21,10 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/config/approval"
 	"rollcall/internal/text/printable"
 	"rollcall/naming"
+	"rollcall/server/internal/access/provider"
 )
 
 // Collections of persistent records.
@@ -95,7 +97,10 @@ func random() string {
 
 // Accounts changes users and roles. Changes count on all nodes within moments. Errors are
 // *naming.InvalidError for a wrong request, or those of package consistency.
-type Accounts struct{ router *consistency.Router }
+type Accounts struct {
+	router    *consistency.Router
+	providers *provider.Set
+}
 
 func invalid(field, text string) error {
 	return &naming.InvalidError{Fault: naming.FaultAccount, Field: field, Text: text}
@@ -187,7 +192,10 @@ func (a *Accounts) add(ctx context.Context, name string, u userRecord, roles []s
 		}
 		u.Roles[role] = true
 	}
-	err := a.router.Set(ctx, userKey(name), new(uint64), u)
+	value, _ := json.Marshal(u) // it has only texts and booleans
+	err := a.router.Update(ctx, consistency.Update{
+		RecordKey: userKey(name), Value: value, IfVersion: new(uint64), With: []consistency.Update{closeAccess()},
+	})
 	if errors.Is(err, consistency.ErrConflict) {
 		return nameError(naming.RuleExists, "username", name, "that user exists. Choose another name, or change it with `rollcall user password` or `rollcall user grant`")
 	}
@@ -214,6 +222,21 @@ func (a *Accounts) change(ctx context.Context, name string, fields func(userReco
 			return err
 		}
 		return a.router.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Set: set, IfVersion: &r.Version})
+	})
+}
+
+// demote sets a field of a user, which ends its access as an administrator. The last administrator stays.
+func (a *Accounts) demote(ctx context.Context, name string, set consistency.Field) error {
+	return a.router.UntilUnchanged(ctx, func() error {
+		r := a.router.Record(userKey(name))
+		if r.Version == 0 {
+			return userUnknown(name)
+		}
+		kept, err := a.keepAdminBesides(ctx, name)
+		if err != nil {
+			return err
+		}
+		return a.router.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Set: []consistency.Field{set}, IfVersion: &r.Version, With: kept})
 	})
 }
 
@@ -252,8 +275,11 @@ func (a *Accounts) PasswordDigests() map[string]string {
 
 // Disable refuses a user, or accepts it again.
 func (a *Accounts) Disable(ctx context.Context, name string, disabled bool) error {
+	if disabled {
+		return a.demote(ctx, name, field(true, "disabled"))
+	}
 	return a.change(ctx, name, func(userRecord) ([]consistency.Field, error) {
-		return []consistency.Field{field(disabled, "disabled")}, nil
+		return []consistency.Field{field(false, "disabled")}, nil
 	})
 }
 
@@ -267,21 +293,21 @@ func (a *Accounts) Logout(ctx context.Context, name string) error {
 // DeleteUser deletes a user with its secrets. An unknown one is no error. The last administrator
 // stays.
 func (a *Accounts) DeleteUser(ctx context.Context, name string) error {
-	if err := a.router.WaitConsistent(ctx); err != nil {
-		return err
-	}
-	admins := a.Admins()
-	if len(admins) == 1 && admins[0] == name {
-		return nameError(naming.RuleReserved, "username", name, "the last administrator stays. Make another user an administrator first")
-	}
-	for _, s := range a.Secrets() {
-		if s.User == name {
-			if err := a.writeSecret(ctx, s.ID, s.User, nil); err != nil {
+	return a.router.UntilUnchanged(ctx, func() error {
+		kept, err := a.keepAdminBesides(ctx, name)
+		if err != nil {
+			return err
+		}
+		for _, s := range a.Secrets() {
+			if s.User != name {
+				continue
+			}
+			if err := a.writeSecret(ctx, s.ID, s.User, nil, kept...); err != nil {
 				return err
 			}
 		}
-	}
-	return a.delete(ctx, userKey(name))
+		return a.router.Update(ctx, consistency.Update{RecordKey: userKey(name), Delete: true, With: kept})
+	})
 }
 
 func (a *Accounts) delete(ctx context.Context, k consistency.RecordKey) error {
@@ -302,9 +328,11 @@ func (a *Accounts) Grant(ctx context.Context, name, role string) error {
 
 // Revoke takes a role from a user.
 func (a *Accounts) Revoke(ctx context.Context, name, role string) error {
-	return a.change(ctx, name, func(userRecord) ([]consistency.Field, error) {
-		return []consistency.Field{{Path: []string{"roles", role}}}, nil
-	})
+	removed := consistency.Field{Path: []string{"roles", role}}
+	if role == account.RoleAdmin {
+		return a.demote(ctx, name, removed)
+	}
+	return a.change(ctx, name, func(userRecord) ([]consistency.Field, error) { return []consistency.Field{removed}, nil })
 }
 
 // AddRule allows an action on resources to a role, which begins to exist with its first rule.
@@ -317,6 +345,9 @@ func (a *Accounts) AddRule(ctx context.Context, role, resource, action string) e
 	}
 	if len(resource) > maxResource || printable.Text(resource) != resource {
 		return invalid("resource", fmt.Sprintf("resource is %q: it must have at most %d bytes, and no control characters", naming.Clip(resource), maxResource))
+	}
+	if err := account.CheckNamespaceOf(resource); err != nil {
+		return err
 	}
 	if rules := decode[roleRecord](a.router.Record(roleKey(role))).Rules; len(rules) >= maxRules && !rules[action+" "+resource] {
 		return invalid("role", fmt.Sprintf("role %s has %d rules, which is the limit: replace some by one with *", role, len(rules)))
@@ -335,10 +366,20 @@ func (a *Accounts) RemoveRule(ctx context.Context, role, resource, action string
 	return a.router.Update(ctx, consistency.Update{RecordKey: roleKey(role), Set: []consistency.Field{{Path: []string{"rules", action + " " + resource}}}})
 }
 
-// DeleteRole deletes the rules and the bindings of a role and takes it from all users.
+// DeleteRole deletes the rules and the bindings of a role and takes it from all users. The last administrator stays,
+// and so does a role whose members approve the changes of a namespace.
 func (a *Accounts) DeleteRole(ctx context.Context, role string) error {
 	if err := a.router.WaitConsistent(ctx); err != nil {
 		return err
+	}
+	if _, err := a.keepAdmin(ctx, "role", role, func(adminLogin) bool { return role == account.RoleAdmin }); err != nil {
+		return err
+	}
+	for _, r := range a.records(consistency.CollectionApproval) {
+		if approval.Read(r).Approvers == role {
+			return nameError(naming.RuleReserved, "role", role, "its members approve the changes in the namespace "+r.Name+
+				". Choose other approvers first, with `rollcall namespace set "+r.Name+" --approvers ROLE`")
+		}
 	}
 	for _, u := range a.Users() {
 		if slices.Contains(u.Roles, role) {
@@ -356,8 +397,16 @@ func (a *Accounts) AddSecret(ctx context.Context, name string) (string, error) {
 	if err := a.router.WaitConsistent(ctx); err != nil {
 		return "", err
 	}
-	if a.router.Record(userKey(name)).Version == 0 {
+	r := a.router.Record(userKey(name))
+	switch u := decode[userRecord](r); {
+	case r.Version == 0:
 		return "", userUnknown(name)
+	case u.Password != "":
+		return "", nameError(naming.RuleReserved, "username", name,
+			"that user logs in with a password, and a token would outlast its reset. Give the application a name of its own")
+	case u.Disabled:
+		return "", nameError(naming.RuleReserved, "username", name,
+			"that application is disabled, so a token would not work. Enable it first with `rollcall user enable`")
 	}
 	secret := secretPrefix + random()
 	return secret, a.writeSecret(ctx, secretID(secret), name, []consistency.Field{field(name, "user"), field(time.Now().UnixMilli(), "madeMs")})
@@ -365,24 +414,31 @@ func (a *Accounts) AddSecret(ctx context.Context, name string) (string, error) {
 
 // writeSecret sets the fields of a secret; without fields it deletes the secret. The id is a hash, so the
 // audit gets only the beginning that `rollcall token list` shows.
-func (a *Accounts) writeSecret(ctx context.Context, id, user string, set []consistency.Field) error {
+func (a *Accounts) writeSecret(ctx context.Context, id, user string, set []consistency.Field, with ...consistency.Update) error {
 	note := &consistency.Note{Key: secretKey(fmt.Sprintf("%.12s", id)), After: map[string]string{"user": user}}
 	if set == nil {
 		note.Before, note.After = note.After, nil
 	}
-	return a.router.Update(ctx, consistency.Update{RecordKey: secretKey(id), Set: set, Delete: set == nil, Note: note})
+	return a.router.Update(ctx, consistency.Update{RecordKey: secretKey(id), Set: set, Delete: set == nil, Note: note, With: with})
 }
 
 // RemoveSecret removes the secret with an id that begins with a text.
 func (a *Accounts) RemoveSecret(ctx context.Context, id string) error {
-	if err := a.router.WaitConsistent(ctx); err != nil {
-		return err
-	}
-	found := slices.DeleteFunc(a.Secrets(), func(s api.Secret) bool { return !strings.HasPrefix(s.ID, id) })
-	if len(found) != 1 || id == "" {
-		return invalid("id", "id is '"+naming.Clip(id)+"': it must be the beginning of the id of one token, see `rollcall token list`")
-	}
-	return a.writeSecret(ctx, found[0].ID, found[0].User, nil)
+	return a.router.UntilUnchanged(ctx, func() error {
+		found := slices.DeleteFunc(a.Secrets(), func(s api.Secret) bool { return !strings.HasPrefix(s.ID, id) })
+		text := "id is '" + naming.Clip(id) + "': it must be the beginning of the id of one token, see `rollcall token list`"
+		switch {
+		case id == "" || len(found) > 1:
+			return invalid("id", text)
+		case len(found) == 0:
+			return absent("id", text)
+		}
+		kept, err := a.keepAdmin(ctx, "id", id, func(l adminLogin) bool { return l.secret == found[0].ID })
+		if err != nil {
+			return err
+		}
+		return a.writeSecret(ctx, found[0].ID, found[0].User, nil, kept...)
+	})
 }
 
 func (a *Accounts) records(collection string) []consistency.Record {

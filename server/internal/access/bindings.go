@@ -12,6 +12,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/account"
 	"rollcall/internal/text/printable"
 	"rollcall/naming"
 	"rollcall/server/internal/access/provider"
@@ -121,9 +122,10 @@ func (g *Guard) Unbind(ctx context.Context, role string, b api.Binding) error {
 	if err := checkBinding(b); err != nil {
 		return err
 	}
-	if err := g.router.WaitConsistent(ctx); err != nil {
-		return err
-	}
+	return g.router.UntilUnchanged(ctx, func() error { return g.unbind(ctx, role, b) })
+}
+
+func (g *Guard) unbind(ctx context.Context, role string, b api.Binding) error {
 	var fields []consistency.Field
 	removed := roleRecord{Bindings: make(map[string]bool)}
 	for _, stored := range decode[roleRecord](g.router.Record(roleKey(role))).bindings() {
@@ -134,9 +136,15 @@ func (g *Guard) Unbind(ctx context.Context, role string, b api.Binding) error {
 	}
 	if len(fields) == 0 {
 		text := fmt.Sprintf("role %q has no binding %q, so nothing changed: see `rollcall role list`", naming.Clip(role), bindingField(b))
-		return &naming.InvalidError{Fault: naming.FaultAccount, Rule: naming.RuleUnknown, Field: "binding", Text: text}
+		return absent("binding", text)
 	}
-	return g.router.Update(ctx, consistency.Update{RecordKey: roleKey(role), Set: fields, Note: bindingNote(role, removed, nil)})
+	kept, err := g.keepAdmin(ctx, "binding", bindingField(b), func(l adminLogin) bool {
+		return role == account.RoleAdmin && g.fold(l.binding) == g.fold(b)
+	})
+	if err != nil {
+		return err
+	}
+	return g.router.Update(ctx, consistency.Update{RecordKey: roleKey(role), Set: fields, Note: bindingNote(role, removed, nil), With: kept})
 }
 
 // fold returns a binding as its provider compares it: directories ignore letter case, and how the accents of a group

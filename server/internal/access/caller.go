@@ -88,11 +88,13 @@ type origin struct {
 func (g *Guard) anonymous(o origin) *Caller {
 	return &Caller{changes: &g.changes, find: func() rights {
 		mode, r := g.cfg.Anonymous, rights{why: errLogin}
-		r.unguarded = o.local && mode != AnonymousNone && !g.HasLogins()
+		r.unguarded = o.local && mode != AnonymousNone && !g.closed()
 		if g.ServesAnonymous() {
 			if mode, r.why = AnonymousWrite, errNoUsers; o.trusted {
 				r.why = errLocal
 			}
+		} else if mode == AnonymousAuto && !g.HasLogins() {
+			r.why = errClosed
 		}
 		if o.why != nil && (mode == AnonymousRead || mode == AnonymousWrite) {
 			r.why = o.why

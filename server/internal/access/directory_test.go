@@ -49,12 +49,12 @@ func TestBindings_OfADirectory(t *testing.T) {
 		t.Run(c.subject+c.group, func(t *testing.T) {
 			g := guardedByDirectory(t, d)
 			b := api.Binding{Provider: "dir", Subject: c.subject, Group: c.group}
-			require.NoError(t, g.Bind(t.Context(), account.RoleAdmin, b))
+			require.NoError(t, g.Bind(t.Context(), account.RoleWriter, b))
 			c.id.Provider = "dir"
 			require.Equal(t, c.applies, len(g.boundRoles(c.id)) > 0)
 			if c.group != "" {
 				b.Group = c.id.Groups[0]
-				require.Equal(t, c.applies, g.Unbind(t.Context(), account.RoleAdmin, b) == nil)
+				require.Equal(t, c.applies, g.Unbind(t.Context(), account.RoleWriter, b) == nil)
 			}
 		})
 	}

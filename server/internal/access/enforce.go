@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"errors"
 
 	"rollcall/naming"
@@ -26,10 +27,7 @@ func (a Attempt) about() string {
 // Refuse notes a refused request and returns the error for the caller. It is nil if this node only
 // observes: then the request must be served.
 func (g *Guard) Refuse(c *Caller, a Attempt) error {
-	why := c.rights().why
-	if g.AwaitsRestore() {
-		why = errLost
-	}
+	why := cmp.Or(g.Unsure(), c.rights().why)
 	reason := "no permission"
 	if !why.Known {
 		reason = "no login"
@@ -80,8 +78,8 @@ func (g *Guard) ObservesClients() bool { return g.cfg.Observe || g.cfg.ObserveCl
 
 // Secured reports whether clients are expected to log in.
 func (g *Guard) Secured() bool {
-	closed := g.cfg.Anonymous == AnonymousNone || g.cfg.Anonymous == AnonymousRead
-	return !g.cfg.Observe && (closed || g.HasLogins())
+	restricted := g.cfg.Anonymous == AnonymousNone || g.cfg.Anonymous == AnonymousRead
+	return !g.cfg.Observe && (restricted || g.closed())
 }
 
 // Visible returns which services a list may show to a caller; nil: all.

@@ -42,6 +42,13 @@ type Request struct {
 	Client bool
 }
 
+// needsCurrentData reports whether a node must have caught up before it serves the request. Registration, discovery
+// and monitoring continue without that, as on a partitioned node.
+func (r *Request) needsCurrentData() bool {
+	monitors := r.Permission == ReadOperator && r.Anytime
+	return r.Permission != Open && r.Permission != Publish && r.Permission != ReadService && !monitors
+}
+
 // Description is a request as logs and reports show it.
 type Description struct {
 	Name    string            // such as the method and the path
@@ -107,6 +114,9 @@ func (g *Gate[B]) Serve(ctx context.Context, r Request, handler func(context.Con
 			g.guard.audit(d.Name, p.Caller().Name, r.Credentials.From, d.About, err, p.Caller().auditID())
 		}
 	}()
+	if r.needsCurrentData() && g.guard.Unsure() == errStale && !g.guard.isOperator(p.Caller()) {
+		return errStale
+	}
 	if r.Permission != Open && !p.Caller().May(r.Permission, naming.ServiceKey{}) {
 		if err := p.Allow(r.Describe().Service); err != nil {
 			return err

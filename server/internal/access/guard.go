@@ -24,7 +24,7 @@ import (
 
 // Values of Config.Anonymous.
 const (
-	AnonymousAuto  = "auto" // write until the first user exists, then none
+	AnonymousAuto  = "auto" // write until the first user is created, then none
 	AnonymousNone  = "none"
 	AnonymousRead  = "read"
 	AnonymousWrite = "write"
@@ -46,6 +46,8 @@ type Config struct {
 	Providers *provider.Set
 	// AwaitsRestore reports whether the persistent data is lost; nil: never. See [Guard.AwaitsRestore].
 	AwaitsRestore func() bool
+	// CaughtUp reports whether the node has had all persistent data once since its start; nil: always.
+	CaughtUp func() bool
 }
 
 // Credentials identify the caller of a request.
@@ -82,8 +84,7 @@ type Guard struct {
 	log     *problem.Reporter
 	changes atomic.Uint64 // of users, roles, secrets and keys
 
-	providers *provider.Set
-	bindings  atomic.Pointer[bindingIndex]
+	bindings atomic.Pointer[bindingIndex]
 
 	newNames   *lru.Cache[consistency.RecordKey, identityNameRecord] // not stored yet; drops the oldest when full
 	newNamesCh chan struct{}
@@ -115,7 +116,8 @@ func New(cfg Config, router *consistency.Router, sealer Sealer, log *problem.Rep
 ) *Guard {
 	log = log.With("component", "access")
 	g := &Guard{
-		Accounts: &Accounts{router}, cfg: cfg, sealer: sealer, log: log, refusals: NewRefusals(log), auditLimit: newAuditLimit(),
+		Accounts: &Accounts{router, cmp.Or(cfg.Providers, new(provider.Set))},
+		cfg:      cfg, sealer: sealer, log: log, refusals: NewRefusals(log), auditLimit: newAuditLimit(),
 		denied: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "rollcall_auth_refused_total",
 			Help: "Requests that lacked valid credentials, a permission or a client certificate. " +
@@ -129,7 +131,7 @@ func New(cfg Config, router *consistency.Router, sealer Sealer, log *problem.Rep
 	g.logins, _ = lru.New[string, *Caller](maxLogins) // fails only for a size of 0
 	g.links, _ = lru.New[digest, time.Time](maxLinks)
 	g.linkSessions, _ = lru.NewWithEvict(maxLinks, func(digest, *Caller) { g.changes.Add(1) })
-	g.passwords, g.providers = newPasswords(), cmp.Or(cfg.Providers, new(provider.Set))
+	g.passwords = newPasswords()
 	g.providers.Listen(func() { g.changes.Add(1) })
 	g.newNames, _ = lru.New[consistency.RecordKey, identityNameRecord](maxLogins)
 	g.newNamesCh = make(chan struct{}, 1)
@@ -149,7 +151,8 @@ func New(cfg Config, router *consistency.Router, sealer Sealer, log *problem.Rep
 	log.Table.Watch(g.reportRotation)
 	router.Listen(func(c consistency.ServiceChanged) {
 		switch c.Collection {
-		case collectionUsers, collectionRoles, collectionSecrets, collectionKeys, collectionLogouts, collectionIdentityLogouts, collectionLoginGroups:
+		case collectionUsers, collectionRoles, collectionSecrets, collectionKeys, collectionLogouts, collectionIdentityLogouts, collectionLoginGroups,
+			consistency.ClosedAccessRecord().Collection:
 			g.changes.Add(1)
 		}
 		if c.Collection == collectionKeys {
@@ -205,6 +208,18 @@ func (g *Guard) identify(ctx context.Context, c Credentials) *Caller {
 // AwaitsRestore reports whether users and roles are unknown, because the persistent data is lost. Nobody can
 // log in then, no permission follows from the absence of users, and every refusal has [ReasonLost].
 func (g *Guard) AwaitsRestore() bool { return g.cfg.AwaitsRestore != nil && g.cfg.AwaitsRestore() }
+
+// Unsure returns a refusal while the users and roles of this node are lost or may be outdated, and otherwise nil.
+// Nobody can log in then, and it replaces every other refusal, so that clients keep their caches and try again.
+func (g *Guard) Unsure() *RefusedError {
+	switch {
+	case g.AwaitsRestore():
+		return errLost
+	case g.cfg.CaughtUp != nil && !g.cfg.CaughtUp():
+		return errStale
+	}
+	return nil
+}
 
 // proxied reports whether a request has certainly passed a proxy.
 func (c Credentials) proxied() bool { return c.Proxied || c.Via == Forwarded || c.Via == Disputed }
@@ -294,8 +309,8 @@ func (g *Guard) forgetLogins() {
 
 // byPassword asks a directory only about a name that no local user has. With fresh, it asks even if it knows the password.
 func (g *Guard) byPassword(ctx context.Context, name, password, from string, fresh bool) *Caller {
-	if g.AwaitsRestore() { // the attempt must not count as a guess
-		return g.refused(errLost)
+	if why := g.Unsure(); why != nil { // the attempt must not count as a guess
+		return g.refused(why)
 	}
 	if g.providers.Recognizes(password) { // the token has the name
 		return g.byToken(ctx, password, from)
@@ -318,9 +333,10 @@ func (g *Guard) byPassword(ctx context.Context, name, password, from string, fre
 	return c
 }
 
-// ServesAnonymous reports whether callers without a login have rights only as long as there is no user and no provider.
+// ServesAnonymous reports whether callers without a login have rights only because there has never been a user, and
+// there is no provider.
 func (g *Guard) ServesAnonymous() bool {
-	return g.cfg.Anonymous == AnonymousAuto && !g.HasLogins()
+	return g.cfg.Anonymous == AnonymousAuto && !g.closed()
 }
 
 // HasLogins reports whether anybody can log in.

@@ -215,6 +215,7 @@ func (g *Guard) maintain(ctx context.Context) {
 		case <-ticker.C:
 		}
 		g.forgetLogins()
+		g.markClosed(ctx)
 		g.Reseal(ctx)
 	}
 }

@@ -27,6 +27,9 @@ func (g *Guard) HasUsers() bool { return len(g.records(collectionUsers)) > 0 }
 // HasOperatorToken reports whether a caller has sent the token from the data folder. The session of a link has not.
 func (g *Guard) HasOperatorToken(c *Caller) bool { return c == g.owner }
 
+// isOperator reports whether a caller has sent the token from the data directory, or has the session of a link.
+func (g *Guard) isOperator(c *Caller) bool { return c.Name == account.OperatorName }
+
 // NewLink returns a token for one call of [Guard.BeginLinkSession] at this node. Only the operator may get it.
 func (g *Guard) NewLink() (token string, expires time.Time) {
 	token, expires = rand.Text(), time.Now().Add(linkTTL)

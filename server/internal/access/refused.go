@@ -15,7 +15,7 @@ const (
 	ReasonRights                      // missing permission
 	ReasonUnbound                     // an identity of a provider has no role
 	ReasonProvider                    // invalid token or callback of a provider; with Busy, the provider is unavailable
-	ReasonLost                        // the answer depends on data that is lost; always with Busy
+	ReasonLost                        // the answer depends on data that is lost or may be outdated; always with Busy
 )
 
 // RefusedError is returned for a caller that may not make a request.
@@ -55,6 +55,10 @@ var (
 
 	errLost = &RefusedError{Reason: ReasonLost, Busy: true, Text: "this node has lost its data and waits for a restore: " +
 		"run `rollcall status --data-dir DIR` on its machine, or see docs/operate/failures.md#lost-data"}
+	errStale = &RefusedError{Reason: ReasonLost, Busy: true, Text: "this node has not caught up with a leader since its start, " +
+		"so its users and configurations may be outdated: use another node, or run `rollcall status --data-dir DIR` on its machine"}
+	errClosed = &RefusedError{Reason: ReasonAddress, Text: "This server has had users, so every caller needs credentials: " +
+		"run `rollcall user add NAME` on its machine, or start it with --anonymous write"}
 
 	errWithdrawn = &RefusedError{Reason: ReasonToken, Text: "the token's key or issuer is withdrawn: get a new token"}
 

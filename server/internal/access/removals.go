@@ -13,6 +13,11 @@ import (
 // The calls of Nacos succeed when there is nothing to remove. Our own calls make these checks first. They
 // look at what is stored, not at the rules for new names, and include every acknowledged write.
 
+// absent returns the error for the removal of something that does not exist.
+func absent(field, text string) error {
+	return &naming.InvalidError{Fault: naming.FaultAccount, Rule: naming.RuleUnknown, Field: field, Text: text}
+}
+
 // HasUser returns an error unless a user exists.
 func (a *Accounts) HasUser(ctx context.Context, name string) error {
 	if err := a.router.WaitConsistent(ctx); err != nil {
@@ -32,7 +37,7 @@ func (a *Accounts) HasGrant(ctx context.Context, name, role string) error {
 		return err
 	}
 	if !decode[userRecord](a.router.Record(userKey(name))).Roles[role] {
-		return invalid("role", "user "+name+" does not have the role "+naming.Clip(role)+": see `rollcall user list`")
+		return absent("role", "user "+name+" does not have the role "+naming.Clip(role)+": see `rollcall user list`")
 	}
 	return nil
 }
@@ -63,7 +68,7 @@ func (a *Accounts) HasRule(ctx context.Context, role string, r api.Rule) error {
 	}
 	text := "role " + role + " has no rule '" + naming.Clip(r.Action+" "+r.Resource) + "', so nothing changed"
 	if by := account.AllowedBy(roles[n], r); by != "" {
-		return invalid("resource", text+". It has that permission by "+by+". Rules only allow: remove the wider one, and allow what shall remain")
+		return absent("resource", text+". It has that permission by "+by+". Rules only allow: remove the wider one, and allow what shall remain")
 	}
-	return invalid("resource", text+": see `rollcall role list`")
+	return absent("resource", text+": see `rollcall role list`")
 }

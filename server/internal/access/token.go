@@ -49,8 +49,8 @@ func (g *Guard) logIn(ctx context.Context, name, password, from, id string) (Tok
 
 // admit audits a login, and returns its token. It refuses an identity without a role, so that SDKs log the cause.
 func (g *Guard) admit(ctx context.Context, c *Caller, name, from, id string) (Token, error) {
-	if g.AwaitsRestore() {
-		return Token{}, errLost
+	if why := g.Unsure(); why != nil {
+		return Token{}, why
 	}
 	r, name := c.rights(), cmp.Or(c.Name, name)
 	var about any

@@ -137,20 +137,22 @@ func (t *Tool) resolve() error {
 		return err
 	}
 	fill("data-dir", &t.DataDir, t.Variables["ROLLCALL_DATA_DIR"], settings.DataDir(t.Variables[settings.EnvPrefix+"CONFIG"]), t.packagedDataDir())
+	if err := expandHome("data-dir", &t.DataDir); err != nil {
+		return err
+	}
+	local := server.OperatorAddress(t.DataDir)
+	if local != "" && t.Given("data-dir") && !t.Given("context") && !t.Given("server") && variable("SERVER") == "" {
+		p.Server, p.CA, p.ClientCert, p.ClientKey = "", "", "", "" // they belong to another cluster
+	}
 	fill("ca", &t.CA, t.Variables["ROLLCALL_CA"], p.CA)
 	fill("client-cert", &t.ClientCert, t.Variables["ROLLCALL_CLIENT_CERT"], p.ClientCert)
 	if t.ClientCert != p.ClientCert { // the key belongs to another certificate
 		p.ClientKey = ""
 	}
 	fill("client-key", &t.ClientKey, t.Variables["ROLLCALL_CLIENT_KEY"], p.ClientKey)
-	for name, path := range map[string]*string{
-		"data-dir": &t.DataDir, "ca": &t.CA, "client-cert": &t.ClientCert, "client-key": &t.ClientKey,
-	} {
-		if input.PathExists(*path) {
-			continue
-		}
-		if *path, err = input.ExpandHome(*path); err != nil { // a variable may have ~
-			return Usagef("%s: %s", name, err.Error())
+	for name, path := range map[string]*string{"ca": &t.CA, "client-cert": &t.ClientCert, "client-key": &t.ClientKey} {
+		if err := expandHome(name, path); err != nil {
+			return err
 		}
 	}
 	fill("namespace", &t.Namespace, variable("NAMESPACE"), p.Namespace)
@@ -158,14 +160,14 @@ func (t *Tool) resolve() error {
 		t.command.PrintErrln("warning: ROLLCALL_NAMESPACE is empty, and is ignored")
 	}
 
-	switch local := server.OperatorAddress(t.DataDir); {
+	switch {
 	case t.Given("server"):
 	case variable("SERVER") != "":
 		t.Server, t.origin = variable("SERVER"), "ROLLCALL_SERVER"
 		if t.Given("context") && t.Server != p.Server {
 			t.warn("ROLLCALL_SERVER overrides the servers of the context %s: unset it to call them", t.ContextName)
 		}
-	case p.Server != "" && (local == "" || !t.Given("data-dir") || t.Given("context")):
+	case p.Server != "":
 		t.Server, t.origin, t.Profile = p.Server, "the context "+t.ContextName, &p
 	case local != "":
 		t.Server, t.origin = local, "the data directory "+t.DataDir
@@ -176,6 +178,17 @@ func (t *Tool) resolve() error {
 		return Usage(err)
 	}
 	t.Server = t.Servers[0]
+	return nil
+}
+
+// expandHome replaces the ~ with which the path of an option begins, as it may in a variable.
+func expandHome(option string, path *string) (err error) {
+	if input.PathExists(*path) {
+		return nil
+	}
+	if *path, err = input.ExpandHome(*path); err != nil {
+		return Usagef("%s: %s", option, err.Error())
+	}
 	return nil
 }
 

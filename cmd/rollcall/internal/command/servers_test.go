@@ -4,6 +4,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -79,6 +80,10 @@ func TestServers_DataFolder_LeadsToItsNode(t *testing.T) {
 	})
 	require.Equal(t, n.HTTPAddr(), server.OperatorAddress(n.DataDir))
 	sh.OK("context", "add", "far", "--server", clitest.StoppedServer())
+	sh.OK("user", "list", "--data-dir", n.DataDir)
+
+	sh.OK("init", "n1", "n2", "n3", "--dir", filepath.Join(t.TempDir(), "production")) // its context has a CA file that does not exist yet
+	sh.OK("context", "use", "production")
 	sh.OK("user", "list", "--data-dir", n.DataDir)
 }
 

@@ -1,6 +1,9 @@
 package adminapi
 
 import (
+	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -23,7 +26,7 @@ func accountRoutes() []route {
 		formStyle(inForm, "GET", prefix+"secrets", access.Admin, "Secrets of applications, without their texts", accountList((*access.Guard).Secrets)),
 		formStyle(inForm, "POST", prefix+"secrets", access.Admin, "Make a secret with which an application logs in", addSecret),
 		formStyle(inForm, "DELETE", prefix+"secrets/{id}", access.Admin, "Remove the secret of an application", removeSecret),
-		formStyle(inForm, "GET", prefix+"roles", access.Admin, "All roles with their rules", accountList((*access.Guard).Roles)),
+		formStyle(inForm, "GET", prefix+"roles", access.Admin, "All roles with their rules", listRoles),
 		formStyle(inForm, "PUT", prefix+"roles/{role}", access.Admin, "Add a rule to a role", addRule),
 		formStyle(inForm, "DELETE", prefix+"roles/{role}", access.Admin, "Remove a rule of a role, or the role", removeRules),
 		formStyle(inForm, "POST", prefix+"keys", access.Admin, "Replace the key for tokens; with now=true all sessions end", newKey),
@@ -107,24 +110,47 @@ func changeUser(q *request, c userChange) (plainText, error) {
 		if err := account.CheckPassword(c.User, *c.Password); err != nil {
 			return "", err
 		}
-		if err := accounts.ChangePassword(q.Context(), c.User, *c.Password); err != nil {
-			return "", err
+	}
+	apply := func() error { return c.apply(q.Context(), accounts) }
+	if onlyEnables := c.Password == nil && c.Hash == "" && !c.Logout && !*c.Disabled; onlyEnables {
+		return done, apply()
+	}
+	return done, q.withdraw(c.User, apply)
+}
+
+func (c userChange) apply(ctx context.Context, accounts *access.Guard) error {
+	if c.Disabled != nil { // first, because it is refused for the last administrator
+		if err := accounts.Disable(ctx, c.User, *c.Disabled); err != nil {
+			return err
+		}
+	}
+	if c.Password != nil {
+		if err := accounts.ChangePassword(ctx, c.User, *c.Password); err != nil {
+			return err
 		}
 	}
 	if c.Hash != "" {
-		if err := accounts.ImportPassword(q.Context(), c.User, c.Hash); err != nil {
-			return "", err
-		}
-	}
-	if c.Disabled != nil {
-		if err := accounts.Disable(q.Context(), c.User, *c.Disabled); err != nil {
-			return "", err
+		if err := accounts.ImportPassword(ctx, c.User, c.Hash); err != nil {
+			return err
 		}
 	}
 	if c.Logout {
-		return done, accounts.Logout(q.Context(), c.User)
+		return accounts.Logout(ctx, c.User)
 	}
-	return done, nil
+	return nil
+}
+
+// withdraw calls remove, which ends some access, and waits for the other nodes. Requests to one endpoint with equal
+// parameters are repeats of each other.
+func (q *request) withdraw(parameters any, remove func() error) error {
+	subject := fmt.Sprintf("%s %s %q", q.Method, q.URL.Path, parameters)
+	err := q.Backend.Accounts.Withdraw(q.Context(), q.Backend.Operator, subject, remove)
+	if pending, ok := errors.AsType[*access.PendingError](err); ok {
+		return released(&api.Error{
+			Code: api.CodeUnavailable, Reason: api.ReasonRemovalPending, Value: strings.Join(pending.Nodes, ","), Text: pending.Error(),
+		})
+	}
+	return err
 }
 
 func noChange(text string) error {
@@ -132,10 +158,12 @@ func noChange(text string) error {
 }
 
 func dropUser(q *request, at userPath) (plainText, error) {
-	if err := q.Backend.Accounts.HasUser(q.Context(), at.User); err != nil {
-		return "", err
-	}
-	return done, q.Backend.Accounts.DeleteUser(q.Context(), at.User)
+	return done, q.withdraw(at, func() error {
+		if err := q.Backend.Accounts.HasUser(q.Context(), at.User); err != nil {
+			return err
+		}
+		return q.Backend.Accounts.DeleteUser(q.Context(), at.User)
+	})
 }
 
 type grantPath struct {
@@ -154,10 +182,12 @@ func grantRole(q *request, at grantPath) (plainText, error) {
 }
 
 func revokeRole(q *request, at grantPath) (plainText, error) {
-	if err := q.Backend.Accounts.HasGrant(q.Context(), at.User, at.Role); err != nil {
-		return "", err
-	}
-	return done, q.Backend.Accounts.Revoke(q.Context(), at.User, at.Role)
+	return done, q.withdraw(at, func() error {
+		if err := q.Backend.Accounts.HasGrant(q.Context(), at.User, at.Role); err != nil {
+			return err
+		}
+		return q.Backend.Accounts.Revoke(q.Context(), at.User, at.Role)
+	})
 }
 
 type secretOwner struct {
@@ -178,37 +208,7 @@ type secretPath struct {
 }
 
 func removeSecret(q *request, at secretPath) (plainText, error) {
-	return done, q.Backend.Accounts.RemoveSecret(q.Context(), at.ID)
-}
-
-type newRule struct {
-	Role     string `path:"role"`
-	Resource string `query:"resource,required"`
-	Action   string `query:"action,required"`
-}
-
-func addRule(q *request, r newRule) (plainText, error) {
-	return done, q.Backend.Accounts.AddRule(q.Context(), r.Role, r.Resource, r.Action)
-}
-
-type ruleRemoval struct {
-	Role     string `path:"role"`
-	Resource string `query:"resource"`
-	Action   string `query:"action"`
-}
-
-// removeRules removes one rule of a role, or the whole role.
-func removeRules(q *request, at ruleRemoval) (plainText, error) {
-	if r := (api.Rule{Resource: orDefault(at.Resource, ""), Action: orDefault(at.Action, "")}); r != (api.Rule{}) {
-		if err := q.Backend.Accounts.HasRule(q.Context(), at.Role, r); err != nil {
-			return "", err
-		}
-		return done, q.Backend.Accounts.RemoveRule(q.Context(), at.Role, r.Resource, r.Action)
-	}
-	if err := q.Backend.Accounts.HasOwnRole(q.Context(), at.Role); err != nil {
-		return "", err
-	}
-	return done, q.Backend.Accounts.DeleteRole(q.Context(), at.Role)
+	return done, q.withdraw(at, func() error { return q.Backend.Accounts.RemoveSecret(q.Context(), at.ID) })
 }
 
 type keyRotation struct {
@@ -217,7 +217,7 @@ type keyRotation struct {
 
 func newKey(q *request, rotation keyRotation) (plainText, error) {
 	if rotation.Now {
-		return done, q.Backend.Accounts.ReplaceKeys(q.Context())
+		return done, q.withdraw("", func() error { return q.Backend.Accounts.ReplaceKeys(q.Context()) })
 	}
 	return done, q.Backend.Accounts.NewKey(q.Context())
 }

@@ -58,7 +58,7 @@ func formStyle[P, R any](in input, method, path string, permission access.Permis
 			var result R
 			err := q.readForm(g, in, permission)
 			if err == nil {
-				err = q.pass(g, &r, credentials(sent, q.Params, in != inForm), []option{anytime}, func() (err error) {
+				err = q.pass(g, &r, credentials(sent, q.ForLogin(r.Parameters), in != inForm), []option{anytime}, func() (err error) {
 					var parameters P
 					if err = q.readParameters(r.Parameters, reflect.ValueOf(&parameters).Elem()); err == nil {
 						result, err = handler(q, parameters)

@@ -30,6 +30,8 @@ type formError struct {
 
 func (e *formError) Error() string { return e.cause.Text }
 
+func (e *formError) Unwrap() error { return e.cause }
+
 // released returns an error that is answered with the status of its code and a line of text.
 func released(cause *api.Error) *formError {
 	return errorLine(cause, cause.Code.Status(), cause.Text)

@@ -63,6 +63,8 @@ func (operator) Nodes() []api.NodeState {
 	return []api.NodeState{{Name: "n1", Self: true}, {Name: "n2", Unreachable: "does not answer calls"}}
 }
 
+func (operator) AwaitApplied(context.Context) []string { return nil }
+
 func (operator) CompareNodes([]api.NodeState) {}
 
 func (o operator) Survey(context.Context) []api.NodeState { return o.Nodes() }

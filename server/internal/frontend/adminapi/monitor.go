@@ -34,6 +34,8 @@ func readyz(q *request, _ none) (plainText, error) {
 	}
 	if q.Backend.Accounts.AwaitsRestore() {
 		_, _ = text.WriteString("warning: the data is lost: logins, configurations and empty lists are refused until a restore\n")
+	} else if q.Backend.Accounts.Unsure() != nil {
+		_, _ = text.WriteString("warning: logins, configurations and administration are refused until this node has caught up with a leader\n")
 	}
 	for _, n := range q.Backend.Operator.Nodes() {
 		if n.Self {

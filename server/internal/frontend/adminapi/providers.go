@@ -46,7 +46,7 @@ func finishLogin(q *request, login api.Login) (api.Session, error) {
 }
 
 func logoutIdentity(q *request, query api.SessionsQuery, _ none) (none, error) {
-	return none{}, q.Backend.Accounts.LogoutIdentity(q.Context(), query.Identity)
+	return none{}, q.withdraw(query, func() error { return q.Backend.Accounts.LogoutIdentity(q.Context(), query.Identity) })
 }
 
 func bind(q *request, query api.BindingQuery, _ none) (none, error) {
@@ -54,5 +54,5 @@ func bind(q *request, query api.BindingQuery, _ none) (none, error) {
 }
 
 func unbind(q *request, query api.BindingQuery, _ none) (none, error) {
-	return none{}, q.Backend.Accounts.Unbind(q.Context(), query.Role, query.Binding)
+	return none{}, q.withdraw(query, func() error { return q.Backend.Accounts.Unbind(q.Context(), query.Role, query.Binding) })
 }

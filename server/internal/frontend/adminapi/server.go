@@ -68,6 +68,7 @@ type Backend struct {
 
 // Operator has the calls that concern nodes instead of services. Package peers documents them.
 type Operator interface {
+	access.Replicas
 	Nodes() []api.NodeState
 	CompareNodes(nodes []api.NodeState)
 	Survey(ctx context.Context) []api.NodeState

@@ -125,13 +125,18 @@ func changeOwnPassword(q *request, _ none, c api.PasswordChange) (api.Session, e
 	return beginSession(q, none{}, api.Login{User: name, Password: c.Password})
 }
 
-// endSession removes the cookie also if the cluster cannot store the end of its token.
+// endSession keeps the cookie if the cluster cannot store the end of its token, so that the user can try again.
 func endSession(q *request, _, _ none) (none, error) {
 	if err := q.requireSameOrigin(); err != nil {
 		return none{}, err
 	}
+	if err := q.Backend.Accounts.EndSession(q.Context(), q.Caller()); err != nil {
+		cause := *translate(err)
+		cause.Text, cause.Hint = "the session has not ended: "+cause.Text, "log out again when the cluster has a leader"
+		return none{}, &cause
+	}
 	q.setCookie("", -1)
-	return none{}, q.Backend.Accounts.EndSession(q.Context(), q.Caller())
+	return none{}, nil
 }
 
 // session describes the caller. It refuses an invalid login, which must not look like none.

@@ -52,7 +52,10 @@ func TestSession_WithoutLeader_TellsOnlyCallersWithAPermission(t *testing.T) {
 func TestChangeOwnPassword_NeedsTheOldOne_AndKeepsOnlyThisSession(t *testing.T) {
 	const old, next = "a long walk by the sea", "two short runs in the rain"
 	n := guarded(t)
-	require.NoError(t, n.backend.Accounts.AddUser(t.Context(), "ben", old))
+	require.NoError(t, n.backend.Accounts.AddUser(t.Context(), "ben", ""))
+	secret, err := n.backend.Accounts.AddSecret(t.Context(), "ben")
+	require.NoError(t, err)
+	require.NoError(t, n.backend.Accounts.ChangePassword(t.Context(), "ben", old))
 	change := func(header http.Header, from, to string) response {
 		return n.send(t, "PUT /rollcall/v1/password", header, web.JSON, fmt.Sprintf(`{"oldPassword":%q,"password":%q}`, from, to))
 	}
@@ -63,8 +66,6 @@ func TestChangeOwnPassword_NeedsTheOldOne_AndKeepsOnlyThisSession(t *testing.T) 
 		return http.Header{"Cookie": {cookie.Name + "=" + cookie.Value}}
 	}
 	before := cookieOf(n.send(t, "POST /rollcall/v1/session", nil, web.JSON, `{"user":"ben","password":"`+old+`"}`))
-	secret, err := n.backend.Accounts.AddSecret(t.Context(), "ben")
-	require.NoError(t, err)
 
 	change(nil, old, next).requireError(t, 401, api.CodeUnauthenticated, "")
 	change(http.Header{"Authorization": {"Bearer operator"}}, old, next).requireError(t, 403, api.CodeForbidden, "only a user")

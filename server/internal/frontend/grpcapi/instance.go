@@ -107,7 +107,7 @@ func (s *Server) batchInstance(ctx context.Context, c *call, body []byte) *wire.
 		if i == nil {
 			return wire.Failed(wire.TypeBatchAnswer, fmt.Sprintf("Param check invalid:instances[%d] is null.", n), nil)
 		}
-		instances = append(instances, reach.Verify(i.Naming(true), c.from, c.via))
+		instances = append(instances, reach.Verify(withOwner(i.Naming(true), c.pass.Caller()), c.from, c.via))
 	}
 	c.noteReturn(svc, instances...)
 	err := c.change(svc, func() error { return c.registry.RegisterBatch(ctx, svc, c.id, instances) })

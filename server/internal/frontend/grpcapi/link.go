@@ -114,16 +114,16 @@ func (s *Server) linkArrivals(ctx context.Context, c *call, body []byte) *wire.P
 }
 
 // withdrawReplaced withdraws the copies that a link has left in a service on its earlier connections. They would
-// otherwise stay listed for the grace period, even those whose instances have stopped since.
+// otherwise stay listed for the grace period, even those whose instances have stopped since. Only their user may do so.
 func (s *Server) withdrawReplaced(ctx context.Context, c *call, svc naming.ServiceKey) error {
 	header := c.payload.Header(copies.ReplacesHeader)
 	if header == "" || s.cfg.Published == nil {
 		return nil
 	}
-	isOwn := func(i *naming.Instance) bool { return !i.IsCopy() }
+	isForeign := func(i *naming.Instance) bool { return !mayReplace(c.pass.Caller(), i) }
 	for _, id := range strings.SplitN(header, ",", copies.MaxReplaced) {
 		left := s.cfg.Published(svc, id)
-		if id == c.id || len(left) == 0 || slices.ContainsFunc(left, isOwn) {
+		if id == c.id || len(left) == 0 || slices.ContainsFunc(left, isForeign) {
 			continue
 		}
 		if err := c.registry.RegisterBatch(ctx, svc, id, nil); err != nil {

@@ -108,6 +108,29 @@ func TestLinkBatch_ReplacesOnlyCopiesOfTheConnectionsThatItNames(t *testing.T) {
 	})
 }
 
+func TestLinkBatch_ReplacesOnlyCopiesOfItsOwnUser(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := startLinkNode(t)
+		n.cfg.Published = n.router.Store(true).Published
+		require.NoError(t, n.guard.AddUser(t.Context(), "publisher", "", "shop"))
+		token, err := n.guard.AddSecret(t.Context(), "publisher")
+		require.NoError(t, err)
+		svc := naming.ServiceKey{Namespace: "shop", Group: "g", Name: "s"}
+		batch := func(header map[string]string, instances string) {
+			const body = `{"namespace":"shop","groupName":"g","serviceName":"s","type":"batchRegisterInstance","instances":[`
+			code, _ := n.join(t).with(t, header, wire.TypeBatchInstance, body+instances+"]}")
+			require.Zero(t, code)
+		}
+		batch(n.login, `{"ip":"127.0.0.1","port":80,"instanceId":"a#copy"}`)
+		earlier := n.registry.Publishers(svc)[0].Client
+
+		batch(map[string]string{"accessToken": token, copies.ReplacesHeader: earlier}, "")
+		require.Equal(t, []string{"127.0.0.1"}, n.hosts(svc))
+		batch(map[string]string{"accessToken": n.login["accessToken"], copies.ReplacesHeader: earlier}, "")
+		require.Empty(t, n.hosts(svc))
+	})
+}
+
 // Coverage makes other links withdraw copies, and identifies its services only by hashes.
 func TestLinkCoverage_IsPassedOnOnlyWithPermissionForTheWholeNamespace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

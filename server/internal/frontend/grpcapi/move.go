@@ -102,12 +102,12 @@ func (c *conn) noteRequest(typ string) {
 	}
 }
 
-// resetAfterRestore asks the client to reconnect once the node has its data again. Some SDKs repeat a refused
+// resetAfterRestore asks the client to reconnect once the node has current data again. Some SDKs repeat a refused
 // registration or subscription only on a new connection.
 func (c *conn) resetAfterRestore() {
 	switch {
 	case c.isClosed():
-	case c.server.guard.AwaitsRestore():
+	case c.server.guard.Unsure() != nil:
 		time.AfterFunc(time.Second, c.resetAfterRestore)
 	default:
 		c.askToReconnect(true)

@@ -14,6 +14,7 @@ import (
 	"rollcall/internal/wire"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
+	"rollcall/server/internal/frontend/web"
 )
 
 // The calls of Nacos for users, roles and permissions (protocol/security.md 5).
@@ -74,7 +75,7 @@ func (s *Server) warnOfWeakPassword(q *request, name, password string) {
 	problem.PasswordWeak.Set(s.log, user, nil) // that of the previous password
 	if err := account.CheckPassword(name, password); err != nil && password != "" {
 		problem.PasswordWeak.Seen(s.log, user, err, "user", name) // it may be replaced at another node
-		q.w.Header().Set(warningHeader, err.Error()+"; replace it with rollcall user password")
+		q.w.Header().Set(web.WarningHeader, err.Error()+"; replace it with rollcall user password")
 	}
 }
 

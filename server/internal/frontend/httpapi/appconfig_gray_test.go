@@ -99,6 +99,6 @@ func TestGray_Refusals(t *testing.T) {
 func TestGray_BetaForAPattern_GetsAWarning(t *testing.T) {
 	n := start(t)
 	const publish = "POST /nacos/v1/cs/configs" + keyA + "&content=beta"
-	require.Empty(t, n.ok(t, publish, "betaIps", "127.0.0.1, 127.1.0.0/16,").header.Get(warningHeader))
-	require.Contains(t, n.ok(t, publish, "betaIps", "127.0.0.1,127.0.0.*").header.Get(warningHeader), `"127.0.0.*"`)
+	require.Empty(t, n.ok(t, publish, "betaIps", "127.0.0.1, 127.1.0.0/16,").header.Get("Rollcall-Warning"))
+	require.Contains(t, n.ok(t, publish, "betaIps", "127.0.0.1,127.0.0.*").header.Get("Rollcall-Warning"), `"127.0.0.*"`)
 }

@@ -20,9 +20,6 @@ import (
 	"rollcall/server/internal/frontend/web"
 )
 
-// warningHeader reports a doubt about a publication, such as a syntax error. The body is Nacos's.
-const warningHeader = "Rollcall-Warning"
-
 // maxRemoved is the number of ids in one removal.
 const maxRemoved = 1000
 
@@ -54,10 +51,10 @@ func (s *Server) publishConfig(q *request) (any, error) {
 		return nil, q.publicationFault(err)
 	}
 	if fault := result.Warning; fault != nil {
-		q.w.Header().Set(warningHeader, "content is not valid "+fault.Place())
+		q.w.Header().Set(web.WarningHeader, "content is not valid "+fault.Place())
 	}
 	if member := gray.Unmatchable(w.Rule); member != "" {
-		q.w.Header().Add(warningHeader, fmt.Sprintf("betaIps has %+q, which is no address or network such as 10.0.0.0/24", naming.Clip(member)))
+		q.w.Header().Add(web.WarningHeader, fmt.Sprintf("betaIps has %+q, which is no address or network such as 10.0.0.0/24", naming.Clip(member)))
 	}
 	return configDone(q), nil
 }

@@ -25,11 +25,11 @@ func TestPublish_FollowsTheSyntaxModeOfTheNamespace(t *testing.T) {
 		}
 		quiet := publish(appconfig.SyntaxOff, "")
 		require.Equal(t, http.StatusOK, quiet.status)
-		require.Empty(t, quiet.header.Get(warningHeader))
+		require.Empty(t, quiet.header.Get("Rollcall-Warning"))
 
 		warned := publish(appconfig.SyntaxWarn, "")
 		require.Equal(t, quiet.body, warned.body)
-		require.Regexp(t, `^content is not valid json, line 2, column \d+$`, warned.header.Get(warningHeader))
+		require.Regexp(t, `^content is not valid json, line 2, column \d+$`, warned.header.Get("Rollcall-Warning"))
 
 		for _, tag := range []string{"", "blue"} {
 			refused := publish(appconfig.SyntaxRefuse, tag)

@@ -15,6 +15,9 @@ const (
 	JSON      = "application/json"
 )
 
+// WarningHeader reports a doubt about a change that has succeeded, such as a syntax error, where the body has no place for it.
+const WarningHeader = "Rollcall-Warning"
+
 // ISOTime is the format of times in the JSON of Nacos.
 const ISOTime = "2006-01-02T15:04:05.000-07:00"
 

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"rollcall/server/internal/access"
@@ -32,6 +33,21 @@ func Credentials(r *http.Request, p Params, basic bool) access.Credentials {
 	}
 	out.Relayed = out.Token == "" && relayed(r)
 	return out
+}
+
+// ForLogin returns the parameters that may be credentials at an endpoint. A password that the endpoint has as its own
+// parameter is none, and neither is its own username without a password.
+func (p Params) ForLogin(own []Parameter) Params {
+	if p["username"] == "" && p["password"] == "" {
+		return p
+	}
+	has := func(name string) bool {
+		return slices.ContainsFunc(own, func(o Parameter) bool { return o.Name == name })
+	}
+	if has("password") || has("username") && p["password"] == "" {
+		return Params{"accessToken": p["accessToken"]}
+	}
+	return p
 }
 
 // Encrypted reports whether the client uses TLS, with this node or with a proxy before it.

@@ -52,6 +52,9 @@ func newRoleList(t *cli.Tool) *cobra.Command {
 				for _, b := range r.Bindings {
 					warnOfPattern(c, b)
 				}
+				for _, unknown := range r.UnknownNamespaces {
+					warnOfNamespace(c, r.Name, unknown)
+				}
 			}
 			return t.Print(c.OutOrStdout(), roles, func(w io.Writer) {
 				writeRoles(w, roles)
@@ -99,7 +102,7 @@ func newRoleAllow(t *cli.Tool) *cobra.Command {
 			return nil
 		},
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
-			done, err := allow(c.Context(), cl, args[0], ruleOf(args))
+			done, err := allow(c, cl, args[0], ruleOf(args))
 			return printChange(t, c, done, err)
 		},
 	})
@@ -165,24 +168,39 @@ func removeRole(ctx context.Context, cl *admin.Client, name string) error {
 	return cl.RemoveRule(ctx, role.Name, api.Rule{})
 }
 
-// allow adds a rule to a role, and says whether the role has changed.
-func allow(ctx context.Context, cl *admin.Client, name string, r api.Rule) (done string, err error) {
+// allow adds a rule to a role, and says whether the role is new or has changed.
+func allow(c *cobra.Command, cl *admin.Client, name string, r api.Rule) (done string, err error) {
+	ctx := c.Context()
 	stored := cli.RoleName(strings.TrimSpace(name))
 	if stored == account.RoleAdmin {
 		return "", fmt.Errorf("the role %s may do everything already: choose another name", name)
 	}
-	roles, err := cl.Roles(ctx)
+	before, err := findRole(ctx, cl, name)
 	if err != nil {
 		return "", err
 	}
-	done = "changed " + name
-	if account.BuiltIn(stored) != "" {
-		done += ", which is built in: every user with this role gains the permission"
+	if err := cl.AddRule(ctx, name, r); err != nil { // in any case, because the list can lag behind a removal
+		return "", err
 	}
-	if slices.ContainsFunc(roles, func(x api.Role) bool { return x.Name == name && slices.Contains(x.Rules, r) }) {
-		done = "unchanged: " + name + " has this rule already"
+	after, _ := findRole(ctx, cl, name) // only for the warning
+	for _, unknown := range after.UnknownNamespaces {
+		if unknown.ID == account.NamespaceOf(r.Resource) {
+			warnOfNamespace(c, name, unknown)
+		}
 	}
-	return done, cl.AddRule(ctx, name, r) // in any case, because the list can lag behind a removal
+	switch {
+	case slices.Contains(before.Rules, r):
+		return "unchanged: " + name + " has this rule already", nil
+	case account.BuiltIn(stored) != "":
+		return "changed " + name + ", which is built in: every user with this role gains the permission", nil
+	case before.Rules == nil: // the server has not listed it
+		return "created " + name, nil
+	}
+	return "changed " + name, nil
+}
+
+func warnOfNamespace(c *cobra.Command, role string, unknown api.UnknownNamespace) {
+	cli.Printf(c.ErrOrStderr(), "warning: role %s: %s\n", role, unknown.Warning())
 }
 
 // revokeRule removes a rule, and fails if the role still has the permission by another one.

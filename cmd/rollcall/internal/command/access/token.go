@@ -83,6 +83,9 @@ func ensureApplication(ctx context.Context, cl *admin.Client, name string, flags
 	if at < 0 {
 		return cl.AddUser(ctx, name, "", "", roles, flags.force)
 	}
+	if users[at].Password || users[at].Disabled {
+		return nil // the server refuses the token, so the user must gain no role
+	}
 	for _, role := range roles {
 		if slices.Contains(users[at].Roles, role) {
 			continue

@@ -21,8 +21,11 @@ func User(env *cli.Env) *cobra.Command {
 		Short: "Manage users",
 		Long: `Manage users, who log in with a password. For applications see "rollcall token".
 
-As long as there is no user, a server serves clients on its own machine without credentials, and no
-others. From the first user on, all need credentials, unless --anonymous says otherwise.`,
+Until its first user is created, a server serves clients on its own machine without credentials, and
+no others. From then on, all need credentials, unless --anonymous says otherwise.
+
+A command that removes access waits a few seconds for all nodes. If one that may be serving lacks the
+removal, the command names it and exits with 1. The removal is stored; repeat the command to wait again.`,
 		Options: cli.Output,
 		Commands: []*cobra.Command{
 			newUserList(t), newUserAdd(t), newUserPassword(t),
@@ -192,7 +195,7 @@ func newUserRemove(t *cli.Tool) *cobra.Command {
 // revokeRole takes a role from a user: that which the command line means by the name, or else one that is stored with it.
 func revokeRole(ctx context.Context, cl *admin.Client, name, role string) error {
 	err := cl.Grant(ctx, name, cli.RoleName(role), false)
-	if err != nil && cli.RoleName(role) != role && cl.Grant(ctx, name, role, false) == nil {
+	if admin.Lasting(err) && cli.RoleName(role) != role && cl.Grant(ctx, name, role, false) == nil {
 		return nil
 	}
 	return err

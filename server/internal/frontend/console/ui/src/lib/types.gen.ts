@@ -1720,6 +1720,7 @@ export interface Role {
   rules: Array<Rule> | null
   builtIn?: string
   bindings?: Array<Binding>
+  unknownNamespaces?: Array<UnknownNamespace>
 }
 
 export interface Rule {
@@ -1969,6 +1970,11 @@ export interface UndrainResult {
   otherNamespaces?: Array<string>
   complete?: boolean
   obstacles?: Array<Obstacle>
+}
+
+export interface UnknownNamespace {
+  id: string
+  suggestion?: string
 }
 
 export interface UnknownNode {

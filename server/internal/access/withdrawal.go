@@ -1,0 +1,59 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+// collectionWithdrawals has a record for each removal of access that a node lacked when it was last requested.
+const collectionWithdrawals = "withdrawals"
+
+// withdrawalWait is the time for which a removal waits for the other nodes.
+const withdrawalWait = 3 * time.Second
+
+// Replicas are the other nodes, which check credentials against their own copies of the accounts.
+type Replicas interface {
+	// AwaitApplied waits until every node that may be serving has applied all that this node has applied. When ctx
+	// ends first, it returns the sorted names of the nodes that have not confirmed it.
+	AwaitApplied(ctx context.Context) (lacking []string)
+}
+
+// PendingError reports a removal that is stored, but that some nodes have not confirmed.
+type PendingError struct{ Nodes []string }
+
+func (e *PendingError) Error() string {
+	return fmt.Sprintf("the removal is stored, but has not reached %s, where the access may continue until then. "+
+		"Repeat the request to wait again; if a node is gone for good, run `rollcall node remove`", strings.Join(e.Nodes, ", "))
+}
+
+// Withdraw calls remove, which ends some access, and waits briefly until all nodes have the change. Otherwise it
+// returns a [*PendingError]. A later call with the same subject then waits again, although remove finds nothing.
+func (a *Accounts) Withdraw(ctx context.Context, nodes Replicas, subject string, remove func() error) error {
+	key := consistency.RecordKey{Collection: collectionWithdrawals, Name: secretID(subject)}
+	err := remove()
+	pending := a.router.Record(key).Version != 0
+	invalid, ok := errors.AsType[*naming.InvalidError](err)
+	repeated := pending && ok && invalid.Rule == naming.RuleUnknown
+	if err != nil && !repeated {
+		return err
+	}
+
+	waiting, cancel := context.WithTimeout(ctx, withdrawalWait)
+	defer cancel()
+	lacking := nodes.AwaitApplied(waiting)
+	unaudited := consistency.WithActor(ctx, "")
+	if len(lacking) > 0 {
+		_ = a.router.Set(unaudited, key, nil, true) // without the record, a repeat reports that nothing is left to remove
+		return &PendingError{lacking}
+	}
+	if pending {
+		_ = a.delete(unaudited, key) // the next repeat tries again
+	}
+	return nil
+}
