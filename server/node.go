@@ -127,12 +127,15 @@ func (n *Node) connect(u *useCases, d *diagnosis) {
 	u.events.WatchConfigs(n.configs)
 	n.router.Watch(d.history.Watch)
 	n.router.Watch(d.activity.Changed)
+	u.persistent.Watch(u.vault.Changed)
 	d.history.Follow(d.recipients, d.links)
 
 	// A listener gets the key of what has changed, and reads it again.
 	u.persistent.Listen(u.checker.Changed)
 	u.persistent.Listen(n.configs.Changed)
 	n.guard.ListenKeys(n.configs.Reload)
+	n.guard.ListenKeys(u.checker.Moved)
+	n.guard.ListenKeys(u.vault.Wake)
 	n.registry.Listen(u.viewers.Changed)
 
 	u.push.Connect(n.registry)
@@ -165,6 +168,7 @@ func (n *Node) addUseCases(u *useCases, f *nacosFrontEnds) {
 	n.prepare("lists", func() { n.registry.Connect(grpcClients{f.grpc}) })
 	n.run("registry", n.registry.Run)
 	n.run("checks", u.checker.Run)
+	n.run("credentials", u.vault.Run)
 	if n.cfg.clustered() && n.cfg.CheckEphemeral { // a standalone node has no peer to lose
 		n.run("ephemeral probes", func(ctx context.Context) { n.probeEphemeral(ctx, u.stores) })
 	}
