@@ -12,10 +12,13 @@ import (
 var (
 	decompressors = sync.Pool{New: func() any { return flate.NewReader(nil) }} // 40 KB each
 	compressors   = sync.Pool{New: func() any {                                // 600 KB each
-		w, _ := flate.NewWriter(nil, flate.BestSpeed) // fails only for an unknown level
+		w, _ := flate.NewWriter(nil, level) // fails only for an unknown level
 		return w
 	}}
 )
+
+// level is the lowest that also shrinks Base64, such as certificates. The faster ones store text without repetitions as it is.
+const level = 7
 
 // smallText is the size in bytes below which the code tables of DEFLATE cost more time than the saved bytes are worth.
 const smallText = 512
