@@ -31,6 +31,7 @@ func TestLongBody_EndsOnlyWithoutProgress(t *testing.T) {
 			})}
 			l := bufconn.Listen(1 << 10)
 			go func() { _ = server.Serve(l) }()
+			defer time.Sleep(time.Second) // net/http lingers before it closes a connection with an unread body
 			defer func() { _ = server.Close() }()
 			conn, err := l.Dial()
 			require.NoError(t, err)
