@@ -62,7 +62,8 @@ func (w *week) startNode(t *testing.T, receiver http.RoundTripper) {
 	heartbeats := presence.New(presence.Config{}, consistency.NewRouter(unused, records), unused, wheel, drain, w.log.Logger)
 	services := registry.New(registry.Config{}, router, heartbeats, wheel, drain, engine,
 		registry.Standalone{Clock: unused}, nil, w.log, metrics)
-	require.NoError(t, services.CreateNamespace(t.Context(), naming.Namespace{ID: "prod", Name: "prod", Production: true}))
+	require.NoError(t, services.CreateNamespace(t.Context(), naming.Namespace{ID: "prod", Name: "prod", Production: new(true)}))
+	require.NoError(t, services.CreateNamespace(t.Context(), naming.Namespace{ID: "dev", Name: "dev", Production: new(false)}))
 	guard := access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", w.log), w.log, nil)
 	w.configs = appconfig.New(router, guard, appconfig.DefaultLimits(), w.log, nil)
 	records.Listen(w.configs.Changed)
