@@ -45,6 +45,11 @@ var codes = []Code{
 		"put the directory back, or restore a backup",
 	},
 	{
+		"configurations-lost", degraded,
+		"a client has a configuration, but the cluster [has never stored any](../operate/failures.md#lost-configurations)",
+		"restore a backup; in a new cluster, import your configurations or publish the first one",
+	},
+	{
 		"node-down", degraded,
 		"a non-voting member does not respond",
 		"start the node, or [remove it](../operate/cluster.md#removed-nodes)",
@@ -154,7 +159,7 @@ var codes = []Code{
 	},
 	{
 		"backup-old", warning,
-		"a node cannot save the [daily backup](../operate/backup.md#schedule-backups) in its `--backup-dir`",
+		"a node cannot save the [daily backup](../operate/backup.md#schedule-backups), or lacks the space to keep it",
 		"make sure that the directory exists, has space and is writable by the node, and that the cluster has a quorum",
 	},
 	{
