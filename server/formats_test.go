@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"maps"
 	"net"
+	"net/http"
 	"net/url"
 	"os"
 	"os/exec"
@@ -141,13 +142,13 @@ func (f *fixture) check(t *testing.T, n *Node, name string) {
 			}
 		}
 		if want.Body != nil {
-			model := withoutSecrets(target, f.compared(want.Body))
-			if strings.HasPrefix(target, "/rollcall/v1/roles") { // the description of a built-in role is not stored
-				for _, role := range model.(map[string]any)["items"].([]any) {
-					delete(role.(map[string]any), "builtIn")
-				}
-			}
+			model := stillPromised(target, f.compared(want.Body))
 			require.Equal(t, model, withFieldsOf(model, f.compared(got)), target)
+		}
+	}
+	for path := range part.Monitor.Statuses {
+		if strings.Contains(path, "dataId=") { // release 0.6.0 showed contents to the role monitor
+			part.Monitor.Statuses[path] = http.StatusForbidden
 		}
 	}
 	f.checkAccess(t, n, part.fixtureAccess)
@@ -177,25 +178,27 @@ func (f *fixture) compared(answer any) any {
 	return object
 }
 
-// withoutSecrets returns an answer of an older program without the checksums and passwords that its audit and its events
-// revealed.
-func withoutSecrets(target string, answer any) any {
-	if !strings.HasPrefix(target, "/rollcall/v1/audit") && !strings.HasPrefix(target, "/rollcall/v1/events") {
+// stillPromised returns an answer of an older program without the checksums and passwords that its audit and its events
+// revealed, and without the descriptions of built-in roles, which are not stored.
+func stillPromised(target string, answer any) any {
+	path, _, _ := strings.Cut(strings.TrimPrefix(target, "/rollcall/v1/"), "?")
+	dropped := map[string]string{"audit": "md5", "events": "md5", "roles": "builtIn"}[path]
+	if dropped == "" {
 		return answer
 	}
 	switch v := answer.(type) {
 	case map[string]any:
 		out := make(map[string]any)
 		for name, value := range v {
-			if name != "md5" {
-				out[name] = withoutSecrets(target, value)
+			if name != dropped {
+				out[name] = stillPromised(target, value)
 			}
 		}
 		return out
 	case []any:
 		out := make([]any, len(v))
 		for n, value := range v {
-			out[n] = withoutSecrets(target, value)
+			out[n] = stillPromised(target, value)
 		}
 		return out
 	case string:

@@ -97,7 +97,7 @@ func (p Params) Flag(name string) (bool, error) {
 	return value, nil
 }
 
-// Audited returns the given parameters for the audit log, without passwords and contents.
+// Audited returns the given parameters for the audit log, without passwords, contents and their checksums.
 func (p Params) Audited(parameters []Parameter) map[string]string {
 	out := make(map[string]string)
 	for _, parameter := range parameters {
@@ -105,10 +105,11 @@ func (p Params) Audited(parameters []Parameter) map[string]string {
 		switch lower := strings.ToLower(parameter.Name); {
 		case !given:
 		case strings.Contains(lower, "password"), lower == "hash", lower == "healthchecker", lower == "content", lower == "encrypteddatakey",
-			lower == "config_detail", lower == "configdetail":
+			lower == "config_detail", lower == "configdetail", strings.Contains(lower, "md5"), lower == "listening-configs",
+			(lower == "metadata" || lower == "instances" || lower == "beat") && naming.LooksSecret("", value):
 			out[parameter.Name] = "***"
 		default:
-			out[parameter.Name] = naming.Clip(value)
+			out[parameter.Name] = naming.Clip(naming.MaskURLs(value))
 		}
 	}
 	return out
