@@ -281,7 +281,7 @@ func (s *Server) subscribers(q *request, svc naming.ServiceKey, everywhere bool)
 	})
 	all = slices.CompactFunc(all, func(a, b push.Subscription) bool { return a.IP == b.IP && a.Port == b.Port })
 	if !q.pass.Identifies(access.WriteService, svc) { // the answers of Nacos can say that only in their rows
-		hidden := push.Subscription{Client: push.Client{IP: api.Hidden, Agent: api.Hidden, App: api.Hidden}}
+		hidden := push.Subscription{IP: api.Hidden, Agent: api.Hidden, App: api.Hidden}
 		return slices.Repeat([]push.Subscription{hidden}, len(all))
 	}
 	return all
