@@ -10,9 +10,19 @@ type Restored struct {
 	// Secret is the fingerprint of the secret that seals the restored data; empty: it has no keys.
 	Secret  string `json:"secret,omitempty"`
 	LeftOut Sealed `json:"leftOut,omitzero"` // see RestoreOptions.WithoutSealed
+	// KeepsAccess is set if the snapshot is an earlier state of this cluster, whose users, roles, tokens and keys stay.
+	KeepsAccess bool `json:"keepsAccess"`
+	// Previous is the backup of the replaced data; nil in a dry run, and if the cluster had no data.
+	Previous *SavedBackup `json:"previous,omitempty"`
 	// Differences has the removed, the altered and then the added items, each by kind, and those with
 	// Grants first.
 	Differences []BackupDifference `json:"differences,omitzero"`
+}
+
+// SavedBackup is a file in the backup directory of a node.
+type SavedBackup struct {
+	Node string `json:"node"`
+	File string `json:"file"`
 }
 
 // BackupDifference is an item that a restore changes. It has no passwords, tokens or contents.

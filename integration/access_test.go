@@ -130,7 +130,7 @@ func TestAccess_StolenBackupYieldsNoToken(t *testing.T) {
 	original := logIn(owner)
 	backup := filepath.Join(t.TempDir(), "backup")
 	owner.RequireTool(t, "snapshot", "save", backup)
-	thief.RequireTool(t, "snapshot", "restore", backup, "--without-sealed")
+	thief.RequireTool(t, "snapshot", "restore", backup, "--without-sealed", "--yes")
 	owner.awaitStatus(t, 403, logIn(thief))
 	thief.awaitStatus(t, 403, original)
 }

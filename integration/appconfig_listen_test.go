@@ -205,7 +205,7 @@ func TestAppConfig_BackupAndRestore(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "saved")
 		from.RequireTool(t, "snapshot", "save", path)
 		l := listenToConfig(t, to, "", "app.yaml", "")
-		to.RequireTool(t, "snapshot", "restore", path)
+		to.RequireTool(t, "snapshot", "restore", path, "--yes")
 		l.notified(t)
 		require.Equal(t, "password: needle-2", l.content)
 		require.Equal(t, 4, strings.Count(to.RequireTool(t, "appconfig", "history", "app.yaml"), "\n"), "a line for the names, and one for each version")

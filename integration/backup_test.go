@@ -82,7 +82,7 @@ func TestBackup_AllDisksAreLost(t *testing.T) {
 	for _, n := range c.Nodes {
 		requireTrusted(t, n, n.RequireTool(t, "ca"))
 		for _, more := range [][]string{{}, {"--dry-run"}, {"--secret-file", n.secretFile()}} {
-			_, stderr, code := n.Tool(t, append([]string{"snapshot", "restore", path}, more...)...)
+			_, stderr, code := n.Tool(t, append([]string{"snapshot", "restore", path, "--yes"}, more...)...)
 			require.Equal(t, 1, code)
 			require.Contains(t, stderr, "400 Bad Request: nothing was restored: the backup needs the secret "+fingerprint)
 		}

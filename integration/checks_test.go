@@ -429,7 +429,7 @@ func TestChecks_Upgrade(t *testing.T) {
 	leader, backup := c.await(t), filepath.Join(t.TempDir(), "backup")
 	leader.RequireTool(t, "snapshot", "save", backup)
 	restored := StartNode(t, WithArgs("--check-deny", "0.0.0.0/0"))
-	restored.RequireTool(t, "snapshot", "restore", backup)
+	restored.RequireTool(t, "snapshot", "restore", backup, "--yes")
 	require.Equal(t, 3*count, sick(t, restored, dead))
 	require.Zero(t, sick(t, restored, working))
 }

@@ -159,7 +159,7 @@ func TestPersistent_LostMajorityIsRestoredIntoNewNodes(t *testing.T) {
 
 		fresh := StartCluster(t, 3)
 		eventually(t, secs(30), func() error { // on a busy machine the leader may change meanwhile
-			_, stderr, code := fresh.Nodes[1].Tool(t, "snapshot", "restore", path)
+			_, stderr, code := fresh.Nodes[1].Tool(t, "snapshot", "restore", path, "--yes")
 			if code != 0 {
 				return errors.New(stderr)
 			}

@@ -178,7 +178,7 @@ func TestSettings_StayUntilApplicationsReturn(t *testing.T) {
 			c.Nodes[0].RequireTool(t, "snapshot", "save", path)
 			fresh := StartCluster(t, 3)
 			fresh.await(t)
-			fresh.Nodes[1].RequireTool(t, "snapshot", "restore", path)
+			fresh.Nodes[1].RequireTool(t, "snapshot", "restore", path, "--yes")
 			return fresh
 		},
 	} {

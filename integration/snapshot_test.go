@@ -82,7 +82,7 @@ func TestSnapshot_SavedHereRestoredElsewhere(t *testing.T) {
 	require.JSONEq(t, `{"added":63,"removed":1,"altered":0,"unchanged":0}`, field(t, out, "change"))
 	require.Empty(t, list(t, follower, Params{"serviceName": "kept-1"}).Hosts)
 
-	out = follower.RequireTool(t, "snapshot", "restore", path)
+	out = follower.RequireTool(t, "snapshot", "restore", path, "--yes")
 	require.Contains(t, out, "63 added, 1 removed, 0 altered, 0 unchanged")
 	requireEverything(t, follower) // at once where it was asked for
 	require.Len(t, sub.PushUntil(t, soon, func(s ServiceInfo) bool { return len(s.Hosts) > 0 }).Hosts, 10)

@@ -8,7 +8,7 @@ data-dir: /var/lib/rollcall
 #bind: 0.0.0.0
 #port: 8848
 
-# Saves a snapshot within an hour of each change, and keeps those of seven days.
+# The node keeps the backups of seven days in the data directory. Another disk also protects them from its loss.
 #backup-dir: /var/backups/rollcall
 
 # Without these three settings the node is standalone. For a cluster, set them on

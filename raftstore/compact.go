@@ -66,7 +66,7 @@ func (s *Store) wastesSpace() bool {
 	taken, _ := s.logs.logBytes()
 	snapshot := uint64(s.fsm.growth.kept.Load())
 	cycle := max(uint64(s.cfg.SnapshotBytes), snapshot*5/4)
-	scarce := free < minFreeBytes+cycle+snapshot
+	scarce := free < MinFreeBytes+cycle+snapshot
 	neededByDisk := scarce && taken > max(cycle/4, minShrinkBytes)
 	oversized := taken > max(8*cycle, minShrinkBytes)
 	return neededByDisk || oversized

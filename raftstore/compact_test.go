@@ -79,7 +79,7 @@ func TestLog_ThatFilledTheDiskIsFreed(t *testing.T) {
 	require.NoError(t, s.Close())
 
 	_, cfg.Transport = raft.NewInmemTransport("")
-	s = ready(t, start(t, cfg, withDiskOf(minFreeBytes+6<<20)))
+	s = ready(t, start(t, cfg, withDiskOf(MinFreeBytes+6<<20)))
 	require.Eventually(t, func() bool { return folderBytes(cfg.Dir) < 6<<20 && s.State().ReadOnly == nil }, wait, tick)
 	require.ElementsMatch(t, want, content(s.table))
 	writeAll(t, s, 3, 1)

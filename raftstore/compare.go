@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"iter"
+	"slices"
 
 	"rollcall/consistency"
 )
@@ -21,13 +22,20 @@ func (s *Store) Differences(f *BackupFile) iter.Seq2[consistency.Record, consist
 			}
 		}
 		key := func(r consistency.Record) any { return r.RecordKey }
-		for before, after := range pairs(withoutClusterRecords(records), withoutClusterRecords(f.Content()), key) {
+		for before, after := range pairs(ofUsers(records), ofUsers(f.Content()), key) {
 			same := before.RecordKey == after.RecordKey && bytes.Equal(before.Value, after.Value)
 			if !same && !yield(before, after) {
 				return
 			}
 		}
 	}
+}
+
+// ofUsers returns a copy of records without those that the nodes write about their cluster.
+func ofUsers(records []consistency.Record) []consistency.Record {
+	return slices.DeleteFunc(withoutClusterRecords(records), func(r consistency.Record) bool {
+		return r.Collection == consistency.CollectionRecovery || r.RecordKey == consistency.ClosedAccessRecord()
+	})
 }
 
 // pairs matches the items of two lists by their keys. An item that one list lacks is zero.
@@ -76,6 +84,6 @@ func (s *Store) compare(i *image) (c BackupChange) {
 			c.Altered++
 		}
 	}
-	c.Unchanged = len(i.datums) + len(withoutClusterRecords(i.records)) - c.Added - c.Altered
+	c.Unchanged = len(i.datums) + len(ofUsers(i.records)) - c.Added - c.Altered
 	return c
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"time"
 
 	"rollcall/internal/problem"
@@ -12,8 +13,16 @@ import (
 const (
 	slowWork     = time.Second            // longer disk writes and log entries are logged
 	diskInterval = 250 * time.Millisecond // between two checks of the disk
-	minFreeBytes = 32 << 20               // with less free space the node is read-only
 )
+
+// MinFreeBytes is the free disk space below which a node is read-only.
+const MinFreeBytes = 32 << 20
+
+// FreeBytes returns the free space on the disk of the store, and whether a directory is known to be on that disk.
+func (s *Store) FreeBytes(dir string) (free int64, shared bool) {
+	bytes, err := s.logs.freeBytes()
+	return int64(min(bytes, math.MaxInt64)), err == nil && sameDisk(s.cfg.Dir, dir)
+}
 
 // watchDisk reports stalls, a damaged log and a full disk. A leader that cannot write transfers
 // leadership.
@@ -56,11 +65,11 @@ func (s *Store) checkOutdated() {
 	}
 }
 
-// checkSpace makes the node read-only while there is less than minFreeBytes.
+// checkSpace makes the node read-only while there is less than MinFreeBytes.
 func (s *Store) checkSpace() {
 	var full error
-	if free, err := s.logs.usableBytes(); err == nil && free < minFreeBytes {
-		full = fmt.Errorf("the disk of %s has %d MB of free space and needs %d: free some, and writes are accepted again", s.cfg.Dir, free>>20, minFreeBytes>>20)
+	if free, err := s.logs.usableBytes(); err == nil && free < MinFreeBytes {
+		full = fmt.Errorf("the disk of %s has %d MB of free space and needs %d: free some, and writes are accepted again", s.cfg.Dir, free>>20, MinFreeBytes>>20)
 	}
 	s.logs.space.Store(&full)
 	problem.RaftReadOnly.Set(s.log, problem.Subject{Source: "space"}, full)

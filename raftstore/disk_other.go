@@ -11,3 +11,6 @@ import (
 func (*boltDisk) freeBytes() (uint64, error) { return math.MaxInt64, nil }
 
 func allocatedBytes(file fs.FileInfo) uint64 { return uint64(file.Size()) }
+
+// sameDisk is not implemented on this system.
+func sameDisk(_, _ string) bool { return false }

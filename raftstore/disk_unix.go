@@ -24,3 +24,8 @@ func allocatedBytes(file fs.FileInfo) uint64 {
 	}
 	return uint64(file.Size())
 }
+
+func sameDisk(a, b string) bool {
+	var first, second unix.Stat_t
+	return unix.Stat(a, &first) == nil && unix.Stat(b, &second) == nil && first.Dev == second.Dev
+}

@@ -30,11 +30,12 @@ var errRestoring = errors.New("a restore is in progress")
 var faultPoint = func(string) {} //nolint:gochecknoglobals // set only by an overlay of the build
 
 // Restore replaces the data of all nodes by a backup, or changes none. The cluster keeps its
-// id, Raft's configuration and [Store.Removed], so the backup can come from another cluster. Only the leader
+// id, Raft's configuration and [Store.Removed], so the backup can come from another cluster. It also keeps
+// [consistency.ClosedAccessRecord], and the collections in keep, whose records must belong to no service. Only the leader
 // restores; other nodes return a *consistency.RedirectError. Concurrent writes wait and are
 // applied to the restored state. After ErrUnknownOutcome the restore may have taken place, and
 // can be repeated; after other errors nothing has changed.
-func (s *Store) Restore(ctx context.Context, r io.Reader) (Backup, BackupChange, error) {
+func (s *Store) Restore(ctx context.Context, r io.Reader, keep ...string) (Backup, BackupChange, error) {
 	i, size, err := readBackup(r)
 	if err != nil {
 		return Backup{}, BackupChange{}, err
@@ -52,8 +53,7 @@ func (s *Store) Restore(ctx context.Context, r io.Reader) (Backup, BackupChange,
 		"index", b.Index, "services", b.Services, "instances", b.Instances)
 	faultPoint("verified")
 	err = s.batcher.alone(ctx, func() error {
-		i.records = slices.Concat(withoutClusterRecords(i.records),
-			s.Records(naming.ServiceKey{}, collectionRemoved), s.Records(naming.ServiceKey{}, collectionWebhooks))
+		i.records = s.WithClosedAccess(s.withPresent(withoutClusterRecords(i.records), keep))
 		return s.writeParts(ctx, i)
 	})
 	if errors.Is(err, errNotAccepted) {
@@ -63,6 +63,27 @@ func (s *Store) Restore(ctx context.Context, r io.Reader) (Backup, BackupChange,
 	return b, change, err
 }
 
+// withPresent replaces some collections, and those that every restore keeps, by the records of the table.
+func (s *Store) withPresent(records []consistency.Record, keep []string) []consistency.Record {
+	records = slices.DeleteFunc(records, func(r consistency.Record) bool { return slices.Contains(keep, r.Collection) })
+	for _, collection := range slices.Concat(keep, []string{collectionRemoved, collectionWebhooks}) {
+		records = append(records, s.Records(naming.ServiceKey{}, collection)...)
+	}
+	return records
+}
+
+// WithClosedAccess adds the [consistency.ClosedAccessRecord] of the table, if any, to records that lack one.
+func (s *Store) WithClosedAccess(records []consistency.Record) []consistency.Record {
+	closed := s.Record(consistency.ClosedAccessRecord())
+	if closed.Version == 0 || slices.ContainsFunc(records, func(r consistency.Record) bool { return r.RecordKey == closed.RecordKey }) {
+		return records
+	}
+	return append(records, closed)
+}
+
+// RestoreBytes returns the free disk space that the restore of a backup needs, for the log and the next snapshot.
+func RestoreBytes(size int64) int64 { return 2*size + MinFreeBytes }
+
 // checkRestore returns an error if this node knows a reason against the restore of a backup of a size.
 func (s *Store) checkRestore(i *image, size int64) error {
 	if err := s.fsm.failure(); err != nil {
@@ -71,7 +92,7 @@ func (s *Store) checkRestore(i *image, size int64) error {
 	if err := s.checkMembers(max(restoreFormat, i.format)); err != nil {
 		return err
 	}
-	needed := uint64(2*size + minFreeBytes) // the log and the next snapshot
+	needed := uint64(RestoreBytes(size))
 	if free, err := s.logs.usableBytes(); err == nil && free < needed {
 		return refusal{consistency.ErrReadOnly, fmt.Sprintf("nothing was restored: the disk of %s on node %s has %d MB of free space, "+
 			"and this restore needs %d: free some and repeat it", s.cfg.Dir, s.cfg.Node, free>>20, needed>>20)}

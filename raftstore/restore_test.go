@@ -189,7 +189,7 @@ func TestRestore_IsRefusedBeforeAnyChange(t *testing.T) {
 		}
 	})
 	t.Run("too little space", func(t *testing.T) {
-		s := ready(t, start(t, testConfig(t.TempDir()), withDiskOf(minFreeBytes+uint64(len(file)))))
+		s := ready(t, start(t, testConfig(t.TempDir()), withDiskOf(MinFreeBytes+uint64(len(file)))))
 		_, _, err := s.Restore(t.Context(), bytes.NewReader(file))
 		require.ErrorIs(t, err, consistency.ErrReadOnly)
 		require.ErrorContains(t, err, "this restore needs 36")

@@ -288,7 +288,7 @@ cp -a --sparse=always restored snapshot
 
 start restored n1 "$port"
 use restored "$port"
-await cli snapshot restore backup
+await cli snapshot restore backup --yes
 instance POST after-restore 127.1.3.1 1
 record restored
 stop TERM

@@ -2,10 +2,19 @@ package server
 
 import (
 	"io"
+	"path/filepath"
 
 	"rollcall/api"
 	"rollcall/server/internal/cluster/backup"
 )
+
+// backups returns the directory of the node's backups.
+func (c Config) backups() backup.Directory {
+	if c.BackupDir == "" {
+		return backup.Directory{Path: filepath.Join(c.DataDir, "backups"), Create: true}
+	}
+	return backup.Directory{Path: c.BackupDir}
+}
 
 // InspectBackup reads a whole backup, verifies it and describes its content. The error is a *naming.InvalidError for a
 // file that this program cannot restore.

@@ -9,8 +9,20 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/internal/problem/problemtest"
+	"rollcall/internal/testing/simulation"
 	"rollcall/server/internal/config/appconfig"
 )
+
+func TestBackups_AreKeptInTheDataDirectoryByDefault(t *testing.T) {
+	simulation.Run(t, func(t *testing.T) {
+		n := runTogether(t, recovery{nodes: 1}.configs(t))[0]
+		publishOrdersYAML(t, n, "pool: 5", appconfig.Rule{})
+		wait(t, func() bool {
+			files, _ := filepath.Glob(n.cfg.DataDir + "/backups/rollcall-*.snapshot") // the pattern is valid
+			return len(files) == 1
+		})
+	})
+}
 
 func TestBackupDir_IsAProblemUntilItExists_AndThenGetsTheData(t *testing.T) {
 	t.Parallel()

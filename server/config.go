@@ -40,7 +40,7 @@ type Config struct {
 
 	AwaitRestore bool `koanf:"await-restore" doc:"treat an empty data directory as lost data: a new cluster serves no logins, configurations or empty lists until rollcall snapshot restore; no effect if this node or its cluster has data"`
 
-	BackupDir string `koanf:"backup-dir" kind:"path" doc:"existing directory in which this node saves a snapshot within an hour of each change, and keeps those of seven days; empty: no backups"`
+	BackupDir string `koanf:"backup-dir" kind:"path" doc:"existing directory in which this node saves a snapshot within an hour of each change, and keeps those of seven days; empty: backups in the data directory"`
 
 	WebhooksFile string `koanf:"webhooks-file" kind:"path" doc:"YAML file with the chats and other receivers of changes and problems, equal on all nodes and read again when it changes; empty: none"`
 

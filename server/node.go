@@ -18,7 +18,6 @@ import (
 	"rollcall/internal/problem"
 	"rollcall/raftstore"
 	"rollcall/server/internal/access"
-	"rollcall/server/internal/cluster/backup"
 	"rollcall/server/internal/cluster/peers"
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/transfer"
@@ -111,7 +110,7 @@ func (n *Node) build(levels *process.LogLevels) error {
 	d := n.newDiagnosis(u, f)
 	n.connect(u, d)
 	n.addUseCases(u, f)
-	n.addUpkeep(f.operator)
+	n.addUpkeep(u, f.operator)
 	return n.addFrontEnds(u, f, d)
 }
 
@@ -178,14 +177,12 @@ func (n *Node) addUseCases(u *useCases, f *nacosFrontEnds) {
 }
 
 // addUpkeep adds the parts that look after the node itself.
-func (n *Node) addUpkeep(op operator) {
+func (n *Node) addUpkeep(u *useCases, op operator) {
 	n.watchFailures(n.persistent.Failed(), n.seed.Failed())
 	n.run("files", n.watchFiles)
 	n.run("conditions", n.log.Table.Run)
 	n.run("gRPC ports", func(ctx context.Context) { peers.WatchGRPCPorts(ctx, n.log, op.Nodes) })
-	if n.cfg.BackupDir != "" {
-		n.run("backups", backup.New(n.cfg.Node, n.cfg.BackupDir, op.Source(), n.metrics, n.log).Run)
-	}
+	n.run("backups", op.Schedule(n.cfg.backups(), u.fanout, n.metrics, n.log).Run)
 }
 
 // addFrontEnds adds the protocols, and the parts that only our own API calls.

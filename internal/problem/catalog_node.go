@@ -101,9 +101,22 @@ var (
 	})
 	BackupOverdue = define(Kind{
 		Name: "backup-overdue", Code: "backup-old", Delay: time.Minute, // for the start of a cluster, or a large snapshot
-		Log: "the daily backup is overdue", Level: slog.LevelError,
+		Unless: []string{"no-quorum", "no-leader", "data-lost", "undecryptable"},
+		Log:    "the daily backup is overdue", Level: slog.LevelError,
 		Text: "the daily backup of {nodes} is overdue: {detail}",
 		Fix:  "repair the other problems of `rollcall status`, or the volume of {subject}; the node keeps trying",
+	})
+	BackupSpace = define(Kind{
+		Name: "backup-space", Code: "backup-old", Log: "the disk has no space for more backups",
+		Text: "{nodes} removes backups early, because its disk has {free} MB of free space, and another backup needs {needed}",
+		Fix:  "free space on the disk of {subject}, enlarge it, or set --backup-dir to a directory on another disk",
+	})
+	ConfigsLost = define(Kind{
+		Name: "configurations-lost", Code: "configurations-lost", Level: slog.LevelError,
+		Log: "a client has a configuration, but this cluster has never stored any: clients are told to retry",
+		Text: "a client has the configuration {name}, but this cluster has never stored any and may have lost its data; " +
+			"clients are told to retry, so that they keep their copies",
+		Fix: "restore a backup with `rollcall snapshot restore`; if the cluster is new, import your configurations, or publish the first one",
 	})
 	AuditLost = define(Kind{
 		Name: "audit-lost", Code: "audit-log",

@@ -57,7 +57,7 @@ storage:
   size: 1Gi
   className: "" # empty: the default class
 
-# Each pod saves a snapshot every day to a volume of its own, and keeps the newest seven. See docs/operate/backup.md.
+# Each pod keeps the backups of seven days on its data volume. Enabled, they get a separate one. See docs/operate/backup.md.
 backups:
   enabled: false
   size: 8Gi # room for eight snapshots

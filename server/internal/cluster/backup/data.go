@@ -5,12 +5,16 @@ import (
 	"crypto/rand"
 	"io"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
+	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/raftstore"
 	"rollcall/server/internal/access"
+	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/cluster/peers"
 )
 
@@ -21,11 +25,19 @@ type Data struct {
 	network    *peernet.Network
 	guard      *access.Guard
 	node       string
+	undo       fanout.Question[undoRequest, string]
 }
 
-// NewData returns the Data of a node.
+// NewData returns the Data of a node. Call [Data.Schedule] before the node starts.
 func NewData(node string, store *peers.Backups, persistent *raftstore.Store, network *peernet.Network, guard *access.Guard) *Data {
-	return &Data{store, persistent, network, guard, node}
+	return &Data{store: store, persistent: persistent, network: network, guard: guard, node: node}
+}
+
+// Schedule returns the schedule that saves the data in a directory, also when any node asks for that before a restore.
+func (b *Data) Schedule(dir Directory, nodes *fanout.Nodes, metrics prometheus.Registerer, log *problem.Reporter) *Schedule {
+	s := New(b.node, dir, source{b}, metrics, log)
+	b.undo = fanout.Register(nodes, "backup.before-restore", s.prepareRestore)
+	return s
 }
 
 // Save is [peers.Backups.Save]. Unless it is stale, the backup needs only the present secret.
@@ -36,8 +48,8 @@ func (b *Data) Save(ctx context.Context, w io.Writer, stale bool) error {
 	return b.store.Save(ctx, w, stale)
 }
 
-// Restore is [peers.Backups.Restore] of the backup with its keys sealed for this cluster. If the
-// secrets do not open everything, nothing changes and the error is a *naming.InvalidError.
+// Restore is [peers.Backups.Restore] of the backup with its keys sealed for this cluster, after the nodes have saved the
+// present data. If the secrets do not open everything, nothing changes and the error is a *naming.InvalidError.
 func (b *Data) Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (api.Restored, error) {
 	file, err := read(r)
 	if err != nil {
@@ -45,6 +57,13 @@ func (b *Data) Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (
 	}
 	described := describe(file)
 	keys, err := openBackup(file, b.network, o.SecretFile)
+	if err != nil {
+		return api.Restored{}, err
+	}
+	if err := b.persistent.WaitConsistent(ctx); err != nil {
+		return api.Restored{}, err
+	}
+	kept, err := b.chooseAccounts(file.Backup, keys)
 	if err != nil {
 		return api.Restored{}, err
 	}
@@ -64,17 +83,22 @@ func (b *Data) Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (
 			After: map[string]any{"cluster": described.Cluster, "index": described.Index, "time": described.Time, "services": described.Services, "instances": described.Instances},
 		})
 	}
-	restored := api.Restored{DryRun: o.DryRun, Snapshot: described, LeftOut: keys.Sealed}
+	restored := api.Restored{DryRun: o.DryRun, Snapshot: described, LeftOut: keys.Sealed, KeepsAccess: kept != nil}
 	if keys.Opened > 0 {
 		restored.Secret = b.network.Fingerprints()[0]
 	}
 	if restored.Differences, err = b.preview(ctx, file, keys); err != nil {
 		return api.Restored{}, err
 	}
+	if !o.DryRun {
+		if restored.Previous, err = b.saveForUndo(ctx, file.Bytes); err != nil {
+			return api.Restored{}, err
+		}
+	}
 	encoded, write := io.Pipe()
 	defer func() { _ = encoded.Close() }()
 	go func() { _ = write.CloseWithError(file.Encode(write)) }() // ends when all is read, or with Close
-	done, err := b.store.Restore(ctx, encoded, o.DryRun)
+	done, err := b.store.Restore(ctx, encoded, o.DryRun, kept...)
 	restored.Change = done.Change
 	return restored, err
 }

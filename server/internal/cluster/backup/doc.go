@@ -8,7 +8,9 @@
 // of other clusters and of users are never touched.
 //
 // A snapshot is written to a temporary file, read back and verified, and then renamed. Old files are removed only
-// after that.
+// after that, unless the directory is on the disk of Raft and that runs short of space.
+//
+// Before a restore, every node saves the present data. The restore goes on if one of them succeeds.
 //
 // # Goroutines
 //
@@ -17,8 +19,10 @@
 // # Decisions
 //
 //   - A cluster without data saves nothing. It may have lost its disks, and its file would look like the newest backup.
-//   - The directory is not created. If it is missing, a volume may not be mounted, and the backups would silently go
-//     to another disk.
+//   - Only the default directory is created. If another one is missing, a volume may not be mounted, and the backups
+//     would silently go to another disk.
+//   - Backups are removed for space only if that frees enough. A disk that something else has filled would otherwise
+//     lose them for nothing.
 //   - A fault of the directory never stops a node: serving clients matters more.
 //   - Files with a future date are neither counted nor removed. They would take the place of the real newest ones.
 package backup

@@ -77,7 +77,7 @@ func describe(file *raftstore.BackupFile) api.Backup {
 	b.Secrets = access.SealedBy(file.Content())
 	for _, r := range file.Content() {
 		switch {
-		case access.Count(&b, r):
+		case access.Count(&b, r), r.Collection == consistency.CollectionRecovery:
 		case r.Collection == appconfig.Collection:
 			b.Configurations++
 		case r.Collection == appconfig.CollectionVersions:

@@ -17,11 +17,8 @@ import (
 	"rollcall/server/internal/monitor/audit"
 )
 
-// preview lists what the restore of a file would change. It first waits until this node has all acknowledged writes.
+// preview lists what the restore of a file would change.
 func (b *Data) preview(ctx context.Context, f *raftstore.BackupFile, keys openedBackup) ([]api.BackupDifference, error) {
-	if err := b.persistent.WaitConsistent(ctx); err != nil {
-		return nil, err
-	}
 	// A missing key makes the configurations that need it unreadable.
 	dataKey, _, _ := b.guard.DataKey()
 	legacyKey, _ := b.guard.Derive(appconfig.Collection)

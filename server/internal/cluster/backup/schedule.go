@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -56,6 +57,8 @@ type Source interface {
 	IDs() (cluster, node string)
 	// DataLost reports whether the cluster is missing its data.
 	DataLost() bool
+	// FreeBytes returns the free space on the disk of the persistent data, and whether a directory is on that disk.
+	FreeBytes(dir string) (free int64, shared bool)
 	// State returns the state that this node has applied.
 	State() State
 	// Save writes a snapshot with all acknowledged writes.
@@ -66,12 +69,21 @@ type Source interface {
 	Verify(r io.Reader) (State, error)
 }
 
+// Directory is where a node keeps its backups.
+type Directory struct {
+	Path   string
+	Create bool // false: it may be on a volume that is not mounted
+}
+
 // Schedule writes the snapshots of one node.
 type Schedule struct {
-	dir    string
-	node   string
-	source Source
-	log    *problem.Reporter
+	dir     string
+	creates bool
+	node    string
+	source  Source
+	log     *problem.Reporter
+
+	preparing sync.Mutex // held while a backup before a restore is written, whose temporary file has a fixed name
 
 	// Only the goroutine uses these.
 	intact  fs.FileInfo // the file that was last found intact
@@ -83,12 +95,11 @@ type Schedule struct {
 }
 
 // New returns the schedule of a node for a directory, and registers its metric.
-func New(node, dir string, source Source, metrics prometheus.Registerer, log *problem.Reporter) *Schedule {
-	s := &Schedule{dir: dir, node: node, source: source, log: log.With("component", "backup", "dir", dir)}
+func New(node string, dir Directory, source Source, metrics prometheus.Registerer, log *problem.Reporter) *Schedule {
+	s := &Schedule{dir: dir.Path, creates: dir.Create, node: node, source: source, log: log.With("component", "backup", "dir", dir.Path)}
 	metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "rollcall_backup_last_success_timestamp_seconds",
-		Help: "Unix time of the newest backup of this cluster in --backup-dir; 0 if there is none. " +
-			"Exported only with that setting.",
+		Help: "Unix time of the newest backup of this cluster on this node; 0 if there is none.",
 	}, func() float64 { return float64(s.last.Load()) }))
 	return s
 }
@@ -144,10 +155,24 @@ func isFileError(err error) bool {
 	return ofPath || ofRename
 }
 
+// create makes the directory, if that is the node's task.
+func (s *Schedule) create() error {
+	if !s.creates {
+		return nil
+	}
+	return os.MkdirAll(s.dir, 0o700)
+}
+
 // round renews the file of the day if that is due, and then removes the old ones.
 func (s *Schedule) round(ctx context.Context, now time.Time) error {
 	cluster, node := s.source.IDs()
 	d := directory{s.dir, cluster}
+	if err := s.create(); err != nil {
+		return err
+	}
+	if err := s.keepSpace(d, now); err != nil {
+		return err
+	}
 	files, err := s.scan(d, now)
 	switch {
 	case err != nil:
@@ -179,7 +204,7 @@ func (s *Schedule) round(ctx context.Context, now time.Time) error {
 			return err
 		}
 		of := saved.keptIn(written)
-		if !exists || of == daily {
+		if !exists || of == daily || of == beforeRestore && d.hasUndo(now, saved, written) {
 			return nil
 		}
 		keptAs := d.name(now, of, saved.Index)
@@ -188,7 +213,10 @@ func (s *Schedule) round(ctx context.Context, now time.Time) error {
 		}
 		return d.keep(name, keptAs)
 	}
-	err = d.write(name, node, func(w io.Writer) error { return s.save(ctx, w) }, verifyAndKeepPrevious)
+	save := func(w io.Writer) error {
+		return s.save(ctx, &boundedWriter{out: w, schedule: s, dir: d, reserve: reserve})
+	}
+	err = d.write(name, node, save, verifyAndKeepPrevious)
 	if errors.Is(err, ErrEmpty) {
 		s.empty = &current
 		return nil

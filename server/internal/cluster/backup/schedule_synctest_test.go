@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -21,6 +22,7 @@ import (
 	"rollcall/internal/problem/problemtest"
 	"rollcall/internal/testing/runtest"
 	"rollcall/naming"
+	"rollcall/raftstore"
 )
 
 const day = 24 * time.Hour
@@ -30,6 +32,8 @@ type faults struct {
 	lost, hangs  bool
 	save, verify error
 	data         State
+	padding      int   // bytes that a snapshot has before the state
+	disk         int64 // bytes that the directory and Raft share; 0: they are on different disks
 }
 
 // fixture is a schedule and its source. The clock starts at midnight of 2000-01-01.
@@ -63,6 +67,18 @@ func (f *fixture) DataLost() bool {
 	return v.lost
 }
 
+func (f *fixture) FreeBytes(dir string) (free int64, shared bool) {
+	v, _ := f.state()
+	free = v.disk
+	entries, _ := os.ReadDir(dir)
+	for _, e := range entries {
+		if file, err := e.Info(); err == nil {
+			free -= file.Size()
+		}
+	}
+	return free, v.disk > 0
+}
+
 func (f *fixture) Save(ctx context.Context, w io.Writer) error {
 	v, _ := f.state()
 	for ; v.hangs && ctx.Err() == nil; v, _ = f.state() {
@@ -71,6 +87,9 @@ func (f *fixture) Save(ctx context.Context, w io.Writer) error {
 	f.mu.Lock()
 	f.saves++
 	f.mu.Unlock()
+	if _, err := io.WriteString(w, strings.Repeat(" ", v.padding)); err != nil {
+		return err
+	}
 	return errors.Join(json.NewEncoder(w).Encode(v.data), v.save)
 }
 
@@ -108,7 +127,7 @@ func (f *fixture) change(v faults, wait time.Duration) {
 
 func (f *fixture) start() {
 	log, status := problemtest.Part()
-	s := New("n1", f.dir, f, prometheus.NewRegistry(), log)
+	s := New("n1", Directory{Path: f.dir}, f, prometheus.NewRegistry(), log)
 	f.schedule, f.status = s, status
 	runtest.Start(f.t, s.Run)
 	synctest.Wait()
@@ -262,5 +281,57 @@ func TestSchedule_AnOlderCopyOfTheData_DoesNotDestroyTheBackup(t *testing.T) {
 		f.set(faults{data: State{Index: 6}})
 		f.start()
 		require.Equal(t, State{Index: 13}, f.saved("rollcall-c1-2000-01-01-before-restore-13.snapshot"))
+	})
+}
+
+func TestSchedule_LeavesTheSpaceOfRaftAndOfARestore(t *testing.T) {
+	run(t, func(t *testing.T, f *fixture) {
+		const size = 1000 // of each old file
+		time.Sleep(5 * day)
+		f.put(strings.Repeat(" ", size-2)+"{}", days(0, 5)...)
+		f.put("of another cluster", "rollcall-c2-2000-01-01.snapshot")
+		left := func(first int) []string { return append(days(first, 5), "rollcall-c2-2000-01-01.snapshot") }
+		f.set(faults{disk: reserve(size) + 8*size})
+		f.start()
+		require.Equal(t, left(0), f.names())
+		problemtest.AwaitEnd(t, f.status, "backup-old")
+
+		f.change(faults{disk: reserve(size) + 3*size + size/2}, 2*interval)
+		require.Equal(t, left(3), f.names(), "the oldest go first")
+		require.Contains(t, problemtest.Await(t, f.status, "backup-old").Text, "removes backups early")
+
+		f.change(faults{disk: 1 << 20, data: State{Index: 1}}, time.Hour)
+		require.Equal(t, left(3), f.names(), "their space would not help")
+		require.Equal(t, State{}, f.saved(days(5, 5)[0]), "and no new one is written")
+
+		f.change(faults{disk: raftReserve(size) + size/2, padding: size}, 2*interval)
+		require.Equal(t, left(6), f.names(), "the last one gives way to Raft")
+		problemtest.Await(t, f.status, "backup-old")
+
+		f.change(faults{disk: 1 << 30}, 2*interval)
+		require.Equal(t, left(5), f.names())
+		problemtest.AwaitEnd(t, f.status, "backup-old")
+	})
+}
+
+func TestSchedule_BeforeARestore_SavesThePresentData_AndMakesSpace(t *testing.T) {
+	run(t, func(t *testing.T, f *fixture) {
+		const size, incoming = 1000, 20 << 20
+		time.Sleep(3 * day)
+		f.put(strings.Repeat(" ", size-2)+"{}", days(0, 3)...)
+		disk := raftstore.RestoreBytes(incoming) + 2*size + size/2
+		f.set(faults{disk: disk})
+		f.start()
+
+		f.set(faults{disk: disk, data: State{Index: 7}, verify: errors.New("cannot decrypt")})
+		path, err := f.schedule.prepareRestore(t.Context(), undoRequest{Bytes: incoming, Save: true})
+		require.NoError(t, err)
+		require.Equal(t, State{Index: 7}, f.saved(filepath.Base(path)))
+		want := append(days(2, 3), filepath.Base(path))
+		require.ElementsMatch(t, want, f.names())
+
+		f.change(faults{disk: disk, data: State{Index: 9, Restore: "r1"}}, 2*interval)
+		require.ElementsMatch(t, want, f.names(), "the older file of the day is not kept too")
+		require.Equal(t, "r1", f.saved(days(3, 3)[0]).Restore)
 	})
 }

@@ -17,9 +17,6 @@ import (
 // source implements [Source].
 type source struct{ *Data }
 
-// Source returns what a schedule saves.
-func (b *Data) Source() Source { return source{b} }
-
 func (b source) IDs() (cluster, node string) {
 	s := b.persistent.State()
 	cluster, _, _ = strings.Cut(s.Cluster, "-") // 32 random bits keep the names of files short
@@ -27,6 +24,8 @@ func (b source) IDs() (cluster, node string) {
 }
 
 func (b source) DataLost() bool { return b.persistent.DataLost() }
+
+func (b source) FreeBytes(dir string) (free int64, shared bool) { return b.persistent.FreeBytes(dir) }
 
 func (b source) Save(ctx context.Context, w io.Writer) error {
 	err := b.Data.Save(ctx, w, false)
@@ -90,7 +89,10 @@ func stateOf(index uint64, records []consistency.Record, audit []*raftstore.Audi
 // hasData reports whether a backup has anything but the records that a new cluster writes by itself. An unknown
 // collection counts as data.
 func hasData(b raftstore.Backup) bool {
-	own := []string{access.CollectionKeys, consistency.CollectionDataKey, "ephemeral", "outages", "removed-nodes", "webhooks"}
+	own := []string{
+		access.CollectionKeys, consistency.CollectionDataKey, consistency.CollectionRecovery,
+		consistency.AwaitRestoreRecord().Collection, "ephemeral", "outages", "removed-nodes", "webhooks",
+	}
 	for collection := range b.Records {
 		if !slices.Contains(own, collection) {
 			return true

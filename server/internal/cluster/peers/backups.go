@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
 	"rollcall/api"
@@ -24,12 +25,12 @@ type archive interface {
 	WaitConsistent(ctx context.Context) error
 	Save(w io.Writer) (raftstore.Backup, error)
 	DryRun(r io.Reader) (raftstore.Backup, raftstore.BackupChange, error)
-	Restore(ctx context.Context, r io.Reader) (raftstore.Backup, raftstore.BackupChange, error)
+	Restore(ctx context.Context, r io.Reader, keep ...string) (raftstore.Backup, raftstore.BackupChange, error)
 }
 
 // leaders have another node restore a backup.
 type leaders interface {
-	restoreOn(ctx context.Context, node string, content io.Reader) error
+	restoreOn(ctx context.Context, node string, content io.Reader, keep []string) error
 }
 
 // Backups saves all persistent data to a stream and restores it from one, whichever node is
@@ -52,6 +53,7 @@ const (
 	restoreTimeout = 2 * time.Minute
 	restoreRetry   = 100 * time.Millisecond // while leadership moves
 	restoreChunk   = 256 << 10
+	keepHeader     = "restore-keeps" // the collections that stay; release 0.6.0 ignores it
 )
 
 // Save writes a backup of all writes that any node has acknowledged before the call; with
@@ -75,18 +77,18 @@ func (b *Backups) Save(ctx context.Context, w io.Writer, stale bool) error {
 // Restore replaces the persistent data of all nodes by a backup, and returns when this node
 // shows it. With dryRun it only reports what would change. A damaged file changes nothing;
 // the error is a *naming.InvalidError then. Restore blocks while r is read, and for two
-// minutes at most after that.
-func (b *Backups) Restore(ctx context.Context, r io.Reader, dryRun bool) (api.Restored, error) {
+// minutes at most after that. The collections in keep stay as they are.
+func (b *Backups) Restore(ctx context.Context, r io.Reader, dryRun bool, keep ...string) (api.Restored, error) {
 	if err := b.store.WaitConsistent(ctx); err != nil {
 		return api.Restored{}, err
 	}
 	restore := b.replace
 	if dryRun {
-		restore = func(_ context.Context, r io.Reader) (raftstore.Backup, raftstore.BackupChange, error) {
+		restore = func(_ context.Context, r io.Reader, _ []string) (raftstore.Backup, raftstore.BackupChange, error) {
 			return b.store.DryRun(r)
 		}
 	}
-	saved, change, err := restore(ctx, r)
+	saved, change, err := restore(ctx, r, keep)
 	return api.Restored{DryRun: dryRun, Snapshot: DescribeBackup(saved), Change: api.BackupChange(change)}, err
 }
 
@@ -102,7 +104,7 @@ func DescribeBackup(b raftstore.Backup) api.Backup {
 
 // replace makes a backup the persistent data of all nodes. It retries while leadership
 // changes.
-func (b *Backups) replace(ctx context.Context, r io.Reader) (saved raftstore.Backup, change raftstore.BackupChange, err error) {
+func (b *Backups) replace(ctx context.Context, r io.Reader, keep []string) (saved raftstore.Backup, change raftstore.BackupChange, err error) {
 	file, err := io.ReadAll(r)
 	if err != nil {
 		return saved, change, fmt.Errorf("receive the backup: %w", err)
@@ -110,7 +112,7 @@ func (b *Backups) replace(ctx context.Context, r io.Reader) (saved raftstore.Bac
 	ctx, cancel := context.WithTimeout(ctx, restoreTimeout)
 	defer cancel()
 	for {
-		saved, change, err = b.restore(ctx, file)
+		saved, change, err = b.restore(ctx, file, keep)
 		if err == nil {
 			if err = b.store.WaitConsistent(ctx); err != nil {
 				err = fmt.Errorf("the backup is restored, but this node does not show it yet: %w", err)
@@ -129,17 +131,20 @@ func (b *Backups) replace(ctx context.Context, r io.Reader) (saved raftstore.Bac
 }
 
 // restore makes one attempt, on this node or on the leader.
-func (b *Backups) restore(ctx context.Context, file []byte) (raftstore.Backup, raftstore.BackupChange, error) {
-	saved, change, err := b.store.Restore(ctx, bytes.NewReader(file))
+func (b *Backups) restore(ctx context.Context, file []byte, keep []string) (raftstore.Backup, raftstore.BackupChange, error) {
+	saved, change, err := b.store.Restore(ctx, bytes.NewReader(file), keep...)
 	redirect, ok := errors.AsType[*consistency.RedirectError](err)
 	if !ok || b.leaders == nil {
 		return saved, change, err
 	}
-	return saved, change, b.leaders.restoreOn(ctx, redirect.Node, bytes.NewReader(file))
+	return saved, change, b.leaders.restoreOn(ctx, redirect.Node, bytes.NewReader(file), keep)
 }
 
 // restoreOn has a node restore the content.
-func (c *client) restoreOn(ctx context.Context, node string, content io.Reader) error {
+func (c *client) restoreOn(ctx context.Context, node string, content io.Reader, keep []string) error {
+	for _, collection := range keep {
+		ctx = metadata.AppendToOutgoingContext(ctx, keepHeader, collection)
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	conn, err := c.conn(node)
@@ -176,7 +181,8 @@ func (c *client) restoreOn(ctx context.Context, node string, content io.Reader) 
 
 // restore serves restoreOn of another node.
 func (s *Service) restore(stream grpc.ServerStream) error {
-	if _, _, err := s.Persistent.Restore(stream.Context(), &chunks{stream: stream}); err != nil {
+	keep := metadata.ValueFromIncomingContext(stream.Context(), keepHeader)
+	if _, _, err := s.Persistent.Restore(stream.Context(), &chunks{stream: stream}, keep...); err != nil {
 		return statusOf(err)
 	}
 	return stream.SendMsg(&peerpb.RestoreReply{})

@@ -43,7 +43,7 @@ func (s *shelf) DryRun(r io.Reader) (raftstore.Backup, raftstore.BackupChange, e
 	return raftstore.Backup{Bytes: int64(len(b))}, raftstore.BackupChange{Added: 3}, err
 }
 
-func (s *shelf) Restore(_ context.Context, r io.Reader) (raftstore.Backup, raftstore.BackupChange, error) {
+func (s *shelf) Restore(_ context.Context, r io.Reader, _ ...string) (raftstore.Backup, raftstore.BackupChange, error) {
 	b, err := io.ReadAll(r)
 	if err == nil {
 		err = s.script[0]
@@ -56,7 +56,7 @@ func (s *shelf) Restore(_ context.Context, r io.Reader) (raftstore.Backup, rafts
 // restoreFunc restores a backup on another node.
 type restoreFunc func(node string, content io.Reader) error
 
-func (f restoreFunc) restoreOn(_ context.Context, node string, content io.Reader) error {
+func (f restoreFunc) restoreOn(_ context.Context, node string, content io.Reader, _ []string) error {
 	return f(node, content)
 }
 

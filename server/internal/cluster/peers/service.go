@@ -54,7 +54,7 @@ type persistentHandler interface {
 	ReadIndex(ctx context.Context) (uint64, error)
 	Stats() (term, lastIndex uint64, sinceContact time.Duration)
 	Remove(ctx context.Context, node string) error
-	Restore(ctx context.Context, r io.Reader) (raftstore.Backup, raftstore.BackupChange, error)
+	Restore(ctx context.Context, r io.Reader, keep ...string) (raftstore.Backup, raftstore.BackupChange, error)
 }
 
 // Service serves the calls of other nodes.

@@ -2,9 +2,11 @@ package appconfig
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/cipher"
 	"encoding/binary"
 	"encoding/json"
+	"fmt"
 	"slices"
 
 	"rollcall/internal/config/contents"
@@ -55,6 +57,30 @@ func openLegacyHead(c cipher.AEAD, r consistency.Record) (*head, error) {
 		h.Live = gray.Set{{Number: 1, Size: int64(len(r.Value)), Sum: checksum}}
 	}
 	return h, nil
+}
+
+// ReplaceLegacyKey encrypts the legacy records of a backup with another key, in place.
+func ReplaceLegacyKey(records []consistency.Record, before, after []byte) error {
+	for n, r := range records {
+		if r.Collection != Collection || !isLegacy(r.Value) || bytes.Equal(before, after) {
+			continue
+		}
+		from, errFrom := newCipher(before)
+		to, errTo := newCipher(after)
+		if err := cmp.Or(errFrom, errTo); err != nil {
+			return fmt.Errorf("encrypt configuration %s with the key of the present CA: %w", r.Name, err)
+		}
+		var value []byte
+		for _, part := range [][]byte{r.Value[:legacyHeadSealed], r.Value[legacyHeadSealed:]} {
+			plain, err := from.Open(nil, nil, part, []byte(r.Name))
+			if err != nil {
+				return fmt.Errorf("decrypt configuration %s: %w", r.Name, err)
+			}
+			value = to.Seal(value, nil, plain, []byte(r.Name))
+		}
+		records[n].Value = value
+	}
+	return nil
 }
 
 // decodeLegacy returns the versions of a record whose head opens, numbered from the oldest.

@@ -27,8 +27,9 @@ func newSnapshotRestore(t *cli.Tool) *cobra.Command {
 		Short: "Replace all persistent data by a snapshot",
 		Long: `Replace all persistent data of a running cluster by a snapshot. The server can be any node,
 and the snapshot may come from another cluster. Data that is not in the snapshot is
-deleted; --dry-run lists the changes first, including revoked access that comes back.
-Subscribers are notified of all changes.
+deleted; --dry-run lists the changes first. The nodes save a backup before the restore, with
+which you can undo it. A snapshot of this cluster leaves users, roles, tokens and keys as
+they are; any other snapshot replaces them. Subscribers are notified of all changes.
 The name - is standard input. --wait returns when every live node has the data.
 
 A snapshot that is encrypted with another secret than that of the cluster is refused before any
@@ -46,8 +47,7 @@ change. --secret-file decrypts it, and the cluster encrypts the data with its ow
 			if err != nil {
 				return err
 			}
-			asks := !t.Yes && t.OnTerminal() && t.Terminals.In && args[0] != "-" // else standard input is taken
-			if asks && !options.DryRun {
+			if !t.Yes && !options.DryRun {
 				if err := confirmRestore(t, c, cl, args[0], content, options); err != nil {
 					return err
 				}
@@ -63,10 +63,13 @@ change. --secret-file decrypts it, and the cluster encrypts the data with its ow
 				Secret  string           `json:"secret,omitempty"`
 				LeftOut api.Sealed       `json:"leftOut,omitzero"`
 
+				KeepsAccess bool                   `json:"keepsAccess"`
+				Previous    *api.SavedBackup       `json:"previous,omitempty"`
 				Differences []api.BackupDifference `json:"differences,omitzero"`
 			}
 			out := restored{
-				backupOf(args[0], done.Snapshot), done.DryRun, done.Change, done.Secret, done.LeftOut, done.Differences,
+				backupOf(args[0], done.Snapshot), done.DryRun, done.Change, done.Secret, done.LeftOut,
+				done.KeepsAccess, done.Previous, done.Differences,
 			}
 			err = t.Print(c.OutOrStdout(), out, func(w io.Writer) { restoredTable(w, t, args[0], done) })
 			if err != nil || done.DryRun || *wait == 0 {
@@ -85,6 +88,13 @@ change. --secret-file decrypts it, and the cluster encrypts the data with its ow
 
 // confirmRestore shows a dry run, and asks whether to continue.
 func confirmRestore(t *cli.Tool, c *cobra.Command, cl *admin.Client, path string, file []byte, o api.RestoreOptions) error {
+	consequence := "This replaces all persistent data of the cluster of " + t.Server + " by " + path
+	switch {
+	case path == "-":
+		return cli.Usagef("%s. Standard input has the snapshot, so it cannot take a confirmation: add --yes", consequence)
+	case !t.OnTerminal() || !t.Terminals.In:
+		return t.ConfirmFirst(c, consequence)
+	}
 	o.DryRun = true
 	preview, err := cl.RestoreSnapshotWith(c.Context(), bytes.NewReader(file), o)
 	if err != nil {
@@ -95,7 +105,7 @@ func confirmRestore(t *cli.Tool, c *cobra.Command, cl *admin.Client, path string
 	if err := table.Flush(); err != nil {
 		return err
 	}
-	return t.ConfirmOnTerminal(c, "This replaces all persistent data of the cluster of "+t.Server+" by "+path)
+	return t.ConfirmFirst(c, consequence)
 }
 
 func restoredTable(w io.Writer, t *cli.Tool, path string, done api.Restored) {
@@ -104,6 +114,11 @@ func restoredTable(w io.Writer, t *cli.Tool, path string, done api.Restored) {
 	}
 	backupTable(w, path, done.Snapshot)
 	line("target", "the cluster of %s", t.Server)
+	if done.KeepsAccess {
+		line("access", "users, roles, tokens and keys stay as they are")
+	} else {
+		line("access", "users, roles, tokens and keys come from the snapshot")
+	}
 	differencesTable(w, done, t.Wide())
 	changed, left, sealed := "changed", "left out", "now encrypted with"
 	if done.DryRun {
@@ -123,6 +138,9 @@ func restoredTable(w io.Writer, t *cli.Tool, path string, done api.Restored) {
 	}
 	c := done.Change
 	line(changed, "%d added, %d removed, %d altered, %d unchanged", c.Added, c.Removed, c.Altered, c.Unchanged)
+	if p := done.Previous; p != nil {
+		line("to undo", "restore %s on node %s", p.File, p.Node)
+	}
 }
 
 // pendingRestore is for [cli.Env.Await]: it ends when every live node has applied the log as it was after the restore.
@@ -131,7 +149,7 @@ func pendingRestore(cl *admin.Client) func(context.Context) (string, error) {
 	renewed := time.Now().Add(3 * compareInterval) // until then, the states of other nodes may be from before
 	return func(ctx context.Context) (string, error) {
 		nodes, err := cl.Nodes(ctx)
-		if err != nil { // the snapshot has replaced the users too
+		if err != nil { // the snapshot of another cluster has replaced the users too
 			return "", fmt.Errorf("the snapshot is restored and on its way to all nodes, but %w: %w", cli.ErrUnverifiable, err)
 		}
 		early := len(nodes) > 1 && time.Now().Before(renewed)

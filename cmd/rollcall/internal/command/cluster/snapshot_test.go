@@ -62,7 +62,7 @@ func TestSnapshot_SaveInspectRestore(t *testing.T) {
 	require.Equal(t, api.BackupChange{Added: 2}, file.Change)
 	require.NotContains(t, to.Expect("instance list a", 1, "there is no service a"), first)
 
-	out = to.OK("snapshot", "restore", path)
+	out = to.OK("snapshot", "restore", path, "--yes")
 	require.Contains(t, out, "2 added, 0 removed, 0 altered, 0 unchanged")
 	listed := to.OK("instance", "list", "a")
 	require.Contains(t, listed, first)
@@ -111,7 +111,7 @@ func TestSnapshot_ThroughPipes(t *testing.T) {
 	require.NoError(t, saved.Err)
 	require.Contains(t, saved.Notes, "1 instances")
 
-	to.Input(saved.Out).OK("snapshot", "restore", "-")
+	to.Input(saved.Out).OK("snapshot", "restore", "-", "--yes")
 	require.Contains(t, to.With("ROLLCALL_TOKEN", source.Token).OK("instance", "list", "a"), instance)
 
 	require.ErrorContains(t, from.Run("snapshot", "save", t.TempDir(), "--force").Err, "is no regular file")

@@ -1712,6 +1712,8 @@ export interface Restored {
   change: BackupChange
   secret?: string
   leftOut?: Sealed
+  keepsAccess: boolean
+  previous?: SavedBackup
   differences?: Array<BackupDifference>
 }
 
@@ -1726,6 +1728,11 @@ export interface Role {
 export interface Rule {
   resource: string
   action: string
+}
+
+export interface SavedBackup {
+  node: string
+  file: string
 }
 
 export interface Sealed {

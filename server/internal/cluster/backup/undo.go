@@ -1,0 +1,98 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"time"
+
+	"rollcall/api"
+	"rollcall/consistency"
+	"rollcall/internal/problem"
+	"rollcall/raftstore"
+)
+
+// undoTimeout is how long a restore waits for the backups of the nodes.
+const undoTimeout = 30 * time.Second
+
+// saveForUndo has every node save the present data and make space for the restore of a file of some size. It returns
+// one of the backups, that of this node if possible, and fails if the cluster has data that no node could save.
+func (b *Data) saveForUndo(ctx context.Context, size int64) (*api.SavedBackup, error) {
+	present, err := b.persistent.Save(io.Discard)
+	if err != nil {
+		return nil, err
+	}
+	answers, failures := b.undo.Gather(ctx, undoTimeout, undoRequest{Bytes: size, Save: hasData(present)})
+	if !hasData(present) {
+		return nil, nil
+	}
+	var saved *api.SavedBackup
+	for _, a := range answers {
+		if saved == nil || a.Node == b.node {
+			saved = &api.SavedBackup{Node: a.Node, File: a.Value}
+		}
+	}
+	var causes []error
+	for _, f := range failures {
+		causes = append(causes, f.Err)
+	}
+	if saved == nil {
+		return nil, unsavedError{fmt.Errorf("nothing was restored, because no node could save a backup of the present data: %w. "+
+			"Repair the backup directory of one node, or free space on its disk, and repeat the restore", errors.Join(causes...))}
+	}
+	return saved, nil
+}
+
+// unsavedError is a fault of the nodes, not of the request.
+type unsavedError struct{ error }
+
+func (unsavedError) Unwrap() error { return consistency.ErrNotReady }
+
+// undoRequest asks a node to prepare for a restore. The answer is the path of its backup.
+type undoRequest struct {
+	Bytes int64 `json:"bytes"` // of the file that is restored
+	Save  bool  `json:"save"`  // false: the cluster has no data
+}
+
+// prepareRestore saves the present data beside the daily backups, and removes old ones whose space the restore needs.
+// The file need not be decryptable, because a restore is also the way to drop such data.
+func (s *Schedule) prepareRestore(ctx context.Context, q undoRequest) (path string, err error) {
+	s.preparing.Lock()
+	defer s.preparing.Unlock()
+	cluster, node := s.source.IDs()
+	d, now, needed := directory{s.dir, cluster}, time.Now(), raftstore.RestoreBytes(q.Bytes)
+	if err := s.create(); err != nil {
+		return "", err
+	}
+	if q.Save {
+		name := d.name(now, beforeRestore, s.source.State().Index)
+		save := func(w io.Writer) error {
+			return s.source.Save(ctx, &boundedWriter{out: w, schedule: s, dir: d, reserve: raftReserve})
+		}
+		verify := func(r io.Reader) error {
+			_, err := s.source.Inspect(r)
+			return err
+		}
+		if err := d.write(name, node+"-restore", save, verify); err != nil {
+			problem.Passing(s.log, "no backup was saved before a restore", "err", err)
+			return "", err
+		}
+		path = filepath.Join(s.dir, name)
+		s.log.Info("backup saved before a restore", "file", path)
+	}
+	_ = s.free(d, needed, 1) // without the space, the restore is refused with its own error
+	return path, nil
+}
+
+// hasUndo reports whether a restore has already saved a state between two others.
+func (d directory) hasUndo(now time.Time, before, after State) bool {
+	files, _ := d.list(now, beforeRestore) // after an error, a further file does no harm
+	for _, file := range files {
+		if before.Index <= file.index && file.index < after.Index && file.day.Equal(now.UTC().Truncate(24*time.Hour)) {
+			return true
+		}
+	}
+	return false
+}
