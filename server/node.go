@@ -180,6 +180,7 @@ func (n *Node) addUseCases(u *useCases, f *nacosFrontEnds) {
 func (n *Node) addUpkeep(u *useCases, op operator) {
 	n.watchFailures(n.persistent.Failed(), n.seed.Failed())
 	n.run("files", n.watchFiles)
+	n.log.Table.Watch(n.configs.ReportLost)
 	n.run("conditions", n.log.Table.Run)
 	n.run("gRPC ports", func(ctx context.Context) { peers.WatchGRPCPorts(ctx, n.log, op.Nodes) })
 	n.run("backups", op.Schedule(n.cfg.backups(), u.fanout, n.metrics, n.log).Run)

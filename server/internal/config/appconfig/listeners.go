@@ -16,6 +16,8 @@ type source struct{ *Store }
 
 func (s source) Certain(ctx context.Context) error { return s.certain(ctx) }
 
+func (s source) Unknown(ctx context.Context, k naming.ServiceKey) error { return s.noteUnknown(ctx, k) }
+
 func (s source) Live(k naming.ServiceKey) (live gray.Set, stored bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

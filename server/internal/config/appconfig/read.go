@@ -164,9 +164,9 @@ func (s *Store) Get(ctx context.Context, k naming.ServiceKey) (*Version, error) 
 }
 
 // GetFor is [Store.Get] for a client, which a gray release may match. A release has the type of the main content.
-// The content stays in the cache for further clients.
+// The content stays in the cache for further clients. While the data may be lost, the result is an error.
 func (s *Store) GetFor(ctx context.Context, k naming.ServiceKey, client Client) (*Version, error) {
-	return s.find(ctx, k, func(c *snapshot) (*Version, error) {
+	v, err := s.find(ctx, k, func(c *snapshot) (*Version, error) {
 		l := c.Live.Choose(&client)
 		if l.Rule == (Rule{}) && client.Strict {
 			return nil, nil
@@ -181,6 +181,10 @@ func (s *Store) GetFor(ctx context.Context, k naming.ServiceKey, client Client) 
 		}
 		return c.served(l, true)
 	})
+	if v == nil && err == nil {
+		err = s.refuseIfLost(ctx)
+	}
+	return v, err
 }
 
 // served returns a live version as clients get it.

@@ -39,6 +39,8 @@ func (n *node) Live(k naming.ServiceKey) (gray.Set, bool) {
 	return live, stored
 }
 
+func (*node) Unknown(context.Context, naming.ServiceKey) error { return nil }
+
 func (n *node) Certain(context.Context) error {
 	if n.away.Load() {
 		return errors.New("no leader")

@@ -109,7 +109,7 @@ func (t *Table) remind() {
 	t.mu.Lock()
 	unverified := slices.Collect(maps.Keys(t.unverified))
 	t.mu.Unlock()
-	if len(unverified) > 0 && t.source.Certain(t.ctx) != nil {
+	if len(unverified) > 0 && t.verify(t.ctx, unverified) != nil {
 		unverified = nil
 	}
 	t.mu.Lock()

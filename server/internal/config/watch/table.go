@@ -19,6 +19,7 @@ package watch
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -38,6 +39,8 @@ type Source interface {
 	Live(k naming.ServiceKey) (live gray.Set, stored bool)
 	// Certain waits until the source has every write that any node has acknowledged.
 	Certain(ctx context.Context) error
+	// Unknown tells that a listener has a content of a configuration that is not stored. After an error, it is repeated.
+	Unknown(ctx context.Context, k naming.ServiceKey) error
 }
 
 // Table has the listeners of this node. Safe for concurrent use.
@@ -148,6 +151,22 @@ func (t *Table) Changed(k naming.ServiceKey) {
 			t.tell(x, now)
 		}
 	}
+}
+
+// verify waits until this node is up to date, and then tells the source if one of some watches that differ has a content
+// that is not stored. Call it without the lock.
+func (t *Table) verify(ctx context.Context, differ []*watch) error {
+	if err := t.source.Certain(ctx); err != nil {
+		return err
+	}
+	empty := gray.SumOf("") // some SDKs send this checksum if they have nothing
+	t.mu.Lock()
+	n := slices.IndexFunc(differ, func(x *watch) bool { return !x.entry.stored && x.sum.Shown() != "" && x.sum != empty })
+	t.mu.Unlock()
+	if n < 0 {
+		return nil
+	}
+	return t.source.Unknown(ctx, differ[n].entry.key)
 }
 
 // enter returns the entry of a key, a new one if needed.

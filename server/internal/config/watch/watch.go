@@ -138,7 +138,7 @@ func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
 		return changed
 	}
 	t.mu.Unlock()
-	err := t.source.Certain(ctx)
+	err := t.verify(ctx, differ)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	changed = w.erasable()
