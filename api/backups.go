@@ -57,6 +57,7 @@ const BackupSecretHeader = "Rollcall-Backup-Secret" //nolint:gosec // the name o
 // Sealed is the part of a backup that the available secrets do not open.
 type Sealed struct {
 	Configurations []string `json:"configurations,omitempty"` // as namespace/group/dataId
+	Checks         []string `json:"checks,omitempty"`         // their credentials; as namespace/group/service/cluster
 	Authority      bool     `json:"authority,omitempty"`      // the key of the certificate authority
 	TokenKeys      int      `json:"tokenKeys,omitempty"`      // keys that sign the tokens of logins
 }

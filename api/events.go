@@ -93,7 +93,6 @@ type Event struct {
 	DataID  string `json:"dataId,omitempty"`
 	Version int64  `json:"version,omitempty"`
 	Origin  int64  `json:"origin,omitempty"`  // the version that was restored or promoted
-	MD5     string `json:"md5,omitempty"`     // of the content
 	Release string `json:"release,omitempty"` // the gray release that was published or stopped
 	Broken  bool   `json:"broken,omitempty"`  // the content has a syntax error
 

@@ -195,7 +195,8 @@
 //     round of heartbeats serves all waiting reads. The index is that of the last committed
 //     command, because the FSM does not see Raft's other entries; see verifiedIndex.
 //   - A restarted node without a leader becomes ready after 5 s and reports that it is
-//     stale. So clients can read without a majority. A node without data never does this.
+//     stale. So clients can find instances without a majority; [Store.CaughtUp] tells callers what must wait.
+//     A node without data never does this.
 //
 // Leadership:
 //

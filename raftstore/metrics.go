@@ -109,7 +109,7 @@ func gauges(st State) []gauge {
 		{"applied_index", "Index of the last log entry that this node has applied.", float64(st.AppliedIndex)},
 		{"lag_entries", "Committed log entries that this node has not applied yet.", float64(max(st.CommitIndex, st.AppliedIndex) - st.AppliedIndex)},
 		{"read_only", "1 if this node cannot write its log, because the disk is full or faulty.", oneIf(st.ReadOnly != nil)},
-		{"stale", "1 if this node has found no leader since its start, and serves its last stored state.", oneIf(st.Stale)},
+		{"stale", "1 if this node has found no leader since its start, and so refuses configurations and logins.", oneIf(st.Stale)},
 	}
 }
 

@@ -86,6 +86,9 @@ func TestCheckCredentials_SurviveRotationsAndRestores(t *testing.T) {
 
 		changes := len(auditOf(t, n, api.AuditQuery{Service: "web"}))
 		require.NoError(t, admin.ReplaceConfigKey(t.Context()))
+		preview, err := admin.RestoreSnapshot(t.Context(), bytes.NewReader(backup.Bytes()), true)
+		require.NoError(t, err)
+		require.Empty(t, preview.Differences, "the check has only another key")
 		require.Contains(t, probeWeb(t, n), `"passed"`)
 		require.Len(t, auditOf(t, n, api.AuditQuery{Service: "web"}), changes, "a rotation changes no check")
 		setWebCheck(t, n, api.CheckChange{Headers: new("Accept:text/plain|Authorization:******")})
@@ -96,6 +99,33 @@ func TestCheckCredentials_SurviveRotationsAndRestores(t *testing.T) {
 		_, err = admin.RestoreSnapshot(t.Context(), &backup, false)
 		require.NoError(t, err)
 		require.Contains(t, probeWeb(t, n), `"passed"`)
+	})
+}
+
+func TestCheckCredentials_RestoreWithoutTheSecret_NamesThem_AndTheCheckWaitsForNewOnes(t *testing.T) {
+	simulation.Run(t, func(t *testing.T) {
+		web := new(guardedServer)
+		first := runNode(t, nodeConfig(t))
+		registerWeb(t, first, simulation.Serve(t, web.ServeHTTP))
+		setWebCheck(t, first, api.CheckChange{Type: new("HTTP"), Headers: new("Authorization:right")})
+		var backup bytes.Buffer
+		require.NoError(t, adminOf(t, first).SaveSnapshot(t.Context(), &backup, false))
+		require.NoError(t, first.Close())
+
+		n := runNode(t, nodeConfig(t))
+		_, err := adminOf(t, n).RestoreSnapshot(t.Context(), bytes.NewReader(backup.Bytes()), false)
+		require.ErrorContains(t, err, "the credentials of 1 health checks")
+		sent := web.requests.Load()
+		done, err := adminOf(t, n).RestoreSnapshotWith(t.Context(), &backup, api.RestoreOptions{WithoutSealed: true})
+		require.NoError(t, err)
+		require.Equal(t, []string{"public/DEFAULT_GROUP/web/DEFAULT"}, done.LeftOut.Checks)
+		require.Equal(t, "web", problemtest.Await(t, statusOf(t, n), "check-credentials-lost").Service)
+		require.Contains(t, probeWeb(t, n), "cannot decrypt")
+		require.Equal(t, sent, web.requests.Load(), "the check sends no masks")
+
+		setWebCheck(t, n, api.CheckChange{Headers: new("Authorization:right")})
+		require.Contains(t, probeWeb(t, n), `"passed"`)
+		problemtest.AwaitEnd(t, statusOf(t, n), "check-credentials-lost")
 	})
 }
 

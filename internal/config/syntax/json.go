@@ -1,36 +1,36 @@
 package syntax
 
 import (
-	"encoding/json"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
-	"fmt"
+	"io"
 	"strings"
-	"unicode/utf8"
 )
 
 func checkJSON(text string) *Error {
 	text = quotePlaceholders(text, blanks+`,:[]{}"'`, skipJSON)
-	syntaxErr, ok := errors.AsType[*json.SyntaxError](json.Unmarshal([]byte(text), new(json.RawMessage)))
+	err := json.Unmarshal([]byte(text), new(jsontext.Value), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	syntaxErr, ok := errors.AsType[*jsontext.SyntacticError](err)
 	if !ok {
 		return nil
 	}
-	message, offset := syntaxErr.Error(), max(0, int(syntaxErr.Offset)-1)
-	found, _ := utf8.DecodeRuneInString(text[offset:])
-	previous := endOf(text[:offset]) - 1
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		return errorAt(text, endOf(text), "unexpected end of JSON input")
+	}
+	message, offset := syntaxErr.Err.Error(), int(syntaxErr.ByteOffset)
+	found, rest, previous := text[offset], text[offset:], endOf(text[:offset])-1
 	switch {
-	case strings.HasPrefix(message, "unexpected end"):
-		return errorAt(text, endOf(text), message)
 	case strings.HasSuffix(message, "max depth"):
 		message = "nested too deeply"
-	case found == '\n' && strings.HasSuffix(message, "in string literal"):
+	case found == '\n' && strings.Contains(message, "in string"):
 		message = "the string is not closed on its line"
 	case (found == '}' || found == ']') && previous >= 0 && text[previous] == ',':
 		return errorAt(text, previous, "a comma cannot follow the last entry")
-	case strings.HasPrefix(text[offset:], "//"), strings.HasPrefix(text[offset:], "/*"):
+	case strings.HasPrefix(rest, "//"), strings.HasPrefix(rest, "/*"):
 		message = "JSON has no comments"
-	case found >= utf8.RuneSelf:
-		// The parser names the first byte as if it were a character.
-		message = strings.Replace(message, fmt.Sprintf("%q", rune(text[offset])), fmt.Sprintf("%q", found), 1)
+	case strings.HasPrefix(rest, `\u`):
+		message = `\u must be followed by four hexadecimal digits`
 	}
 	return errorAt(text, offset, message)
 }

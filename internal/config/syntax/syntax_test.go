@@ -97,7 +97,7 @@ func TestCheck_BrokenText_NamesPlaceAndCause(t *testing.T) {
 		{"json", `{"名": ${字}，"b": 1}`, "1:12", "invalid character"},
 		{"json", `{"名": "字"，"b": 1}`, "1:10", "'，'"},
 		{"json", `[${名字}, @x@, x]`, "1:14", "'x'"},
-		{"json", `["\u12"]`, "1:7", "hexadecimal"},
+		{"json", `["\u12"]`, "1:3", "hexadecimal"},
 		{"json", `[${open]`, "1:2", "'$'"},
 		{"toml", "a = 1\n'a' = 2\n", "2:1", "defined in line 1"},
 		{"toml", "[a]\nb.c = 1\n[a.b]\n", "3:4", "defined in line 2"},

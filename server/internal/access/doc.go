@@ -10,6 +10,10 @@
 // that all nodes have. A caller reads its rights again after each change of them, so a change
 // counts for the next request and the next push everywhere.
 //
+// Access that has ended stays ended. A removal waits for the other nodes ([Accounts.Withdraw]), a restarted node
+// trusts its records only for discovery until it has caught up ([Guard.Unsure]), and a restore keeps the present
+// records ([Guard.KeepAccess]).
+//
 // A caller may also be an identity for which a provider vouches. It is no user: its token has its subject and its
 // groups, and the bindings of the roles decide about its rights.
 //

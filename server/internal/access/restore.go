@@ -6,10 +6,8 @@ import (
 	"time"
 
 	"rollcall/consistency"
+	"rollcall/server/internal/cluster/datakey"
 )
-
-// dataKeySize is the size of each of the keys in the record of the data key, where the newest comes first.
-const dataKeySize = 32
 
 // KeepAccess replaces the accounts and keys of a backup of this cluster by the present ones, so that its restore
 // neither revives nor ends any access. It returns the collections that must stay exactly as they are.
@@ -66,10 +64,10 @@ func (g *Guard) keysAfterRestore(backup *BackupKeys) (keys []consistency.Record,
 func (g *Guard) keepDataKey(backup *BackupKeys) error {
 	present := g.currentDataKey()
 	n := slices.IndexFunc(backup.Records, isDataKey)
-	if n < 0 || present == nil || len(present.secret) < dataKeySize {
+	if n < 0 || present == nil || len(present.secret) < datakey.Size {
 		return nil
 	}
-	newest := present.secret[:dataKeySize]
+	newest := present.secret[:datakey.Size]
 	if bytes.HasPrefix(backup.data, newest) {
 		return nil
 	}

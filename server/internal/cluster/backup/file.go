@@ -17,6 +17,7 @@ import (
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/cluster/peers"
 	"rollcall/server/internal/config/appconfig"
+	"rollcall/server/internal/service/credentials"
 )
 
 // Inspect reads a whole backup, verifies it and describes its content. The error is a
@@ -116,7 +117,9 @@ func openBackup(file *raftstore.BackupFile, cluster access.Sealer, secretFile []
 	}
 	key, _ := out.Derive(appconfig.Collection) // without it, all configurations are sealed
 	out.Records, out.Sealed.Configurations = appconfig.Readable(out.Records, out.DataKey(), key)
+	out.Sealed.Checks = credentials.DropUnreadable(out.Records, out.DataKey())
 	slices.Sort(out.Sealed.Configurations)
+	slices.Sort(out.Sealed.Checks)
 	return out, nil
 }
 
@@ -125,6 +128,9 @@ func nameSealed(s api.Sealed) string {
 	var parts []string
 	if n := len(s.Configurations); n > 0 {
 		parts = append(parts, fmt.Sprintf("%d configurations", n))
+	}
+	if n := len(s.Checks); n > 0 {
+		parts = append(parts, fmt.Sprintf("the credentials of %d health checks", n))
 	}
 	if s.Authority {
 		parts = append(parts, "the CA")

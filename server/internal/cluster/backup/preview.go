@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -15,6 +16,7 @@ import (
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/proposal"
 	"rollcall/server/internal/monitor/audit"
+	"rollcall/server/internal/service/credentials"
 )
 
 // preview lists what the restore of a file would change.
@@ -30,8 +32,11 @@ func (b *Data) preview(ctx context.Context, f *raftstore.BackupFile, keys opened
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
+		before, after = credentials.Decrypted(before, dataKey), credentials.Decrypted(after, keys.DataKey())
 		d, listed := differenceOf(before, after), false
 		switch cmp.Or(before.Collection, after.Collection) {
+		case consistency.CollectionClusters:
+			listed = !bytes.Equal(before.Value, after.Value) // otherwise only the key of the credentials differs
 		case appconfig.CollectionVersions: // they are part of their configuration
 		case appconfig.CollectionProposed, proposal.CollectionProgress: // they are part of their proposal
 		case consistency.CollectionApproval, proposal.Collection:

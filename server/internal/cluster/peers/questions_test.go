@@ -82,7 +82,7 @@ func TestService_AFaultEndsOnlyItsCall(t *testing.T) {
 	defer cancel()
 
 	require.ErrorContains(t, p.Call(ctx, "n2", "State", &peerpb.StateRequest{}, new(peerpb.StateReply)), "internal error")
-	require.ErrorContains(t, p.restoreOn(ctx, "n2", strings.NewReader("x")), "internal error")
+	require.ErrorContains(t, p.restoreOn(ctx, "n2", strings.NewReader("x"), nil), "internal error")
 	reply := new(peerpb.WritesReply)
 	require.NoError(t, p.Call(ctx, "n2", "Writes", &peerpb.WritesRequest{Writes: []*peerpb.WriteRequest{{}}}, reply))
 	require.Contains(t, reply.GetWrites()[0].GetFault().GetText(), "internal error")

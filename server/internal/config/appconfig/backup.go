@@ -11,6 +11,7 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/internal/cluster/datakey"
 	"rollcall/server/internal/config/gray"
 )
 
@@ -46,7 +47,7 @@ type outline struct {
 // *naming.InvalidError for a record that no node writes. It is not safe for concurrent use.
 func outlines(dataKey, legacyKey []byte) func(consistency.Record) (outline, error) {
 	ring, ringErr := newKeyring(dataKey, 0)
-	legacy, legacyErr := newCipher(legacyKey)
+	legacy, legacyErr := datakey.NewCipher(legacyKey)
 	unpacker := flate.NewReader(nil)
 	var text bytes.Buffer
 	return func(r consistency.Record) (o outline, err error) {

@@ -2,7 +2,6 @@ package appconfig
 
 import (
 	"bytes"
-	"crypto/cipher"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -42,8 +41,6 @@ func newKeyring(secret []byte, version uint64) (*keyring, error) {
 	heads, _ := lru.New[string, head](writers) // the size is valid
 	return &keyring{ring, heads}, nil
 }
-
-func newCipher(key []byte) (cipher.AEAD, error) { return datakey.NewCipher(key) }
 
 func (s *Store) keyring() (*keyring, error) {
 	secret, version, err := s.keys.DataKey()
@@ -141,7 +138,7 @@ func (s *Store) Undecryptable() error {
 // configurations that its keys do not open. A key that the backup lacks is nil.
 func Readable(records []consistency.Record, dataKey, legacyKey []byte) (readable []consistency.Record, sealed []string) {
 	ring, ringErr := newKeyring(dataKey, 0)
-	legacy, legacyErr := newCipher(legacyKey)
+	legacy, legacyErr := datakey.NewCipher(legacyKey)
 	for _, r := range records {
 		var err error
 		switch {

@@ -12,6 +12,7 @@ import (
 	"rollcall/internal/config/contents"
 
 	"rollcall/consistency"
+	"rollcall/server/internal/cluster/datakey"
 	"rollcall/server/internal/config/gray"
 )
 
@@ -35,7 +36,7 @@ func (s *Store) legacyCipher() (cipher.AEAD, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newCipher(key)
+	return datakey.NewCipher(key)
 }
 
 func (s *Store) legacyHead(r consistency.Record) (*head, error) {
@@ -65,8 +66,8 @@ func ReplaceLegacyKey(records []consistency.Record, before, after []byte) error 
 		if r.Collection != Collection || !isLegacy(r.Value) || bytes.Equal(before, after) {
 			continue
 		}
-		from, errFrom := newCipher(before)
-		to, errTo := newCipher(after)
+		from, errFrom := datakey.NewCipher(before)
+		to, errTo := datakey.NewCipher(after)
 		if err := cmp.Or(errFrom, errTo); err != nil {
 			return fmt.Errorf("encrypt configuration %s with the key of the present CA: %w", r.Name, err)
 		}

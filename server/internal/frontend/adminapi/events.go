@@ -41,7 +41,6 @@ func listEvents(q *request, query api.EventQuery, _ none) (api.Events, error) {
 		Identified: q.Identified(access.WriteService, nil),
 	}
 	page, err := q.Backend.Events.QueryWithConfigs(q.Context(), query, reader)
-	q.hideChecksums(page.Items)
 	q.Backend.Applications.Name(q.Context(), &page)
 	return page, err
 }
@@ -61,14 +60,4 @@ func (q *request) requireConfigEvents(k naming.ServiceKey) error {
 		return nil
 	}
 	return q.Require(access.ReadConfig, k)
-}
-
-// hideChecksums removes the checksum of each content that the caller may not read, because it confirms a guess.
-func (q *request) hideChecksums(all []api.Event) {
-	for n, e := range all {
-		k := naming.ServiceKey{Namespace: e.Namespace, Group: e.Group, Name: e.DataID}
-		if e.MD5 != "" && !q.Backend.Accounts.ListsConfig(q.Caller(), k) {
-			all[n].MD5 = ""
-		}
-	}
 }

@@ -92,7 +92,7 @@ func TestSnapshot_Restore(t *testing.T) {
 	require.Equal(t, 200, r.status, r.body)
 	require.Equal(t, "a=1", s.took)
 	require.True(t, s.dryRun)
-	require.JSONEq(t, `{"dryRun":true,"snapshot":{"bytes":0,"format":0,"index":0,"time":"1970-01-01T00:00:00Z","cluster":"",
+	require.JSONEq(t, `{"dryRun":true,"keepsAccess":false,"snapshot":{"bytes":0,"format":0,"index":0,"time":"1970-01-01T00:00:00Z","cluster":"",
 		"services":4,"instances":0,"settings":0,"overrides":0,"clusters":0,"recorded":0,"switches":0,"namespaces":{"public":4},
 		"users":0,"applications":0,"tokens":0,"roles":0,"configurations":0,"configVersions":0,"verdicts":0,"keys":0,"other":0,"secrets":null},
 		"change":{"added":1,"removed":2,"altered":3,"unchanged":4}}`, r.body)

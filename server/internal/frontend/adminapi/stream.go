@@ -218,7 +218,6 @@ func (s *stream) updates(c live.Changes) (out []api.Update) {
 		}
 		return visible != nil && !visible(naming.ServiceKey{Namespace: e.Namespace, Group: e.Group, Name: e.Service})
 	})
-	s.hideChecksums(shown)
 	identified := s.Identified(access.WriteService, nil)
 	for n := range shown {
 		events.HideClient(&shown[n], identified)

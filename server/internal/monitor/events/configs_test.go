@@ -13,7 +13,7 @@ func TestLog_EventsOfConfigurations_StayApartAndSurviveARestart(t *testing.T) {
 	n := cluster{}.start(t, "n1", dir)
 	e := api.Event{
 		Kind: api.EventGrayPublished, Namespace: "public", Group: "DEFAULT_GROUP", DataID: "shop",
-		Version: 7, Origin: 2, MD5: "0f", Release: "beta", Broken: true, Text: "a note",
+		Version: 7, Origin: 2, Release: "beta", Broken: true, Text: "a note",
 	}
 	n.Record(e)
 	n.Record(e) // numbers start again after a removal is forgotten

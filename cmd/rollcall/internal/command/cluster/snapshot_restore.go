@@ -127,6 +127,9 @@ func restoredTable(w io.Writer, t *cli.Tool, path string, done api.Restored) {
 	for _, name := range done.LeftOut.Configurations {
 		line(left, "configuration %s", name)
 	}
+	for _, name := range done.LeftOut.Checks {
+		line(left, "credentials of the health check %s", name)
+	}
 	if done.LeftOut.Authority {
 		line(left, "the CA: clients with TLS need the new one from `rollcall ca`")
 	}

@@ -264,9 +264,6 @@ func versionDetails(e *api.Event) []string {
 	if e.Origin != 0 {
 		parts[0] += fmt.Sprint(" from ", e.Origin)
 	}
-	if e.MD5 != "" {
-		parts = append(parts, "md5 "+e.MD5)
-	}
 	if e.Broken {
 		parts = append(parts, "syntax error")
 	}

@@ -799,7 +799,6 @@ export interface Event {
   dataId?: string
   version?: number
   origin?: number
-  md5?: string
   release?: string
   broken?: boolean
   cause?: string
@@ -1737,6 +1736,7 @@ export interface SavedBackup {
 
 export interface Sealed {
   configurations?: Array<string>
+  checks?: Array<string>
   authority?: boolean
   tokenKeys?: number
 }

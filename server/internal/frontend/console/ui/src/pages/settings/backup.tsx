@@ -59,10 +59,20 @@ const t = messages({
   leftOut: ['This is left out', '以下内容将被跳过'],
   authority: ['the CA', '证书颁发机构'],
   loginKeys: ['the keys that sign tokens', '登录签名密钥'],
+  credentials: [(check: string) => `the credentials of the health check ${check}`, (check) => `健康检查 ${check} 的凭据`],
+  keepsAccess: ['Users, roles, tokens and keys stay as they are.', '用户、角色、令牌和密钥保持不变。'],
+  replacesAccess: [
+    'Users, roles, tokens and keys come from the backup, so you may have to log in again.',
+    '用户、角色、令牌和密钥将以备份为准，你可能需要重新登录。',
+  ],
+  undo: [
+    (file: string, node: string) => `To undo this, restore ${file} on node ${node}.`,
+    (file, node) => `如需撤销，请恢复节点 ${node} 上的 ${file}。`,
+  ],
   restore: ['Restore', '恢复'],
   consequence: [
-    'This replaces all persistent data of the cluster. Everything since the backup is lost, also versions of configurations. Users and passwords are those of the backup, so you may have to log in again.',
-    '这将替换集群的全部持久化数据。备份之后的所有变更（包括配置版本）都会丢失。用户和密码将以备份为准，你可能需要重新登录。',
+    'This replaces the configurations with their versions, the services and the namespaces of the whole cluster. The nodes first save a backup of the present data.',
+    '这将替换整个集群的配置（包括其版本）、服务和命名空间。各节点会先备份当前数据。',
   ],
   reach: [
     (n: number) => `This can reach all ${plural(n, 'connected client')}.`,
@@ -129,22 +139,23 @@ function Save() {
 function Restore() {
   const [source, setSource] = useState<Source>({})
   const [tried, setTried] = useState<{ source: Source; result: Restored }>()
-  const [restored, setRestored] = useState(false)
+  const [restored, setRestored] = useState<Restored>()
   const [dialog, show] = useDialog()
   const { run, busy, failure } = useAction(async (source: Source) => {
     setSource(source)
-    setRestored(false)
+    setRestored(undefined)
     setTried(undefined)
     setTried({ source, result: await restore(source, true) })
   })
   const result = tried?.source === source ? tried.result : undefined // only what was tried can be restored
-  const { configurations = [], authority, tokenKeys } = result?.leftOut ?? {}
-  const lost = [authority && t.authority, tokenKeys && t.loginKeys, ...configurations].filter(Boolean).join(', ')
+  const { configurations = [], checks = [], authority, tokenKeys } = result?.leftOut ?? {}
+  const lost = [authority && t.authority, tokenKeys && t.loginKeys, ...configurations, ...checks.map(t.credentials)].filter(Boolean).join(', ')
   const effect = result && (
     <>
       <p>
         <strong>{t.change}</strong> {t.counts(result.change)}
       </p>
+      <p>{result.keepsAccess ? t.keepsAccess : t.replacesAccess}</p>
       <Differences of={result.differences ?? []} />
       {lost && (
         <Notice tone="warn" title={t.leftOut}>
@@ -154,9 +165,8 @@ function Restore() {
     </>
   )
   const submit = async () => {
-    await restore(source, false)
+    setRestored(await restore(source, false))
     setSource({})
-    setRestored(true)
     await loadSession().catch(() => undefined)
   }
   const confirm = show((p) => (
@@ -201,7 +211,9 @@ function Restore() {
       )}
       {restored && (
         <div role="status">
-          <Notice tone="good" title={t.restored} />
+          <Notice tone="good" title={t.restored}>
+            {restored.previous && <Text whole>{t.undo(restored.previous.file, restored.previous.node)}</Text>}
+          </Notice>
         </div>
       )}
       {dialog}

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-B2HUKVKE.js";import"./chunk-J5TSYSTL.js";import"./chunk-YG2WNOAH.js";import"./chunk-JQNFDBFO.js";import"./chunk-F3EXAMXM.js";import"./chunk-SVHATOCD.js";import"./chunk-FB53DL5C.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
