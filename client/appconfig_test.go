@@ -96,11 +96,12 @@ func TestConfig_EmptyClusterLeavesTheCopyOfAWatch(t *testing.T) {
 	t.Parallel()
 	cfg := withCopy(t, clienttest.Start(t))
 	cfg.Servers = []string{clienttest.Start(t).Addr()}
-	c := dial(t, cfg)
-	v, w := watchedConfig(t, c, appKey())
+	publisher := dial(t, cfg)
+	cfg.CallTimeout = 2 * time.Second // the cluster tells the client to retry
+	v, w := watchedConfig(t, dial(t, cfg), appKey())
 	v.next(t, "saved")
 	require.True(t, w.Current().Cached)
-	publish(t, c, appKey(), "imported")
+	publish(t, publisher, appKey(), "imported")
 	v.next(t, "imported")
 }
 

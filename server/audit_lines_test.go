@@ -54,7 +54,7 @@ func TestAudit_EachChangeHasOneLine_OnAllNodes_AlsoAfterARestore(t *testing.T) {
 		nodes := startTrio(t, func(*Node) {})
 		n := nodes[1] // a follower
 		const password, hidden = "Qm4-vhtr-82Xw", "h1dden"
-		require.NoError(t, adminOf(t, n).AddUser(t.Context(), "anna", password, "", []string{"ROLE_ADMIN"}, true))
+		require.NoError(t, adminOf(t, n).AddUser(t.Context(), "anna", "", "", []string{"ROLE_ADMIN"}, true))
 		token, err := adminOf(t, n).AddSecret(t.Context(), "anna")
 		require.NoError(t, err)
 		const instance, v1 = "serviceName=db&ip=127.0.0.9&port=1&ephemeral=false", " /nacos/v1/"
@@ -81,7 +81,7 @@ func TestAudit_EachChangeHasOneLine_OnAllNodes_AlsoAfterARestore(t *testing.T) {
 			{"PUT" + v1 + "auth/users?username=bob&newPassword=" + hidden, "user changed", `{"password":"***"}`, `{"password":"***"}`},
 			{"PUT /rollcall/v1/roles/shop?resource=shop:*:*&action=rw", "role created", "", "rw shop:*:*"},
 			{"PUT /rollcall/v1/users/bob/roles/shop", "user changed", "", `"shop":true`},
-			{"POST /rollcall/v1/secrets?username=bob", "token created", "", `{"user":"bob"}`},
+			{"POST /rollcall/v1/secrets?username=anna", "token created", "", `{"user":"anna"}`},
 			{"POST /rollcall/v1/keys", "key created", "", `"secret":"***"`},
 			{"POST /rollcall/v1/drain", "node drained", "", ""},
 			{"DELETE /rollcall/v1/drain", "node undrained", "", ""},

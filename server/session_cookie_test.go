@@ -71,7 +71,9 @@ func TestAccountErrors_NameTheNextStep(t *testing.T) {
 	require.ErrorContains(t, admin.Grant(ctx, "anna", "a", true), "rollcall role list")
 	require.ErrorContains(t, admin.Grant(ctx, "anna", "ROLE_ADMIN", true), "rollcall user list")
 	require.ErrorContains(t, admin.AddUser(ctx, "anna", "", "", nil, true), "another name")
-	require.ErrorContains(t, admin.RemoveUser(ctx, "anna"), "another user an administrator")
-	_, err := admin.AddSecret(ctx, "bob")
+	token, err := admin.AddSecret(ctx, "anna")
+	require.NoError(t, err)
+	require.ErrorContains(t, admin.WithToken(token).RemoveUser(ctx, "anna"), "another user an administrator")
+	_, err = admin.AddSecret(ctx, "bob")
 	require.ErrorContains(t, err, "rollcall user list")
 }

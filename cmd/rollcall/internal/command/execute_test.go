@@ -35,7 +35,7 @@ func TestExecute_SaysWhatHappened(t *testing.T) {
 	at := n.HTTPAddr()
 	sh.Expect("role allow reader rw shop:*:*", 0, "every user with this role gains the permission")
 	sh.Expect("role revoke reader rw shop:*:*", 0, "keeps its built-in permissions")
-	sh.Expect("role allow shop r shop:*:*", 0, "changed shop")
+	sh.Expect("role allow shop r shop:*:*", 0, "created shop")
 	sh.Expect("role allow shop r shop:*:*", 0, "unchanged")
 	for _, line := range []string{"checks nosuch", "service list --group typo", "appconfig list --namespace typo"} {
 		sh.Expect(line, 0, "note: the namespace")

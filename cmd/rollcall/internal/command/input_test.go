@@ -85,5 +85,7 @@ func TestInput_WordsInAnyCase(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)
 	sh.OK("role", "allow", "Team", "RW", "Shop:*:*")
-	require.Contains(t, clitest.JSON[[]api.Role](sh, "role list"), api.Role{Name: "Team", Rules: []api.Rule{{Resource: "Shop:*:*", Action: "rw"}}})
+	require.Contains(t, clitest.JSON[[]api.Role](sh, "role list"), api.Role{
+		Name: "Team", Rules: []api.Rule{{Resource: "Shop:*:*", Action: "rw"}}, UnknownNamespaces: []api.UnknownNamespace{{ID: "Shop"}},
+	})
 }

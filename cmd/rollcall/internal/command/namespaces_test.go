@@ -33,6 +33,8 @@ func TestCommandTree_ListsCoverAllNamespacesThatTheCallerMayRead(t *testing.T) {
 	admin := sh.With("ROLLCALL_NAMESPACE", "blue")
 	sh = admin.With("ROLLCALL_TOKEN", strings.TrimSpace(sh.OK("token", "add", "app", "--role", "two")))
 
+	sh.Expect("node list", 1, "you may not see the nodes")
+
 	var lines []string
 	eachCommand(newRoot(t), func(c *cobra.Command, path []string) {
 		_, required := placeholders(c)
@@ -45,7 +47,8 @@ func TestCommandTree_ListsCoverAllNamespacesThatTheCallerMayRead(t *testing.T) {
 		sh.Expect(line+" -A -o name", 2, "prints no namespaces")
 		switch line {
 		case "appconfig listeners": // it has no rows here
-			sh.Expect(line+" -A --address 127.0.0.1", 0, "NAMESPACE")
+			admin.Expect(line+" -A --address 127.0.0.1", 0, "NAMESPACE")
+			sh.Expect(line+" -A --address 127.0.0.1", 1, "no role of this user allows") // a reader may not identify clients
 			continue
 		case "audit": // only operators may read it
 			require.Regexp(t, `(?s)NAMESPACE.*  green  `, admin.OK("audit", "-A"))

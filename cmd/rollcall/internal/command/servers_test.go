@@ -4,6 +4,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -82,8 +83,11 @@ func TestServers_DataFolder_LeadsToItsNode(t *testing.T) {
 	sh.OK("context", "add", "far", "--server", clitest.StoppedServer())
 	sh.OK("user", "list", "--data-dir", n.DataDir)
 
-	sh.OK("init", "n1", "n2", "n3", "--dir", filepath.Join(t.TempDir(), "production")) // its context has a CA file that does not exist yet
+	ca := filepath.Join(t.TempDir(), "ca.pem")
+	require.NoError(t, os.WriteFile(ca, []byte(sh.OK("ca", "--data-dir", n.DataDir)), 0o600))
+	sh.OK("context", "add", "production", "--server", "https://n1:8848", "--ca", ca)
 	sh.OK("context", "use", "production")
+	require.NoError(t, os.Remove(ca)) // as between rollcall init and the installation
 	sh.OK("user", "list", "--data-dir", n.DataDir)
 }
 

@@ -282,7 +282,7 @@ func TestUserImport_GivesNobodyMoreThanNacosDid(t *testing.T) {
 	require.NoError(t, err)
 	roles, err := to.Roles(ctx)
 	require.NoError(t, err)
-	require.Contains(t, roles, api.Role{Name: "held", Rules: []api.Rule{own}})
+	require.Contains(t, roles, api.Role{Name: "held", Rules: []api.Rule{own}, UnknownNamespaces: []api.UnknownNamespace{{ID: "prod"}}})
 	for _, c := range cases {
 		require.Contains(t, out, c.wantLine)
 		if c.user == "LDAP_eve" {

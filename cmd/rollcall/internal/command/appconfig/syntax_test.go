@@ -47,7 +47,7 @@ func TestAppConfigSyntax_DecidesAboutBrokenFiles(t *testing.T) {
 	sh, _ := clitest.Start(t)
 	require.Regexp(t, `public +warn`, sh.Run("appconfig", "syntax").Out)
 	require.NoError(t, sh.Input("a: [").Run("appconfig", "set", "shop.yaml").Err)
-	require.Regexp(t, `config-created +shop.yaml .* version 1; md5 [0-9a-f]{32}; syntax error`, sh.Run("events", "--data-id", "shop.yaml").Out)
+	require.Regexp(t, `config-created +shop.yaml .* version 1; syntax error`, sh.Run("events", "--data-id", "shop.yaml").Out)
 	require.ErrorContains(t, sh.Run("events", "shop.yaml").Err, "--data-id shop.yaml")
 	require.Regexp(t, `configuration created +shop.yaml +\{"broken":true`, sh.Run("audit", "--data-id", "shop.yaml").Out)
 

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -39,6 +40,9 @@ cannot decrypt stored data.`,
 			overview, err := cl.Overview(c.Context())
 			if err != nil {
 				return err
+			}
+			if overview.Partial {
+				return errors.New("you may not see the nodes: ask an administrator for the role monitor")
 			}
 			nodes, problems := overview.Nodes, nodeProblems(overview.Problems)
 			write := func(w io.Writer) { writeNodes(w, nodes, problems, t.Wide()) }

@@ -59,8 +59,9 @@ func TestLink_Conflict_IsShownToOperatorsAndStallsNoRollout(t *testing.T) {
 	require.NoError(t, here.node.Admin.AddUser(ctx, "banker", "", "", []string{"bank"}, true))
 	token, err := here.node.Admin.AddSecret(ctx, "banker")
 	require.NoError(t, err)
-	_, err = here.node.Admin.WithToken(token).Overview(ctx)
-	require.ErrorContains(t, err, "no role of this user allows")
+	foreign, err := here.node.Admin.WithToken(token).Overview(ctx)
+	require.NoError(t, err)
+	require.Empty(t, append(foreign.Problems, foreign.Notices...))
 	for query, want := range map[string]int{"": 503, "?only=sides": 200, "?only=typo": 400} {
 		clitest.Eventually(t, func() bool { got, _ := get(t, monitorOf(p)+"/readyz"+query); return got == want }, query)
 	}

@@ -47,5 +47,6 @@ func (r *run) checkClients(ctx context.Context) {
 // mayRefuseClients reports whether Rollcall does not observe clients. It is false for a caller that may not see that.
 func (r *run) mayRefuseClients(ctx context.Context) bool {
 	overview, err := r.here.Overview(ctx)
-	return !denied(err) && !slices.ContainsFunc(overview.Notices, func(p api.Problem) bool { return p.Code == api.ProblemAuthObserve })
+	observes := slices.ContainsFunc(overview.Notices, func(p api.Problem) bool { return p.Code == api.ProblemAuthObserve })
+	return !denied(err) && !overview.Partial && !observes
 }

@@ -7,6 +7,7 @@ export const titles = messages({
   undecryptable: ['Stored data cannot be decrypted', '无法解密已存数据'],
   'dead-voter': ['A voting node is down', '投票节点已宕机'],
   'node-removed': ['A removed node may still serve clients', '已被移除的节点可能仍在服务客户端'],
+  'configurations-lost': ['The configurations may be lost', '配置可能已丢失'],
   'data-lost': ['A node has lost its data', '节点数据已丢失'],
   'node-down': ['A node is down', '节点已宕机'],
   'node-ahead': ['A node is ahead of the leader', '节点日志超前于主节点'],

@@ -149,7 +149,9 @@ function Restore() {
   })
   const result = tried?.source === source ? tried.result : undefined // only what was tried can be restored
   const { configurations = [], checks = [], authority, tokenKeys } = result?.leftOut ?? {}
-  const lost = [authority && t.authority, tokenKeys && t.loginKeys, ...configurations, ...checks.map(t.credentials)].filter(Boolean).join(', ')
+  const lost = [authority && t.authority, tokenKeys && t.loginKeys, ...configurations, ...checks.map(t.credentials)]
+    .filter(Boolean)
+    .join(', ')
   const effect = result && (
     <>
       <p>

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-BTVYTDO5.js";import"./chunk-AB3SPMGR.js";import"./chunk-3I5CRC3V.js";import"./chunk-CRUZ3YCN.js";import"./chunk-QOIZJU6J.js";import"./chunk-5AKE7R27.js";import"./chunk-A75D6FVJ.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
