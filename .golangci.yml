@@ -29,6 +29,8 @@ linters:
     - usetesting
 
   settings:
+    modernize:
+      disable: [embedlit] # the name of an embedded type tells the reader what its fields describe
     # The import picture: imports only point down. A package ending in $ is exact,
     # any other is a prefix.
     depguard:

@@ -2,6 +2,7 @@ package integration
 
 import (
 	"net/http"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -12,7 +13,7 @@ func TestRestartedNode_WithoutLeader_ServesOnlyDiscoveryAndTheOperator(t *testin
 	Simulate(t, func(t *testing.T) {
 		c := StartCluster(t, 3)
 		first, late := c.Nodes[0], c.Nodes[2]
-		kept, removed := first.AddApplication(t, "shop", "writer"), first.AddApplication(t, "leaver", "admin")
+		kept, removed := first.AddApplication(t, "shop", "writer"), first.AddApplication(t, "leaver", "ROLE_ADMIN")
 		as := func(token, method, path string, params Params) Response {
 			return late.Do(t, method, path, params, WithHeader("Authorization", "Bearer "+token))
 		}
@@ -71,6 +72,7 @@ func TestRemovalOfAccess_NamesTheNodeThatLacksIt_AndARepeatWaitsAgain(t *testing
 			{"user", "remove", "shop", "--yes"},
 		}
 
+		session := consoleSession(t, leader)
 		paused.Pause(t)
 		for range 2 {
 			for _, command := range removals {
@@ -79,6 +81,9 @@ func TestRemovalOfAccess_NamesTheNodeThatLacksIt_AndARepeatWaitsAgain(t *testing
 				require.Contains(t, stderr, "the removal is stored, but has not reached "+c.Name(paused)+",", command)
 			}
 		}
+		logout := leader.Do(t, "DELETE", "/rollcall/v1/session", nil, WithoutLogin(), session)
+		require.Equal(t, http.StatusServiceUnavailable, logout.Status)
+		require.Contains(t, logout.Body, "the logout is stored, but has not reached "+c.Name(paused))
 		paused.Resume(t)
 		require.Eventually(t, func() bool { return len(leader.Alive()) == 3 && paused.Ready() }, time.Minute, time.Second)
 		for _, command := range removals {
@@ -90,19 +95,45 @@ func TestRemovalOfAccess_NamesTheNodeThatLacksIt_AndARepeatWaitsAgain(t *testing
 	})
 }
 
+// consoleSession logs a new user in, and returns the option that sends its cookie.
+func consoleSession(t *testing.T, n *Node) HTTPOption {
+	t.Helper()
+	secret := n.AddApplication(t, "anna", "reader")
+	login := n.Raw(t, "POST", "/rollcall/v1/session", "", `{"user":"anna","password":"`+secret+`"}`,
+		WithHeader("Content-Type", "application/json"), WithoutLogin())
+	cookie, err := http.ParseSetCookie(login.Header.Get("Set-Cookie"))
+	require.NoError(t, err)
+	return WithHeader("Cookie", cookie.Name+"="+cookie.Value)
+}
+
+func TestRestore_ThatReplacesUsers_NamesTheNodeThatLacksIt(t *testing.T) {
+	Simulate(t, func(t *testing.T) {
+		c, other := StartCluster(t, 3), StartCluster(t, 1).Nodes[0]
+		file := filepath.Join(t.TempDir(), "other.snapshot")
+		other.RequireTool(t, "snapshot", "save", file)
+		require.Eventually(t, func() bool { return c.Leader() != nil }, time.Minute, time.Second)
+		leader, paused := c.Leader(), c.Nodes[0]
+		if paused == leader {
+			paused = c.Nodes[1]
+		}
+		leader.AddApplication(t, "shop", "reader")
+		paused.Pause(t)
+		_, stderr, code := leader.Tool(t, "snapshot", "restore", file, "--yes", "--without-sealed")
+		require.Equal(t, 1, code)
+		require.Contains(t, stderr, "the snapshot is restored, but has not reached "+c.Name(paused)+",")
+		paused.Resume(t)
+	})
+}
+
 func TestLogout_WithoutQuorum_SaysSoAndKeepsTheCookie(t *testing.T) {
 	Simulate(t, func(t *testing.T) {
 		c := StartCluster(t, 3)
 		n := c.Nodes[0]
-		secret := n.AddApplication(t, "anna", "reader")
-		login := n.Raw(t, "POST", "/rollcall/v1/session", "", `{"user":"anna","password":"`+secret+`"}`,
-			WithHeader("Content-Type", "application/json"), WithoutLogin())
-		cookie, err := http.ParseSetCookie(login.Header.Get("Set-Cookie"))
-		require.NoError(t, err)
+		session := consoleSession(t, n)
 		c.Nodes[1].Kill(t)
 		c.Nodes[2].Kill(t)
 
-		logout := n.Do(t, "DELETE", "/rollcall/v1/session", nil, WithoutLogin(), WithHeader("Cookie", cookie.Name+"="+cookie.Value))
+		logout := n.Do(t, "DELETE", "/rollcall/v1/session", nil, WithoutLogin(), session)
 		require.Equal(t, http.StatusServiceUnavailable, logout.Status)
 		require.Contains(t, logout.Body, "the session has not ended")
 		require.Empty(t, logout.Header.Get("Set-Cookie"))

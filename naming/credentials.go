@@ -95,6 +95,18 @@ func (c Checker) HasMasks() bool {
 // Unverified reports whether the checker sends credentials over TLS without verifying the certificate.
 func (c Checker) Unverified() bool { return c.TLS && !c.Verify && c.HasCredentials() }
 
+// TLSChoice is what a request says about the transport of a check; nil: nothing.
+type TLSChoice struct{ TLS, Verify *bool }
+
+// WithTLS is [Checker.WithVerify] for a request that replaces all settings. Nacos tools do not know TLS, so a checker with
+// credentials keeps that of the previous one, unless the request turns it off.
+func (c Checker) WithTLS(choice TLSChoice, previous Checker) Checker {
+	if choice.TLS == nil && previous.TLS && c.HasCredentials() {
+		c.TLS, c.ServerName = true, cmp.Or(c.ServerName, previous.ServerName)
+	}
+	return c.WithVerify(choice.Verify, previous)
+}
+
 // WithVerify returns the checker with the verification that an operator has chosen. Without a choice, credentials go only
 // to a verified server, unless the checker replaces one of its type that was unverified already.
 func (c Checker) WithVerify(choice *bool, previous Checker) Checker {

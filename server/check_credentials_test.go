@@ -151,6 +151,13 @@ func TestCheckCredentials_OverTLS_GoOnlyToAVerifiedServer_UnlessTheOperatorSaysO
 	require.Contains(t, probeWeb(t, n), "certificate")
 	require.Zero(t, web.requests.Load())
 
+	status, body := request(t, n, "PUT", "/nacos/v1/ns/cluster", url.Values{ // as the Nacos console sends it
+		"serviceName": {"web"}, "clusterName": {"DEFAULT"}, "checkPort": {"80"}, "useInstancePort4Check": {"true"},
+		"healthChecker": {`{"type":"HTTP","path":"/other","headers":"Authorization:******"}`},
+	})
+	require.Equal(t, http.StatusOK, status, body)
+	require.Contains(t, probeWeb(t, n), "certificate")
+
 	nacos(`,"verify":false`)
 	nacos("") // as a program repeats it for a check of release 0.6.0
 	require.False(t, setWebCheck(t, n, api.CheckChange{Rise: new(2)}).Verify)

@@ -96,7 +96,7 @@ type Config struct {
 	Idle                time.Duration `koanf:"idle" doc:"idle time of a gRPC connection after which this node sends a health check; unless it is set, 20s for clients other than the tested SDKs"`
 	Detect              time.Duration `koanf:"detect" doc:"timeout of the health check, after which the gRPC connection is closed; six times as long if the host of the client still answers"`
 	SetupWait           time.Duration `koanf:"setup-wait" doc:"time for which a gRPC call waits for the setup of its connection"`
-	EmptyServiceExpiry  time.Duration `koanf:"empty-service-expiry" doc:"time without instances after which a service is removed, including its settings"`
+	EmptyServiceExpiry  time.Duration `koanf:"empty-service-expiry" doc:"time without instances after which a service is removed, unless somebody has created or configured it"`
 	OverrideExpiry      time.Duration `koanf:"override-expiry" doc:"time without the instance after which an operator's override is removed"`
 	KeepOverrides       bool          `koanf:"keep-overrides" doc:"keep an override after a deregistration until it expires, as in Nacos"`
 	MetadataLimit       int           `koanf:"metadata-limit" doc:"maximum length of all keys and values in an instance's metadata, in characters"`

@@ -53,6 +53,9 @@ func TestEmptyCluster_TellsClientsToRetry_OnceAListenerHasAContent(t *testing.T)
 				require.NotErrorIs(t, err, client.ErrNoConfig)
 				require.Contains(t, problemtest.Await(t, statusOf(t, nodes[2]), "configurations-lost").Text, "public/DEFAULT_GROUP/db")
 
+				requireStatuses(t, nodes[0], 200, "POST /nacos/v1/cs/configs?dataId=org.acme.Orders&group=mapping&content=orders")
+				requireStatuses(t, nodes[0], 503, lostContent)
+
 				end(t, nodes[1])
 				listen(t, nodes[0], sum("pool: 10"))
 				for _, n := range nodes {

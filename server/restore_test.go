@@ -132,9 +132,16 @@ func TestRestore_OtherSnapshot_ReplacesAccess_AndSoDoesItsUndo(t *testing.T) {
 	addWriter(t, n, "ben")
 	ca := authorityOf(t, n)
 
-	done := restoreInto(t, n, snapshotOf(t, other), foreign)
+	withLeaver := snapshotOf(t, other)
+	addWriter(t, other, "successor")
+	require.NoError(t, operatorOf(t, other).RemoveUser(t.Context(), "stranger"))
+	recovered := snapshotOf(t, other)
+	done := restoreInto(t, n, recovered, foreign)
 	require.False(t, done.KeepsAccess)
-	require.Equal(t, []string{"stranger"}, userNames(t, n))
+	require.Equal(t, []string{"successor"}, userNames(t, n))
+	require.Nil(t, restoreInto(t, n, recovered, foreign).Previous, "a repeat displaces no backup")
+	require.True(t, restoreInto(t, n, withLeaver, foreign).KeepsAccess, "this cluster continues the other one")
+	require.Equal(t, []string{"successor"}, userNames(t, n))
 
 	require.False(t, undo(t, n, done).KeepsAccess)
 	require.Equal(t, []string{"ben"}, userNames(t, n))

@@ -209,7 +209,7 @@ func TestStream_EveryNodeEmitsEachCause(t *testing.T) {
 
 		emitted("up", consistency.CauseCheckPassed, "n1", "n2", "n3")
 		prober := emitted("down", consistency.CauseCheckFailed, "n1", "n2", "n3").Actor
-		require.NoError(t, third.registry.UpdateCluster(ctx, svc("down"), down.Cluster, naming.Cluster{Checker: naming.Checker{Type: naming.CheckNone}}, nil))
+		require.NoError(t, third.registry.UpdateCluster(ctx, svc("down"), down.Cluster, naming.Cluster{Checker: naming.Checker{Type: naming.CheckNone}}, naming.TLSChoice{}))
 		require.NoError(t, third.registry.Remove(ctx, svc("up"), up.Key()))
 		emitted("up", consistency.CauseOperator, "ann@127.0.0.9")
 		emitted("up", consistency.CauseInstanceGone, "n1", "n2", "n3")

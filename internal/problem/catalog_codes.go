@@ -46,7 +46,7 @@ var codes = []Code{
 	},
 	{
 		"configurations-lost", degraded,
-		"a client has a configuration, but the cluster [has never stored any](../operate/failures.md#lost-configurations)",
+		"a client has a configuration although the cluster [has never stored any](../operate/failures.md#lost-configurations), or a restore has left some out",
 		"restore a backup; in a new cluster, import your configurations or publish the first one",
 	},
 	{

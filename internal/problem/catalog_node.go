@@ -113,10 +113,10 @@ var (
 	})
 	ConfigsLost = define(Kind{
 		Name: "configurations-lost", Code: "configurations-lost", Level: slog.LevelError,
-		Log: "a client has a configuration, but this cluster has never stored any: clients are told to retry",
-		Text: "a client has the configuration {name}, but this cluster has never stored any and may have lost its data; " +
+		Log: "this cluster may have lost its configurations: clients are told to retry",
+		Text: "this cluster may have lost its configurations, such as {name}; " +
 			"clients are told to retry, so that they keep their copies",
-		Fix: "restore a backup with `rollcall snapshot restore`; if the cluster is new, import your configurations, or publish the first one",
+		Fix: "restore a backup with `rollcall snapshot restore`; or import your configurations, or publish the first one",
 	})
 	AuditLost = define(Kind{
 		Name: "audit-lost", Code: "audit-log",

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -30,7 +31,7 @@ func TestLink_WorksOnceAndForAShortTime(t *testing.T) {
 		require.Empty(t, begin(""))
 		require.True(t, isAdmin(ended))
 		require.False(t, g.HasOperatorToken(g.byToken(t.Context(), ended, loopback)))
-		require.NoError(t, g.EndSession(t.Context(), g.byToken(t.Context(), ended, elsewhere)))
+		require.NoError(t, g.EndSession(t.Context(), g.byToken(t.Context(), ended, elsewhere), alone{}))
 		require.False(t, isAdmin(ended))
 
 		time.Sleep(linkTTL + time.Second)
@@ -59,3 +60,8 @@ func TestLink_SessionEndsWithAllLogins(t *testing.T) {
 		require.False(t, g.byToken(t.Context(), token.Text, elsewhere).May(Admin, naming.ServiceKey{}))
 	}
 }
+
+// alone are the replicas of a standalone node.
+type alone struct{}
+
+func (alone) AwaitApplied(context.Context) []string { return nil }

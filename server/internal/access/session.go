@@ -48,8 +48,9 @@ func (g *Guard) ChangeOwnPassword(ctx context.Context, name, old, password, from
 	return g.ChangePassword(ctx, name, password)
 }
 
-// EndSession makes the token of a session invalid on all nodes. It ignores any other caller.
-func (g *Guard) EndSession(ctx context.Context, c *Caller) error {
+// EndSession makes the token of a session invalid on all nodes. It ignores any other caller. The error is a
+// [*PendingError] if the logout is stored, but some nodes lack it.
+func (g *Guard) EndSession(ctx context.Context, c *Caller, nodes Replicas) error {
 	g.EndLinkSession(c)
 	if c.session == "" {
 		return nil
@@ -61,6 +62,9 @@ func (g *Guard) EndSession(ctx context.Context, c *Caller) error {
 		if time.Since(time.UnixMilli(decode[logoutRecord](r).ExpiresMs)) > time.Hour { // clocks differ
 			_ = g.delete(ctx, r.RecordKey) // the next logout tries again
 		}
+	}
+	if lacking := AwaitRemoval(ctx, nodes, 0); len(lacking) > 0 {
+		return &PendingError{lacking}
 	}
 	return nil
 }

@@ -32,6 +32,14 @@ func (e *PendingError) Error() string {
 		"Repeat the request to wait again; if a node is gone for good, run `rollcall node remove`", strings.Join(e.Nodes, ", "))
 }
 
+// AwaitRemoval waits briefly, and for some extra time, until all nodes have a removal that this node has applied. It
+// returns the nodes that lack it.
+func AwaitRemoval(ctx context.Context, nodes Replicas, extra time.Duration) (lacking []string) {
+	ctx, cancel := context.WithTimeout(ctx, withdrawalWait+extra)
+	defer cancel()
+	return nodes.AwaitApplied(ctx)
+}
+
 // Withdraw calls remove, which ends some access, and waits briefly until all nodes have the change. Otherwise it
 // returns a [*PendingError]. A later call with the same subject then waits again, although remove finds nothing.
 func (a *Accounts) Withdraw(ctx context.Context, nodes Replicas, subject string, remove func() error) error {
@@ -44,12 +52,11 @@ func (a *Accounts) Withdraw(ctx context.Context, nodes Replicas, subject string,
 		return err
 	}
 
-	waiting, cancel := context.WithTimeout(ctx, withdrawalWait)
-	defer cancel()
-	lacking := nodes.AwaitApplied(waiting)
+	lacking := AwaitRemoval(ctx, nodes, 0)
 	unaudited := consistency.WithActor(ctx, "")
 	if len(lacking) > 0 {
-		_ = a.router.Set(unaudited, key, nil, true) // without the record, a repeat reports that nothing is left to remove
+		// Without the record, a repeat reports that nothing is left to remove.
+		_ = a.router.Update(unaudited, consistency.Update{RecordKey: key, Value: []byte("true")})
 		return &PendingError{lacking}
 	}
 	if pending {

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 
+	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/naming"
 )
@@ -56,7 +57,7 @@ func TestCommandTree_ListsCoverAllNamespacesThatTheCallerMayRead(t *testing.T) {
 		}
 		table, names := sh.Expect(line+" -A", 0, "NAMESPACE"), sh.OK(append(strings.Fields(line), "-A", "--jq", "..|.namespace?|strings")...)
 		require.Regexp(t, `(?m)(^|  )green  `, table, line)
-		require.NotContains(t, table, "hidden", line)
+		require.NotContains(t, strings.ReplaceAll(table, api.Hidden, ""), "hidden", line)
 		require.Equal(t, []string{"blue", "green"}, slices.Compact(slices.Sorted(strings.FieldsSeq(names))), line)
 	}
 	for _, line := range []string{"checks a", "events a", "events --data-id a", "audit a", "audit --data-id a", "appconfig gray list a", "appconfig listeners a"} {

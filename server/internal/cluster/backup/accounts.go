@@ -1,8 +1,8 @@
 package backup
 
 import (
-	"bytes"
 	"crypto/rand"
+	"encoding/json"
 	"slices"
 
 	"rollcall/consistency"
@@ -10,41 +10,58 @@ import (
 	"rollcall/server/internal/config/appconfig"
 )
 
-// firstAccounts is the value of [consistency.RestoredRecord] while no restore has replaced the accounts.
-const firstAccounts = "first"
+// lineage is the value of [consistency.RestoredRecord]. It is zero while no restore has replaced the accounts.
+type lineage struct {
+	ID        string     `json:"id,omitempty"`        // of the restore that has last replaced them
+	Ancestors []ancestor `json:"ancestors,omitempty"` // the backups of other clusters from which they descend
+}
 
-// accountsOf returns the value of a [consistency.RestoredRecord], which may be missing.
-func accountsOf(r consistency.Record) []byte {
-	if r.Value == nil {
-		return []byte(firstAccounts)
-	}
-	return r.Value
+// ancestor is the state of the accounts in a backup.
+type ancestor struct {
+	Cluster string `json:"cluster"`
+	ID      string `json:"id,omitempty"` // of its lineage
+	Index   uint64 `json:"index"`
+}
+
+func lineageOf(r consistency.Record) (l lineage) {
+	_ = json.Unmarshal(r.Value, &l) // the record may be missing
+	return l
+}
+
+// follows reports whether a state is another one, or a later one with the same history.
+func (a ancestor) follows(o ancestor) bool {
+	return a.Cluster == o.Cluster && a.ID == o.ID && a.Index >= o.Index
 }
 
 // chooseAccounts changes the records of a backup to those that the cluster has after its restore, and returns the
 // collections that stay as they are. The node must have all acknowledged writes.
 //
-// The present accounts and keys stay if they descend from those of the backup. They do not if the backup is of another
-// cluster, if it is newer than the data, as after the restore of a disk, or if a restore has replaced them since. The
+// The present accounts and keys stay if they descend from those of the backup, also through a recovery. They do not if
+// the backup is newer than the data, as after the restore of a disk, or if a restore has replaced them since. The
 // last rule lets the backup from before a wrong restore undo all of it.
 func (b *Data) chooseAccounts(file raftstore.Backup, keys openedBackup) (kept []string, err error) {
-	saved := []byte(firstAccounts)
+	var next lineage
 	keys.Records = slices.DeleteFunc(keys.Records, func(r consistency.Record) bool {
 		if r.RecordKey == consistency.RestoredRecord() {
-			saved = r.Value
+			next = lineageOf(r)
 		}
 		return r.Collection == consistency.CollectionRecovery
 	})
-	present := accountsOf(b.persistent.Record(consistency.RestoredRecord()))
+	present := lineageOf(b.persistent.Record(consistency.RestoredRecord()))
+	now := ancestor{b.persistent.State().Cluster, present.ID, b.persistent.AppliedIndex()}
+	saved := ancestor{file.Cluster, next.ID, file.Index}
+	descends := now.follows(saved) || slices.ContainsFunc(present.Ancestors, func(a ancestor) bool { return a.follows(saved) })
 	switch {
-	case file.Cluster != b.persistent.State().Cluster:
-		saved = []byte(rand.Text())
-	case bytes.Equal(saved, present) && file.Index <= b.persistent.AppliedIndex() && !b.persistent.AwaitsRestore():
+	case descends && !b.persistent.AwaitsRestore():
+		next = present
 		if kept, err = b.keepAccess(keys); err != nil {
 			return nil, err
 		}
+	case saved.Cluster != now.Cluster:
+		next = lineage{rand.Text(), append(next.Ancestors, saved)}
 	}
-	keys.Records = append(keys.Records, consistency.Record{RecordKey: consistency.RestoredRecord(), Value: saved})
+	value, _ := json.Marshal(next) // it has only texts and numbers
+	keys.Records = append(keys.Records, consistency.Record{RecordKey: consistency.RestoredRecord(), Value: value})
 	keys.Records = b.persistent.WithClosedAccess(keys.Records) // a leader of release 0.6.0 does not do this
 	return kept, nil
 }

@@ -16,6 +16,7 @@ import (
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/cluster/peers"
+	"rollcall/server/internal/config/appconfig"
 )
 
 // Data saves and restores persistent data, and makes sure that the cluster can decrypt what it restores.
@@ -76,6 +77,9 @@ func (b *Data) Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (
 			"or restore everything else with --without-sealed"
 		return api.Restored{}, &naming.InvalidError{Fault: naming.FaultValue, Field: "snapshot", Rule: naming.RuleRequired, Text: text}
 	}
+	if names := keys.Sealed.Configurations; len(names) > 0 { // the caches of clients may be their last copies
+		keys.Records = append(keys.Records, appconfig.Lost(names[0]))
+	}
 	file.SetContent(keys.Records)
 	if author := consistency.AuthorOf(ctx); author.Auditor != nil {
 		file.Note(author, b.node, consistency.Note{
@@ -91,7 +95,7 @@ func (b *Data) Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (
 		return api.Restored{}, err
 	}
 	if !o.DryRun {
-		if restored.Previous, err = b.saveForUndo(ctx, file.Bytes); err != nil {
+		if restored.Previous, err = b.saveForUndo(ctx, file.Bytes, len(restored.Differences) > 0); err != nil {
 			return api.Restored{}, err
 		}
 	}

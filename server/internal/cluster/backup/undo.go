@@ -18,14 +18,16 @@ import (
 const undoTimeout = 30 * time.Second
 
 // saveForUndo has every node save the present data and make space for the restore of a file of some size. It returns
-// one of the backups, that of this node if possible, and fails if the cluster has data that no node could save.
-func (b *Data) saveForUndo(ctx context.Context, size int64) (*api.SavedBackup, error) {
+// one of the backups, that of this node if possible, and fails if the cluster has data that no node could save. A
+// restore that changes nothing saves nothing, so that repeats do not displace the backup of the first one.
+func (b *Data) saveForUndo(ctx context.Context, size int64, changes bool) (*api.SavedBackup, error) {
 	present, err := b.persistent.Save(io.Discard)
 	if err != nil {
 		return nil, err
 	}
-	answers, failures := b.undo.Gather(ctx, undoTimeout, undoRequest{Bytes: size, Save: hasData(present)})
-	if !hasData(present) {
+	save := changes && hasData(present)
+	answers, failures := b.undo.Gather(ctx, undoTimeout, undoRequest{Bytes: size, Save: save})
+	if !save {
 		return nil, nil
 	}
 	var saved *api.SavedBackup
@@ -53,7 +55,7 @@ func (unsavedError) Unwrap() error { return consistency.ErrNotReady }
 // undoRequest asks a node to prepare for a restore. The answer is the path of its backup.
 type undoRequest struct {
 	Bytes int64 `json:"bytes"` // of the file that is restored
-	Save  bool  `json:"save"`  // false: the cluster has no data
+	Save  bool  `json:"save"`  // false: the restore loses nothing
 }
 
 // prepareRestore saves the present data beside the daily backups, and removes old ones whose space the restore needs.

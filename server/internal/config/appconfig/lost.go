@@ -8,12 +8,13 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/internal/problem"
+	"rollcall/internal/protocol/quirks"
 	"rollcall/naming"
 )
 
 // A cluster that has lost its disks looks like a new one, but its clients delete their copy of a configuration when it
 // answers that there is none. The difference is a listener that has a content. From then on, all nodes tell clients to
-// retry, until the first publication or a restore.
+// retry, until a restore or the first publication. What Dubbo writes by itself does not count as one.
 
 var errLost = fmt.Errorf("%w: clients have configurations that this cluster has never stored, so it may have lost its data: "+
 	"see `rollcall status`", consistency.ErrNotReady)
@@ -21,6 +22,11 @@ var errLost = fmt.Errorf("%w: clients have configurations that this cluster has 
 // lostRecord names the record that tells all nodes about such a listener. Its value names the configuration.
 func lostRecord() consistency.RecordKey {
 	return consistency.RecordKey{Collection: consistency.CollectionRecovery, Name: "configurations-lost"}
+}
+
+// Lost returns the record with which a restore says that it has left out a configuration.
+func Lost(name string) consistency.Record {
+	return consistency.Record{RecordKey: lostRecord(), Value: []byte(name)}
 }
 
 // unused reports whether the cluster has never stored a configuration, and has not been restored. The data key
@@ -40,18 +46,22 @@ func (s *Store) noteUnknown(ctx context.Context, k naming.ServiceKey) error {
 		return nil
 	}
 	u := consistency.Update{RecordKey: lostRecord(), Value: []byte(recordKey(k).Name), IfVersion: new(uint64)}
+	u.With = []consistency.Update{{RecordKey: consistency.DataKeyRecord(), IfVersion: new(uint64)}} // a publication makes it first
 	if err := s.records.Update(ownWork(ctx), u); !errors.Is(err, consistency.ErrConflict) {
 		return err
 	}
-	return nil // another listener was first
+	return nil // another listener, or a publication, was first
 }
 
 // lost returns the name of a configuration which shows that the data may be lost; "" if there is no such evidence.
-func (s *Store) lost() string {
-	if r := s.records.Record(lostRecord()); r.Version != 0 && s.unused() {
-		return string(r.Value)
+func (s *Store) lost() string { return string(s.records.Record(lostRecord()).Value) }
+
+// endLoss returns the updates with which the write of a configuration ends that state.
+func (s *Store) endLoss(k naming.ServiceKey) []consistency.Update {
+	if s.lost() == "" || quirks.WrittenByDubbo(k) {
+		return nil
 	}
-	return ""
+	return []consistency.Update{{RecordKey: lostRecord(), Delete: true}}
 }
 
 // refuseIfLost takes as long as [Store.certain] to return its error, for the same reason.

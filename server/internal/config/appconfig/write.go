@@ -111,7 +111,7 @@ func (s *Store) commit(ctx context.Context, d draft, dryRun bool) (growth, error
 	}
 	u := ring.sealHead(c.record.RecordKey, h)
 	u.Note, u.With = note, append(deletions(c.key, dropped), ring.Unchanged(), ring.seal(versionKey(c.key, v.Number), parts...))
-	u.With = append(u.With, d.with...)
+	u.With = slices.Concat(u.With, d.with, s.endLoss(c.key))
 	if over := writeSize(u) + 2*len(v.Note) - maxWrite; over > 0 {
 		return growth{}, contents.TooLarge(len(parts[partContent]), len(parts[partContent])-over)
 	}

@@ -2,8 +2,10 @@ package adminapi
 
 import (
 	"cmp"
+	"errors"
 	"net/http"
 	"slices"
+	"strings"
 
 	"rollcall/internal/account"
 
@@ -130,7 +132,16 @@ func endSession(q *request, _, _ none) (none, error) {
 	if err := q.requireSameOrigin(); err != nil {
 		return none{}, err
 	}
-	if err := q.Backend.Accounts.EndSession(q.Context(), q.Caller()); err != nil {
+	err := q.Backend.Accounts.EndSession(q.Context(), q.Caller(), q.Backend.Operator)
+	if pending, ok := errors.AsType[*access.PendingError](err); ok {
+		q.setCookie("", -1)
+		nodes := strings.Join(pending.Nodes, ",")
+		return none{}, &api.Error{
+			Code: api.CodeUnavailable, Reason: api.ReasonRemovalPending, Value: nodes,
+			Text: "the logout is stored, but has not reached " + nodes + ", where the session may continue until then",
+		}
+	}
+	if err != nil {
 		cause := *translate(err)
 		cause.Text, cause.Hint = "the session has not ended: "+cause.Text, "log out again when the cluster has a leader"
 		return none{}, &cause

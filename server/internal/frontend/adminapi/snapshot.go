@@ -78,7 +78,11 @@ func restoreSnapshot(q *request, query restoreQuery) (api.Restored, error) {
 	if err := http.NewResponseController(q.w).SetWriteDeadline(end.Add(restoreTimeout)); err != nil {
 		q.Backend.Log.Debug("extend the deadline", "err", err)
 	}
+	began := time.Now()
 	restored, err := q.Backend.Operator.Restore(q.Context(), http.MaxBytesReader(q.w, web.LongBody(q.w, q.Request, end), maxSnapshot), options)
+	if err == nil && restored.Previous != nil && !restored.KeepsAccess { // the other nodes apply it about as fast
+		restored.Lacking = access.AwaitRemoval(q.Context(), q.Backend.Operator, min(time.Since(began), restoreTimeout/4))
+	}
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
 		err = &naming.InvalidError{Fault: naming.FaultValue, Field: "body", Text: fmt.Sprintf("the backup is larger than %d bytes", maxSnapshot)}
 	}

@@ -64,7 +64,7 @@ type checkerFields struct {
 	Command      wire.Str  `json:"cmd"`
 	Service      wire.Str  `json:"service"`
 
-	TLS        wire.Bool  `json:"tls"`
+	TLS        *wire.Bool `json:"tls"`
 	ServerName wire.Str   `json:"serverName"`
 	Verify     *wire.Bool `json:"verify"`
 	Interval   wire.Str   `json:"interval"`
@@ -103,11 +103,11 @@ func unknownCheckerKey(object string) string {
 }
 
 // checker reads the healthChecker of a request. It refuses an unknown type: Nacos reads one as
-// NONE, so that a misspelt type turns all checks off. verify is nil if the request leaves it open.
-func (q *request) checker() (c naming.Checker, verify *bool, err error) {
+// NONE, so that a misspelt type turns all checks off.
+func (q *request) checker() (c naming.Checker, tls naming.TLSChoice, err error) {
 	raw := q.Text("healthChecker", "")
-	bad := func(why string) (naming.Checker, *bool, error) {
-		return naming.Checker{}, nil, &naming.InvalidError{
+	bad := func(why string) (naming.Checker, naming.TLSChoice, error) {
+		return naming.Checker{}, naming.TLSChoice{}, &naming.InvalidError{
 			Fault: naming.FaultValue, Field: "healthChecker",
 			Text: "Param 'healthChecker' is illegal, it should be a JSON object whose type is TCP, HTTP, GRPC, MYSQL or NONE: " + why + ".",
 		}
@@ -126,10 +126,13 @@ func (q *request) checker() (c naming.Checker, verify *bool, err error) {
 		return bad(why)
 	}
 	if given.Verify != nil {
-		verify = &given.Verify.Value
+		tls.Verify = &given.Verify.Value
+	}
+	if given.TLS != nil {
+		tls.TLS = &given.TLS.Value
 	}
 	c = naming.Checker{
-		Type: string(given.Type), TLS: given.TLS.Value, ServerName: string(given.ServerName),
+		Type: string(given.Type), TLS: given.TLS != nil && given.TLS.Value, ServerName: string(given.ServerName),
 		Rise: int(given.Rise), Fall: int(given.Fall), Strict: given.Strict.Value,
 	}
 	switch c.Type {
@@ -177,14 +180,14 @@ func (q *request) checker() (c naming.Checker, verify *bool, err error) {
 		return bad(fmt.Sprintf("rise is %d, it must be from 1 to %d", c.Rise, probe.MaxTries))
 	case c.Fall < 0 || c.Fall > probe.MaxTries:
 		return bad(fmt.Sprintf("fall is %d, it must be from 1 to %d", c.Fall, probe.MaxTries))
-	case verify != nil && *verify && !c.TLS:
+	case tls.Verify != nil && *tls.Verify && !c.TLS:
 		return bad("verify is true without tls, so there is no certificate to verify; set tls to true, or omit verify")
 	case given.Ephemeral.Value:
 		return bad("ephemeral is not supported, only persistent instances are checked; omit it")
 	case given.RemoveAfter != "":
 		return bad("removeAfter is not supported, checks never deregister an instance; omit it")
 	}
-	return c, verify, nil
+	return c, tls, nil
 }
 
 // unsendable describes why a probe cannot send the path or a header of a checker, or returns "". It
@@ -221,11 +224,11 @@ func (s *Server) updateCluster(q *request) (any, error) {
 	if c.UseInstancePort, err = q.Boolean("useInstancePort4Check", true); err != nil {
 		return nil, err
 	}
-	var verify *bool
-	if c.Checker, verify, err = q.checker(); err != nil {
+	var tls naming.TLSChoice
+	if c.Checker, tls, err = q.checker(); err != nil {
 		return nil, err
 	}
-	err = q.registry.UpdateCluster(q.Context(), svc, name, c, verify)
+	err = q.registry.UpdateCluster(q.Context(), svc, name, c, tls)
 	if faulty(err, naming.FaultServiceUnknown) {
 		a := nacos.Refusal(err)
 		a.Code, a.Text = wire.CodeServerError, "service not found:"+svc.Grouped()

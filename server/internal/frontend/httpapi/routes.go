@@ -138,7 +138,7 @@ func (s *Server) serve(e *entry, w http.ResponseWriter, r *http.Request) {
 	s.selectCall(q)
 	var result any
 	basic := e.version == 0 || strings.HasPrefix(r.URL.Path, "/nacos/prometheus")
-	asked := access.Request{Permission: e.permission, Credentials: web.Credentials(r, q.params.ForLogin(e.parameters), basic), Describe: q.describe}
+	asked := access.Request{Permission: e.permission, Credentials: web.Credentials(r, q.ForLogin(e.parameters), basic), Describe: q.describe}
 	asked.Client = s.guard.ObservesClients() && q.isClientCall()
 	q.from, q.via = asked.Credentials.From, asked.Credentials.Via
 	ctx, ok := s.awaitTurn(q)

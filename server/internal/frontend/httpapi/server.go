@@ -41,7 +41,7 @@ type Registry interface {
 
 	AwaitConsistent(ctx context.Context) error
 
-	UpdateCluster(ctx context.Context, svc naming.ServiceKey, cluster string, c naming.Cluster, verify *bool) error
+	UpdateCluster(ctx context.Context, svc naming.ServiceKey, cluster string, c naming.Cluster, tls naming.TLSChoice) error
 	SetHealth(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, healthy bool) error
 	Search(q naming.Search) []naming.ServiceKey
 	SearchPage(q naming.Search, no, size int64) (keys []naming.ServiceKey, count int)

@@ -122,11 +122,11 @@ func parseAddress(text string) (readings []host, err error) {
 }
 
 func cutPort(address string) (ip, port string, ok bool) {
-	n := strings.LastIndexByte(address, ':')
-	if n < 0 {
+	before, after, ok := strings.CutLast(address, ":")
+	if !ok {
 		return address, "", false
 	}
-	return address[:n], address[n+1:], true
+	return before, after, true
 }
 
 // matcher returns the test for all conditions but the times; nil: there are none.

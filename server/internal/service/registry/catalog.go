@@ -12,9 +12,8 @@ import (
 )
 
 // UpdateCluster changes the settings of one cluster of an existing service. Metadata that are
-// nil do not change, and neither do credentials that are [naming.HiddenPassword]. verify is the caller's choice for
-// [naming.Checker.WithVerify].
-func (r *Registry) UpdateCluster(ctx context.Context, svc naming.ServiceKey, cluster string, c naming.Cluster, verify *bool) error {
+// nil do not change, and neither do credentials that are [naming.HiddenPassword].
+func (r *Registry) UpdateCluster(ctx context.Context, svc naming.ServiceKey, cluster string, c naming.Cluster, tls naming.TLSChoice) error {
 	if err := naming.CheckKey(svc); err != nil {
 		return err
 	}
@@ -31,7 +30,7 @@ func (r *Registry) UpdateCluster(ctx context.Context, svc naming.ServiceKey, clu
 		checker, err := c.Checker.Unmasked(stored.Checker)
 		previous := stored.Checker
 		*stored = c
-		stored.Checker = checker.WithVerify(verify, previous)
+		stored.Checker = checker.WithTLS(tls, previous)
 		return err
 	})
 }

@@ -44,14 +44,14 @@ func TestUpdateCluster(t *testing.T) {
 	f := newFixture(t)
 	f.begin(t)
 	c := naming.Cluster{CheckPort: 81, Checker: naming.Checker{Type: naming.CheckNone}}
-	fault(t, naming.FaultServiceUnknown, f.UpdateCluster(t.Context(), service("a"), "c", c, nil))
+	fault(t, naming.FaultServiceUnknown, f.UpdateCluster(t.Context(), service("a"), "c", c, naming.TLSChoice{}))
 	require.NoError(t, f.RegisterAddress(t.Context(), service("a"), host("10.0.0.1", persistent)))
 	for _, bad := range []string{"", " ", "a,b", "a b", strings.Repeat("a", 65)} {
-		fault(t, naming.FaultParam, f.UpdateCluster(t.Context(), service("a"), bad, c, nil))
+		fault(t, naming.FaultParam, f.UpdateCluster(t.Context(), service("a"), bad, c, naming.TLSChoice{}))
 	}
 	s, _ := f.Service(service("a"))
 	require.Nil(t, s.Settings)
-	require.NoError(t, f.UpdateCluster(t.Context(), service("a"), "c_1", c, nil))
+	require.NoError(t, f.UpdateCluster(t.Context(), service("a"), "c_1", c, naming.TLSChoice{}))
 	s, _ = f.Service(service("a"))
 	require.Equal(t, map[string]*naming.Cluster{"c_1": &c}, s.Clusters)
 	require.Equal(t, &naming.Settings{Kind: naming.KindPersistent, NoThreshold: true, Selector: naming.Selector{Type: "none"}}, s.Settings)
@@ -71,11 +71,11 @@ func TestSetHealth(t *testing.T) {
 	require.NoError(t, f.RegisterAddress(t.Context(), service("e"), e))
 	fault(t, naming.FaultHealthChecked, f.SetHealth(t.Context(), service("p"), p.Key(), false))
 	for _, svc := range []string{"p", "e"} {
-		require.NoError(t, f.UpdateCluster(t.Context(), service(svc), "DEFAULT", naming.Cluster{Checker: naming.Checker{Type: naming.CheckTCP}}, nil))
+		require.NoError(t, f.UpdateCluster(t.Context(), service(svc), "DEFAULT", naming.Cluster{Checker: naming.Checker{Type: naming.CheckTCP}}, naming.TLSChoice{}))
 	}
 	fault(t, naming.FaultHealthChecked, f.SetHealth(t.Context(), service("p"), p.Key(), false))
 	for _, svc := range []string{"p", "e"} {
-		require.NoError(t, f.UpdateCluster(t.Context(), service(svc), "DEFAULT", naming.Cluster{Checker: naming.Checker{Type: naming.CheckNone}}, nil))
+		require.NoError(t, f.UpdateCluster(t.Context(), service(svc), "DEFAULT", naming.Cluster{Checker: naming.Checker{Type: naming.CheckNone}}, naming.TLSChoice{}))
 	}
 	fault(t, naming.FaultHealthChecked, f.SetHealth(t.Context(), service("e"), e.Key(), false))
 	fault(t, naming.FaultInstanceUnknown, f.SetHealth(t.Context(), service("p"), e.Key(), false))

@@ -67,7 +67,7 @@ func TestEmptyService_KeepsItsSettings_AndLosesItsOverrides(t *testing.T) {
 		s, _ := f.Service(service("b"))
 		require.NotNil(t, s.Settings)
 		check := naming.Cluster{Checker: naming.Checker{Type: naming.CheckHTTP, Path: "/health"}}
-		require.NoError(t, f.UpdateCluster(t.Context(), service("b"), "DEFAULT", check, nil))
+		require.NoError(t, f.UpdateCluster(t.Context(), service("b"), "DEFAULT", check, naming.TLSChoice{}))
 		require.NoError(t, f.DeregisterAddress(t.Context(), service("b"), false, naming.InstanceKey{IP: "10.0.0.1", Port: 80}))
 		pass(61 * time.Second)
 		require.Zero(t, f.overrides(service("b")))

@@ -103,7 +103,7 @@ func TestLimits_Metadata_OfInstancesAndRecords(t *testing.T) {
 		f.Register(ctx, service("other"), "c", host("127.0.0.99", meta("k", large["k"]))),
 		f.CreateService(ctx, service("other"), naming.Settings{Metadata: large}),
 		f.UpdateService(ctx, service("fat"), naming.SettingsChange{Metadata: large}),
-		f.UpdateCluster(ctx, service("fat"), "c", naming.Cluster{Metadata: large}, nil),
+		f.UpdateCluster(ctx, service("fat"), "c", naming.Cluster{Metadata: large}, naming.TLSChoice{}),
 		f.ChangeInstance(ctx, service("fat"), k, naming.Change{Metadata: map[string]string{"other": large["k"]}}),
 	} {
 		requireLimit(t, err, "limit of 1 MB of metadata", "the service g@@fat with 960 KB", "--limit-metadata-mb")

@@ -15,7 +15,7 @@ func TestProtection_NeedsAThreshold(t *testing.T) {
 	ctx := t.Context()
 	changes := map[string]func(naming.ServiceKey) error{
 		"check": func(k naming.ServiceKey) error {
-			return f.UpdateCluster(ctx, k, "DEFAULT", *naming.DefaultClusterSettings(), nil)
+			return f.UpdateCluster(ctx, k, "DEFAULT", *naming.DefaultClusterSettings(), naming.TLSChoice{})
 		},
 		"metadata": func(k naming.ServiceKey) error {
 			return f.UpdateService(ctx, k, naming.SettingsChange{Metadata: map[string]string{"a": "b"}})

@@ -50,7 +50,7 @@ func TestWriters_NoneLosesTheOthersChange(t *testing.T) {
 			f.persistent.Interrupt(func() {
 				require.NoError(t, f.UpdateService(t.Context(), a, naming.SettingsChange{ProtectThreshold: new(0.5)}))
 			})
-			require.NoError(t, f.UpdateCluster(t.Context(), a, "c", naming.Cluster{CheckPort: 81}, nil))
+			require.NoError(t, f.UpdateCluster(t.Context(), a, "c", naming.Cluster{CheckPort: 81}, naming.TLSChoice{}))
 			s, _ := f.Service(a)
 			require.InDelta(t, 0.5, s.Settings.ProtectThreshold, 0)
 			require.Equal(t, naming.KindEphemeral, s.Settings.Kind)
@@ -67,9 +67,9 @@ func TestWriters_NoneLosesTheOthersChange(t *testing.T) {
 		},
 		"fields of the settings of a cluster": func(t *testing.T, f *fixture) {
 			f.persistent.Interrupt(func() {
-				require.NoError(t, f.UpdateCluster(t.Context(), a, "c", naming.Cluster{CheckPort: 81, Metadata: map[string]string{"k": "v"}}, nil))
+				require.NoError(t, f.UpdateCluster(t.Context(), a, "c", naming.Cluster{CheckPort: 81, Metadata: map[string]string{"k": "v"}}, naming.TLSChoice{}))
 			})
-			require.NoError(t, f.UpdateCluster(t.Context(), a, "c", naming.Cluster{CheckPort: 82}, nil))
+			require.NoError(t, f.UpdateCluster(t.Context(), a, "c", naming.Cluster{CheckPort: 82}, naming.TLSChoice{}))
 			s, _ := f.Service(a)
 			require.Equal(t, &naming.Cluster{CheckPort: 82, Metadata: map[string]string{"k": "v"}}, s.Clusters["c"])
 		},

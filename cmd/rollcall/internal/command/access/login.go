@@ -144,7 +144,7 @@ func Logout(env *cli.Env) *cobra.Command {
 			if err := t.Profiles.SaveLogins(all); err != nil {
 				return err
 			}
-			c.Println("logged out")
+			c.Println("logged out on this machine; a copy of the token stays valid until it expires, or until `rollcall user logout`")
 			return nil
 		},
 	})

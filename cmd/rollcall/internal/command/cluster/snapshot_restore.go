@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -72,6 +73,10 @@ change. --secret-file decrypts it, and the cluster encrypts the data with its ow
 				done.KeepsAccess, done.Previous, done.Differences,
 			}
 			err = t.Print(c.OutOrStdout(), out, func(w io.Writer) { restoredTable(w, t, args[0], done) })
+			if err == nil && len(done.Lacking) > 0 {
+				return fmt.Errorf("the snapshot is restored, but has not reached %s, where the previous users may keep their access until then: "+
+					"repair or stop those nodes, and run `rollcall status --wait`", strings.Join(done.Lacking, ", "))
+			}
 			if err != nil || done.DryRun || *wait == 0 {
 				return err
 			}

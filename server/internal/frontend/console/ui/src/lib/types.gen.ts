@@ -1713,6 +1713,7 @@ export interface Restored {
   leftOut?: Sealed
   keepsAccess: boolean
   previous?: SavedBackup
+  lacking?: Array<string>
   differences?: Array<BackupDifference>
 }
 

@@ -33,8 +33,8 @@ export const node: Record<string, string> = {
   'condition.backup-space': '{nodes} 正在提前删除备份：磁盘剩余 {free} MB，而再保存一份备份需要 {needed} MB',
   'fix.condition.backup-space': '释放或扩大 {subject} 所在磁盘的空间，或将 --backup-dir 设为其他磁盘上的目录',
   'condition.configurations-lost':
-    '有客户端持有配置 {name}，但本集群从未存储过任何配置，数据可能已丢失；已通知客户端重试，以保留其本地副本',
-  'fix.condition.configurations-lost': '用 `rollcall snapshot restore` 恢复备份；如果这是新集群，请导入配置或发布第一个配置',
+    '本集群的配置（例如 {name}）可能已丢失；已通知客户端重试，以保留其本地副本',
+  'fix.condition.configurations-lost': '用 `rollcall snapshot restore` 恢复备份；或导入配置或发布第一个配置',
   'condition.backup-overdue': '{nodes} 的每日备份已逾期：{detail:detail}',
   'fix.condition.backup-overdue': '修复 `rollcall status` 中的其他问题，或 {subject} 所在的卷；节点会持续重试',
   'condition.webhooks-unread': '{nodes} 无法使用 `--webhooks-file` 或其中引用的文件，将无法再次启动',

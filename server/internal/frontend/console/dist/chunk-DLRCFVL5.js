@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-ICLVIVLO.js";import"./chunk-H2T3YTXK.js";import"./chunk-6MCOKJZY.js";import"./chunk-3BR4XRKT.js";import"./chunk-Q4P23M5I.js";import"./chunk-OPNBQ5BI.js";import"./chunk-WFO4GF7G.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
