@@ -12,6 +12,7 @@ type Restored struct {
 	LeftOut Sealed `json:"leftOut,omitzero"` // see RestoreOptions.WithoutSealed
 	// KeepsAccess is set if the snapshot is an earlier state of this cluster, whose users, roles, tokens and keys stay.
 	KeepsAccess bool `json:"keepsAccess"`
+	Foreign     bool `json:"foreign,omitempty"` // another cluster has saved the snapshot
 	// Previous is the backup of the replaced data; nil in a dry run, and if the cluster had no data or loses none.
 	Previous *SavedBackup `json:"previous,omitempty"`
 	// Lacking are the nodes that have not confirmed a restore which replaces users. They may still accept the previous ones.

@@ -118,9 +118,11 @@ func TestRestore_ThatReplacesUsers_NamesTheNodeThatLacksIt(t *testing.T) {
 		}
 		leader.AddApplication(t, "shop", "reader")
 		paused.Pause(t)
-		_, stderr, code := leader.Tool(t, "snapshot", "restore", file, "--yes", "--without-sealed")
-		require.Equal(t, 1, code)
-		require.Contains(t, stderr, "the snapshot is restored, but has not reached "+c.Name(paused)+",")
+		for range 2 {
+			_, stderr, code := leader.Tool(t, "snapshot", "restore", file, "--yes", "--without-sealed")
+			require.Equal(t, 1, code)
+			require.Contains(t, stderr, "the snapshot is restored, but has not reached "+c.Name(paused)+",")
+		}
 		paused.Resume(t)
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -111,6 +112,10 @@ func TestRestore_OwnSnapshot_KeepsAccessAndKeys_AndCanBeUndone(t *testing.T) {
 		for _, node := range nodes {
 			require.FileExists(t, filepath.Join(node.cfg.DataDir, "backups", filepath.Base(done.Previous.File)))
 		}
+		for range 8 { // as a script that retries
+			restoreInto(t, n, file, api.RestoreOptions{})
+			time.Sleep(10 * time.Second)
+		}
 		undo(t, n, done)
 		require.Equal(t, "100", content())
 	})
@@ -152,7 +157,7 @@ func TestRestore_OtherSnapshot_ReplacesAccess_AndSoDoesItsUndo(t *testing.T) {
 
 	closed := consistency.ClosedAccessRecord()
 	require.NoError(t, n.router.Update(t.Context(), consistency.Update{RecordKey: closed, Value: []byte("{}")}))
-	restoreInto(t, n, withoutUsers, foreign)
+	restoreInto(t, n, snapshotOf(t, runNode(t, lostConfig(t, access.AnonymousAuto))), api.RestoreOptions{WithoutSealed: true})
 	require.Empty(t, userNames(t, n))
 	require.NotZero(t, n.persistent.Record(closed).Version)
 }

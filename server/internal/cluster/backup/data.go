@@ -88,10 +88,11 @@ func (b *Data) Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (
 		})
 	}
 	restored := api.Restored{DryRun: o.DryRun, Snapshot: described, LeftOut: keys.Sealed, KeepsAccess: kept != nil}
+	restored.Foreign = file.Cluster != b.persistent.State().Cluster
 	if keys.Opened > 0 {
 		restored.Secret = b.network.Fingerprints()[0]
 	}
-	if restored.Differences, err = b.preview(ctx, file, keys); err != nil {
+	if restored.Differences, err = b.preview(ctx, file, keys, restored.KeepsAccess); err != nil {
 		return api.Restored{}, err
 	}
 	if !o.DryRun {

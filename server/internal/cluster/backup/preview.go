@@ -20,7 +20,7 @@ import (
 )
 
 // preview lists what the restore of a file would change.
-func (b *Data) preview(ctx context.Context, f *raftstore.BackupFile, keys openedBackup) ([]api.BackupDifference, error) {
+func (b *Data) preview(ctx context.Context, f *raftstore.BackupFile, keys openedBackup, keepsAccess bool) ([]api.BackupDifference, error) {
 	// A missing key makes the configurations that need it unreadable.
 	dataKey, _, _ := b.guard.DataKey()
 	legacyKey, _ := b.guard.Derive(appconfig.Collection)
@@ -37,6 +37,8 @@ func (b *Data) preview(ctx context.Context, f *raftstore.BackupFile, keys opened
 		switch cmp.Or(before.Collection, after.Collection) {
 		case consistency.CollectionClusters:
 			listed = !bytes.Equal(before.Value, after.Value) // otherwise only the key of the credentials differs
+		case consistency.CollectionDataKey: // a kept one only gains the key of the backup, until the contents are encrypted again
+			listed = !keepsAccess && access.DescribeRestore(&d, before, after)
 		case appconfig.CollectionVersions: // they are part of their configuration
 		case appconfig.CollectionProposed, proposal.CollectionProgress: // they are part of their proposal
 		case consistency.CollectionApproval, proposal.Collection:

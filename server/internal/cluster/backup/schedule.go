@@ -204,7 +204,8 @@ func (s *Schedule) round(ctx context.Context, now time.Time) error {
 			return err
 		}
 		of := saved.keptIn(written)
-		if !exists || of == daily || of == beforeRestore && d.hasUndo(now, saved, written) {
+		restored := of == beforeRestore && saved.Index <= written.Index
+		if !exists || of == daily || restored && d.hasUndo(now) {
 			return nil
 		}
 		keptAs := d.name(now, of, saved.Index)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"rollcall/api"
@@ -88,13 +89,9 @@ func (s *Schedule) prepareRestore(ctx context.Context, q undoRequest) (path stri
 	return path, nil
 }
 
-// hasUndo reports whether a restore has already saved a state between two others.
-func (d directory) hasUndo(now time.Time, before, after State) bool {
+// hasUndo reports whether this node takes part in the backups before restores, because it has saved one today. The
+// schedule then adds none: those of repeated restores would displace that of the first one.
+func (d directory) hasUndo(now time.Time) bool {
 	files, _ := d.list(now, beforeRestore) // after an error, a further file does no harm
-	for _, file := range files {
-		if before.Index <= file.index && file.index < after.Index && file.day.Equal(now.UTC().Truncate(24*time.Hour)) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(files, func(file entry) bool { return file.day.Equal(now.UTC().Truncate(24 * time.Hour)) })
 }

@@ -80,7 +80,8 @@ func restoreSnapshot(q *request, query restoreQuery) (api.Restored, error) {
 	}
 	began := time.Now()
 	restored, err := q.Backend.Operator.Restore(q.Context(), http.MaxBytesReader(q.w, web.LongBody(q.w, q.Request, end), maxSnapshot), options)
-	if err == nil && restored.Previous != nil && !restored.KeepsAccess { // the other nodes apply it about as fast
+	// The snapshot of another cluster keeps the users if it is restored again, but a node may still lack the first restore.
+	if err == nil && !query.DryRun && (!restored.KeepsAccess || restored.Foreign) { // the other nodes apply it about as fast
 		restored.Lacking = access.AwaitRemoval(q.Context(), q.Backend.Operator, min(time.Since(began), restoreTimeout/4))
 	}
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {

@@ -282,6 +282,7 @@ func TestUserImport_GivesNobodyMoreThanNacosDid(t *testing.T) {
 	require.NoError(t, err)
 	roles, err := to.Roles(ctx)
 	require.NoError(t, err)
+	stored := slices.Clone(roles)
 	for n := range roles {
 		roles[n].UnknownNamespaces = nil // the test creates no namespace
 	}
@@ -306,5 +307,5 @@ func TestUserImport_GivesNobodyMoreThanNacosDid(t *testing.T) {
 	require.Contains(t, out, "copied 0 of 12 users; here already with their roles: 11")
 	again, err := to.Roles(ctx)
 	require.NoError(t, err)
-	require.Equal(t, roles, again)
+	require.Equal(t, stored, again)
 }

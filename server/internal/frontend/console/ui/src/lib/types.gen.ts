@@ -1712,6 +1712,7 @@ export interface Restored {
   secret?: string
   leftOut?: Sealed
   keepsAccess: boolean
+  foreign?: boolean
   previous?: SavedBackup
   lacking?: Array<string>
   differences?: Array<BackupDifference>

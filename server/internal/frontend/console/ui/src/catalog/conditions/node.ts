@@ -32,9 +32,8 @@ export const node: Record<string, string> = {
     '确保 {nodes} 上的 {subject} 存在、有剩余空间且属于节点的用户；若它在 systemd 下只读，请把它加入 ReadWritePaths 并重启节点',
   'condition.backup-space': '{nodes} 正在提前删除备份：磁盘剩余 {free} MB，而再保存一份备份需要 {needed} MB',
   'fix.condition.backup-space': '释放或扩大 {subject} 所在磁盘的空间，或将 --backup-dir 设为其他磁盘上的目录',
-  'condition.configurations-lost':
-    '本集群的配置（例如 {name}）可能已丢失；已通知客户端重试，以保留其本地副本',
-  'fix.condition.configurations-lost': '用 `rollcall snapshot restore` 恢复备份；或导入配置或发布第一个配置',
+  'condition.configurations-lost': '本集群的配置（例如 {name}）可能已丢失；已通知客户端重试，以保留其本地副本',
+  'fix.condition.configurations-lost': '用 `rollcall snapshot restore` 恢复备份，或者导入配置、发布第一个配置',
   'condition.backup-overdue': '{nodes} 的每日备份已逾期：{detail:detail}',
   'fix.condition.backup-overdue': '修复 `rollcall status` 中的其他问题，或 {subject} 所在的卷；节点会持续重试',
   'condition.webhooks-unread': '{nodes} 无法使用 `--webhooks-file` 或其中引用的文件，将无法再次启动',

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-RYPAJRCU.js";import"./chunk-VSPNXFG2.js";import"./chunk-5GH5K6VH.js";import"./chunk-ZRZIH7M3.js";import"./chunk-Q7QC5EPB.js";import"./chunk-LSLEYJ7Q.js";import"./chunk-H75C7NRT.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
