@@ -14,9 +14,12 @@ import (
 
 // breaks lists what the manual of the last release shows and no longer works, each with the beginning of its line in
 // the changelog. A key is a name as [referenceNames] returns it, or a command of a page, which is then skipped.
+// After "output of ", the command runs, and only its output is ignored.
 // Empty the list after a release.
 func breaks() map[string]string {
-	return map[string]string{}
+	return map[string]string{
+		"output of rollcall role allow shop rw 'shop:*:*'": "`role allow` prints `created`",
+	}
 }
 
 // TestLastRelease checks that a program which follows the user manual of the last release still works.
@@ -43,6 +46,7 @@ func TestLastRelease(t *testing.T) {
 		}
 		steps := slices.DeleteFunc(readSteps(t, path), func(s step) bool {
 			delete(unused, s.command)
+			delete(unused, "output of "+s.command)
 			return breaks()[s.command] != ""
 		})
 		t.Run(name, func(t *testing.T) {
@@ -50,6 +54,7 @@ func TestLastRelease(t *testing.T) {
 			sh := startPage(t, binary, source, name)
 			for _, s := range steps {
 				s.compare = s.compare && s.mode != "" // output may change, but later steps depend on a wait for it
+				s.compare = s.compare && breaks()["output of "+s.command] == ""
 				sh.do(t, s)
 			}
 		})
