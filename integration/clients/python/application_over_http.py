@@ -8,6 +8,8 @@ import time
 
 import nacos
 
+multiprocessing.set_start_method("fork")  # the SDK starts processes, which would otherwise run this script again
+
 
 def say(*words):
     os.write(1, (" ".join(map(str, words)) + "\n").encode())  # one write, because callbacks have several threads

@@ -1,6 +1,7 @@
 """Runs the commands of its standard input on one configuration; see ../README.md."""
 
 import asyncio
+import multiprocessing
 import os
 
 NAME = {"data_id": "app.yaml", "group": "DEFAULT_GROUP"}
@@ -13,6 +14,7 @@ def say(word, value):
 async def over_http(servers):
     import nacos
 
+    multiprocessing.set_start_method("fork")  # the SDK starts processes, which would otherwise run this script again
     sdk = nacos.NacosClient(servers)
     sdk.add_config_watcher(**NAME, cb=lambda change: say("changed", change["content"]))
     return {
