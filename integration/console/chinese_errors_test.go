@@ -28,6 +28,9 @@ func TestChinese_UsualErrorsAreTranslated(t *testing.T) {
 		b.speaksChinese(want)
 	}
 	shows(n.Raw(t, "DELETE", "/rollcall/v1/service", "service=orders", "", integration.WithoutLogin(), reader), "你的角色无权执行此操作")
+	other := integration.StartNode(t) // the operator token may remove anybody
+	root := integration.WithHeader("Authorization", "Bearer "+other.AddApplication(t, "root", "ROLE_ADMIN"))
+	shows(other.Raw(t, "DELETE", "/rollcall/v1/users/root", "", "", integration.WithoutLogin(), root), "这是最后一个管理员")
 	for _, c := range []struct{ request, body, want string }{
 		{"POST instances?service=a%20b", `{` + instance + `}`, "不能包含空白字符"},
 		{"POST instances?service=orders", `{` + instance + `,"weight":10001}`, "权重必须是 0 到 10000 之间的数字"},
@@ -45,7 +48,6 @@ func TestChinese_UsualErrorsAreTranslated(t *testing.T) {
 		{"POST users?username=a:b", "", "不能包含空格、冒号和斜杠"},
 		{"POST users?username=ben&password=short", "", "密码至少 10 个字符"},
 		{"PUT users/anna/roles/none", "", "角色 none不存在"},
-		{"DELETE users/anna", "", "这是最后一个管理员"},
 		{"PUT switches?name=pushCacheMillis", `{"value":"5"}`, "不能小于 10000 毫秒"},
 		{"POST snapshot?dryRun=true", "no backup", "该文件不是备份"},
 	} {

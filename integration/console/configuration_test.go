@@ -254,7 +254,7 @@ func TestConfiguration_GrayReleaseAndReader(t *testing.T) {
 	reader.sees("Read-only")
 	reader.typeAtLine(1, "9")
 	reader.editorHas("a: 1\n")
-	for view, text := range map[string]string{"": "Read-only", "history": "Created", "gray": "zone=a", "listeners": "Up to date"} {
+	for view, text := range map[string]string{"": "Read-only", "history": "Created", "gray": "zone=a", "listeners": "You may not see this client"} {
 		reader.visit("configuration?id=app.yaml&tab=" + view)
 		reader.sees(text)
 		require.Zero(t, eval[int](reader, "document.querySelectorAll('[data-writes]').length"), view)

@@ -175,7 +175,7 @@ func TestSettings_SwitchAndBackupCanBeTakenBack(t *testing.T) {
 	require.Equal(t, "23456", switchOf(t, n).Value)
 	b.check("settings-backup")
 	b.click("Restore…")
-	b.sees("This replaces all persistent data")
+	b.sees("This replaces the configurations", "Users, roles, tokens and keys stay as they are")
 	require.False(t, b.offers("Restore"))
 	b.sees("Type restore to confirm")
 	b.click("Cancel")
@@ -193,7 +193,7 @@ func TestSettings_SwitchAndBackupCanBeTakenBack(t *testing.T) {
 	b.click("Restore…")
 	b.fill("Type prod to confirm", "prod")
 	b.click("Restore")
-	b.sees("The backup is restored")
+	b.sees("The backup is restored", "To undo this, restore")
 	require.False(t, switchOf(t, n).Changed)
 
 	b.click("Audit log")
