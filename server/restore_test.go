@@ -114,7 +114,7 @@ func TestRestore_OwnSnapshot_KeepsAccessAndKeys_AndCanBeUndone(t *testing.T) {
 		}
 		for range 8 { // as a script that retries
 			restoreInto(t, n, file, api.RestoreOptions{})
-			time.Sleep(10 * time.Second)
+			time.Sleep(10 * time.Second) //nolint:forbidigo // simulated time, in which the schedules must save nothing
 		}
 		undo(t, n, done)
 		require.Equal(t, "100", content())

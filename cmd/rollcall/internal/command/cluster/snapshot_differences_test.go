@@ -43,12 +43,11 @@ func TestSnapshotRestore_ListsWhatItChanges(t *testing.T) {
 		"access        users, roles, tokens and keys stay as they are\n",
 		"would alter   configuration public/DEFAULT_GROUP/edited; changes content\n",
 		"would alter   configuration public/DEFAULT_GROUP/tried; changes gray releases\n",
-		"would alter   key data key\n",
 		"would add     configuration public/DEFAULT_GROUP/gone\n",
 	} {
 		require.Contains(t, out, line)
 	}
-	require.NotRegexp(t, "/same|n21|brings back|prometheus|user ann", out)
+	require.NotRegexp(t, "/same|n21|brings back|prometheus|user ann|data key", out)
 	sh.Expect(preview+" -o wide", 0, "namespace n21")
 	require.NotRegexp(t, "hidden|rc_|[$]2a|"+leaked, sh.Expect(preview+" -o json", 0, "n21"))
 
