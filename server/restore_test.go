@@ -121,6 +121,16 @@ func TestRestore_OwnSnapshot_KeepsAccessAndKeys_AndCanBeUndone(t *testing.T) {
 	})
 }
 
+func TestRestore_ThatDropsOnlyHistory_CanBeUndone(t *testing.T) {
+	t.Parallel()
+	n := runNode(t, nodeConfig(t))
+	const config = "/nacos/v1/cs/configs?group=DEFAULT_GROUP&content=1&dataId="
+	requireStatuses(t, n, 200, "POST "+config+"kept")
+	file := snapshotOf(t, n)
+	requireStatuses(t, n, 200, "POST "+config+"removed", "DELETE "+config+"removed")
+	require.NotNil(t, restoreInto(t, n, file, api.RestoreOptions{}).Previous)
+}
+
 func TestRestore_OtherSnapshot_ReplacesAccess_AndSoDoesItsUndo(t *testing.T) {
 	t.Parallel()
 	other, n := runNode(t, lostConfig(t, access.AnonymousAuto)), runNode(t, lostConfig(t, access.AnonymousAuto))

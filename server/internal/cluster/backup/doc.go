@@ -10,7 +10,8 @@
 // A snapshot is written to a temporary file, read back and verified, and then renamed. Old files are removed only
 // after that, unless the directory is on the disk of Raft and that runs short of space.
 //
-// Before a restore, every node saves the present data. The restore goes on if one of them succeeds.
+// Before a restore that changes data, every node saves the present data. The restore goes on if one of them succeeds.
+// It keeps the present users and keys if they descend from those of the backup.
 //
 // # Goroutines
 //
