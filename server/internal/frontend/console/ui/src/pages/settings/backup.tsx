@@ -65,6 +65,10 @@ const t = messages({
     'Users, roles, tokens and keys come from the backup, so you may have to log in again.',
     '用户、角色、令牌和密钥将以备份为准，你可能需要重新登录。',
   ],
+  lacking: [
+    (nodes: string) => `The restore has not reached ${nodes}, where the previous users may keep their access until then.`,
+    (nodes) => `恢复尚未到达 ${nodes}，在此之前原有用户可能仍可访问这些节点。`,
+  ],
   undo: [
     (file: string, node: string) => `To undo this, restore ${file} on node ${node}.`,
     (file, node) => `如需撤销，请恢复节点 ${node} 上的 ${file}。`,
@@ -216,6 +220,7 @@ function Restore() {
           <Notice tone="good" title={t.restored}>
             {restored.previous && <Text whole>{t.undo(restored.previous.file, restored.previous.node)}</Text>}
           </Notice>
+          {restored.lacking && <Notice tone="bad" title={t.lacking(restored.lacking.join(', '))} />}
         </div>
       )}
       {dialog}

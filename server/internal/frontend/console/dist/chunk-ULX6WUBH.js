@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-5NTMLWGX.js";import"./chunk-AXU3QZHP.js";import"./chunk-B7K5XMSH.js";import"./chunk-C6YQJGWS.js";import"./chunk-PGW3W5LD.js";import"./chunk-OMNON67Z.js";import"./chunk-4KRB6VCN.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
