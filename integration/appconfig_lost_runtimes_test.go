@@ -27,7 +27,7 @@ func hasCopy(t *testing.T, dir, content string) (found bool) {
 	return found
 }
 
-// An SDK without a content starts on an empty node. After the loss of the disk, one with a content keeps its copy, and
+// An SDK without a cache starts on an empty node. After the loss of the disk, one with a cache keeps it, and
 // an application that starts from that copy gets it.
 func TestRuntimes_AppConfigLostDisk(t *testing.T) {
 	long(t)
@@ -43,7 +43,7 @@ func TestRuntimes_AppConfigLostDisk(t *testing.T) {
 			running := program.start(t, c, home)
 			running.do(t, "get", "")
 			c.awaitConfigListeners(t, 1)
-			require.Equal(t, http.StatusNotFound, status(), "a listener without a content is no evidence")
+			require.Equal(t, http.StatusNotFound, status(), "a listener without a cached configuration is no evidence")
 
 			publishConfig(t, n, "app.yaml", content)
 			for nextLine(t, running.changes) != content { // Node first calls a new listener with what it has

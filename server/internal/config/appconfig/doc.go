@@ -18,7 +18,7 @@
 //
 //   - "It does not exist" makes clients forget their own copy. A node says so, or that something has
 //     changed, only after it has asked the leader whether its data is complete. Without a leader the
-//     client is told to try again.
+//     client is told to try again, and so it is while the cluster may have lost its data; see lost.go.
 //   - Content that is there already is success without a write and without a notice: thousands of
 //     processes publish the same at their start.
 //   - Each node tells its own clients what has changed, from the log that all nodes apply; see package watch.

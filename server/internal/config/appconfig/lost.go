@@ -13,8 +13,8 @@ import (
 )
 
 // A cluster that has lost its disks looks like a new one, but its clients delete their copy of a configuration when it
-// answers that there is none. The difference is a listener that has a content. From then on, all nodes tell clients to
-// retry, until a restore or the first publication. What Dubbo writes by itself does not count as one.
+// answers that there is none. The difference is a listener that presents a checksum. From then on, all nodes tell clients
+// to retry, until a restore or the first publication. What Dubbo writes by itself does not count as one.
 
 var errLost = fmt.Errorf("%w: clients have configurations that this cluster has never stored, so it may have lost its data: "+
 	"see `rollcall status`", consistency.ErrNotReady)

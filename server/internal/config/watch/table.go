@@ -39,7 +39,7 @@ type Source interface {
 	Live(k naming.ServiceKey) (live gray.Set, stored bool)
 	// Certain waits until the source has every write that any node has acknowledged.
 	Certain(ctx context.Context) error
-	// Unknown tells that a listener has a content of a configuration that is not stored. After an error, it is repeated.
+	// Unknown reports a listener with the checksum of a configuration that is not stored. It is called again after an error.
 	Unknown(ctx context.Context, k naming.ServiceKey) error
 }
 
@@ -153,8 +153,8 @@ func (t *Table) Changed(k naming.ServiceKey) {
 	}
 }
 
-// verify waits until this node is up to date, and then tells the source if one of some watches that differ has a content
-// that is not stored. Call it without the lock.
+// verify waits until this node is up to date, and then reports the first of the watches that has a checksum for a
+// configuration that is not stored. Call it without the lock.
 func (t *Table) verify(ctx context.Context, differ []*watch) error {
 	if err := t.source.Certain(ctx); err != nil {
 		return err

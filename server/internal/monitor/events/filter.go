@@ -109,7 +109,7 @@ func parseAddress(text string) (readings []host, err error) {
 	if naming.CheckIP(text) == nil {
 		readings = append(readings, host{IP: naming.CanonicalHost(text)})
 	}
-	if ip, port, ok := cutPort(text); ok && naming.CheckIP(ip) == nil {
+	if ip, port, ok := strings.CutLast(text, ":"); ok && naming.CheckIP(ip) == nil {
 		if n, err := naming.ParsePort(port); err == nil {
 			readings = append(readings, host{naming.CanonicalHost(ip), strconv.Itoa(n)})
 		}
@@ -119,14 +119,6 @@ func parseAddress(text string) (readings []host, err error) {
 			"parameter address is %q: it must be ip or ip:port", naming.Clip(text))
 	}
 	return readings, nil
-}
-
-func cutPort(address string) (ip, port string, ok bool) {
-	before, after, ok := strings.CutLast(address, ":")
-	if !ok {
-		return address, "", false
-	}
-	return before, after, true
 }
 
 // matcher returns the test for all conditions but the times; nil: there are none.
@@ -182,7 +174,7 @@ func (f *filter) matchesAddress(address string) bool {
 	if f.Hosts == nil {
 		return true
 	}
-	ip, port, _ := cutPort(address)
+	ip, port, _ := strings.CutLast(address, ":")
 	return slices.ContainsFunc(f.Hosts, func(h host) bool {
 		return (h.Port == "" || h.Port == port) && (h.IP == ip || h.IP == naming.CanonicalHost(ip))
 	})
