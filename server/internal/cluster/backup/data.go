@@ -96,8 +96,7 @@ func (b *Data) Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (
 		return api.Restored{}, err
 	}
 	if !o.DryRun {
-		changes := len(restored.Differences) > 0 || b.dropsVersions(file)
-		if restored.Previous, err = b.saveForUndo(ctx, file.Bytes, changes); err != nil {
+		if restored.Previous, err = b.saveForUndo(ctx, file.Bytes, len(restored.Differences) > 0); err != nil {
 			return api.Restored{}, err
 		}
 	}

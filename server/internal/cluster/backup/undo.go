@@ -13,7 +13,6 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/problem"
 	"rollcall/raftstore"
-	"rollcall/server/internal/config/appconfig"
 )
 
 // undoTimeout is how long a restore waits for the backups of the nodes.
@@ -47,17 +46,6 @@ func (b *Data) saveForUndo(ctx context.Context, size int64, changes bool) (*api.
 			"Repair the backup directory of one node, or free space on its disk, and repeat the restore", errors.Join(causes...))}
 	}
 	return saved, nil
-}
-
-// dropsVersions reports whether a restore deletes any version of a configuration. The preview does not list those of
-// a configuration that was removed.
-func (b *Data) dropsVersions(f *raftstore.BackupFile) bool {
-	for before, after := range b.persistent.Differences(f) {
-		if before.Collection == appconfig.CollectionVersions && after.Collection == "" {
-			return true
-		}
-	}
-	return false
 }
 
 // unsavedError is a fault of the nodes, not of the request.
