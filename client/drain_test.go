@@ -137,7 +137,11 @@ func TestDrain_Failures(t *testing.T) {
 		ctx, ended := bounded(t), make(chan error, 1)
 		go func() { ended <- provider.Drain(ctx) }()
 		require.Eventually(t, func() bool { return node.Calls(wire.TypeInstance) >= 2 }, soon, time.Millisecond)
+		// The caller returns only after the provider has noticed the loss. Otherwise the drain can rightly complete first.
+		node.Answer(wire.TypeSubscribeService, 1_000_000, http.StatusServiceUnavailable)
 		node.Drop()
+		require.Eventually(t, func() bool { return provider.Register(ctx, svc("other"), host(2)) == nil }, soon, time.Millisecond)
+		node.Answer(wire.TypeSubscribeService, 0, 0)
 		node.DelayPushes(0) // a caller that is back at once must not hold the drain until its deadline
 		require.ErrorIs(t, <-ended, client.ErrNotConnected)
 	})
