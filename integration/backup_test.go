@@ -105,7 +105,7 @@ func TestBackup_AllDisksAreLost(t *testing.T) {
 			require.NotContains(t, n.Logs(), secret)
 		}
 	}
-	c.followers(t)[0].RequireTool(t, "snapshot", "restore", path, "--secret-file", oldSecret, "--yes")
+	previous := c.followers(t)[0].RequireTool(t, "snapshot", "restore", path, "--secret-file", oldSecret, "--yes", "--jq", ".previous.file")
 	requireRestored()
 	for _, n := range c.Nodes {
 		n.Kill(t)
@@ -113,6 +113,8 @@ func TestBackup_AllDisksAreLost(t *testing.T) {
 	c.StartAll(t)
 	requireRestored()
 
+	// Without this undo, the cluster would continue the lost one, and keep its CA and signing keys.
+	c.followers(t)[0].RequireTool(t, "snapshot", "restore", strings.TrimSpace(previous), "--yes")
 	out = c.followers(t)[0].RequireTool(t, "snapshot", "restore", path, "--without-sealed", "--yes")
 	require.Regexp(t, `left out +configuration public/`+configGroup+`/app.yaml`, out)
 	c.settle(t)
