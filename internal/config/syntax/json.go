@@ -4,8 +4,10 @@ import (
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
+	"unicode/utf8"
 )
 
 func checkJSON(text string) *Error {
@@ -31,6 +33,9 @@ func checkJSON(text string) *Error {
 		message = "JSON has no comments"
 	case strings.HasPrefix(rest, `\u`):
 		message = `\u must be followed by four hexadecimal digits`
+	case found == '\\' && len(rest) > 1 && rest[1] >= utf8.RuneSelf: // the parser quotes only the first byte
+		escaped, _ := utf8.DecodeRuneInString(rest[1:])
+		message = fmt.Sprintf("invalid escape sequence in string: a backslash before %#U", escaped)
 	}
 	return errorAt(text, offset, message)
 }

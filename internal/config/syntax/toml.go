@@ -3,11 +3,15 @@ package syntax
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/pelletier/go-toml/v2"
 	"github.com/pelletier/go-toml/v2/unstable"
 )
+
+var firstByte = regexp.MustCompile(`U\+00[C-F][0-9A-F] '.'`)
 
 // checkTOML uses the library's parser but not its decoder, which compares each
 // key with all earlier ones and takes minutes for a large file.
@@ -37,7 +41,10 @@ func checkTOML(text string) *Error {
 	if len(parserErr.Highlight) > 0 {
 		offset = int(doc.parser.Range(parserErr.Highlight).Offset)
 	}
-	return errorAt(text, offset, parserErr.Message)
+	// The parser takes the first byte of a character for the character.
+	found, _ := utf8.DecodeRuneInString(text[offset:])
+	message := firstByte.ReplaceAllLiteralString(parserErr.Message, fmt.Sprintf("%#U", found))
+	return errorAt(text, offset, message)
 }
 
 // tomlDocument holds the keys that a document has defined so far.
