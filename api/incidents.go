@@ -18,6 +18,8 @@ type PrecedingChange struct {
 	Release  string `json:"release,omitempty"`  // the name of a gray release; empty: the main content
 	Removed  bool   `json:"removed,omitempty"`  // the version removes the configuration, or stops Release
 	Live     bool   `json:"live"`               // no later change has replaced it, so it can be undone
+	// KeptBy is the live version, if that has replaced this one and still has some of its lines.
+	KeptBy int64 `json:"keptBy,omitempty"`
 	// Suspect is set for at most one change, if there is strong evidence that undoing it ends the incident. The
 	// fix of the problem then has the command.
 	Suspect bool `json:"suspect,omitempty"`
@@ -27,7 +29,7 @@ type PrecedingChange struct {
 	Promoted *Promotion `json:"promoted,omitempty"`
 	Author   string     `json:"author,omitempty"`
 	Time     time.Time  `json:"time"`
-	LeadMs   int64      `json:"leadMs"` // from the publication to the first end of an instance that got it
+	LeadMs   int64      `json:"leadMs"` // from the publication to the start of the present failure of an instance that got it
 
 	Lost      Reach `json:"lost"`
 	Remaining Reach `json:"remaining"` // the other instances in traffic

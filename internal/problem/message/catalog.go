@@ -156,6 +156,7 @@ var catalog = map[string]string{
 	"change.removal":      "removed as version {version}",
 	"change.stop":         "gray release {release} stopped as version {version}",
 	"change.promoted":     "since promoted as version {version}",
+	"change.kept":         "still in effect in version {version}",
 	"change.replaced":     "no longer live",
 	"change.lost":         "{sent} of {total} lost[ ({unknown} unknown)]",
 	"change.remaining":    "{sent} of {total} remaining[ ({unknown} unknown)]",

@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"iter"
+	"math"
 	"slices"
 	"time"
 
@@ -21,7 +22,7 @@ const (
 )
 
 // effect is what has become of the instances of one service after a publication. It holds the first departure of
-// each instance since then.
+// each instance since then, or since the instance has last recovered.
 type effect struct {
 	failed map[naming.InstanceKey]*departure // all that are lost or restarting; nil: it did not leave within [Window]
 
@@ -54,6 +55,7 @@ func (s *service) effectOf(p *publication, sent *audience, departures map[naming
 		unplanned := last.isCrash() || emptied
 		missing := last.Open && unplanned
 		failed := missing || last.isLooping(now)
+		all = all[onset(all, recoveredBetween):]
 		n := slices.IndexFunc(all, func(d *departure) bool { return p.precedes(d.At) })
 		switch {
 		case n >= 0 && p.justPrecedes(all[n]) && sent.of(instance) > Unsure:
@@ -67,6 +69,36 @@ func (s *service) effectOf(p *publication, sent *audience, departures map[naming
 		}
 	}
 	return e
+}
+
+// onset returns the position of the departure that begins the last series of an instance. separates tells two series apart.
+func onset(all []*departure, separates func(previous, d *departure) bool) int {
+	n := len(all) - 1
+	for ; n > 0; n-- {
+		previous, d := all[n-1], all[n]
+		sameLoop := !all[len(all)-1].Loop.IsZero() && !previous.At.Before(all[len(all)-1].Loop)
+		if !sameLoop && separates(previous, d) {
+			break
+		}
+	}
+	return n
+}
+
+func recoveredBetween(previous, d *departure) bool {
+	return !previous.Returned.IsZero() && d.At.Sub(previous.Returned) >= Steady
+}
+
+// lead returns the time from a publication to the present failure of an instance, given its first departure since then.
+// A failure that follows a return and a further publication is a new one.
+func (s *service) lead(p *publication, first *departure, all []*departure) time.Duration {
+	start := all[onset(all, func(previous, d *departure) bool {
+		return recoveredBetween(previous, d) || s.publishedBetween(previous, d)
+	})]
+	return max(start.At.Sub(p.Time), first.At.Sub(p.Time))
+}
+
+func (s *service) publishedBetween(previous, d *departure) bool {
+	return slices.ContainsFunc(s.received, func(p *publication) bool { return p.Time.After(previous.At) && p.precedes(d.At) })
 }
 
 func (p *publication) justPrecedes(d *departure) bool {
@@ -91,9 +123,8 @@ func (s *service) restartsAgain(departures []*departure, now time.Time) bool {
 		if d.At.Sub(previous.Returned) >= Steady {
 			break
 		}
-		applies := slices.ContainsFunc(s.received, func(p *publication) bool { return p.Time.After(previous.At) && p.precedes(d.At) })
 		endsJob := !d.isCrash() && d.Remaining <= 0
-		if !applies && !endsJob {
+		if !s.publishedBetween(previous, d) && !endsJob {
 			return now.Sub(departures[len(departures)-1].At) < restartQuiet
 		}
 	}
@@ -192,7 +223,7 @@ func (t *Tracker) ChangedBefore(k naming.ServiceKey, visible func(naming.Service
 	}
 	present, _ := t.router.Service(k)
 	for p, e := range s.effects(k, time.Now()) {
-		c := p.describe(p.Sent[k], e.failed, inTraffic(&present))
+		c := s.describe(p, p.Sent[k], e.failed, inTraffic(&present))
 		if c.Lost.Sent == 0 {
 			continue
 		}
@@ -231,11 +262,12 @@ func (t *Tracker) CrashedWith(v Version, by time.Time) bool {
 	return false
 }
 
-func (p *publication) describe(r *audience, failed map[naming.InstanceKey]*departure, present []*naming.Instance) api.PrecedingChange {
+func (s *service) describe(p *publication, r *audience, failed map[naming.InstanceKey]*departure, present []*naming.Instance) api.PrecedingChange {
 	c := api.PrecedingChange{
 		ConfigName: api.ConfigNameOf(p.Version.Config), Version: p.Version.Number, Release: p.Release, Removed: p.Removed,
-		Author: p.Author, Time: p.Time, LeadMs: Window.Milliseconds(),
+		Author: p.Author, Time: p.Time, LeadMs: math.MaxInt64,
 	}
+	departures := s.byInstance()
 	count := func(reach *api.Reach, how Evidence) {
 		reach.Instances++
 		if how > Unsure {
@@ -253,7 +285,7 @@ func (p *publication) describe(r *audience, failed map[naming.InstanceKey]*depar
 		case how == 0 && d.Cause == consistency.CauseNodeLost: // only that node knew
 			how = Unsure
 		case how > Unsure:
-			c.LeadMs = min(c.LeadMs, d.At.Sub(p.Time).Milliseconds())
+			c.LeadMs = min(c.LeadMs, s.lead(p, d, departures[instance]).Milliseconds())
 		}
 		count(&c.Lost, how)
 	}

@@ -401,6 +401,29 @@ func TestTracker_AmbiguousScenes(t *testing.T) {
 	}
 }
 
+func TestChangedBefore_MeasuresTheLeadToThePresentOutage(t *testing.T) {
+	for _, recovered := range []time.Duration{15 * time.Second, 4 * time.Minute} {
+		run(t, func(t *testing.T, f *fixture) {
+			n1 := f.start("n1")
+			f.register(1)
+			send(n1, 2, 1)
+			first := time.Now()
+			pass(time.Second)
+			f.crash(1)
+			f.register(1)
+			pass(recovered)
+			send(n1, 3, 1)
+			pass(time.Second)
+			age := time.Since(first)
+			f.crash(1)
+			changes := n1.ChangedBefore(orders(), nil)
+			require.Equal(t, []int64{1000, age.Milliseconds()}, []int64{changes[0].LeadMs, changes[1].LeadMs})
+			require.Equal(t, recovered >= Steady, changes[0].Suspect)
+			require.Equal(t, recovered < Steady, changes[1].Suspect, "a recovery ends the evidence against a change")
+		})
+	}
+}
+
 func TestChangedBefore_MeasuresTheLeadToTheFirstEnd(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
 		n1 := f.start("n1")

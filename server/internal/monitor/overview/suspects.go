@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -20,13 +21,14 @@ const maxChanges = 3
 // addChanges gives each incident the publications that preceded it, as far as the reader may see them. The undo of a
 // suspect replaces the fix. Without one, the fix begins with a diff.
 func (r *Reporter) addChanges(problems []api.Problem, reader Reader) []api.Problem {
+	kept := make(keptLines) // many services can fail after one change
 	for n := range problems {
 		p := &problems[n]
 		if !problemapi.IsIncident(p.Code) || p.Service == "" {
 			continue
 		}
 		svc := naming.ServiceKey{Namespace: p.Namespace, Group: p.Group, Name: p.Service}
-		changes := r.judgeChanges(r.from.History.ChangedBefore(svc, reader.Services), p.Severity)
+		changes := r.judgeChanges(r.from.History.ChangedBefore(svc, reader.Services), p.Severity, kept)
 		changes = slices.DeleteFunc(changes, func(c api.PrecedingChange) bool {
 			return reader.Configs != nil && !reader.Configs(c.ConfigKey())
 		})
@@ -43,7 +45,7 @@ func (r *Reporter) addChanges(problems []api.Problem, reader Reader) []api.Probl
 		switch c := &changes[0]; {
 		case c.Suspect:
 			fix = message.New("fix.undo-change", "version", c.Version, "config", c.DataID, "command", undoCommand(c))
-		case c.Live && c.Replaces > 0 && !c.Removed:
+		case (c.Live || c.KeptBy != 0) && c.Replaces > 0 && !c.Removed:
 			diff := fmt.Sprintf("%s --from-number %d --to-number %d", hint.Config("diff", c.ConfigKey()), c.Replaces, c.Version)
 			fix = message.New("fix.read-change", "command", diff, "otherwise", fix)
 		}
@@ -56,7 +58,19 @@ func (r *Reporter) addChanges(problems []api.Problem, reader Reader) []api.Probl
 //
 // The likeliest change is a suspect only if the incident is a warning. A repair is never one, because its undo would
 // publish the fault again.
-func (r *Reporter) judgeChanges(changes []api.PrecedingChange, severity api.Severity) []api.PrecedingChange {
+func (r *Reporter) judgeChanges(changes []api.PrecedingChange, severity api.Severity, kept keptLines) []api.PrecedingChange {
+	histories := make(map[api.ConfigName][]*appconfig.Version)
+	lasting := make(map[api.ConfigName]int64) // the first change that has caused crashes, and that later ones have not repaired
+	for n := range changes {
+		c := &changes[n]
+		if histories[c.ConfigName] == nil {
+			histories[c.ConfigName], _ = r.from.Configs.History(c.ConfigKey()) // the problem undecryptable reports an error
+		}
+		setState(c, histories[c.ConfigName])
+		if r.setKeptBy(c, histories[c.ConfigName], kept) && c.Suspect {
+			lasting[c.ConfigName] = min(c.Version, cmp.Or(lasting[c.ConfigName], c.Version))
+		}
+	}
 	var likeliest, inEffect, replaced []api.PrecedingChange
 	for _, c := range changes {
 		succeeds := func(o api.PrecedingChange) bool {
@@ -70,23 +84,50 @@ func (r *Reporter) judgeChanges(changes []api.PrecedingChange, severity api.Seve
 			isInitialContent := o.Version <= 1 && !o.Time.After(c.Time)
 			return o.ConfigName != c.ConfigName && o.Suspect && !isInitialContent
 		}
-		versions, _ := r.from.Configs.History(c.ConfigKey()) // the problem undecryptable reports an error
-		setState(&c, versions)
 		// The history marks candidates as Suspect. At most one keeps the mark: none if two configurations compete.
 		unrivaled := c.Suspect && !slices.ContainsFunc(changes, competes)
 		superseded := unrivaled && c.Promoted == nil && slices.ContainsFunc(changes, succeeds)
+		if first, ok := lasting[c.ConfigName]; ok {
+			superseded = c.Version != first
+		}
 		isLikeliest := unrivaled && !superseded && len(likeliest) == 0
-		c.Suspect = isLikeliest && severity != api.SeverityNotice && undoCommand(&c) != "" && !r.isRepair(&c, versions)
+		c.Suspect = isLikeliest && severity != api.SeverityNotice && undoCommand(&c) != "" && !r.isRepair(&c, histories[c.ConfigName])
 		switch {
 		case isLikeliest:
 			likeliest = append(likeliest, c)
-		case c.Live || c.Promoted != nil:
+		case c.Live || c.Promoted != nil || c.KeptBy != 0:
 			inEffect = append(inEffect, c)
 		default:
 			replaced = append(replaced, c)
 		}
 	}
 	return slices.Concat(likeliest, inEffect, replaced)
+}
+
+// keptLines has the results of [appconfig.Store.Kept].
+type keptLines map[history.Version]struct{ kept, changed int }
+
+// setKeptBy sets the field KeptBy of a change. It reports whether instances have crashed with the change before it was
+// replaced, and the live version has not repaired that: it has the whole change, or they have crashed with it too.
+func (r *Reporter) setKeptBy(c *api.PrecedingChange, versions []*appconfig.Version, known keptLines) (lasts bool) {
+	live := slices.IndexFunc(versions, func(v *appconfig.Version) bool { return v.Live && v.Rule == appconfig.Rule{} })
+	next := slices.IndexFunc(versions, func(v *appconfig.Version) bool { return v.Replaces == c.Version })
+	if c.Release != "" || c.Removed || c.Replaces == 0 || live < 0 || next < 0 {
+		return false
+	}
+	version := history.Version{Config: c.ConfigKey(), Number: c.Version}
+	lines, ok := known[version]
+	if !ok {
+		lines.kept, lines.changed = r.from.Configs.Kept(c.ConfigKey(), c.Replaces, c.Version)
+		known[version] = lines
+	}
+	if lines.kept == 0 {
+		return false
+	}
+	c.KeptBy = versions[live].Number
+	unrepaired := lines.kept == lines.changed ||
+		r.from.History.CrashedWith(history.Version{Config: c.ConfigKey(), Number: c.KeptBy}, time.Now())
+	return unrepaired && r.from.History.CrashedWith(version, time.UnixMilli(versions[next].ModifiedMs))
 }
 
 // isRepair reports whether a change is a rollback, or has replaced a version with which an instance had crashed.
@@ -131,12 +172,14 @@ func replacedContent(versions []*appconfig.Version, n int) int64 {
 	return 0
 }
 
-// undoCommand returns the command that undoes a change, and nothing that has happened since; empty if there is none.
+// undoCommand returns the command that undoes a change, and no later one unless that has kept it; empty if there is none.
 func undoCommand(c *api.PrecedingChange) string {
 	live, previous := c.Version, c.Replaces
 	switch {
 	case c.Promoted != nil:
 		live, previous = c.Promoted.Version, c.Promoted.Replaces
+	case c.KeptBy != 0:
+		live = c.KeptBy
 	case !c.Live:
 		return ""
 	case c.Release != "" && previous > 0:
@@ -166,6 +209,8 @@ func changeText(c *api.PrecedingChange, svc naming.ServiceKey) *api.Message {
 		version = message.New("change.stop", "version", c.Version, "release", c.Release)
 	case c.Promoted != nil:
 		state = message.New("change.promoted", "version", c.Promoted.Version)
+	case c.KeptBy != 0:
+		state = message.New("change.kept", "version", c.KeptBy)
 	case !c.Live:
 		state = message.New("change.replaced")
 	}
