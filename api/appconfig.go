@@ -40,8 +40,10 @@ type ConfigState struct {
 	// shifts with each publication.
 	Position int `json:"position,omitempty"`
 	// Action is created, changed, restored, promoted, removed or stopped. The last two have no content.
-	Action    string `json:"action,omitempty"`
-	Origin    int64  `json:"origin,omitempty"` // the number of the version that was restored or promoted
+	Action string `json:"action,omitempty"`
+	Origin int64  `json:"origin,omitempty"` // the number of the version that was restored or promoted
+	// Previous is the version that this one has changed. For a new gray release, that is a main content.
+	Previous  int64  `json:"previous,omitempty"`
 	Note      string `json:"note,omitempty"`
 	CreatedMs int64  `json:"createdMs,omitempty"`
 	Live      bool   `json:"live,omitempty"`   // clients get it
@@ -136,8 +138,21 @@ type ConfigWrite struct {
 	// IfNumber makes the change a conflict unless the main content has this number; 0: unless there is none.
 	IfNumber *int64 `json:"ifNumber,omitempty" query:"ifNumber"`
 	DryRun   bool   `json:"dryRun,omitempty"   query:"dryRun"` // check everything, and write nothing
+	// Discard confirms the [Conflict] whose newest version has this number.
+	Discard int64 `json:"discard,omitempty" query:"discard"`
 	// Propose stores the change as a [Proposal], and publishes nothing. It needs Note, and a namespace with approval.
 	Propose bool `json:"propose,omitempty" query:"propose"`
+}
+
+// Conflict lists the changes that a write discards although its author has not seen them, the newest first.
+type Conflict struct {
+	Changes []UnseenChange `json:"changes"`
+}
+
+// UnseenChange is a version of a [Conflict], without its content.
+type UnseenChange struct {
+	ConfigState
+	Diff *ConfigDiff `json:"diff,omitempty"` // from the previous version; only for the newest few
 }
 
 // ConfigChange is the body of PATCH /rollcall/v1/config. A nil field stays as it is.
@@ -167,7 +182,7 @@ type ConfigRestore struct {
 	ConfigWrite
 }
 
-// ConfigRemoval is the query of DELETE /rollcall/v1/config.
+// ConfigRemoval is the query of DELETE /rollcall/v1/config. With IfNumber, a gray release of another author is a [Conflict].
 type ConfigRemoval struct {
 	ConfigName
 	ConfigWrite
@@ -186,8 +201,12 @@ type ConfigChanged struct {
 	Warning *ConfigWarning `json:"warning,omitempty"`
 	// Gray has the live gray releases, apart from one that the change itself writes; nil: there are none.
 	Gray *GrayReleases `json:"gray,omitempty"`
+	// Discarded is the conflict that the request has confirmed, for a caller who may read the configuration.
+	Discarded *Conflict `json:"discarded,omitempty"`
 	// ApprovalRequired is set by a dry run if the change can only be proposed.
 	ApprovalRequired bool `json:"approvalRequired,omitempty"`
+	// Seen is the [ProposedChange.Seen] of such a change.
+	Seen int64 `json:"seen,omitempty"`
 	// Proposal is the ID of the proposal that was stored. The other fields are then those of a dry run.
 	Proposal string `json:"proposal,omitempty"`
 }

@@ -53,6 +53,8 @@ type ImportQuery struct {
 	// SkipInvalid skips files that are blank, too large or not UTF-8, or have an invalid name. Prune keeps their
 	// configurations.
 	SkipInvalid bool `query:"skipInvalid"`
+	// ForceConflicts replaces the versions that the files have not seen; see [ImportedConfig.Conflict].
+	ForceConflicts bool `query:"forceConflicts"`
 }
 
 // RemoveConfigsQuery is the query of DELETE /rollcall/v1/configs. See [ImportOptions] for the last five fields.
@@ -122,6 +124,9 @@ type ImportedConfig struct {
 	MD5 string `json:"md5,omitempty"`
 	// Gray has the gray releases of the configuration, also if it is unchanged; nil: there are none.
 	Gray *GrayReleases `json:"gray,omitempty"`
+	// Conflict has the changes that were published since the files were exported or applied. The item is refused, unless
+	// ForceConflicts discards them. It has no changes for a caller who may not read the configuration.
+	Conflict *Conflict `json:"conflict,omitempty"`
 
 	// The other fields are set only in a plan.
 

@@ -29,9 +29,11 @@ type ConfigReleaseChange struct {
 	DataKey *string    `json:"dataKey,omitempty"` // required beside an encrypted content
 	ConfigWrite
 	Force bool `json:"force,omitempty"` // publish a content with a syntax error
-	// Extends is [PickedAddresses.Extends]. It is a condition like IfNumber, which takes precedence, and also refuses to
-	// replace different content of another author.
+	// Extends is [PickedAddresses.Extends]. It is a condition like IfNumber, which takes precedence.
 	Extends *int64 `json:"extends,omitempty"`
+	// Base is the version that Content was edited from. Replacing any other version of another author is a [Conflict],
+	// and so is a promotion after the main content of Base has changed.
+	Base *int64 `json:"base,omitempty"`
 }
 
 // ConfigRuleMatchQuery is the query of GET /rollcall/v1/config/release/match. It has one field of a

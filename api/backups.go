@@ -89,7 +89,7 @@ type Backup struct {
 	Applications int `json:"applications"` // users without a password
 	Tokens       int `json:"tokens"`       // of applications
 	Roles        int `json:"roles"`
-	// Configurations also counts removed ones that still have a history.
+	// Configurations also counts removed ones that still have a history, unless the secret of the backup is known.
 	Configurations int `json:"configurations"`
 	// ConfigVersions counts live and former versions. Before format 6 they are part of their configuration.
 	ConfigVersions int `json:"configVersions"`

@@ -18,6 +18,8 @@ type Error struct {
 	Column int `json:"column,omitempty"`
 	// Identity is the caller, with [ReasonUnbound].
 	Identity *ProviderIdentity `json:"identity,omitempty"`
+	// Conflict has the changes of [ReasonUnseen], for a caller who may read the configuration.
+	Conflict *Conflict `json:"conflict,omitempty"`
 }
 
 // The reasons of an [Error] besides the rules of package naming. Reasons are added, never removed or renamed.
@@ -41,6 +43,7 @@ const (
 	ReasonReadOnly         = "read-only"         // a node cannot write to its disk
 	ReasonRemovalPending   = "removal-pending"   // a removal of access is stored, but the nodes in Value lack it
 	ReasonEncoding         = "encoding"          // the file in Value is not UTF-8 text
+	ReasonUnseen           = "unseen"            // a write would discard the version in Value, which its author has not seen
 )
 
 // ErrorHeader is set in the errors of form-style endpoints, whose body is no [Error]. Its value has the fields code,

@@ -117,6 +117,7 @@ type InstanceFilter struct {
 // An empty namespace or group then stands for all.
 type InstanceQuery struct {
 	InstanceFilter
+	Search string `query:"q"` // a part of ip:port
 	Page
 	Consistent bool `query:"consistent"` // include every persistent write that was acknowledged before
 }

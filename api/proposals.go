@@ -104,6 +104,8 @@ type ProposedChange struct {
 	Encrypted    bool       `json:"encrypted,omitempty"` // by a client, so that the diff shows nothing readable
 	// Gray has the other gray releases that were live when the change was proposed; nil: there were none.
 	Gray *GrayReleases `json:"gray,omitempty"`
+	// Discarded has the changes of others that the author has chosen to discard; nil: there are none.
+	Discarded *Conflict `json:"discarded,omitempty"`
 	// Listeners counts the clients that would get the change now; nil once there is nothing to approve.
 	Listeners *int `json:"listeners,omitempty"`
 	// Diff is always whole. Truncated means that the history no longer has the version Seen, so that all lines are new.

@@ -39,5 +39,5 @@ type SearchHit struct {
 	Service   string `json:"service,omitempty"` // of an instance
 	Client    string `json:"client,omitempty"`  // the id of a client; empty if the application has several at this ip
 	App       string `json:"app,omitempty"`     // of a client
-	Removed   bool   `json:"removed,omitempty"` // of a configuration, an instance, or a service that has an outage
+	Removed   bool   `json:"removed,omitempty"` // of a configuration or an instance
 }

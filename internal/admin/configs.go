@@ -151,13 +151,6 @@ func isMissing(err error) bool {
 	return ok && refused.code == wire.CodeNotFound
 }
 
-// PreviousContents returns the newest previous versions of a configuration with their contents, the newest first.
-func (c *Client) PreviousContents(ctx context.Context, k naming.ServiceKey) ([]api.ConfigState, error) {
-	var out api.Configs
-	err := c.call(ctx, http.MethodGet, "/rollcall/v1/appconfig/versions", configQuery(k), &out)
-	return out.Configs, err
-}
-
 // SyntaxMode returns what happens to a configuration with a syntax error in a namespace.
 func (c *Client) SyntaxMode(ctx context.Context, namespace string) (api.SyntaxSetting, error) {
 	return callAPI[api.SyntaxSetting](ctx, c, http.MethodGet, "appconfig/syntax", api.SyntaxQuery{Namespace: namespace}, nil)

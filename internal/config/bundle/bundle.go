@@ -59,9 +59,11 @@ type File struct {
 	Namespace     string // empty unless the source is a dump
 	Group, DataID string
 	Attributes
-	Path string // in the source, with slashes; for a dump, the name and the line of the row
-	Size int    // in bytes
-	MD5  string // of the content, in hexadecimal
+	// Exported identifies the version that an export has written into the file; empty: none. Its form is the server's.
+	Exported string
+	Path     string // in the source, with slashes; for a dump, the name and the line of the row
+	Size     int    // in bytes
+	MD5      string // of the content, in hexadecimal
 	// IfAbsent marks a row of INSERT IGNORE, which must not replace a stored content.
 	IfAbsent bool
 	// Content reads the file again, byte for byte. It fails if the file has changed since it was checked.
@@ -99,6 +101,7 @@ type Bundle struct {
 	Format       Format
 	Dump         bool   // the source is a MySQL dump, so each file has a namespace
 	Files        []File // at least one; in the order of the metadata, then in that of the source
+	Deleted      []File // exported files of which only the item is left; they have no Content
 	Unrecognized []Unrecognized
 	Warnings     []string
 	Guesses      []string // a sentence for each place where the source has a second meaning

@@ -30,7 +30,7 @@ const (
 	// files. The spare amounts leave room for items without a file, and for an item whose texts are all punctuation.
 	bytesPerFile  = 48 << 10
 	spareBytes    = 1 << 20
-	valuesPerFile = 25
+	valuesPerFile = 27
 	spareValues   = 40_000
 	// maxPiece bounds the bytes that are parsed at once, and those that no item accounts for.
 	maxPiece = 2 << 20
@@ -53,12 +53,12 @@ type field struct {
 }
 
 // itemFields returns the fields of an item of .metadata.yml, in the order of an export.
-func itemFields(group, dataID **string, of *Attributes) []field {
+func itemFields(group, dataID, exported **string, of *Attributes) []field {
 	fields := []field{{"group", group}, {"dataId", dataID}}
 	for _, a := range attribute.All() {
 		fields = append(fields, field{a.Key, a.Optional(of)})
 	}
-	return fields
+	return append(fields, field{"exported", exported})
 }
 
 // metadata is the content of either file.
@@ -66,6 +66,7 @@ type metadata struct {
 	name     string // of the file
 	order    []key
 	items    map[key]Attributes // of the new format
+	exported map[key]string     // see [File.Exported]
 	lines    map[string]string  // of the old format
 	long     map[string]string  // groups and data ids, by their [shortName]
 	warnings []string
@@ -177,7 +178,7 @@ func (m *metadata) parseNew(raw []byte, most int) error {
 	if hasTagDirective(raw) {
 		return errors.New("it has a %TAG directive. Remove it")
 	}
-	m.items, m.long = map[key]Attributes{}, map[string]string{}
+	m.items, m.exported, m.long = map[key]Attributes{}, map[key]string{}, map[string]string{}
 	dash := append([]byte("\n"), itemStart.Find(raw[:min(len(raw), maxPiece)])...)
 	for head, lines := "", 0; len(raw) > 0; head = "metadata:\n" {
 		end := affordable(raw[:min(len(raw), maxPiece)], most)
@@ -273,8 +274,8 @@ func (m *metadata) parseItem(item *yaml.Node) error {
 		return errors.New("an item must have keys such as group, dataId and type")
 	}
 	var a Attributes
-	var group, dataID *string
-	fields := itemFields(&group, &dataID, &a)
+	var group, dataID, exported *string
+	fields := itemFields(&group, &dataID, &exported, &a)
 	for pair := range slices.Chunk(item.Content, 2) {
 		name, node := pair[0].Value, pair[1]
 		if node.Kind == yaml.AliasNode {
@@ -324,7 +325,7 @@ func (m *metadata) parseItem(item *yaml.Node) error {
 		return fmt.Errorf("%s has a second item. Remove one", k)
 	}
 	m.unused -= bytesPerItem
-	m.items[k], m.order = a, append(m.order, k)
+	m.items[k], m.exported[k], m.order = a, *cmp.Or(exported, new("")), append(m.order, k)
 	return nil
 }
 
@@ -336,9 +337,9 @@ func (m *metadata) warn(text string) {
 }
 
 // newItem returns the item of a configuration in .metadata.yml.
-func newItem(k key, a Attributes) ([]byte, error) {
+func newItem(k key, a Attributes, exported string) ([]byte, error) {
 	item := &yaml.Node{Kind: yaml.MappingNode}
-	for _, f := range itemFields(new(&k.group), new(&k.dataID), &a) {
+	for _, f := range itemFields(new(&k.group), new(&k.dataID), new(Named(exported)), &a) {
 		if *f.value == nil {
 			continue
 		}

@@ -166,6 +166,9 @@ func (b *Bundle) match(entries []entry, root string, m *metadata, o Options) ([]
 			order = append(order, k)
 		} else {
 			b.Unrecognized = append(b.Unrecognized, Unrecognized{Path: k.String(), Reason: m.name + " has an item for it, but there is no such file", Missing: true})
+			if exported := m.exported[k]; exported != "" {
+				b.Deleted = append(b.Deleted, File{Group: k.group, DataID: k.dataID, Exported: exported})
+			}
 		}
 	}
 	return append(order, rest...), found, nil
@@ -218,7 +221,7 @@ func (b *Bundle) check(order []key, found map[key]entry, m *metadata, o Options)
 		sum := Checksum(raw)
 		a, _ := m.attributes(k)
 		c.add(raw, File{
-			Group: k.group, DataID: k.dataID, Attributes: a, Path: e.path, Size: len(raw), MD5: sum,
+			Group: k.group, DataID: k.dataID, Attributes: a, Exported: m.exported[k], Path: e.path, Size: len(raw), MD5: sum,
 			Content: func() (string, error) { return e.reread(sum) },
 		})
 	}

@@ -18,15 +18,16 @@ import (
 // Writer writes configurations one by one, and keeps only their names and metadata. After an error the
 // output is incomplete; a zip that was not closed cannot be read.
 type Writer struct {
-	format Format
-	onDisk bool
-	put    func(name, content string) error
-	finish func() error
-	order  []key // of the metadata
-	added  map[key]Attributes
-	kept   map[key]Attributes // items of the folder that the output is merged into
-	paths  map[key]string     // files of that folder
-	owners map[string]string  // on disk: the group or data id that has a path, by the path in lower case
+	format   Format
+	onDisk   bool
+	put      func(name, content string) error
+	finish   func() error
+	order    []key // of the metadata
+	added    map[key]Attributes
+	exported map[key]string     // of added and kept items
+	kept     map[key]Attributes // items of the folder that the output is merged into
+	paths    map[key]string     // files of that folder
+	owners   map[string]string  // on disk: the group or data id that has a path, by the path in lower case
 }
 
 // NewZipWriter returns a writer of a zip that Nacos can import. [Writer.Close] does not close w.
@@ -41,7 +42,7 @@ func NewZipWriter(w io.Writer, format Format) *Writer {
 		}
 		return err
 	}
-	return &Writer{format: format, put: put, finish: archive.Close, added: map[key]Attributes{}}
+	return &Writer{format: format, put: put, finish: archive.Close, added: map[key]Attributes{}, exported: map[key]string{}}
 }
 
 // NewFolderWriter returns a writer of the new format into a folder. It replaces no file, and only the owner
@@ -58,7 +59,10 @@ func NewFolderWriter(folder *os.Root) *Writer {
 		_, err = file.WriteString(content)
 		return errors.Join(err, file.Close())
 	}
-	return &Writer{onDisk: true, put: put, finish: func() error { return nil }, added: map[key]Attributes{}, owners: map[string]string{}}
+	return &Writer{
+		onDisk: true, put: put, finish: func() error { return nil },
+		added: map[key]Attributes{}, exported: map[key]string{}, owners: map[string]string{},
+	}
 }
 
 // MergeInto prepares a writer from [NewFolderWriter] for output that is moved into an existing folder. A
@@ -75,6 +79,7 @@ func (w *Writer) MergeInto(folder fs.FS) (obsolete string, err error) {
 	}
 	w.kept, w.paths = map[key]Attributes{}, map[key]string{}
 	maps.Copy(w.kept, m.items)
+	maps.Copy(w.exported, m.exported)
 	for _, e := range new(Bundle).dropIgnored(entries, "", m, Options{DefaultGroup: defaultGroup}) {
 		k, reason := e.key("", defaultGroup, m)
 		w.owners[strings.ToLower(e.path)] = "" // it is taken, whatever it is
@@ -103,12 +108,24 @@ func (w *Writer) Add(group, dataID, content string, a Attributes) error {
 	return w.add(key{group, dataID}, content, a)
 }
 
-// Copy writes the files of a source with just the attributes that it names, and closes the writer.
+// SetExported sets the [File.Exported] of a configuration.
+func (w *Writer) SetExported(group, dataID, exported string) {
+	w.exported[key{group, dataID}] = exported
+}
+
+// Copy writes the files of a source with just the attributes that it names, and closes the writer. Of a file without
+// Content it writes only the item.
 func (w *Writer) Copy(files []File) error {
 	for _, f := range files {
+		k := key{f.Group, f.DataID}
+		w.exported[k] = f.Exported
+		if f.Content == nil {
+			w.added[k], w.order = f.Attributes, append(w.order, k)
+			continue
+		}
 		content, err := f.Content()
 		if err == nil {
-			err = w.add(key{f.Group, f.DataID}, content, f.Attributes)
+			err = w.add(k, content, f.Attributes)
 		}
 		if err != nil {
 			return err
@@ -169,7 +186,7 @@ func (w *Writer) Close() error {
 			metadata = append(metadata, oldLines(k, w.added[k])...)
 			continue
 		}
-		item, err := newItem(k, w.added[k])
+		item, err := newItem(k, w.added[k], w.exported[k])
 		if err != nil {
 			return fmt.Errorf("write the metadata of %q: %w", k, err)
 		}

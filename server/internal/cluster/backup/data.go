@@ -61,6 +61,7 @@ func (b *Data) Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (
 	if err != nil {
 		return api.Restored{}, err
 	}
+	described.Configurations -= keys.removedConfigs
 	if err := b.persistent.WaitConsistent(ctx); err != nil {
 		return api.Restored{}, err
 	}

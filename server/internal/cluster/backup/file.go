@@ -42,6 +42,7 @@ func Verify(r io.Reader, secretFile []byte) (api.Backup, error) {
 	if err != nil {
 		return described, err
 	}
+	described.Configurations -= keys.removedConfigs
 	if lost := nameSealed(keys.Sealed); lost != "" {
 		text := whySealed(keys, lost) + "; the given file has " + access.NameSecrets(keys.given)
 		return described, &naming.InvalidError{Fault: naming.FaultValue, Field: "secret-file", Text: text}
@@ -97,6 +98,8 @@ func describe(file *raftstore.BackupFile) api.Backup {
 type openedBackup struct {
 	*access.BackupKeys
 	given []string // fingerprints of the secret file; nil: there was none
+
+	removedConfigs int // of which only the history is left
 }
 
 // openBackup tries the secrets of a cluster and those in the content of a secret file, which may be nil.
@@ -117,6 +120,7 @@ func openBackup(file *raftstore.BackupFile, cluster access.Sealer, secretFile []
 	}
 	key, _ := out.Derive(appconfig.Collection) // without it, all configurations are sealed
 	out.Records, out.Sealed.Configurations = appconfig.Readable(out.Records, out.DataKey(), key)
+	out.removedConfigs = appconfig.CountRemoved(out.Records, out.DataKey(), key)
 	out.Sealed.Checks = credentials.DropUnreadable(out.Records, out.DataKey())
 	slices.Sort(out.Sealed.Configurations)
 	slices.Sort(out.Sealed.Checks)

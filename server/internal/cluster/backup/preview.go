@@ -49,8 +49,9 @@ func (b *Data) preview(ctx context.Context, f *raftstore.BackupFile, keys opened
 			if listed, err = describeConfig(&d, before, after); err != nil {
 				return nil, err
 			}
+		case "appconfig-seed", "withdrawals": // they describe no item that a user has made
 		default:
-			listed = access.DescribeRestore(&d, before, after)
+			listed = !isBookkeeping(cmp.Or(before.Collection, after.Collection)) && access.DescribeRestore(&d, before, after)
 		}
 		if listed {
 			out = append(out, d)
@@ -85,8 +86,11 @@ func differenceOf(before, after consistency.Record) api.BackupDifference {
 	default:
 		d.Fields = changedFields(before.Value, after.Value)
 	}
-	if key.Collection == consistency.CollectionSettings { // a service can exist without this record
+	switch key.Collection {
+	case consistency.CollectionSettings: // a service can exist without this record
 		d.Kind = "service-settings"
+	case "default-namespace": // it always exists
+		d = api.BackupDifference{Action: api.BackupAltered, Kind: api.AuditNamespace, Name: naming.DefaultNamespace, Fields: []string{"production"}}
 	}
 	return d
 }

@@ -86,15 +86,19 @@ func stateOf(index uint64, records []consistency.Record, audit []*raftstore.Audi
 	return s
 }
 
+// isBookkeeping reports whether a collection has only what the nodes note for themselves.
+func isBookkeeping(collection string) bool {
+	return slices.Contains([]string{
+		consistency.CollectionRecovery, consistency.AwaitRestoreRecord().Collection,
+		"ephemeral", "outages", "removed-nodes", "webhooks",
+	}, collection)
+}
+
 // hasData reports whether a backup has anything but the records that a new cluster writes by itself. An unknown
 // collection counts as data.
 func hasData(b raftstore.Backup) bool {
-	own := []string{
-		access.CollectionKeys, consistency.CollectionDataKey, consistency.CollectionRecovery,
-		consistency.AwaitRestoreRecord().Collection, "ephemeral", "outages", "removed-nodes", "webhooks",
-	}
 	for collection := range b.Records {
-		if !slices.Contains(own, collection) {
+		if collection != access.CollectionKeys && collection != consistency.CollectionDataKey && !isBookkeeping(collection) {
 			return true
 		}
 	}

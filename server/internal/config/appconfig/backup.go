@@ -34,6 +34,20 @@ func RestoreDescriber(
 	}
 }
 
+// CountRemoved counts the readable configurations among some records that have only their history. The keys are those of [Readable].
+func CountRemoved(records []consistency.Record, dataKey, legacyKey []byte) (count int) {
+	read := outlines(dataKey, legacyKey)
+	for _, r := range records {
+		if r.Collection != Collection {
+			continue
+		}
+		if o, err := read(r); err == nil && o.Live == (outline{}).Live {
+			count++
+		}
+	}
+	return count
+}
+
 // outline describes a configuration, whichever key or format stores it. It is comparable.
 type outline struct {
 	ModifiedMs int64

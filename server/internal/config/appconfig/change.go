@@ -17,6 +17,7 @@ type draft struct {
 	base          *snapshot
 	present, next *Version // see [nextVersion]
 
+	discarded     []*Version           // see [Result]
 	with          []consistency.Update // further conditions and updates of the write
 	needsApproval bool                 // only in a dry run
 }
@@ -53,9 +54,15 @@ func (s *Store) change(ctx context.Context, k naming.ServiceKey, w Write, next n
 	}
 	releases := d.base.otherReleases(w.Rule, d.next)
 	if d.next == nil {
-		return Result{Version: d.present, releases: releases}, nil
+		return Result{Version: d.present, Discarded: d.discarded, releases: releases}, nil
 	}
-	result := Result{Version: d.next, Changed: true, NeedsApproval: d.needsApproval, growth: grown, releases: releases}
+	result := Result{
+		Version: d.next, Changed: true, Discarded: d.discarded, NeedsApproval: d.needsApproval, growth: grown, releases: releases,
+		Compared: d.base.Live.Find("").Number,
+	}
+	if d.present != nil && d.present.Rule == d.next.Rule {
+		result.Compared = d.present.Number
+	}
 	if w.Propose != nil {
 		w.Propose.add(d, w, result)
 	}
@@ -80,6 +87,9 @@ func (s *Store) prepare(ctx context.Context, k naming.ServiceKey, w Write, next 
 		d.present, err = c.version(l.Number, true)
 		if err == nil {
 			d.next, err = next(c, d.present)
+		}
+		if err == nil {
+			d.discarded, err = d.checkBase(w)
 		}
 		if err == nil && d.next != nil {
 			err = s.authorize(&d, w)

@@ -30,6 +30,7 @@
 //     the newest five. A node drops by its own limits, from the newest head and on the condition that it is unchanged.
 //   - In a namespace with approval, a change is written only as part of an approved proposal, or as one of the
 //     exceptions in approval.go. Every write is conditional on the namespace's setting; see package proposal.
+//   - A write with a [Base] discards no change that its author has not seen, unless it confirms that; see base.go.
 //   - A value that is stored already passes every limit; see [exemption].
 //
 // # Goroutines

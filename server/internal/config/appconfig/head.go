@@ -18,6 +18,8 @@ type head struct {
 	ModifiedMs int64    `json:"modifiedMs"`
 	Live       gray.Set `json:"live,omitempty"`
 	Former     []former `json:"former,omitempty"` // in the order of their end
+	// Applied is the newest version that an apply has written or found equal. It outlasts that version.
+	Applied int64 `json:"applied,omitempty"`
 
 	source []byte // the value that it was decoded from
 	legacy bool
@@ -123,7 +125,10 @@ func (h *head) isLive(number int64) bool {
 
 // with returns the head after a change, whose record has a size.
 func (h *head) with(v *Version, size int64) *head {
-	next := &head{Last: v.Number, ModifiedMs: v.ModifiedMs, Former: slices.Clone(h.Former)}
+	next := &head{Last: v.Number, ModifiedMs: v.ModifiedMs, Former: slices.Clone(h.Former), Applied: h.Applied}
+	if v.isApplied() {
+		next.Applied = v.Number
+	}
 	for _, l := range h.Live {
 		if v.Action == Removed || l.Rule.Name() == v.Rule.Name() || v.Action == Promoted && l.Number == v.Origin {
 			next.Former = append(next.Former, former{l.Number, l.Size, v.ModifiedMs, kindOf(l.Rule, true)})

@@ -1,6 +1,7 @@
 package appconfig
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 
 	"rollcall/internal/config/contents"
 
+	"rollcall/consistency"
 	"rollcall/naming"
 	"rollcall/server/internal/config/gray"
 )
@@ -22,6 +24,8 @@ type Item struct {
 	Bytes int
 	// Remove makes the item a removal with its gray releases. It needs no Edit.
 	Remove bool
+	// Base is that of the item's [Write].
+	Base *Base
 	// Origin is the number of the previous version that Edit restores; 0: it is none.
 	Origin int64
 	// Approved publishes a proposed version, in place of Edit and Origin. Remove then only orders the item last.
@@ -62,6 +66,13 @@ type Outcome struct {
 	Effect Effect
 	Err    error
 	Seen   Seen
+}
+
+// Refused reports whether the item itself is the cause of its error.
+func (o Outcome) Refused() bool {
+	_, invalid := errors.AsType[*naming.InvalidError](o.Err)
+	_, conflict := errors.AsType[*ConflictError](o.Err)
+	return invalid || conflict
 }
 
 // Seen is the state of a configuration on which an [Outcome] is based.
@@ -130,6 +141,34 @@ func (s *Store) ImportIf(ctx context.Context, items []Item, policy Policy, w Wri
 	return outcomes, err
 }
 
+// MarkApplied records that an apply has found the live versions of some items equal to its files; see [Base.Applied].
+func (s *Store) MarkApplied(ctx context.Context, items []Item, outcomes []Outcome) error {
+	ctx = ownWork(ctx)
+	return each(ctx, len(items), func(n int) error {
+		found := outcomes[n].Version
+		if outcomes[n].Effect != EffectUnchanged || found == nil {
+			return nil
+		}
+		return s.exclusively(ctx, items[n].Key, func(c *snapshot) error {
+			if c.Applied >= found.Number || c.Last < found.Number {
+				return nil
+			}
+			ring, err := s.makeKey(ctx)
+			switch {
+			case err != nil:
+				return err
+			case c.legacy:
+				return cmp.Or(s.convert(ctx, c, ring), consistency.ErrConflict) // and start again
+			}
+			h := *c.head
+			h.Applied = found.Number
+			u := ring.sealHead(c.record.RecordKey, &h)
+			u.With = []consistency.Update{ring.Unchanged()}
+			return s.update(ctx, c, u)
+		})
+	})
+}
+
 // plan is the dry run of an import.
 func (s *Store) plan(ctx context.Context, items []Item, checks []check, policy Policy, w Write) ([]Outcome, error) {
 	outcomes := make([]Outcome, len(items))
@@ -139,7 +178,7 @@ func (s *Store) plan(ctx context.Context, items []Item, checks []check, policy P
 	w.DryRun = true
 	err := each(ctx, len(items), func(n int) error {
 		outcomes[n] = s.importItem(ctx, items[n], &checks[n], w, nil)
-		if _, faulty := errors.AsType[*naming.InvalidError](outcomes[n].Err); faulty {
+		if outcomes[n].Refused() {
 			return nil // go on, to name all
 		}
 		return outcomes[n].failure(items[n].Key)
@@ -170,6 +209,7 @@ func (s *Store) plan(ctx context.Context, items []Item, checks []check, policy P
 
 // importItem writes an item. With expected, it fails unless the configuration is in that state.
 func (s *Store) importItem(ctx context.Context, item Item, checked *check, w Write, expected *Seen) Outcome {
+	w.Base = item.Base
 	if item.Remove && item.Approved == nil {
 		return s.removeItem(ctx, item.Key, w, expected)
 	}
@@ -234,7 +274,7 @@ func (s *Store) removeItem(ctx context.Context, k naming.ServiceKey, w Write, ex
 	if err != nil {
 		return Outcome{Effect: EffectFailed, Err: err}
 	}
-	o.releases, o.NeedsApproval = result.releases, result.NeedsApproval
+	o.releases, o.NeedsApproval, o.Discarded = result.releases, result.NeedsApproval, result.Discarded
 	return o
 }
 

@@ -1,7 +1,6 @@
 package appconfig
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -95,8 +94,7 @@ func (b *batch) merge(c *Config) error {
 			all = append(all, name)
 		}
 	}
-	tags := cmp.Or(b.config.Tags, c.Tags)
-	*c = b.config
-	c.Content, c.Tags = strings.Join(all, ","), tags
+	*c = b.config.over(c, b.write.Clears)
+	c.Content = strings.Join(all, ",")
 	return nil
 }

@@ -37,21 +37,27 @@ func (s *Store) Revision(k naming.ServiceKey) (Revision, error) {
 
 // Proposed is the version that a change would add.
 type Proposed struct {
-	Key  naming.ServiceKey `json:"-"`
-	Base Revision          `json:"base"`
-	// Seen is the number of the version that a review compares it with: the one that it replaces, or the main content
-	// if it is a gray release with a new rule; 0: there is none.
-	Seen     int64      `json:"seen,omitempty"`
-	SeenRule Rule       `json:"seenRule,omitzero"`  // of the gray release that it replaces
-	Releases []string   `json:"releases,omitempty"` // see [Result.Releases]
-	Syntax   SyntaxMode `json:"syntax,omitempty"`   // see [Write]
-	Version  *Version   `json:"-"`                  // in a [Collector] without its content
+	Key      naming.ServiceKey `json:"-"`
+	Base     Revision          `json:"base"`
+	Seen     int64             `json:"seen,omitempty"`     // see [Result.Compared]
+	SeenRule Rule              `json:"seenRule,omitzero"`  // of the gray release that it replaces
+	Releases []string          `json:"releases,omitempty"` // see [Result.Releases]
+	Syntax   SyntaxMode        `json:"syntax,omitempty"`   // see [Write]
+	// Discards has the numbers of [Result.Discarded].
+	Discards []int64  `json:"discards,omitempty"`
+	Version  *Version `json:"-"` // in a [Collector] without its content
 
 	parts [][]byte
 }
 
 // Bytes returns the size of the record that [Store.SaveProposed] writes.
 func (p *Proposed) Bytes() int64 { return sealedSize(p.parts...) }
+
+// Equal reports whether two proposed versions make the same change. It needs no contents.
+func (p *Proposed) Equal(o *Proposed) bool {
+	a, b := p.Version, o.Version
+	return p.Base == o.Base && a.Action == b.Action && a.Origin == b.Origin && len(changedParts(a, b)) == 0
+}
 
 // Collector receives the versions of writes that are only proposed; see [Write]. Safe for concurrent use.
 type Collector struct {
@@ -62,12 +68,12 @@ type Collector struct {
 // add keeps the version of a draft, compressed.
 func (c *Collector) add(d draft, w Write, result Result) {
 	p := &Proposed{Key: d.base.key, Base: d.base.revision(), Releases: result.Releases(), Syntax: w.Syntax}
-	p.Version, p.Seen = d.next.described(), d.base.Live.Find("").Number
+	p.Version, p.Seen = d.next.described(), result.Compared
 	if d.present != nil {
 		p.SeenRule = d.present.Rule
-		if p.SeenRule == d.next.Rule {
-			p.Seen = d.present.Number
-		}
+	}
+	for _, v := range d.discarded {
+		p.Discards = append(p.Discards, v.Number)
 	}
 	facts, _ := json.Marshal(p) // numbers and strings have no error
 	p.parts = append(d.next.pack(), contents.Compress(facts))

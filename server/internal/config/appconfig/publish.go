@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"rollcall/internal/config/contents"
 
 	"rollcall/api"
+	"rollcall/internal/config/attribute"
 	"rollcall/internal/config/syntax"
 	"rollcall/internal/protocol/quirks"
 	"rollcall/naming"
@@ -25,9 +25,14 @@ type Write struct {
 	IfMD5 string
 	// IfNumber does the same unless the live version has this number, or is absent if it is 0.
 	IfNumber *int64
-	Syntax   SyntaxMode // empty: that of the namespace
-	DryRun   bool       // check everything, and write nothing
-	KeepApp  bool       // for [Store.Set]: the publication has no application, so a main content keeps its own
+	// Base is what the author has seen; nil: the last write wins.
+	Base *Base
+	// Discard confirms the [ConflictError] whose newest version has this number.
+	Discard int64
+	Syntax  SyntaxMode // empty: that of the namespace
+	DryRun  bool       // check everything, and write nothing
+	// Clears has the attributes that [Store.Set] empties if the publication has no value for them.
+	Clears []attribute.Attribute
 	// Batch marks the versions of an import, so that it can be undone. [Store.Import] sets its size.
 	Batch api.Batch
 	// Propose makes the write a dry run that passes its new versions to a collector.
@@ -49,19 +54,21 @@ type Result struct {
 	Warning *syntax.Error // the error or warning of a content that was published in spite of it
 	// NeedsApproval is set by a dry run if the write itself would be refused, because it can only be proposed.
 	NeedsApproval bool
+	// Compared is the version that a review compares the new one with: the one that it replaces, or the main content if it
+	// is a gray release with a new rule; 0: there is none.
+	Compared int64
+	// Discarded has the versions of a conflict that the write has confirmed; see [ConflictError].
+	Discarded []*Version
 
-	growth growth
-	// releases has a name on each line. A slice would make Result incomparable.
-	releases string
+	growth   growth
+	releases []string
 }
 
 // Releases returns the other gray releases that were live before the change. If the change is a removal, it has
 // stopped them. Otherwise they stay live, and their clients do not get the change.
-func (r Result) Releases() []string {
-	return strings.FieldsFunc(r.releases, func(c rune) bool { return c == '\n' })
-}
+func (r Result) Releases() []string { return r.releases }
 
-// Set publishes a configuration as Nacos does: it replaces all fields but empty tags.
+// Set is the publication of the Nacos API. See [Config.over] for the attributes.
 func (s *Store) Set(ctx context.Context, k naming.ServiceKey, c Config, w Write) (Result, error) {
 	if err := CheckKey(k); err != nil {
 		return Result{}, err
@@ -84,17 +91,26 @@ func (s *Store) Set(ctx context.Context, k naming.ServiceKey, c Config, w Write)
 		if c.repeats(present) && s.approvalOf(k).Covers(k) { // applications publish the same at each start
 			return nil
 		}
-		next := c
-		next.Tags = cmp.Or(c.Tags, present.Tags)
-		if w.KeepApp && w.Rule == (Rule{}) {
-			next.App = present.App
-		}
+		next := c.over(present, w.Clears)
 		if w.IfMD5 == "" && quirks.SameDubboDefinition(k, present.Content, c.Content) {
 			next.Content = present.Content
 		}
 		*present = next
 		return nil
 	})
+}
+
+// over returns a publication with the stored values of its empty attributes, unless it clears them. The data key
+// belongs to the content, and is never kept. Nor is the type: as in Nacos, a publication without one has the type text.
+func (c Config) over(stored *Config, clears []attribute.Attribute) Config {
+	dataKey := c.DataKey
+	for _, a := range attribute.All() {
+		if !slices.Contains(clears, a) {
+			*a.Text(&c) = cmp.Or(*a.Text(&c), *a.Text(stored))
+		}
+	}
+	c.DataKey = dataKey
+	return c
 }
 
 // Edit publishes a configuration with the fields that edit leaves or sets. edit gets the live version, which
@@ -121,6 +137,12 @@ func (s *Store) Edit(ctx context.Context, k naming.ServiceKey, w Write, edit fun
 		}
 		if before.same(&v.Config) && before.Rule == v.Rule {
 			return nil, nil // nothing to write
+		}
+		if v.Rule != (Rule{}) {
+			v.measure()
+			if v.Base, err = c.baseOfNew(v, present, w.Base); err != nil {
+				return nil, err
+			}
 		}
 		if before.Content != v.Content || before.Type != v.Type {
 			warning, err = s.checkSyntax(ctx, k, &v.Config, &before.Config, w)

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"unicode"
 
-	"rollcall/api"
-	"rollcall/internal/text/hint"
 	"rollcall/naming"
 	"rollcall/server/internal/config/gray"
 )
@@ -74,14 +72,14 @@ func (c *snapshot) fitRelease(v *Version) error {
 }
 
 // otherReleases returns the value behind [Result.Releases] for a write with a rule. v is nil if nothing changes.
-func (c *snapshot) otherReleases(written Rule, v *Version) (lines string) {
+func (c *snapshot) otherReleases(written Rule, v *Version) (names []string) {
 	for _, l := range c.releases() {
 		promoted := v != nil && v.Action == Promoted && v.Origin == l.Number
 		if name := l.Rule.Name(); name != written.Name() && !promoted {
-			lines += name + "\n"
+			names = append(names, name)
 		}
 	}
-	return lines
+	return names
 }
 
 // Releases returns the gray releases of a configuration by precedence, without their contents.
@@ -134,11 +132,10 @@ func (s *Store) Stop(ctx context.Context, k naming.ServiceKey, name string, w Wr
 	})
 }
 
-// Promote makes the content of a gray release the main content and ends the release, in one step. It
-// fails with [ErrNoRelease]. The conditions of the write refer to the main content. Without one, it fails with an
-// [*api.Error] if the promotion would discard a change of the main content.
+// Promote makes the content of a gray release the main content and ends the release, in one step. It fails with
+// [ErrNoRelease]. The conditions of the write refer to the main content. Its base is that of the release.
 func (s *Store) Promote(ctx context.Context, k naming.ServiceKey, name string, w Write) (Result, error) {
-	w.Rule = Rule{}
+	w.Rule, w.Base = Rule{}, new(Base)
 	return s.change(ctx, k, w, func(c *snapshot, main *Version) (*Version, error) {
 		l, err := c.release(name)
 		if err != nil {
@@ -148,39 +145,50 @@ func (s *Store) Promote(ctx context.Context, k naming.ServiceKey, name string, w
 		if err != nil {
 			return nil, err
 		}
-		if confirmed := w.IfNumber != nil || w.IfMD5 != ""; !confirmed && main != nil {
-			err = c.checkPromotion(v, main)
+		history, err := c.history()
+		w.Base.Number, w.Base.checksums = new(baseOf(v, history)), nil
+		// A return to the base is no change, unless it has undone a promotion, which may have had the same edits.
+		promotedSince := slices.ContainsFunc(history, func(o *Version) bool { return o.Action == Promoted && o.Number > *w.Base.Number })
+		if base := versionIn(history, *w.Base.Number); base != nil && !promotedSince {
+			w.Base.checksums = []string{base.MD5()}
+		}
+		for had := v; had != nil; had = versionIn(history, had.Replaces) {
+			w.Base.checksums = append(w.Base.checksums, had.MD5())
 		}
 		return v.republished(Promoted, main), err
 	})
 }
 
-// checkPromotion returns a conflict if the main content differs from each content that a release has had, and from
-// the main content at its start. An edit of the release keeps that start, because it need not include the change.
-func (c *snapshot) checkPromotion(release, main *Version) error {
-	history, err := c.history()
-	if err != nil {
-		return err
+// baseOf returns the [Version.Base] of a gray release. If it has none, that is the main content at its start.
+func baseOf(release *Version, history []*Version) int64 {
+	if release.Base != nil {
+		return *release.Base
 	}
-	first, known := release, []string{release.MD5()}
 	for _, v := range history {
-		if v.Number == first.Replaces {
-			first, known = v, append(known, v.MD5())
-		}
-		precedes := v.Number < first.Number && (first.Replaces == 0 || v.ModifiedMs <= first.CreatedMs) // the start may be dropped
-		if precedes && v.Rule == (Rule{}) {
-			known = append(known, v.MD5())
-			break
+		if v.Rule == (Rule{}) && v.Number < release.Number && v.ModifiedMs <= release.CreatedMs {
+			return v.Number
 		}
 	}
-	if slices.Contains(known, main.MD5()) {
-		return nil
+	return 0
+}
+
+// baseOfNew returns the [Version.Base] for the next version of a gray release. Content that comes from a release
+// keeps the base of that release, whichever clients it is for, because it need not have later changes.
+func (c *snapshot) baseOfNew(next, present *Version, b *Base) (*int64, error) {
+	history, err := c.history()
+	source := present
+	if b != nil && b.Number != nil {
+		if source = versionIn(history, *b.Number); source == nil || source.Rule == (Rule{}) {
+			return b.Number, err
+		}
 	}
-	return &api.Error{
-		Code: api.CodeConflict, Reason: string(naming.RuleConflict), Field: "ifNumber",
-		Text: fmt.Sprintf("the main content of %s has changed since the gray release began, and a promotion would discard "+
-			"version %d", c.key.Name, main.Number),
-		Hint: fmt.Sprintf("compare them with %s --from-number %d --to-number %d; if the release has all that you need, "+
-			"add --if-number %[2]d (in the API: ifNumber)", hint.Config("diff", c.key), main.Number, release.Number),
+	if source == nil {
+		// The same content for other clients, unless it has been promoted since.
+		n := slices.IndexFunc(history, func(v *Version) bool { return v.MD5() == next.MD5() })
+		if n < 0 || history[n].Rule == (Rule{}) {
+			return new(c.Live.Find("").Number), err
+		}
+		source = history[n]
 	}
+	return new(baseOf(source, history)), err
 }

@@ -1,6 +1,7 @@
 package appconfig
 
 import (
+	"cmp"
 	"encoding/json"
 
 	"rollcall/internal/config/contents"
@@ -41,6 +42,8 @@ type Version struct {
 	Broken   bool      `json:"broken,omitempty"` // the check found a syntax error
 	Batch    api.Batch `json:"batch,omitzero"`   // zero unless a batch has written it
 	Live     bool      `json:"-"`                // clients get it
+	// Base is the main content that a gray release comes from; 0: there was none. Versions from 0.6.0 lack it.
+	Base *int64 `json:"base,omitempty"`
 	// Approval is zero unless a proposal has written it.
 	Approval api.Approval `json:"approval,omitzero"`
 
@@ -52,6 +55,17 @@ func (v *Version) HasContent() bool { return v.Bytes > 0 }
 
 // MD5 returns the checksum by which clients know the content. It needs no content.
 func (v *Version) MD5() string { return v.Checksum }
+
+// Previous returns the number of the version that this one has changed: the one that it replaces, or the main content
+// that a new gray release comes from; 0: there is none.
+func (v *Version) Previous() int64 { return cmp.Or(v.Replaces, *cmp.Or(v.Base, new(int64))) }
+
+// isApplied reports whether an apply has written the version.
+func (v *Version) isApplied() bool { return v.Batch.IsApply() }
+
+func (v *Version) author() string { return cmp.Or(v.User, v.From) }
+
+func (v *Version) isBy(w Write) bool { return v.author() == cmp.Or(w.User, w.From) }
 
 // measure sets the fields that follow from the content.
 func (v *Version) measure() {

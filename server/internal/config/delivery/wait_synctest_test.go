@@ -160,7 +160,7 @@ func TestAwait_CountsTheListenersOfOtherReleasesApart(t *testing.T) {
 		require.Equal(t, []api.ConfigAudience{{Current: 1}}, d.Others)
 
 		for _, n := range []*node{a, b} {
-			_, err := n.store.Promote(t.Context(), shop(), "tag_blue", appconfig.Write{IfNumber: new(int64(3))})
+			_, err := n.store.Promote(t.Context(), shop(), "tag_blue", appconfig.Write{Discard: 3})
 			require.NoError(t, err)
 		}
 		d = await(2, "canary")

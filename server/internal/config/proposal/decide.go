@@ -77,6 +77,8 @@ func (s *Store) checkApproval(c Caller, p *proposal, now standing, emergency str
 		part = fmt.Sprintf(", with %d of %d written", written, len(p.Items))
 	}
 	switch {
+	case p.Rejected != nil && p.Rejected.By == p.Author:
+		return conflict("propose the change again", "proposal %s was withdrawn by %s%s", p.id, p.Rejected.By, part)
 	case p.Rejected != nil:
 		return conflict("propose the change again", "proposal %s was rejected by %s%s", p.id, p.Rejected.By, part)
 	case !now.pending:

@@ -24,7 +24,7 @@ const (
 )
 
 // Propose stores the versions that a write has collected, and returns the ID of their proposal. The ID is empty if the
-// write changes nothing, or is a dry run.
+// write changes nothing, or is a dry run. A repeated request gets the ID of the first.
 func (s *Store) Propose(ctx context.Context, c Caller, w appconfig.Write) (string, error) {
 	if err := c.checkLogin(); err != nil {
 		return "", err
@@ -35,6 +35,12 @@ func (s *Store) Propose(ctx context.Context, c Caller, w appconfig.Write) (strin
 	versions := w.Propose.Sorted()
 	if len(versions) == 0 {
 		return "", nil
+	}
+	if err := s.records.WaitConsistent(ctx); err != nil { // another node may have served the first request
+		return "", err
+	}
+	if first := s.repeated(c, w.Note, versions); first != nil && !w.DryRun && s.Setting(first.Namespace).Approvers != "" {
+		return first.id, nil
 	}
 	p, err := s.newProposal(c, w, versions)
 	if err != nil {
@@ -62,6 +68,25 @@ func (s *Store) Propose(ctx context.Context, c Caller, w appconfig.Write) (strin
 	u.Value, _ = json.Marshal(p) // numbers and strings have no error
 	u.Note = p.audited("proposed", "note", p.Note)
 	return p.id, s.records.Update(byOperator(ctx), u)
+}
+
+// repeated returns the open proposal of a caller with the same note and versions; nil if there is none.
+func (s *Store) repeated(c Caller, note string, versions []*appconfig.Proposed) *proposal {
+	isEqual := func(p *proposal) bool {
+		for n, v := range versions {
+			stored, err := s.configs.LoadProposed(p.versionName(n), false)
+			if err != nil || p.key(n) != v.Key || !stored.Equal(v) {
+				return false
+			}
+		}
+		return true
+	}
+	for _, p := range s.current() {
+		if c.wrote(p) && p.state() == api.ProposalOpen && p.Note == note && len(p.Items) == len(versions) && isEqual(p) {
+			return p
+		}
+	}
+	return nil
 }
 
 // newProposal returns the record for some versions, unless they break a rule.

@@ -27,8 +27,8 @@ func TestPropose_HasLimits(t *testing.T) {
 		_, err = n.tryPropose(t, Caller{}, 1, "1")
 		requireError(t, err, api.CodeUnauthenticated, "need an account")
 		id := n.propose(t, dev(), maxItems, "1")
-		for range maxOpen - 1 {
-			n.propose(t, dev(), 1, "1")
+		for i := range maxOpen - 1 {
+			n.propose(t, dev(), 1, strings.Repeat("2", i+1))
 		}
 		_, err = n.tryPropose(t, dev(), 1, "1")
 		requireError(t, err, api.CodeLimit, "20 open proposals")
@@ -47,7 +47,7 @@ func TestPropose_DisplacesOnlyClosedProposals(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
 		content := noise(quota / 10)
 		first := n.propose(t, dev(), 6, content)
-		_, err := n.tryPropose(t, dev(), 6, content)
+		_, err := n.tryPropose(t, dev(), 6, content+"other")
 		requireError(t, err, api.CodeLimit, "--appconfig-limit")
 		_, err = n.Reject(t.Context(), dev(), first, "")
 		require.NoError(t, err)

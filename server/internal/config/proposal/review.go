@@ -125,15 +125,15 @@ func (s *Store) Review(ctx context.Context, c Caller, q api.ProposalQuery) (out 
 	out = api.ProposalReview{Proposal: s.summary(c, p, now), Changes: api.List[api.ProposedChange]{Total: len(p.Items)}}
 	next := from
 	for bytes := 0; next < min(from+size, len(p.Items)) && bytes < maxPageBytes; next++ {
-		change, v, err := s.change(c, p, now, next, true)
-		if err == nil && v != nil {
-			err = s.compare(ctx, &change, v, q.Contents)
+		change, proposed, err := s.change(c, p, now, next, true)
+		if err == nil && proposed != nil {
+			err = s.compare(ctx, &change, proposed, q.Contents)
 		}
 		if err != nil {
 			return out, err
 		}
 		if change.Diff != nil {
-			bytes += v.Bytes + len(change.Diff.Content) + len(change.Previous)
+			bytes += proposed.Version.Bytes + len(change.Diff.Content) + len(change.Previous)
 		}
 		out.Changes.Items = append(out.Changes.Items, change)
 	}
@@ -147,7 +147,7 @@ func (s *Store) Review(ctx context.Context, c Caller, q api.ProposalQuery) (out 
 }
 
 // change describes an item. It returns its version too, if the caller may read that.
-func (s *Store) change(c Caller, p *proposal, now standing, n int, content bool) (api.ProposedChange, *appconfig.Version, error) {
+func (s *Store) change(c Caller, p *proposal, now standing, n int, content bool) (api.ProposedChange, *appconfig.Proposed, error) {
 	out := api.ProposedChange{ConfigName: api.ConfigNameOf(p.key(n)), Outdated: slices.Contains(now.outdated, n)}
 	if now.written.items[n] {
 		out.Number = p.Items[n].Base.Last + 1
@@ -171,27 +171,27 @@ func (s *Store) change(c Caller, p *proposal, now standing, n int, content bool)
 	if names := proposed.Releases; len(names) > 0 {
 		out.Gray = &api.GrayReleases{Count: len(names), Names: names, Ended: v.Action == appconfig.Removed}
 	}
-	return out, v, nil
+	return out, proposed, nil
 }
 
-// compare adds the diff between a proposed version and the one that its author saw.
-func (s *Store) compare(ctx context.Context, change *api.ProposedChange, v *appconfig.Version, contents bool) (err error) {
-	k := change.ConfigKey()
+// compare adds the diff between a proposed version and the one that its author saw, and the changes that it discards.
+func (s *Store) compare(ctx context.Context, change *api.ProposedChange, proposed *appconfig.Proposed, contents bool) (err error) {
+	k, v := change.ConfigKey(), proposed.Version
+	if len(proposed.Discards) > 0 {
+		history, err := s.configs.History(k)
+		if err != nil {
+			return err
+		}
+		kept := func(v *appconfig.Version) bool { return !slices.Contains(proposed.Discards, v.Number) }
+		change.Discarded = transfer.Conflict(ctx, s.configs, k, slices.DeleteFunc(history, kept), true)
+	}
 	var before *appconfig.Version
 	if change.Seen != 0 {
 		if before, err = s.configs.Version(ctx, k, change.Seen); err != nil {
 			return err
 		}
 	}
-	var after *appconfig.Config
-	if v.HasContent() {
-		after = new(v.Config)
-	}
-	if before != nil && after != nil && v.Rule != before.Rule { // a gray release has no other attributes
-		*after = before.Config
-		after.Content, after.DataKey = v.Content, v.DataKey
-	}
-	change.Diff = transfer.Diff(k, before, after, math.MaxInt)
+	change.Diff = transfer.Diff(k, before, transfer.AsChangeOf(before, v), math.MaxInt)
 	change.Diff.Truncated = before == nil && change.Seen != 0
 	if contents {
 		change.Content = v.Content

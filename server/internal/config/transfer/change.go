@@ -34,6 +34,8 @@ var errOvertaken error = &api.Error{
 type Change struct {
 	Store      *appconfig.Store
 	Listeners  *delivery.Directory
+	Cluster    string // its ID
+	Manual     bool   // an import is no apply; see [api.SourceManual]
 	Options    api.ImportOptions
 	Author     appconfig.Write
 	AllowWrite func(naming.ServiceKey) error
@@ -111,6 +113,9 @@ func (c *Change) run(ctx context.Context, result api.Imported, items []appconfig
 	if errors.Is(err, errOvertaken) {
 		return api.Imported{}, err
 	}
+	if err == nil && batch.IsApply() && !w.DryRun {
+		err = c.Store.MarkApplied(ctx, items, outcomes)
+	}
 	result.DryRun = w.DryRun || c.Options.Propose || errors.Is(err, outdated)
 	result.Items = make([]api.ImportedConfig, len(items))
 	for n, o := range outcomes {
@@ -133,6 +138,7 @@ func (c *Change) run(ctx context.Context, result api.Imported, items []appconfig
 		}
 		result.Items[n] = item
 	}
+	c.addConflicts(ctx, &result, items, outcomes)
 	if result.DryRun && (err == nil || errors.Is(err, outdated)) {
 		result.Plan = c.planID(items, outcomes)
 		if err := c.describe(ctx, &result, items, outcomes); err != nil {
@@ -202,7 +208,7 @@ func reported(result *api.Imported, k naming.ServiceKey, o appconfig.Outcome) ap
 	if o.Effect == appconfig.EffectUnwritten {
 		out.Action = api.ImportPending
 	}
-	if _, refused := errors.AsType[*naming.InvalidError](o.Err); refused {
+	if o.Refused() {
 		out.Action = api.ImportRefused
 	}
 	fault := o.Warning

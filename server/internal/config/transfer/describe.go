@@ -21,6 +21,22 @@ const (
 	maxDiffs = 2 << 20  // no further diff is made beyond it
 )
 
+// State describes a version, with its content if that was read.
+func State(k naming.ServiceKey, v *appconfig.Version) api.ConfigState {
+	s := api.ConfigState{
+		Namespace: k.Namespace, Group: k.Group, DataID: k.Name, Content: v.Content, MD5: v.MD5(), Bytes: v.Bytes,
+		ModifiedMs: v.ModifiedMs, User: v.User, From: v.From, Number: v.Number, Action: string(v.Action), Origin: v.Origin, Note: v.Note,
+		CreatedMs: v.CreatedMs, Live: v.Live, Broken: v.Broken, Release: v.Rule.Name(), Rule: api.ConfigRule(v.Rule),
+		Previous: v.Previous(), Batch: v.Batch, Approval: v.Approval,
+	}
+	for _, a := range attribute.All() {
+		if a.Listed || v.Content != "" {
+			*a.Text(&s) = *a.Text(&v.Config)
+		}
+	}
+	return s
+}
+
 // GrayReleases describes the other gray releases that a write has found. Only a reader gets their names.
 func GrayReleases(of appconfig.Result, removal, readable bool) *api.GrayReleases {
 	names := of.Releases()

@@ -12,6 +12,8 @@
 //     can serve it. A refusal returns the present plan, which the caller compares with its own.
 //   - No record lists a batch. Each version has its ID and its size, so an undo finds it in the history, lasts as long as
 //     that does, and knows when a part is missing. Older releases ignore the field.
+//   - An export records each version in the metadata, and the store remembers what an apply has written or found equal.
+//     So an apply need not change its files, which are often a checkout, and yet they have a base; see base.go.
 //   - A plan is no transaction. A write that comes in after the comparison stops the change at that configuration.
 //
 // # Goroutines

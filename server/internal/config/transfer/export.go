@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"context"
+	"fmt"
 
 	"rollcall/internal/config/attribute"
 	"rollcall/internal/config/bundle"
@@ -13,9 +14,9 @@ import (
 // writer. It leaves out those that do not exist. After an error the writer is not closed, and the caller
 // must break off its answer: Nacos imports the beginning of a zip.
 //
-// With nameEmpty, an import of the result clears the attributes that are empty now. Nacos exports leave them out,
-// except for the application.
-func Export(ctx context.Context, store *appconfig.Store, keys []naming.ServiceKey, w *bundle.Writer, nameEmpty bool) error {
+// With the ID of the cluster, the metadata records each version, and an import of the result clears the attributes that
+// are empty now. Without it the export is that of Nacos, which leaves them out, except for the application.
+func Export(ctx context.Context, store *appconfig.Store, keys []naming.ServiceKey, w *bundle.Writer, cluster string) error {
 	for _, k := range keys {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -29,12 +30,15 @@ func Export(ctx context.Context, store *appconfig.Store, keys []naming.ServiceKe
 		}
 		var named bundle.Attributes
 		for _, a := range attribute.All() {
-			if stored := a.Text(&v.Config); nameEmpty || *stored != "" {
+			if stored := a.Text(&v.Config); cluster != "" || *stored != "" {
 				*a.Optional(&named) = stored
 			}
 		}
 		named.App = &v.App
 		named.DataKey = bundle.Named(v.DataKey) // older commands report every named key as an encrypted content
+		if cluster != "" {
+			w.SetExported(k.Group, k.Name, fmt.Sprintf(exportedForm, v.Number, v.ModifiedMs, k.Namespace, cluster))
+		}
 		if err := w.Add(k.Group, k.Name, v.Content, named); err != nil {
 			return err
 		}

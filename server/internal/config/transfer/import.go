@@ -84,7 +84,17 @@ func (c *Change) Import(ctx context.Context, b *bundle.Bundle, q api.ImportQuery
 		}
 		items = append(items, removals(surplus)...)
 	}
-	result, err := c.run(ctx, result, items, NewBatch(api.BatchImport, ""), nil)
+	if err := c.setBases(items, b); err != nil {
+		return api.Imported{}, err
+	}
+	if q.ForceConflicts {
+		c.Author.Discard = appconfig.DiscardAll
+	}
+	batch := NewBatch(api.BatchImport, "")
+	if c.Manual {
+		batch.Source = api.SourceManual
+	}
+	result, err := c.run(ctx, result, items, batch, nil)
 	if result.Items != nil {
 		result.Items = append(result.Items, skipped...)
 	}

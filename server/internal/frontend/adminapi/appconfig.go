@@ -13,6 +13,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/appconfig"
+	"rollcall/server/internal/config/transfer"
 	"rollcall/server/internal/frontend/web"
 )
 
@@ -67,7 +68,7 @@ func configVersions(q *request, name formConfigName) (api.Configs, error) {
 		if c == nil {
 			return out, err
 		}
-		state := configState(k, c)
+		state := transfer.State(k, c)
 		state.Position = n + 1
 		out.Configs = append(out.Configs, state)
 	}

@@ -22,6 +22,7 @@ import (
 func (q *request) configWrite(asked api.ConfigWrite) appconfig.Write {
 	w := q.author()
 	w.Note, w.IfNumber, w.DryRun = asked.Note, asked.IfNumber, asked.DryRun
+	w.Discard = max(asked.Discard, 0) // a confirmation must name its version
 	if asked.Propose {
 		w.Propose = new(appconfig.Collector)
 	}
@@ -117,6 +118,9 @@ func removeConfig(q *request, asked api.ConfigRemoval, _ none) (api.ConfigChange
 		return api.ConfigChanged{}, err
 	}
 	w := q.configWrite(asked.ConfigWrite)
+	if w.IfNumber != nil {
+		w.Base = &appconfig.Base{Number: w.IfNumber, Own: true}
+	}
 	result, err := q.Backend.Configs.RemoveExisting(q.Context(), k, w)
 	return q.configAfter(k, w, result, err)
 }
@@ -131,7 +135,13 @@ func (q *request) configAfter(k naming.ServiceKey, w appconfig.Write, result app
 	}
 	_, broken := errors.AsType[*appconfig.SyntaxError](err) // writeError needs these as they are
 	_, unapproved := errors.AsType[*approval.RequiredError](err)
+	conflict, discards := errors.AsType[*appconfig.ConflictError](err)
 	switch refusal, refused := errors.AsType[*naming.InvalidError](err); {
+	case discards && q.showsConfig(k):
+		e := translate(conflict)
+		e.Text = fmt.Sprintf("%s has a change that this would discard: %s", k.Name, appconfig.Authors(conflict.Unseen))
+		e.Conflict = transfer.Conflict(q.Context(), q.Backend.Configs, k, conflict.Unseen, true)
+		return out, e
 	case errors.Is(err, appconfig.ErrChanged) && w.IfNumber != nil:
 		return out, q.configConflict(k, w)
 	case errors.Is(err, appconfig.ErrMissing) && !errors.Is(err, appconfig.ErrNoRelease):
@@ -147,8 +157,11 @@ func (q *request) configAfter(k naming.ServiceKey, w appconfig.Write, result app
 		}
 		out.Number = v.Number
 		if q.showsConfig(k) {
-			out.MD5 = v.MD5()
+			out.MD5, out.Discarded = v.MD5(), transfer.Conflict(q.Context(), q.Backend.Configs, k, result.Discarded, true)
 		}
+	}
+	if result.NeedsApproval {
+		out.Seen = result.Compared
 	}
 	out.Gray = transfer.GrayReleases(result, result.Version != nil && result.Version.Action == appconfig.Removed, q.showsConfig(k))
 	if w.DryRun && !q.showsConfig(k) { // it would test a guess of the content

@@ -33,7 +33,17 @@ func exportConfigs(q *request, s api.ConfigSelection, _ none) (web.Zip, error) {
 		return web.Zip{}, err
 	}
 	out := bundle.NewZipWriter(zipDownload{q, keys[0].Namespace}, bundle.FormatNew)
-	return web.Zip{}, transfer.Export(q.Context(), q.Backend.Configs, keys, out, true)
+	return web.Zip{}, transfer.Export(q.Context(), q.Backend.Configs, keys, out, q.clusterID())
+}
+
+// clusterID returns the ID of this node's cluster.
+func (q *request) clusterID() string {
+	for _, node := range q.Backend.Operator.Nodes() {
+		if node.Self && node.Cluster != "" {
+			return node.Cluster
+		}
+	}
+	return "none"
 }
 
 // zipDownload is a [download] with a file name.

@@ -17,6 +17,7 @@ import (
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/config/gray"
+	"rollcall/server/internal/config/transfer"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/internal/request/paging"
 )
@@ -67,7 +68,7 @@ func listReleases(q *request, asked api.ConfigReleasesQuery, _ none) (list api.L
 	list.Missing = found.Missing
 	for _, r := range page.Items {
 		count := found.Summaries[r.key].Releases[r.Rule.Name()]
-		list.Items = append(list.Items, api.ConfigRelease{ConfigState: configState(r.key, r.Version), Listeners: count.Current + count.Pending, Current: count.Current})
+		list.Items = append(list.Items, api.ConfigRelease{ConfigState: transfer.State(r.key, r.Version), Listeners: count.Current + count.Pending, Current: count.Current})
 	}
 	return list, nil
 }
@@ -144,7 +145,7 @@ func readRelease(q *request, asked api.ConfigReleaseName, _ none) (out api.Confi
 	if v == nil {
 		return out, cmp.Or(err, appconfig.ErrNoRelease)
 	}
-	return configState(k, v), nil
+	return transfer.State(k, v), nil
 }
 
 func matchRelease(q *request, asked api.ConfigRuleMatchQuery, _ none) (out api.ConfigRuleMatch, err error) {
@@ -186,11 +187,10 @@ func publishRelease(q *request, name api.ConfigName, c api.ConfigReleaseChange) 
 	if w.Syntax = appconfig.SyntaxRefuse; c.Force {
 		w.Syntax = appconfig.SyntaxWarn
 	}
-	if c.Extends != nil && c.IfNumber == nil {
-		w.IfNumber = c.Extends
-		if err := q.checkTakeover(k, w, c.Content); err != nil {
-			return out, err
-		}
+	w.IfNumber = cmp.Or(c.IfNumber, c.Extends)
+	w.Base = &appconfig.Base{Number: c.Base, Own: true, Blind: !q.showsConfig(k)}
+	if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil { // the base may have been read at another node
+		return out, err
 	}
 	main, err := q.Backend.Configs.Get(q.Context(), k)
 	if err != nil {
@@ -206,38 +206,6 @@ func publishRelease(q *request, name api.ConfigName, c api.ConfigReleaseChange) 
 	out.Release = w.Rule.Name()
 	out.ConfigChanged, err = q.configAfter(k, w, result, err)
 	return out, err
-}
-
-// checkTakeover returns a conflict if a write would replace different content of another author in a gray release.
-func (q *request) checkTakeover(k naming.ServiceKey, w appconfig.Write, content string) error {
-	if err := q.Require(access.ReadConfig, k); err != nil { // the result tells about the content
-		return err
-	}
-	if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil { // another node may have picked the share
-		return err
-	}
-	live, err := q.Backend.Configs.Release(q.Context(), k, w.Rule.Name())
-	if live == nil || live.Content == content {
-		return err
-	}
-	history, err := q.Backend.Configs.History(k)
-	written := live // widening a release does not change its author
-	for _, v := range history {
-		if v.Number == written.Replaces && v.MD5() == live.MD5() {
-			written = v
-		}
-	}
-	author := cmp.Or(written.User, written.From)
-	if err != nil || author == cmp.Or(w.User, w.From) {
-		return err
-	}
-	return &api.Error{
-		Code: api.CodeConflict, Reason: string(naming.RuleConflict), Field: "ifNumber",
-		Text: fmt.Sprintf("%s has the gray release %s by %s, version %d, whose content this would replace",
-			k.Name, w.Rule.Name(), author, live.Number),
-		Hint: fmt.Sprintf("read it with %s %s; to replace it, add --if-number %d (in the API: ifNumber)",
-			hint.Config("gray get", k), w.Rule.Name(), live.Number),
-	}
 }
 
 // strictRule returns a rule in its usual spelling. Unlike Nacos's calls it refuses what can match no client.

@@ -34,6 +34,7 @@ func importConfigs(q *request, query api.ImportQuery, uploads *transfer.Uploads)
 		const hint = "rollcall appconfig apply sends a dump without its history, or one --group of a zip"
 		return api.Imported{}, &api.Error{Code: api.CodeLimit, Text: transfer.ErrTooLarge.Error(), Hint: hint}
 	}
+	change.Cluster, change.Manual = q.clusterID(), web.FromConsole(q.Request)
 	upload := uploads.Begin()
 	defer upload.Close()
 	if err := upload.Receive(q.Context(), web.LongBody(q.w, q.Request, time.Now().Add(uploadTimeout))); err != nil {
@@ -148,12 +149,14 @@ func stopped(result api.Imported, err error, prune bool) error {
 		return err
 	}
 	var refused []string
-	counts, broken := make(map[string]int), false
+	counts, broken, conflicts := make(map[string]int), false, 0
 	for _, i := range result.Items {
 		counts[i.Action]++
 		name := web.Printable(i.Group + "/" + i.DataID)
 		switch {
 		case i.Action != api.ImportRefused:
+		case i.Conflict != nil:
+			refused, conflicts = append(refused, name), conflicts+1
 		case i.Line > 0:
 			refused, broken = append(refused, fmt.Sprintf("%s (line %d, column %d)", name, i.Line, i.Column)), true
 		default:
@@ -165,7 +168,11 @@ func stopped(result api.Imported, err error, prune bool) error {
 	if errors.Is(err, transfer.ErrDiffers) || errors.Is(err, transfer.ErrExists) {
 		out.Code = api.CodeConflict
 	}
-	if len(refused) > 0 {
+	switch {
+	case conflicts > 0 && conflicts == len(refused):
+		out.Text = someOf(refused) + " changed since the files were exported or applied"
+		out.Hint = "export again to take that change, or discard it with forceConflicts=true (--force-conflicts)"
+	case len(refused) > 0:
 		out.Text, out.Hint = "the check refuses "+someOf(refused), "correct what the result lists"
 	}
 	if _, full := errors.AsType[*appconfig.FullError](err); full && prune {

@@ -12,6 +12,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/delivery"
+	"rollcall/server/internal/config/transfer"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/internal/request/paging"
 )
@@ -80,7 +81,7 @@ func checkConfigType(field, kind string) error {
 }
 
 func listedConfig(c appconfig.Listed) api.ConfigState {
-	s := configState(c.ServiceKey, c.Version)
+	s := transfer.State(c.ServiceKey, c.Version)
 	s.ReleaseCount, s.Restorable = c.Releases, c.Restorable
 	return s
 }

@@ -6,12 +6,12 @@ import (
 	"math"
 
 	"rollcall/api"
-	"rollcall/internal/config/attribute"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/keydiff"
+	"rollcall/server/internal/config/transfer"
 	"rollcall/server/internal/request/paging"
 )
 
@@ -45,22 +45,6 @@ func noSuchConfig(k naming.ServiceKey) *api.Error {
 	return &api.Error{Code: api.CodeNotFound, Text: text, Hint: "see " + hint.Configs(k.Namespace)}
 }
 
-// configState describes a version, with its content if that was read.
-func configState(k naming.ServiceKey, v *appconfig.Version) api.ConfigState {
-	s := api.ConfigState{
-		Namespace: k.Namespace, Group: k.Group, DataID: k.Name, Content: v.Content, MD5: v.MD5(), Bytes: v.Bytes,
-		ModifiedMs: v.ModifiedMs, User: v.User, From: v.From, Number: v.Number, Action: string(v.Action), Origin: v.Origin, Note: v.Note,
-		CreatedMs: v.CreatedMs, Live: v.Live, Broken: v.Broken, Release: v.Rule.Name(), Rule: api.ConfigRule(v.Rule),
-		Batch: v.Batch, Approval: v.Approval,
-	}
-	for _, a := range attribute.All() {
-		if a.Listed || v.Content != "" {
-			*a.Text(&s) = *a.Text(&v.Config)
-		}
-	}
-	return s
-}
-
 func readConfig(q *request, asked api.ConfigQuery, _ none) (out api.Config, err error) {
 	k, err := q.allowedConfig(asked.ConfigName)
 	if err != nil {
@@ -79,10 +63,10 @@ func readConfig(q *request, asked api.ConfigQuery, _ none) (out api.Config, err 
 	if err == nil && v == nil && len(releases) == 0 {
 		return out, noSuchConfig(k)
 	}
-	out = api.Config{ConfigState: configState(k, cmp.Or(v, new(appconfig.Version))), Releases: []api.ConfigState{}}
+	out = api.Config{ConfigState: transfer.State(k, cmp.Or(v, new(appconfig.Version))), Releases: []api.ConfigState{}}
 	out.ReleaseCount = len(releases)
 	for _, r := range releases {
-		out.Releases = append(out.Releases, configState(k, r))
+		out.Releases = append(out.Releases, transfer.State(k, r))
 	}
 	return out, err
 }
@@ -117,7 +101,7 @@ func configHistory(q *request, asked api.ConfigHistoryQuery, _ none) (out api.Li
 	}
 	states := make([]api.ConfigState, len(history))
 	for n, v := range history {
-		states[n] = configState(k, v)
+		states[n] = transfer.State(k, v)
 		states[n].Position = positions[v.Number]
 	}
 	return paging.List(states, asked.Page, func(s api.ConfigState) string { return fmt.Sprint(math.MaxInt64 - s.Number) })

@@ -131,7 +131,8 @@ func TestConfig_Conflict_SaysWhoAndWhen(t *testing.T) {
 	c.ask("PATCH config?dataId=a", `{"content":"3","ifNumber":1}`).requireError(t, 409, api.CodeConflict, found)
 	c.ask("POST config/restore?dataId=a", `{"number":1,"ifNumber":1}`).requireError(t, 409, api.CodeConflict, found)
 	c.ask("DELETE config?dataId=a&ifNumber=1", "").requireError(t, 409, api.CodeConflict, found)
-	askConfigs[api.ConfigChanged](c, "DELETE config?dataId=a&ifNumber=2", "")
+	c.ask("DELETE config?dataId=a&ifNumber=2", "").requireError(t, 409, api.CodeConflict, "version 3 (gray release tag_eu created")
+	askConfigs[api.ConfigChanged](c, "DELETE config?dataId=a&ifNumber=2&discard=3", "")
 	c.ask("PATCH config?dataId=a", `{"content":"3","ifNumber":2}`).requireError(t, 409, api.CodeConflict, "removed by admin")
 }
 

@@ -62,7 +62,7 @@ func (n *node) randomPlan(t *testing.T, random *rand.Rand, namespace string) str
 		return n.do(t, "DELETE /rollcall/v1/configs?namespace="+namespace+"&configs="+strings.Join(names, ","), nil, nil).batch(t)
 	}
 	files = append(files, ".metadata.yml", "metadata: ["+strings.Join(metadata, ",")+"]")
-	query := fmt.Sprintf("policy=overwrite&force=true&namespace=%s&prune=%t", target, kind != 2)
+	query := fmt.Sprintf("policy=overwrite&force=true&forceConflicts=true&namespace=%s&prune=%t", target, kind != 2)
 	batch := n.importFiles(t, query, nil, files...).batch(t)
 	if kind == 0 {
 		return n.do(t, "POST /rollcall/v1/configs/clone?namespace=source&policy=overwrite&force=true&to="+namespace, nil, nil).batch(t)

@@ -50,6 +50,13 @@ func translate(err error) *api.Error {
 			Reason: api.ReasonSyntax, Field: "content", Line: e.Fault.Line, Column: e.Fault.Column,
 		}
 	}
+	if e, ok := errors.AsType[*appconfig.ConflictError](err); ok {
+		newest := strconv.FormatInt(e.Unseen[0].Number, 10)
+		return &api.Error{
+			Code: api.CodeConflict, Text: e.Error(), Reason: api.ReasonUnseen, Field: "discard", Value: newest,
+			Hint: "to discard it, add --discard " + newest + " (in the API: discard)",
+		}
+	}
 	if e, ok := errors.AsType[*approval.RequiredError](err); ok {
 		return &api.Error{
 			Code: api.CodeApprovalRequired, Text: "changes in " + e.Namespace + " need approval by a member of " + e.Approvers,

@@ -37,6 +37,7 @@ import (
 	"rollcall/server/internal/config/proposal"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/internal/monitor/callers"
+	"rollcall/server/internal/monitor/history"
 	"rollcall/server/internal/monitor/live"
 	"rollcall/server/internal/monitor/overview"
 	"rollcall/server/internal/service/checks"
@@ -150,7 +151,8 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	checker := checks.New(checks.Config{Node: "n1", Rate: 100, InFlight: 10, Loopback: true}, n.persistent, vault, checks.Alone{}, wheel, reg.Switches, guard.Last, log, metrics)
 	runtest.Start(t, checker.Run)
 	n.backend.Instances = instances.New(reg, router, tracker, checker, nil, fanout.New("n1", nil))
-	n.backend.Overview = overview.New(overview.Sources{}, fanout.New("n1", nil), log.Logger)
+	past := history.New("", router, nil, fanout.New("n1", nil), log)
+	n.backend.Overview = overview.New(overview.Sources{History: past}, fanout.New("n1", nil), log.Logger)
 	n.backend.Viewers = new(live.Hub)
 	reg.Listen(n.backend.Viewers.Changed)
 	n.backend.Subscriptions = callers.NewCounts(fanout.New("n1", nil), engine, reg.Search)

@@ -2,6 +2,7 @@ package adminapi
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"rollcall/api"
@@ -45,6 +46,7 @@ func listInstances(q *request, query api.InstanceQuery, _ none) (list api.List[a
 	if err != nil {
 		return list, err
 	}
+	found = slices.DeleteFunc(found, func(i api.Instance) bool { return !strings.Contains(i.Address, query.Search) })
 	// Sorting pointers with prepared keys costs a fraction of sorting the instances.
 	type keyed struct {
 		key      string

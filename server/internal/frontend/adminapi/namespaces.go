@@ -57,6 +57,7 @@ func (q *request) namespaceIDs(configs map[string]int) []string {
 // describeNamespace counts only the services and configurations that the caller may read.
 func (q *request) describeNamespace(id string, configs map[string]int) (api.Namespace, error) {
 	n := q.Backend.Registry.NamespaceUsage(id, q.VisibleIn(id, ""))
+	n.Services += q.countExpiredInOutage(id)
 	setting := q.Backend.Proposals.Setting(id)
 	n.Approvers, n.ApprovalExcept = setting.Approvers, setting.Except
 	lists := q.Backend.Accounts.MentionedConfigs(q.Caller(), id)

@@ -31,16 +31,28 @@ func getOverview(q *request, _, _ none) (api.Overview, error) {
 	if q.Has(access.ReadOperator, naming.ServiceKey{}) {
 		o := q.Backend.Overview.Report(q.Context(), reader)
 		o.Counts.Configurations = q.countListedConfigs()
+		o.Counts.Services += q.countExpiredInOutage("")
 		return o, nil
 	}
 	if err := q.RequireLists(); err != nil {
 		return api.Overview{}, err
 	}
-	counts := api.Counts{Configurations: q.countListedConfigs()}
+	counts := api.Counts{Configurations: q.countListedConfigs(), Services: q.countExpiredInOutage("")}
 	for _, n := range q.Backend.Registry.LargestNamespaces(math.MaxInt, q.Visible()) {
 		counts.Namespaces, counts.Services, counts.Instances = counts.Namespaces+1, counts.Services+n.Services, counts.Instances+n.Instances
 	}
 	return q.Backend.Overview.PartialReport(q.Context(), reader, counts), nil
+}
+
+// countExpiredInOutage counts the services that the list shows only because of their outage; an empty namespace stands for all.
+func (q *request) countExpiredInOutage(namespace string) (total int) {
+	visible := q.Visible()
+	for k := range q.Backend.Overview.Outages() {
+		if (namespace == "" || k.Namespace == namespace) && (visible == nil || visible(k)) && q.Backend.Registry.Unlisted(k) {
+			total++
+		}
+	}
+	return total
 }
 
 func (q *request) countListedConfigs() (total int) {

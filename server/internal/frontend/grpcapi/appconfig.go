@@ -91,12 +91,10 @@ func (s *Server) configPublish(ctx context.Context, c *call, body []byte) *wire.
 		return wire.ConfigRefused(c.answer, http.StatusBadRequest, text)
 	}
 	k := q.Key()
-	_, hasApp := q.More["appName"]
 	config := appconfig.Config{Content: string(*q.Content)}
 	attribute.FromParams(q.More).Apply(&config)
 	_, err := c.store.Set(ctx, k, config, appconfig.Write{
 		User: cmp.Or(c.pass.Caller().Name, q.More["src_user"]), From: c.ip(), IfMD5: string(q.CasMD5), Rule: nacos.Rule(q.More["betaIps"], q.More["tag"]),
-		KeepApp: !hasApp,
 	})
 	c.audit("publish configuration", k.String(), err)
 	if err != nil {

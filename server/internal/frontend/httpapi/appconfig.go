@@ -89,8 +89,13 @@ func (q *request) renamed(earlier, later string, isLater bool) string {
 
 // configNamespace reads the namespace of a call about configurations.
 func (q *request) configNamespace() string {
+	return cmp.Or(q.sentNamespace(), naming.DefaultNamespace)
+}
+
+// sentNamespace is configNamespace without the default.
+func (q *request) sentNamespace() string {
 	isLater := q.version != 1 && q.URL.Path != "/nacos/v2/cs/config/searchDetail"
-	return cmp.Or(q.renamed("tenant", "namespaceId", isLater), naming.DefaultNamespace)
+	return q.renamed("tenant", "namespaceId", isLater)
 }
 
 // configKey reads the name of a configuration, and checks that the caller has the permission of the route.

@@ -64,7 +64,11 @@ func (s *Server) cloneConfigs(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	sources, err := q.configsByID(ids, access.ReadConfig)
+	source := q.Word("sourceNamespaceId")
+	if q.entry.parameters[target].Name == "targetNamespaceId" {
+		source = cmp.Or(source, q.Word("namespaceId"))
+	}
+	sources, err := q.configsByID(ids, source, access.ReadConfig)
 	if err != nil {
 		return nil, err
 	}

@@ -36,7 +36,7 @@ func (s *Server) export(q *request, format bundle.Format) (any, error) {
 		return nil, q.configFault(err)
 	}
 	out := &download{q: q}
-	err = transfer.Export(q.Context(), q.configs, keys, bundle.NewZipWriter(out, format), false)
+	err = transfer.Export(q.Context(), q.configs, keys, bundle.NewZipWriter(out, format), "")
 	if err != nil && out.begun {
 		problem.Passing(s.log, "an export of configurations was not sent completely", "client", q.RemoteAddr, "err", err)
 		panic(http.ErrAbortHandler)
@@ -47,26 +47,30 @@ func (s *Server) export(q *request, format bundle.Format) (any, error) {
 // configsByID returns the configurations with some ids, if the caller has a permission for all of them. It passes over
 // unknown ids only for a caller who has that permission everywhere. An id follows from the name, so the difference
 // between 403 and 200 would reveal names.
-func (q *request) configsByID(ids []uint64, permission access.Permission) (map[uint64]naming.ServiceKey, error) {
+//
+// With a namespace, the ids of others are unknown. An empty one is none: the Nacos console sends it from every namespace.
+func (q *request) configsByID(ids []uint64, namespace string, permission access.Permission) (map[uint64]naming.ServiceKey, error) {
 	found, err := q.configs.ByID(q.Context(), ids)
 	if err != nil {
 		return nil, err
 	}
+	maps.DeleteFunc(found, func(_ uint64, k naming.ServiceKey) bool { return namespace != "" && k.Namespace != namespace })
+	everywhere := naming.ServiceKey{Namespace: cmp.Or(namespace, "*"), Group: "*", Name: "*"}
 	for _, id := range ids {
-		if err := q.pass.Require(permission, cmp.Or(found[id], naming.ServiceKey{Namespace: "*", Group: "*", Name: "*"})); err != nil {
+		if err := q.pass.Require(permission, cmp.Or(found[id], everywhere)); err != nil {
 			return nil, err
 		}
 	}
 	return found, nil
 }
 
-// exportedByID returns the configurations with some ids, in any namespace.
+// exportedByID returns the configurations with some ids.
 func (q *request) exportedByID() ([]naming.ServiceKey, error) {
 	ids, err := q.configIDs()
 	if err != nil {
 		return nil, err
 	}
-	found, err := q.configsByID(ids, access.ReadConfig)
+	found, err := q.configsByID(ids, q.sentNamespace(), access.ReadConfig)
 	if err != nil {
 		return nil, err
 	}

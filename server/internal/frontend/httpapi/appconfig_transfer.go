@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/internal/wire"
 	"rollcall/naming"
@@ -184,6 +185,9 @@ func (s *Server) transfer(q *request, items []appconfig.Item, policy appconfig.P
 	defer cancel()
 	w := q.configWrite()
 	w.Note, w.Batch = kind, transfer.NewBatch(kind, "")
+	if kind == api.BatchImport {
+		w.Batch.Source = api.SourceManual
+	}
 	outcomes, err := q.configs.Import(ctx, items, policy, w)
 	if err != nil {
 		return nil, s.transferError(q, err, outcomes)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -39,8 +40,10 @@ func (s *Server) publishConfig(q *request) (any, error) {
 		// So does v2, where a caller with a correct checksum in upper case therefore succeeds.
 		w.IfMD5 = cmp.Or(w.IfMD5, strings.ToLower(q.Word("casMd5")))
 	}
-	_, hasApp := q.params["appName"]
-	w.KeepApp = !hasApp
+	w.Clears = slices.DeleteFunc(attribute.All(), func(a attribute.Attribute) bool {
+		_, sent := q.params[a.Param]
+		return !sent || a.Name == "tags" // Nacos ignores empty tags
+	})
 	config := appconfig.Config{Content: q.params["content"]}
 	attribute.FromParams(q.params).Apply(&config)
 	if config.Tags, err = q.configTags(); err != nil {
@@ -112,7 +115,7 @@ func (s *Server) removeConfigs(q *request) (any, error) {
 	if err := q.registry.AwaitConsistent(q.Context()); err != nil { // an id may be unknown to this node only
 		return nil, err
 	}
-	keys, err := q.configsByID(ids, access.WriteConfig)
+	keys, err := q.configsByID(ids, q.sentNamespace(), access.WriteConfig)
 	if err != nil {
 		return nil, err
 	}

@@ -119,7 +119,7 @@ func (f *Finder) addServices(best *ranking, q Query) int {
 	listed := registry.ServiceQuery{Namespace: q.Namespace, Search: q.Text, Visible: q.Services, Size: hitsHere}
 	here := f.Registry.Services(listed)
 	if !strings.Contains(q.Text, "=") {
-		expired := f.Outages()
+		expired := f.Outages() // a failing service is still found, as in the list
 		for _, k := range f.Registry.Search(naming.Search{Visible: q.Services}) {
 			if best.fit(k.Grouped()) > none {
 				best.add(hitOf(api.HitService, k), best.fit(k.Name))
@@ -128,9 +128,7 @@ func (f *Finder) addServices(best *ranking, q Query) int {
 		}
 		for k := range expired {
 			if best.fit(k.Grouped()) > none && (q.Services == nil || q.Services(k)) {
-				hit := hitOf(api.HitService, k)
-				hit.Removed = true
-				best.add(hit, best.fit(k.Name))
+				best.add(hitOf(api.HitService, k), best.fit(k.Name))
 			}
 		}
 		return here.Total

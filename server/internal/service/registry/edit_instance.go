@@ -38,7 +38,11 @@ func (r *Registry) Edit(ctx context.Context, svc naming.ServiceKey, k naming.Ins
 		return err
 	}
 	if kept := withoutRemoved(i, e); !i.Ephemeral && !kept.Equal(i) {
-		if err := r.RegisterAddress(ctx, svc, kept); err != nil {
+		p := consistency.Publication{
+			Service: svc, Publisher: k.Address(), Instances: []*naming.Instance{kept},
+			Cause: consistency.CauseOperator, Actor: consistency.ActorOf(ctx),
+		}
+		if err := r.publish(ctx, p, false, false); err != nil {
 			return err
 		}
 		i = kept

@@ -78,7 +78,7 @@ func (r *Registry) Services(q ServiceQuery) ServiceRows {
 	// A service with an outage may have expired from the index. It is still shown, as empty and with the highest rank.
 	for k := range q.Outages {
 		expired := states(1<<stateListed | 1<<stateEmpty)
-		if !in.contains(k) || r.index.get(k).states.has(stateListed) || !accepts(fits, k) {
+		if !in.contains(k) || !r.Unlisted(k) || !accepts(fits, k) {
 			continue
 		}
 		t.add(expired, 1)
@@ -101,6 +101,9 @@ func (r *Registry) Services(q ServiceQuery) ServiceRows {
 	}
 	return out
 }
+
+// Unlisted reports whether a service has expired from the lists, or has never been in them.
+func (r *Registry) Unlisted(k naming.ServiceKey) bool { return !r.index.get(k).states.has(stateListed) }
 
 // indexedPage returns up to size positions of an order in which only flagged and losing services have a rank.
 // Those are few, so it sorts them. It fills the page with the others, which the index has in the order of their keys.

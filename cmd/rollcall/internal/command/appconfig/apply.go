@@ -49,6 +49,10 @@ All files are checked before the first one is written. Attributes that .metadata
 they are, and an unchanged configuration gets no new version. If the command lists an entry that is no
 configuration, it publishes the rest and exits with 1.
 
+The files have seen the version that export has recorded, and each one that an apply has written or found equal.
+If somebody has published, rolled back or removed a configuration since, and its file differs, the command shows that
+change, writes nothing and exits with 1. --force-conflicts discards the change.
+
 --prune also removes the configurations of the namespace, or of --group, that have no file. It shows the plan
 and asks first, and needs --yes in a script. It refuses to remove anything on a guess.
 
@@ -70,6 +74,7 @@ and asks first, and needs --yes in a script. It refuses to remove anything on a 
 	f.BoolVar(&a.query.DryRun, "dry-run", false, "only print the plan")
 	f.BoolVar(&a.query.Prune, "prune", false, "remove the configurations that have no file")
 	f.BoolVar(&a.query.Force, "force", false, "publish files with syntax errors too")
+	f.BoolVar(&a.query.ForceConflicts, "force-conflicts", false, "overwrite the changes that the files have not seen")
 	f.BoolVar(&a.query.SkipInvalid, "skip-invalid", false, "skip files that are blank, too large or not UTF-8, or have an invalid name")
 	f.StringVar(&a.query.Note, "note", "", "reason of the change, for the history")
 	a.wait.addFlag(c)
@@ -122,7 +127,7 @@ func (a *applyCommand) run(c *cobra.Command, cl *admin.Client, args []string) (e
 
 // packFiles returns a zip. It has a blank file for each skipped one, which the server skips too, and does not prune.
 func packFiles(b *bundle.Bundle) ([]byte, error) {
-	files := slices.Clone(b.Files)
+	files := slices.Concat(b.Files, b.Deleted)
 	for _, n := range b.Skipped {
 		files = append(files, bundle.File{Group: n.Group, DataID: n.DataID, Content: func() (string, error) { return "", nil }})
 	}
@@ -136,7 +141,7 @@ func (a *applyCommand) planAndApply() error {
 	plan, err := a.plan()
 	if err != nil {
 		plan.DryRun = q.DryRun
-		return reportImported(a.Tool, c, plan, err)
+		return reportImported(a.Tool, c, plan, a.explainConflicts(plan, err))
 	}
 	var keys []naming.ServiceKey
 	for _, v := range versionsOf(plan) {
@@ -204,6 +209,7 @@ func (a *applyCommand) send(q api.ImportQuery) (api.Imported, error) {
 		result.Warnings = slices.DeleteFunc(result.Warnings, func(text string) bool { return slices.Contains(printed, text) })
 		return result, err
 	}
+	result.Unrecognized = nil // the items of deleted files
 	for _, u := range a.files.Unrecognized {
 		result.Unrecognized = append(result.Unrecognized, api.UnrecognizedFile{Path: u.Path, Reason: u.Reason})
 	}

@@ -47,6 +47,7 @@ func warnOf(c *cobra.Command, result api.Imported) {
 	for _, text := range result.Warnings {
 		cli.Printf(c.ErrOrStderr(), "warning: %s\n", text)
 	}
+	mentionConflicts(c, result)
 }
 
 // confirmPlan shows a plan, and asks whether to apply it.

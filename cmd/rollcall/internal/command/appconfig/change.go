@@ -17,6 +17,7 @@ type writeOptions struct {
 	tool     *cli.Tool
 	note     string
 	ifNumber int64
+	discard  int64
 	dryRun   bool
 	propose  bool
 }
@@ -34,7 +35,9 @@ func (w *writeOptions) noteFlags(c *cobra.Command) {
 }
 
 func (w *writeOptions) options(c *cobra.Command) api.ConfigWrite {
-	return api.ConfigWrite{Note: w.note, DryRun: w.dryRun, Propose: w.propose, IfNumber: cli.ChangedFlag(c, "if-number", w.ifNumber)}
+	return api.ConfigWrite{
+		Note: w.note, DryRun: w.dryRun, Propose: w.propose, Discard: w.discard, IfNumber: cli.ChangedFlag(c, "if-number", w.ifNumber),
+	}
 }
 
 // report prints the result of a change. done is the verb: published, rolled back or removed.

@@ -132,7 +132,7 @@ func (e *editCommand) publishDraft(
 		return none, err
 	}
 	return cl.ChangeConfig(c.Context(), k, api.ConfigChange{
-		Content: &content, Type: new(""), Force: e.force, NamespaceMode: true,
+		Content: &content, Type: new(""), Force: e.force,
 		ConfigWrite: api.ConfigWrite{Note: e.note, Propose: e.propose, IfNumber: &number},
 	})
 }

@@ -42,7 +42,8 @@ func newExport(t *cli.Tool) *cobra.Command {
 --group only those of one group. A name that ends in .zip gives a zip that Nacos can import too.
 
 The files appear only when the export is complete, and only you can read them. Previous versions and gray
-releases are not exported. "rollcall appconfig apply" publishes the files again.
+releases are not exported. "rollcall appconfig apply" publishes the files again. The metadata records each version,
+so that apply does not overwrite a later one.
 
 With --force, an export into an existing directory keeps the other files and their attributes.`,
 		Example: `  rollcall appconfig export ./configs

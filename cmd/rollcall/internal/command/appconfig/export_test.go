@@ -41,7 +41,7 @@ func TestAppConfigExport_IsTheInverseOfApply(t *testing.T) {
 		for k := range all {
 			require.NoError(t, admintest.Publish(t.Context(), node.Admin, k, changed))
 		}
-		exits(t, sh, 0, "apply", source, "--force")
+		exits(t, sh, 0, "apply", source, "--force", "--force-conflicts")
 		for k, want := range all {
 			got, err := admintest.Read(t.Context(), node.Admin, k)
 			require.NoError(t, err)

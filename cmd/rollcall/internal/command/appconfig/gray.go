@@ -82,8 +82,9 @@ func newGrayEnd(t *cli.Tool, verb, done, short string, end endRelease) *cobra.Co
 	wait.addFlag(c)
 	if verb == "promote" {
 		c.Long += "\n\nIf the main content has changed since the release began, the promotion would discard that change.\n" +
-			"Confirm it with --if-number and the version of the main content."
+			"The command then shows it, and changes nothing. Add it to the release, and confirm with --discard."
 		w.flags(c)
+		w.discardFlag(c)
 	} else { // a stop needs no approval
 		c.Flags().StringVar(&w.note, "note", "", "reason for the change, which the history shows")
 	}
@@ -98,6 +99,7 @@ func changeRelease(
 		return err
 	}
 	result, err := change()
+	mentionConflict(c, result.ConfigChanged, err)
 	if err != nil {
 		return err
 	}

@@ -27,8 +27,10 @@ func newGraySet(t *cli.Tool) *cobra.Command {
 		Long: `Publish the content of a file, or of standard input, for some clients.
 
 --percent picks that share of the addresses of the present listeners, at least one, and writes an address rule. A larger
-share keeps the addresses of the live release, and one that would drop some is refused. To replace the content of
-another user's release, confirm its version with --if-number.`,
+share keeps the addresses of the live release, and one that would drop some is refused.
+
+The command replaces a release with the same name. If that would discard the content or the addresses of another user,
+it shows their change, and publishes nothing until you confirm with --discard.`,
 		Example: `  rollcall appconfig gray set shop.yaml ./shop.yaml --percent 10 --wait
   rollcall appconfig gray set shop.yaml ./shop.yaml --address 10.0.0.7,10.0.1.0/24
   rollcall appconfig gray set shop.yaml --label zone=a --wait < shop.yaml`,
@@ -74,10 +76,11 @@ another user's release, confirm its version with --if-number.`,
 	f.StringArrayVar(&addresses, "address", nil, "for the clients at these addresses and networks, separated by commas; can be repeated")
 	f.StringArrayVar(&tags, "tag", nil, "for the clients with this tag")
 	f.StringArrayVar(&labels, "label", nil, "for the clients with the label KEY=VALUE; can be repeated, and all must match")
-	f.BoolVar(&change.Force, "force", false, "publish the content even if it has a syntax error")
+	f.BoolVar(&change.Force, "force", false, forceUsage)
 	f.StringVar(&dataKey, "data-key", "", "encryptedDataKey of content that is encrypted for clients; empty: it is plain text")
 	wait.addFlag(c)
 	w.flags(c)
+	w.discardFlag(c)
 	return c
 }
 

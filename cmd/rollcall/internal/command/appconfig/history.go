@@ -11,7 +11,6 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
-	"rollcall/naming"
 )
 
 func newHistory(t *cli.Tool) *cobra.Command {
@@ -28,48 +27,22 @@ func newHistory(t *cli.Tool) *cobra.Command {
 
 Each change gets the next VERSION, which never changes. rollback takes it with --to, and get with --number.
 BATCH is the apply, import or clone that has written a version; undo takes its ID.
-APPROVAL is the proposal that has written it, with its approver; BY is then the author.
-
-JSON and YAML have the five newest previous versions with their contents; with --all, the rows of the table.`,
+APPROVAL is the proposal that has written it, with its approver; BY is then the author.`,
 		Example: `  rollcall appconfig history shop.yaml
   rollcall appconfig history shop.yaml --all -o json`,
 		Options: cli.Output,
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
-			k, read := keyOf(t, args[0]), readHistory
-			table := t.Output == "table" || t.Wide()
-			if !all && !table {
-				read = previousContents
-			}
-			versions, err := read(c, cl, k)
+			versions, err := cl.ConfigHistory(c.Context(), keyOf(t, args[0]))
 			if err != nil {
 				return err
 			}
-			rows := slices.DeleteFunc(slices.Clone(versions), func(s api.ConfigState) bool {
-				isPrevious, isMainInTable := s.Position != 0, table && s.Release == ""
-				return !all && !isPrevious && !isMainInTable
-			})
-			return t.Print(c.OutOrStdout(), versions, func(w io.Writer) { historyTable(all, rows).Write(w, t.Wide(), rows) })
+			rows := slices.DeleteFunc(versions, func(s api.ConfigState) bool { return !all && s.Release != "" })
+			return t.Print(c.OutOrStdout(), rows, func(w io.Writer) { historyTable(all, rows).Write(w, t.Wide(), rows) })
 		},
 	})
-	c.Flags().BoolVar(&all, "all", false, "also list gray releases; in JSON and YAML also the live version and removals")
+	c.Flags().BoolVar(&all, "all", false, "also list the versions of gray releases")
 	t.Watchable(c)
 	return c
-}
-
-func readHistory(c *cobra.Command, cl *admin.Client, k naming.ServiceKey) ([]api.ConfigState, error) {
-	return cl.ConfigHistory(c.Context(), k)
-}
-
-// previousContents returns the newest previous versions with their contents.
-func previousContents(c *cobra.Command, cl *admin.Client, k naming.ServiceKey) ([]api.ConfigState, error) {
-	versions, err := cl.PreviousContents(c.Context(), k)
-	if err == nil && len(versions) == 0 {
-		_, err = cl.Config(c.Context(), k) // tells a mistyped name from a first version
-	}
-	for n := range versions {
-		versions[n].Position = n + 1
-	}
-	return versions, err
 }
 
 func historyTable(all bool, rows []api.ConfigState) cli.Table[api.ConfigState] {

@@ -44,7 +44,7 @@ func TestAppConfig_EachWriteMentionsLiveReleases(t *testing.T) {
 		{"import " + address, "a has 1 gray release, whose clients keep"},
 		{"diff " + dir, "a has 1 gray release, and only its main content is compared"},
 		{"diff a " + filepath.Join(dir, "a"), "a has 1 gray release, and only"},
-		{"apply --prune --dry-run " + configDir(t, "b", "1"), "also ends the gray release tag_x"},
+		{"apply --prune --dry-run --force-conflicts " + configDir(t, "b", "1"), "also ends the gray release tag_x"},
 		{"remove a", "also ends the gray release tag_x"},
 	} {
 		r := runLine(sh, "2", step[0])

@@ -56,7 +56,7 @@ func TestAppConfigApply_Plan(t *testing.T) {
 			published <- admintest.Publish(t.Context(), node.Admin, naming.ServiceKey{Namespace: "race", Group: "G", Name: "a"},
 				admintest.ConfigDetails{Content: "3"})
 		})
-		s := exits(t, sh, 1, "apply", "-n", "race", configDir(t, "G/a", "2", "G/b", "2"), "--server", proxy)
+		s := exits(t, sh, 1, "apply", "-n", "race", configDir(t, "G/a", "2", "G/b", "2"), "--server", proxy, "--force-conflicts")
 		require.ErrorContains(t, s.Err, "G/a: planned changed (version 1), now changed (version 2)")
 		require.NoError(t, <-published)
 		require.Equal(t, "a\n", stored("race"))

@@ -189,7 +189,7 @@ func (w *configWorld) applyRandomSource() {
 	files[added] = w.details()
 	bare, prune, group := w.IntN(4) == 0, w.IntN(3) > 0, oneOf(w, "", "", added.Group)
 	args := []string{
-		"apply", w.source(files, bare), "-n", w.namespace, "--force", "--skip-invalid", "-y", "-o", "json",
+		"apply", w.source(files, bare), "-n", w.namespace, "--force", "--force-conflicts", "--skip-invalid", "-y", "-o", "json",
 		fmt.Sprint("--prune=", prune),
 	}
 	if group != "" {

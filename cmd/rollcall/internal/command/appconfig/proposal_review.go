@@ -111,6 +111,7 @@ func writeChange(w io.Writer, change api.ProposedChange) {
 	say(change.Diff.Truncated, fmt.Sprintf("the history no longer has version %d, so all lines are shown as new", change.Seen))
 	say(change.Diff.Content == "" && !change.Diff.Truncated, "the content stays the same")
 	writeDiff(w, true, name, change.Diff.Attributes, change.Diff.Content)
+	writeConflict(w, "discards", change.Discarded)
 }
 
 // changeSummary describes a change as a plan does, such as "changed (version 7, 2 listeners)".

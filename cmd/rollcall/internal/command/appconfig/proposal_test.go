@@ -103,12 +103,12 @@ func TestPropose_EveryWriteIsRefusedOrProposed(t *testing.T) {
 		require.Equal(t, before, versions(), line)
 		tm.lead.Expect("proposal approve "+id+" --wait", 0, c.approved)
 	}
-	tm.dev.Expect("appconfig apply "+dir+" --dry-run", 0, "note: changes in prod need approval")
+	tm.dev.Expect("appconfig apply "+dir+" --dry-run --force-conflicts", 0, "note: changes in prod need approval")
 	same := configDir(t, "DEFAULT_GROUP/a.yaml", "a: 9\n")
 	tm.dev.Expect("appconfig apply "+same+" --propose --note why", 0, "nothing was proposed")
 	tm.dev.Input("a: 9\n").Expect("appconfig set a.yaml --propose --note why", 0, "nothing changed")
 	require.Empty(t, propose(tm.dev, "a: 9\n", "set a.yaml"))
-	require.Empty(t, propose(tm.dev, "", "apply --dry-run "+dir))
+	require.Empty(t, propose(tm.dev, "", "apply --dry-run --force-conflicts "+dir))
 
 	id := propose(tm.dev, "", "apply "+configDir(t, "DEFAULT_GROUP/a.yaml", "a: 10\n"))
 	batch := clitest.JSON[api.ProposalReview](tm.lead, "proposal approve "+id).Batch

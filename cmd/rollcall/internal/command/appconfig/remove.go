@@ -13,12 +13,16 @@ func newRemove(t *cli.Tool) *cobra.Command {
 		Name:  "remove",
 		Args:  []cli.Arg{dataIDArg(t)},
 		Short: "Remove a configuration with its gray releases; its history stays",
+		Long: `Remove a configuration with its gray releases; its history stays.
+
+With --if-number, the command refuses to end another user's gray release until you confirm it with --discard.`,
 		Example: `  rollcall appconfig remove shop.yaml
   rollcall appconfig remove shop.yaml --group SHOP`,
 		Options: cli.Output,
 		Call: checkingNamespace(t, func(c *cobra.Command, cl *admin.Client, args []string) error {
 			k := keyOf(t, args[0])
 			result, err := cl.DeleteConfig(c.Context(), k, w.options(c))
+			mentionConflict(c, result, err)
 			if err != nil {
 				return err
 			}
@@ -26,5 +30,6 @@ func newRemove(t *cli.Tool) *cobra.Command {
 		}),
 	})
 	w.flags(c)
+	w.discardFlag(c)
 	return c
 }

@@ -2,7 +2,6 @@ package appconfig
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -32,11 +31,11 @@ func newRollback(t *cli.Tool) *cobra.Command {
 		Long: `Publish the content and the attributes of a previous version as a new version. rollcall appconfig history
 lists the versions.
 
-Without --to, the command goes one step back. Repeating it goes further back, and never returns to the version
-that was rolled back. A removed configuration gets its last content again. Gray releases stay as they are.
+Without --to, the command goes one step back. A removed configuration gets its last content again. Gray releases
+stay as they are.
 
-The command needs --to where one step back is unclear: if a gray release was published after the main
-content, or the configuration was just created. To undo a gray release, use rollcall appconfig gray stop.
+The command needs --to where one step back is unclear: after a rollback, if a gray release was published after the main
+content, or if the configuration was just created. To undo a gray release, use rollcall appconfig gray stop.
 
 The command changes nothing and fails if somebody else publishes in the meantime.`,
 		Example: `  rollcall appconfig rollback shop.yaml --wait
@@ -80,11 +79,6 @@ func (r *rollbackCommand) run(c *cobra.Command, cl *admin.Client, args []string)
 		return err
 	}
 	result, err := cl.RestoreConfigVersion(c.Context(), k, request)
-	e, refused := errors.AsType[*api.Error](err)
-	mayBeStored := !refused || e.Code == api.CodeUnavailable
-	if err != nil && mayBeStored {
-		return fmt.Errorf("%w\nTo repeat the rollback without going a further step back, add --to %d", err, r.to)
-	}
 	if err != nil {
 		return err
 	}
@@ -95,9 +89,11 @@ func (r *rollbackCommand) run(c *cobra.Command, cl *admin.Client, args []string)
 	if live.Number != r.to && live.MD5 != "" && versionIn(history, r.to).MD5 == live.MD5 {
 		cli.Printf(c.ErrOrStderr(), "warning: the content stays the same, because version %d has it too: %s\n", r.to, see)
 	}
+	if live.Batch.IsApply() && result.Changed && !result.DryRun {
+		cli.Printf(c.ErrOrStderr(), "note: version %d came from files. Revert it there too, or the next apply is refused\n", live.Number)
+	}
 	if err := r.wait.end(c, cl, versionOf(result)...); err != nil {
-		return fmt.Errorf("%w\nTo wait again, use %s. Repeating a rollback without --to goes a further step back",
-			err, hint.Config("listeners --wait", k))
+		return fmt.Errorf("%w\nTo wait again, use %s", err, hint.Config("listeners --wait", k))
 	}
 	return nil
 }
@@ -122,6 +118,8 @@ func stepBack(k naming.ServiceKey, history []api.ConfigState, live api.ConfigSta
 		return 0, fmt.Errorf(refused, k.Name, newest.Number, what, all)
 	case newest.Release != "":
 		return 0, fmt.Errorf(refused, k.Name, newest.Number, "was the gray release "+newest.Release+", which has ended", all)
+	case live.Action == "restored":
+		return 0, fmt.Errorf(refused, k.Name, live.Number, fmt.Sprint("is already a rollback to version ", live.Origin), all)
 	case live.Number == 0 && newest.Bytes > 0: // the mark of its removal is no longer kept
 		return newest.Number, nil
 	}
@@ -132,18 +130,8 @@ func stepBack(k naming.ServiceKey, history []api.ConfigState, live api.ConfigSta
 }
 
 // previousVersion returns the main content that a version has replaced or removed; 0: there was none, or it is not
-// kept. A version that was published by a rollback stands for its origin, so that repeated rollbacks do not alternate.
+// kept.
 func previousVersion(history []api.ConfigState, v api.ConfigState) int64 {
-	for v.Action == "restored" {
-		origin := versionIn(history, v.Origin)
-		if origin.Number == 0 {
-			return 0
-		}
-		if origin.Release != "" {
-			break
-		}
-		v = origin
-	}
 	n := slices.IndexFunc(history, func(s api.ConfigState) bool { return s.Release == "" && s.Number < v.Number })
 	if n < 0 || history[n].Bytes == 0 || v.Action == "created" {
 		return 0

@@ -32,8 +32,8 @@ func TestAppConfig_Rollback(t *testing.T) {
 	rollback("--note why --wait", "to version 2, published as version 5", "v2")
 	expect(sh, "appconfig history a --all", 0, "why")
 	expect(sh, "appconfig rollback a --if-number 4", 1, "is not at version 4")
-	rollback("--if-number 5", "to version 1, published as version 6", "v1")
-	expect(sh, "appconfig rollback a", 1, "no previous version")
+	expect(sh, "appconfig rollback a", 1, "is already a rollback to version 2")
+	rollback("--to 1 --if-number 5", "to version 1, published as version 6", "v1")
 	expect(sh, "appconfig rollback a --to 3", 1, "gray release")
 	expect(sh, "appconfig rollback a --to 0", 1, "no version 0")
 	rollback("--to 4 --jq [.origin,.number]|add", "11", "v4")
@@ -41,7 +41,8 @@ func TestAppConfig_Rollback(t *testing.T) {
 	expect(sh, "appconfig remove a", 0, "")
 	expect(sh, "appconfig rollback a --to 8", 1, "marks a removal")
 	rollback("", "to version 7, published as version 9", "v4")
-	rollback("", "to version 2", "v2")
+	expect(sh, "appconfig rollback a", 1, "name a version with --to")
+	rollback("--to 2", "to version 2", "v2")
 
 	rollback("--to 9", "to version 9, published as version 11", "v4")
 
@@ -53,7 +54,7 @@ func TestAppConfig_Rollback(t *testing.T) {
 		proxy.ServeHTTP(w, r)
 	}))
 	defer racing.Close()
-	expect(sh, "appconfig rollback a --server "+racing.URL, 1, "it has version 12")
+	expect(sh, "appconfig rollback a --to 1 --server "+racing.URL, 1, "it has version 12")
 	require.Equal(t, "theirs", sh.Run("appconfig", "get", "a").Out)
 	requireSet(t, sh, "v1", "same")
 	expect(sh, "appconfig set same --keep-content --description d", 0, "")
@@ -71,7 +72,7 @@ func TestAppConfig_Rollback_NeverGuesses(t *testing.T) {
 		{"anew", "set;remove;set", "no previous version", "3"},
 		{"promotedAnew", "set;remove;gray set --tag x;gray promote", "no previous version", "3"},
 		{"removedGray", "set;remove;gray set --tag x;remove", "no previous version", ""},
-		{"promoted", "set;gray set --tag x;set;gray set --tag x;gray promote --if-number 3", "", "3"},
+		{"promoted", "set;gray set --tag x;set;gray set --tag x;gray promote --discard 3", "", "3"},
 		{"removed", "set;set;gray set --tag x;remove", "", "2"},
 	} {
 		for n, step := range strings.Split(c.steps, ";") {
@@ -114,8 +115,9 @@ func TestAppConfig_GrayPromote_DiscardsNoChangeUnlessConfirmed(t *testing.T) {
 		}
 		promote := "gray promote " + steps
 		if lost != 0 {
-			require.ErrorContains(t, runLine(sh, "", promote).Err, fmt.Sprint("add --if-number ", lost), steps)
 			promote += fmt.Sprint(" --if-version ", lost)
+			require.ErrorContains(t, runLine(sh, "", promote).Err, fmt.Sprint("add --discard ", lost), steps)
+			promote += fmt.Sprint(" --discard ", lost)
 		}
 		require.Contains(t, outputOf(sh, "", promote+" --dry-run"), "would have promoted")
 		outputOf(sh, "", promote)

@@ -15,7 +15,7 @@ import (
 	"rollcall/naming"
 )
 
-const forceUsage = "publish content with a syntax error although the namespace refuses that"
+const forceUsage = "publish the content even if it has a syntax error"
 
 // setCommand has the options of appconfig set.
 type setCommand struct {
@@ -52,7 +52,7 @@ func newSet(t *cli.Tool) *cobra.Command {
 		Short:    "Publish the content of a file, or of standard input",
 		Keywords: []string{"publish"},
 		Long: `Publish the content of a file, or of standard input, byte for byte. Attributes that no flag names stay
-as they are. A syntax error is a warning, unless the namespace refuses it: see rollcall appconfig syntax.`,
+as they are. Content with a syntax error is refused, unless you add --force.`,
 		Example: `  rollcall appconfig set shop.yaml ./shop.yaml --note 'raise the pool'
   rollcall appconfig set shop.yaml -n test --if-number 12 < shop.yaml`,
 		Options: cli.Output,
@@ -99,7 +99,7 @@ func (p *setCommand) check(c *cobra.Command, args []string) error {
 
 func (p *setCommand) run(c *cobra.Command, cl *admin.Client, args []string) error {
 	k, change := keyOf(p.tool, args[0]), p.change
-	change.ConfigWrite, change.NamespaceMode = p.options(c), true
+	change.ConfigWrite = p.options(c)
 	if !p.keepContent {
 		content, err := readContent(c, args[1:])
 		if err != nil {

@@ -1,7 +1,6 @@
 package appconfig_test
 
 import (
-	"encoding/json"
 	"os"
 	"path/filepath"
 	"strings"
@@ -9,7 +8,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/internal/admin"
@@ -88,7 +86,7 @@ func TestAppConfig_SetReadsTypes(t *testing.T) {
 		{"d.Orders", "", "text"},
 		{"e.xml", "text", "text"},
 	} {
-		require.NoError(t, c.set(t, x[0], "1", "--type", x[1]))
+		require.NoError(t, c.set(t, x[0], "1", "--type", x[1], "--force"))
 		require.Equal(t, x[2], c.details(t, x[0]).Type, x)
 	}
 	for name, want := range map[string]string{"f.conf": "text", "a": "yaml"} { // an unknown type replaces none
@@ -108,11 +106,9 @@ func TestAppConfig_SetAndRollbackLoseNoField(t *testing.T) {
 	second := admintest.ConfigDetails{Content: "two", Type: "json", Tags: "t", DataKey: "key2"}
 	require.NoError(t, admintest.Publish(t.Context(), c.admin, configNamed(name), first))
 	require.NoError(t, admintest.Publish(t.Context(), c.admin, configNamed(name), second))
-	out, err := c.run(t, "history", name, "-o", "json")
+	previous, err := c.admin.ReadConfigVersion(t.Context(), configNamed(name), 1)
 	require.NoError(t, err)
-	var history []api.ConfigState
-	require.NoError(t, json.Unmarshal([]byte(out), &history))
-	require.Equal(t, []string{"one", "d", "shop", "key1"}, []string{history[0].Content, history[0].Description, history[0].App, history[0].DataKey})
+	require.Equal(t, []string{"one", "d", "shop", "key1"}, []string{previous.Content, previous.Description, previous.App, previous.DataKey})
 	_, err = c.run(t, "rollback", name)
 	require.NoError(t, err)
 	require.Equal(t, first, c.details(t, name))

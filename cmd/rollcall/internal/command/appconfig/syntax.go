@@ -16,9 +16,9 @@ func newSyntax(t *cli.Tool) *cobra.Command {
 	return t.Command(cli.Spec{
 		Name:  "syntax",
 		Args:  []cli.Arg{mode.Optional()},
-		Short: "Show or set what happens to a configuration with a syntax error",
-		Long: `Show or set what happens when appconfig set or a Nacos client publishes a configuration with a
-syntax error. Each namespace has its own mode, and only administrators can set it.
+		Short: "Show or set what happens when a Nacos client publishes a syntax error",
+		Long: `Show or set what happens when a Nacos client publishes a configuration with a syntax error. Each namespace
+has its own mode, and only administrators can set it. The commands and the console refuse such content in every mode.
 
   off     publish it without a check
   warn    publish it, and mark the version as broken (the default)

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/admin/admintest"
 )
 
 func TestAppConfigCheck_NamesFileLineAndColumn(t *testing.T) {
@@ -44,9 +45,10 @@ func TestAppConfigCheck_NamesFileLineAndColumn(t *testing.T) {
 
 func TestAppConfigSyntax_DecidesAboutBrokenFiles(t *testing.T) {
 	t.Parallel()
-	sh, _ := clitest.Start(t)
+	sh, node := clitest.Start(t)
 	require.Regexp(t, `public +warn`, sh.Run("appconfig", "syntax").Out)
-	require.NoError(t, sh.Input("a: [").Run("appconfig", "set", "shop.yaml").Err)
+	require.ErrorContains(t, sh.Input("a: [").Run("appconfig", "set", "shop.yaml").Err, "line 1, column 5")
+	require.NoError(t, sh.Input("a: [").Run("appconfig", "set", "shop.yaml", "--force").Err)
 	require.Regexp(t, `config-created +shop.yaml .* version 1; syntax error`, sh.Run("events", "--data-id", "shop.yaml").Out)
 	require.ErrorContains(t, sh.Run("events", "shop.yaml").Err, "--data-id shop.yaml")
 	require.Regexp(t, `configuration created +shop.yaml +\{"broken":true`, sh.Run("audit", "--data-id", "shop.yaml").Out)
@@ -57,7 +59,9 @@ func TestAppConfigSyntax_DecidesAboutBrokenFiles(t *testing.T) {
 
 	require.Regexp(t, `prod +warn`, exits(t, sh, 0, "syntax", "-n", "prod").Out, "before the first publication")
 	require.Regexp(t, `prod +refuse`, exits(t, sh, 0, "syntax", "refuse", "-n", "prod").Out)
-	require.ErrorContains(t, sh.Input("a: {").Run("appconfig", "set", "shop.yaml", "-n", "prod").Err, "prod refuses")
+	inProd := configNamed("shop.yaml")
+	inProd.Namespace = "prod"
+	require.ErrorContains(t, admintest.Set(t.Context(), node.Admin, inProd, "a: {", ""), "prod refuses")
 
 	const tagged, warning = "rules:\n- !SHARDING\n  tables: {}\n", "not valid yaml for Spring Boot, line 2, column 3: !SHARDING"
 	set := sh.Input(tagged).Run("appconfig", "set", "shards.yaml", "-n", "prod")

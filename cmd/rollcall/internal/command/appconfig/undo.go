@@ -159,5 +159,8 @@ func batchID(b api.RecentBatch) string { return b.ID }
 
 // batchText returns the kind of a batch with its source.
 func batchText(b api.Batch) string {
+	if b.Kind == api.BatchImport {
+		return b.Kind
+	}
 	return strings.TrimSuffix(b.Kind+" of "+b.Source, " of ")
 }

@@ -22,7 +22,7 @@ func TestAppConfig_NumbersStayAndPositionsShift(t *testing.T) {
 	require.Regexp(t, `NOTE\n7 +changed +live .* note7\n6 +changed +- +2 .* note6\n`, expect(sh, "appconfig history a", 0, "VERSION"))
 	table := expect(sh, "appconfig history a --all", 0, "VERSION  ACTION")
 	require.Regexp(t, `(?m)^7 +changed +live .* note7\n6 +changed `, table)
-	require.Equal(t, "v6,v5,v4,v3,v2\n", sh.Run("appconfig", "history", "a", "--jq", `map(.content) | join(",")`).Out)
+	require.Equal(t, "7,6,5,4,3,2,1\n", sh.Run("appconfig", "history", "a", "--jq", `map(.number) | join(",")`).Out)
 	require.Equal(t, "7\n", sh.Run("appconfig", "history", "a", "--all", "--jq", "length").Out)
 
 	expect(sh, "appconfig rollback a --to 1 --note back", 0, "as version 8")
@@ -41,15 +41,15 @@ func TestAppConfig_NumbersStayAndPositionsShift(t *testing.T) {
 func TestAppConfig_AttributesAndSyntax(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)
-	require.Contains(t, requireSet(t, sh, "{\n  \"a\" 1}", "a.json", "--app", "shop", "--tags", "x,y"),
+	require.Contains(t, requireSet(t, sh, "{\n  \"a\" 1}", "a.json", "--force", "--app", "shop", "--tags", "x,y"),
 		"warning: a.json: content is not valid json, line 2, column 7")
 	require.Regexp(t, `a.json .* 1 +broken +shop +x,y`, expect(sh, "appconfig list --tag y -o wide", 0, ""))
 	expect(sh, "appconfig set a.json --keep-content --tags=", 0, "version 2")
 	expect(sh, "appconfig list --tag y", 0, "note: the namespace")
 	expect(sh, "appconfig list -A --app shop", 0, "a.json")
 	expect(sh, "appconfig set a.json --keep-content", 2, "changes nothing")
-	expect(sh, "appconfig syntax refuse", 0, "")
 	expect(sh, "appconfig set b.json", 1, "line 1")
+	expect(sh, "appconfig syntax refuse", 0, "")
 	expect(sh, "appconfig set b.json --force", 0, "warning")
 	clitest.Eventually(t, func() bool { // a completion gives up after a moment
 		return strings.Contains(sh.Run("__complete", "appconfig", "get", "b").Out, "b.json\n:")

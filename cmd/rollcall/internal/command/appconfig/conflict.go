@@ -1,0 +1,94 @@
+package appconfig
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/text/hint"
+	"rollcall/naming"
+)
+
+// discardFlag adds --discard to a command whose write can have a conflict.
+func (w *writeOptions) discardFlag(c *cobra.Command) {
+	c.Flags().Int64Var(&w.discard, "discard", 0, "discard the change of this version, which the command has refused to overwrite")
+}
+
+// mentionConflict prints the changes that a write was refused for, or else those that it has discarded.
+func mentionConflict(c *cobra.Command, r api.ConfigChanged, err error) {
+	if e, refused := errors.AsType[*api.Error](err); refused {
+		writeConflict(c.ErrOrStderr(), "conflict", e.Conflict)
+		return
+	}
+	writeConflict(c.ErrOrStderr(), "discards", r.Discarded)
+}
+
+// writeConflict writes the author and the diff of each change of a conflict, which may be nil.
+func writeConflict(w io.Writer, label string, conflict *api.Conflict) {
+	if conflict == nil {
+		return
+	}
+	for _, v := range conflict.Changes {
+		name, action := v.Group+"/"+v.DataID, v.Action
+		if v.Action == "restored" {
+			action = fmt.Sprint("rolled back to version ", v.Origin)
+		}
+		if v.Release != "" {
+			action = "gray release " + v.Release + " " + action
+		}
+		line := fmt.Sprintf("%s version %d, %s by %s at %s", name, v.Number, action, changedBy(v.ConfigState), changedAt(v.ConfigState))
+		cli.Printf(w, "%s: %s\n", label, strings.TrimSuffix(line+": "+v.Note, ": "))
+		if v.Diff != nil {
+			writeDiff(w, true, name, v.Diff.Attributes, v.Diff.Content)
+		}
+	}
+}
+
+// mentionConflicts is [mentionConflict] for the items of a plan or a result.
+func mentionConflicts(c *cobra.Command, result api.Imported) {
+	for _, i := range result.Items {
+		label := "discards"
+		if i.Action == api.ImportRefused {
+			label = "conflict"
+		}
+		writeConflict(c.ErrOrStderr(), label, i.Conflict)
+	}
+}
+
+// explainConflicts replaces the error of a plan whose only faults are conflicts by one that says how to end them.
+func (a *applyCommand) explainConflicts(plan api.Imported, err error) error {
+	refused := slices.DeleteFunc(slices.Clone(plan.Items), func(i api.ImportedConfig) bool { return i.Action != api.ImportRefused })
+	if len(refused) == 0 || slices.ContainsFunc(refused, func(i api.ImportedConfig) bool { return i.Conflict == nil }) {
+		return err
+	}
+	steps := make([]string, len(refused))
+	for n, i := range refused {
+		steps[n] = "\n  " + a.takeChange(itemName(plan, i).ConfigKey(), i.Conflict)
+	}
+	return fmt.Errorf("nothing was written, because somebody has changed %s since the files were exported or applied.\n"+
+		"Take the change into the files, and repeat your own edits on top of it:%s\nTo discard it instead, add --force-conflicts",
+		countConfigs(len(refused)), strings.Join(steps, ""))
+}
+
+// takeChange returns the step that brings the change of a conflict into the files.
+func (a *applyCommand) takeChange(k naming.ServiceKey, conflict *api.Conflict) string {
+	name := k.Group + "/" + k.Name
+	switch {
+	case len(conflict.Changes) == 0:
+		return "have a user who may read " + name + " export it again"
+	case conflict.Changes[0].Action == "removed":
+		return "delete the file of " + name
+	case conflict.Changes[0].Release != "":
+		return "promote or stop the gray releases of " + name + ": see " + hint.Config("gray list", k)
+	case a.files.Dump || isZipName(a.source):
+		return "replace " + name + " with the output of " + hint.Config("get", k) + a.GivenServer()
+	}
+	return fmt.Sprintf("rollcall appconfig export %s --force -n %s --group %s --name %s%s",
+		hint.Quote(a.source), k.Namespace, k.Group, k.Name, a.GivenServer())
+}

@@ -1,0 +1,123 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"rollcall/api"
+	"rollcall/internal/config/bundle"
+	"rollcall/naming"
+	"rollcall/server/internal/config/appconfig"
+)
+
+// maxUnseenDiffs is the number of changes of a conflict that have a diff.
+const maxUnseenDiffs = 5
+
+// exportedForm is the form of [bundle.File.Exported]: the number of the version, its time, its namespace and its cluster.
+const exportedForm = "version %d at %d in %s of %s"
+
+// setBases gives each item of an import the versions that its file has seen.
+func (c *Change) setBases(items []appconfig.Item, b *bundle.Bundle) error {
+	exported := make(map[[2]string]string)
+	for _, f := range slices.Concat(b.Files, b.Deleted) {
+		exported[[2]string{f.Group, f.DataID}] = f.Exported
+	}
+	for n, item := range items {
+		k := item.Key
+		base := &appconfig.Base{Applied: !c.Manual, Blind: !c.MayRead(k)}
+		if text := exported[[2]string{k.Group, k.Name}]; text != "" {
+			var number, modifiedMs int64
+			var namespace, cluster string
+			if _, err := fmt.Sscanf(text, exportedForm, &number, &modifiedMs, &namespace, &cluster); err != nil {
+				return &api.Error{
+					Code: api.CodeInvalid, Field: "exported", Hint: "export the configuration again, or remove the key",
+					Text: fmt.Sprintf("nothing was written: in .metadata.yml, exported of %s/%s is %q, which no export has written",
+						naming.Clip(k.Group), naming.Clip(k.Name), naming.Clip(text)),
+				}
+			}
+			if namespace == k.Namespace && cluster == c.Cluster {
+				base.Number, base.ModifiedMs = &number, modifiedMs
+			}
+		}
+		if base.Applied || base.Number != nil {
+			items[n].Base = base
+		}
+	}
+	return nil
+}
+
+// addConflicts describes the conflicts of some outcomes in the items of their result.
+func (c *Change) addConflicts(ctx context.Context, result *api.Imported, items []appconfig.Item, outcomes []appconfig.Outcome) {
+	size := 0
+	for n, o := range outcomes {
+		k, item, unseen := items[n].Key, &result.Items[n], o.Discarded
+		refusal, refused := errors.AsType[*appconfig.ConflictError](o.Err)
+		if refused {
+			unseen = refusal.Unseen
+		}
+		switch {
+		case len(unseen) == 0:
+			continue
+		case !c.MayRead(k):
+			item.Conflict = &api.Conflict{Changes: []api.UnseenChange{}}
+			continue
+		case refused:
+			item.Problem = "the files have not seen " + appconfig.Authors(unseen)
+		}
+		item.Conflict = Conflict(ctx, c.Store, k, unseen, size < maxDiffs)
+		for _, change := range item.Conflict.Changes {
+			if change.Diff != nil {
+				size += len(change.Diff.Content)
+			}
+		}
+	}
+}
+
+// Conflict describes unseen versions for a reader; nil if there are none. A version gets no diff if it or its previous
+// version cannot be read any more.
+func Conflict(ctx context.Context, store *appconfig.Store, k naming.ServiceKey, unseen []*appconfig.Version, diffs bool) *api.Conflict {
+	if len(unseen) == 0 {
+		return nil
+	}
+	out := new(api.Conflict)
+	for n, v := range unseen {
+		change := api.UnseenChange{ConfigState: State(k, v)}
+		if diffs && n < maxUnseenDiffs {
+			change.Diff = diffOfVersion(ctx, store, k, v)
+		}
+		out.Changes = append(out.Changes, change)
+	}
+	return out
+}
+
+// diffOfVersion returns what a version has changed; nil if that is unknown.
+func diffOfVersion(ctx context.Context, store *appconfig.Store, k naming.ServiceKey, described *appconfig.Version) *api.ConfigDiff {
+	v, _ := store.Version(ctx, k, described.Number)
+	var before *appconfig.Version
+	if described.Previous() != 0 {
+		before, _ = store.Version(ctx, k, described.Previous())
+	}
+	if v == nil || before == nil && described.Previous() != 0 {
+		return nil
+	}
+	diff := Diff(k, before, AsChangeOf(before, v), maxDiff)
+	name := "\n+++ " + k.Namespace + "/" + k.Group + "/" + k.Name
+	diff.Content = strings.Replace(diff.Content, name, fmt.Sprintf("%s (version %d)", name, v.Number), 1)
+	return diff
+}
+
+// AsChangeOf returns the side of a diff that shows v as the successor of a version, which may be nil. It is nil for a removal.
+func AsChangeOf(before, v *appconfig.Version) *appconfig.Config {
+	switch {
+	case !v.HasContent():
+		return nil
+	case before == nil || v.Rule == before.Rule:
+		return new(v.Config)
+	}
+	after := before.Config // a gray release has no other attributes
+	after.Content, after.DataKey = v.Content, v.DataKey
+	return &after
+}
