@@ -50,7 +50,7 @@ test('each code and reason of an error has a Chinese sentence', () => {
 })
 
 test('the server has each text that is translated without a code', () => {
-  const files = ['server', 'internal', 'consistency'].flatMap((directory) => goFiles(directory))
+  const files = ['server', 'internal', 'consistency', 'raftstore'].flatMap((directory) => goFiles(directory))
   const source = joinLiterals(files.map(read).join('\n') + catalogSource)
   for (const text of Object.keys(phrases)) {
     for (const part of text.split('%s')) assert.ok(source.includes(part.replace(/^[:; ]+|[:; ]+$/g, '')), `${text}: ${part}`)

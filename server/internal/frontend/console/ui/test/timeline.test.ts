@@ -20,6 +20,13 @@ test('the step of a loss is at the onset of its problem', () => {
   assert.deepEqual(outline([steady, { ...steady, low: 1 }], 1.75, 1.25).band, [{ from: 1, to: 1.75, low: 1, high: 4 }])
 })
 
+test('the line does not stay at a number of instances that are gone', () => {
+  const emptied = { low: 0, high: 4, last: 0 }
+  assert.deepEqual(outline([steady, emptied], 1.75, Infinity).steps.at(-1), { from: 1, to: 1.75, before: 4, count: 0 })
+  const later = outline([steady, emptied, { low: 0, high: 0, last: 0 }], 2.5, 0.9).steps
+  assert.ok(later.every((s) => s.count === 0 || s.to <= 1))
+})
+
 test('a loss in the first bucket of a service is a step down', () => {
   const { steps } = outline(
     [

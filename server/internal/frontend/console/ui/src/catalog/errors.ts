@@ -243,6 +243,10 @@ export const errors: Record<string, Wording> = {
   ],
   'invalid.content': ['The content is too large. Divide it into several configurations.', '配置内容过大，请拆分为多个配置。'],
   'quota.content': full('The space for configurations is used up', '配置的存储配额已用完'),
+  unseen: [
+    'Version {value} was published in the meantime, and this would discard it. Nothing was changed.',
+    '期间已发布版本 {value}，此操作会将其覆盖，因此未做任何修改。',
+  ],
   'PATCH config conflict': changed,
   'DELETE config conflict': changed,
   'POST config/restore conflict': changed,

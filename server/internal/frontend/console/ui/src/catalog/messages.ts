@@ -136,6 +136,7 @@ export const templates: Record<string, string> = {
   'change.removal': '已删除（版本 {version}）',
   'change.stop': '灰度 {release} 已停止（版本 {version}）',
   'change.promoted': '此后已全量发布为版本 {version}',
+  'change.kept': '其修改在版本 {version} 中仍然生效',
   'change.replaced': '已不再生效',
   'change.lost': '{sent}/{total} 个丢失的实例[（{unknown} 个无法确定）]',
   'change.remaining': '{sent}/{total} 个剩余实例[（{unknown} 个无法确定）]',

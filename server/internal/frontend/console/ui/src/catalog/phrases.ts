@@ -71,7 +71,12 @@ export const phrases: Record<string, string> = {
   'registrations beyond 1,000 a second were only counted': '每秒超过 1,000 次的注册仅计数',
   'changes came faster than they could be recorded, and were only counted': '变更过快，来不及记录，仅计数',
 
-  // States of nodes.
+  // States of nodes. A node that is not ready can have a reason on each line.
+  '%s\n%s': '{1:detail}；{2:detail}',
+  'raft: %s': '{1:detail}',
+  'draining: this node takes no new clients': '正在摘流，不再接受新的客户端',
+  "this node's disk has not taken the latest writes": '本节点的磁盘尚未写入最新数据',
+  'the configurations of appconfig-seed are not loaded yet%s': '`appconfig-seed` 中的配置尚未加载',
   'not ready: local data is not complete': '本地数据尚不完整',
   'not ready: local data is not complete: %s': '本地数据尚不完整：{1:detail}',
   '%s of %s nodes reached, and no leader is known': '{2} 个节点中已连通 {1} 个，尚无主节点',

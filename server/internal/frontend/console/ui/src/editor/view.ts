@@ -1,8 +1,8 @@
 import { defaultKeymap, history, historyKeymap, indentWithTab } from '@codemirror/commands'
 import { setDiagnostics } from '@codemirror/lint'
-import { acceptChunk, getChunks, getOriginalDoc, unifiedMergeView } from '@codemirror/merge'
+import { acceptChunk, getChunks, getOriginalDoc, originalDocChangeEffect, rejectChunk, unifiedMergeView } from '@codemirror/merge'
 import { openSearchPanel, search, searchKeymap } from '@codemirror/search'
-import { Compartment, EditorState } from '@codemirror/state'
+import { ChangeSet, Compartment, EditorState } from '@codemirror/state'
 import {
   EditorView,
   highlightActiveLineGutter,
@@ -59,6 +59,20 @@ function acceptEdits({ view, startState, changes }: ViewUpdate) {
   }
 }
 
+/** Decides the clash at a position: their lines go before mine. */
+function keepBoth(view: EditorView, at: number) {
+  const chunk = chunksOf(view.state).find((c) => c.fromB <= at && at <= c.endB)
+  if (!chunk || chunk.fromA === chunk.toA) return acceptChunk(view, at)
+  if (chunk.fromB === chunk.toB) return rejectChunk(view, at)
+  const original = getOriginalDoc(view.state)
+  const [theirs, mine] = [original.sliceString(chunk.fromA, chunk.endA), view.state.sliceDoc(chunk.fromB, chunk.endB)]
+  const inOriginal = ChangeSet.of({ from: chunk.endA, insert: `\n${mine}` }, original.length)
+  view.dispatch({
+    changes: { from: chunk.fromB, insert: `${theirs}\n` },
+    effects: originalDocChangeEffect(view.state, inOriginal),
+  })
+}
+
 /** Shows an editor in a shadow root, where its styles need no exception from the content security policy. */
 export function mount(host: HTMLElement, first: Options) {
   let options = first
@@ -84,7 +98,7 @@ export function mount(host: HTMLElement, first: Options) {
               original: plain(options.original),
               diffConfig,
               gutter: false,
-              mergeControls: !!options.onChange && chunkButton,
+              mergeControls: !!options.onChange && chunkButtons,
               collapseUnchanged: options.onChange ? undefined : {},
             }),
         EditorView.updateListener.of(report),
@@ -100,10 +114,16 @@ export function mount(host: HTMLElement, first: Options) {
     options.onChange?.(content, { count: chunksOf(state).length, theirs: original })
   }
   // The buttons of CodeMirror react only to the mouse.
-  const chunkButton = (kind: 'accept' | 'reject', onclick: (event: MouseEvent) => void) =>
+  const button = (kind: string, onclick: (event: MouseEvent) => void) =>
     Object.assign(document.createElement('button'), { textContent: options.phrases[kind], onclick })
+  const chunkButtons = (kind: 'accept' | 'reject', onclick: (event: MouseEvent) => void) => {
+    const group = document.createElement('span')
+    group.append(button(kind, onclick))
+    if (kind === 'reject') group.append(button('both', () => keepBoth(view, view.posAtDOM(group))))
+    return group
+  }
   const root = host.attachShadow({ mode: 'open' })
-  const view = new EditorView({ state: create(), root, parent: root })
+  const view: EditorView = new EditorView({ state: create(), root, parent: root })
 
   const problemRange = () => {
     const { doc } = view.state

@@ -3,8 +3,8 @@
 export interface Routes {
   'DELETE appconfig': { query: { dataId: string; group: string; namespaceId?: string; groupName?: string; tenant?: string }; body: undefined; result: Blob }
   'DELETE binding': { query: { role: string; provider: string; group?: string; subject?: string }; body: undefined; result: undefined }
-  'DELETE config': { query: { namespace?: string; group?: string; dataId: string; note?: string; ifNumber?: number; dryRun?: boolean; propose?: boolean }; body: undefined; result: ConfigChanged }
-  'DELETE config/release': { query: { namespace?: string; group?: string; dataId: string; release?: string; note?: string; ifNumber?: number; dryRun?: boolean; propose?: boolean }; body: undefined; result: ConfigReleaseChanged }
+  'DELETE config': { query: { namespace?: string; group?: string; dataId: string; note?: string; ifNumber?: number; dryRun?: boolean; discard?: number; propose?: boolean }; body: undefined; result: ConfigChanged }
+  'DELETE config/release': { query: { namespace?: string; group?: string; dataId: string; release?: string; note?: string; ifNumber?: number; dryRun?: boolean; discard?: number; propose?: boolean }; body: undefined; result: ConfigReleaseChanged }
   'DELETE configs': { query: { namespace?: string; configs: string; dryRun?: boolean; note?: string; plan?: string; diff?: boolean; propose?: boolean }; body: undefined; result: Imported }
   'DELETE drain': { query: {  }; body: undefined; result: Blob }
   'DELETE instance': { query: { serviceName: string; ip: string; port: number; groupName?: string; namespaceId?: string; clusterName?: string }; body: undefined; result: Blob }
@@ -51,7 +51,7 @@ export interface Routes {
   'GET explain': { query: { namespace?: string; group?: string; service?: string; size?: number; after?: string; address?: string; cluster?: string; client?: string; removed?: boolean }; body: undefined; result: Explanations }
   'GET graph': { query: { namespace?: string; group?: string; service?: string; depth?: number }; body: undefined; result: Graph }
   'GET holders': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; settle?: string }; body: undefined; result: Holders }
-  'GET instances': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; size?: number; after?: string; consistent?: boolean }; body: undefined; result: ListOfInstance }
+  'GET instances': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; q?: string; size?: number; after?: string; consistent?: boolean }; body: undefined; result: ListOfInstance }
   'GET limits': { query: {  }; body: undefined; result: Limits }
   'GET map': { query: { namespace?: string }; body: undefined; result: Map }
   'GET namespaces': { query: { size?: number; after?: string }; body: undefined; result: ListOfNamespace }
@@ -89,10 +89,10 @@ export interface Routes {
   'POST appconfig/restore': { query: { dataId: string; group: string; namespaceId?: string; groupName?: string; tenant?: string; version: number }; body: undefined; result: Blob }
   'POST ca/rotation': { query: {  }; body: Partial<CARotation>; result: undefined }
   'POST checks/probe': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string }; body: undefined; result: ListOfProbe }
-  'POST config/release/promote': { query: { namespace?: string; group?: string; dataId: string; release?: string; note?: string; ifNumber?: number; dryRun?: boolean; propose?: boolean }; body: undefined; result: ConfigReleaseChanged }
+  'POST config/release/promote': { query: { namespace?: string; group?: string; dataId: string; release?: string; note?: string; ifNumber?: number; dryRun?: boolean; discard?: number; propose?: boolean }; body: undefined; result: ConfigReleaseChanged }
   'POST config/restore': { query: { namespace?: string; group?: string; dataId: string }; body: Partial<ConfigRestore>; result: ConfigChanged }
   'POST configs/clone': { query: { namespace?: string; group?: string; dataId?: string; q?: string; app?: string; tag?: string; type?: string; gray?: boolean; configs?: string; partial?: boolean; to: string; as?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; plan?: string; diff?: boolean; propose?: boolean }; body: undefined; result: Imported }
-  'POST configs/import': { query: { namespace?: string; group?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; plan?: string; diff?: boolean; propose?: boolean; prune?: boolean; maxRemoved?: number; skipInvalid?: boolean }; body: Blob; result: Imported }
+  'POST configs/import': { query: { namespace?: string; group?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; plan?: string; diff?: boolean; propose?: boolean; prune?: boolean; maxRemoved?: number; skipInvalid?: boolean; forceConflicts?: boolean }; body: Blob; result: Imported }
   'POST configs/key': { query: {  }; body: undefined; result: undefined }
   'POST configs/search': { query: { namespace?: string; group?: string; dataId?: string; size?: number; after?: string }; body: Partial<ConfigSearch>; result: ConfigMatches }
   'POST configs/undo': { query: { batch: string; partial?: boolean; dryRun?: boolean; note?: string; plan?: string; diff?: boolean; propose?: boolean }; body: undefined; result: Imported }
@@ -399,6 +399,7 @@ export interface Config {
   position?: number
   action?: string
   origin?: number
+  previous?: number
   note?: string
   createdMs?: number
   live?: boolean
@@ -432,6 +433,7 @@ export interface ConfigChange {
   note?: string
   ifNumber?: number
   dryRun?: boolean
+  discard?: number
   propose?: boolean
   force?: boolean
   namespaceMode?: boolean
@@ -448,7 +450,9 @@ export interface ConfigChanged {
   md5?: string
   warning?: ConfigWarning
   gray?: GrayReleases
+  discarded?: Conflict
   approvalRequired?: boolean
+  seen?: number
   proposal?: string
 }
 
@@ -574,6 +578,7 @@ export interface ConfigRelease {
   position?: number
   action?: string
   origin?: number
+  previous?: number
   note?: string
   createdMs?: number
   live?: boolean
@@ -596,9 +601,11 @@ export interface ConfigReleaseChange {
   note?: string
   ifNumber?: number
   dryRun?: boolean
+  discard?: number
   propose?: boolean
   force?: boolean
   extends?: number
+  base?: number
 }
 
 export interface ConfigReleaseChanged {
@@ -612,7 +619,9 @@ export interface ConfigReleaseChanged {
   md5?: string
   warning?: ConfigWarning
   gray?: GrayReleases
+  discarded?: Conflict
   approvalRequired?: boolean
+  seen?: number
   proposal?: string
   release: string
 }
@@ -623,6 +632,7 @@ export interface ConfigRestore {
   note?: string
   ifNumber?: number
   dryRun?: boolean
+  discard?: number
   propose?: boolean
 }
 
@@ -667,6 +677,7 @@ export interface ConfigState {
   position?: number
   action?: string
   origin?: number
+  previous?: number
   note?: string
   createdMs?: number
   live?: boolean
@@ -707,6 +718,10 @@ export interface ConfigWarning {
 
 export interface Configs {
   configs: Array<ConfigState> | null
+}
+
+export interface Conflict {
+  changes: Array<UnseenChange> | null
 }
 
 export interface ConsoleLink {
@@ -784,6 +799,7 @@ export interface Error {
   line?: number
   column?: number
   identity?: ProviderIdentity
+  conflict?: Conflict
 }
 
 export interface Event {
@@ -958,6 +974,7 @@ export interface ImportedConfig {
   namespace?: string
   md5?: string
   gray?: GrayReleases
+  conflict?: Conflict
   seen?: number
   releases?: number
   listeners?: number
@@ -1493,6 +1510,7 @@ export interface PrecedingChange {
   release?: string
   removed?: boolean
   live: boolean
+  keptBy?: number
   suspect?: boolean
   batch?: Batch
   promoted?: Promotion
@@ -1616,6 +1634,7 @@ export interface ProposedChange {
   broken?: boolean
   encrypted?: boolean
   gray?: GrayReleases
+  discarded?: Conflict
   listeners?: number
   diff?: ConfigDiff
   content?: string
@@ -1995,6 +2014,43 @@ export interface UnknownNode {
 export interface UnrecognizedFile {
   path: string
   reason: string
+}
+
+export interface UnseenChange {
+  namespace: string
+  group: string
+  dataId: string
+  type: string
+  md5: string
+  bytes: number
+  modifiedMs: number
+  user?: string
+  from: string
+  content?: string
+  description?: string
+  app?: string
+  tags?: string
+  dataKey?: string
+  use?: string
+  effect?: string
+  schema?: string
+  number?: number
+  position?: number
+  action?: string
+  origin?: number
+  previous?: number
+  note?: string
+  createdMs?: number
+  live?: boolean
+  broken?: boolean
+  batch?: Batch
+  approval?: Approval
+  release?: string
+  rule?: ConfigRule
+  releaseCount?: number
+  listenerCount?: number
+  restorable?: number
+  diff?: ConfigDiff
 }
 
 export interface Update {

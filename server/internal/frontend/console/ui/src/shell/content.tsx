@@ -69,10 +69,16 @@ export function Content({ page }: { page: string }) {
   )
 }
 
-/** Returns the fullest namespace if it is a better start than the default one. */
+/** Returns a better start than the default namespace, if there is one: the fullest of the user's team, or else of all. */
 function startOf(listed: Namespace[]): string | undefined {
-  if (listed.some((n) => n.id === defaultNamespace && n.services)) return undefined
-  const [fullest] = listed.filter(hasData).sort((a, b) => b.services - a.services || b.configurations - a.configurations)
+  const rules = session.get()?.rules ?? []
+  const writing = rules.filter((rule) => rule.action.includes('w'))
+  const named = (writing.length ? writing : rules).map((rule) => scopeOf(rule).namespace)
+  const team = named.includes('*') ? [] : listed.filter((n) => named.includes(n.id))
+  if ((team.length ? team : listed).some((n) => n.id === defaultNamespace && n.services)) return undefined
+  const [fullest] = (team.length ? team : listed.filter(hasData)).sort(
+    (a, b) => b.services - a.services || b.configurations - a.configurations,
+  )
   return fullest?.id === defaultNamespace ? undefined : fullest?.id
 }
 

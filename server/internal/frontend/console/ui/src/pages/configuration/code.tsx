@@ -14,10 +14,11 @@ const t = messages({
 })
 
 const phrases = {
-  en: { accept: 'Keep mine', reject: 'Take theirs' },
+  en: { accept: 'Keep mine', reject: 'Take theirs', both: 'Keep both' },
   zh: {
     accept: '保留我的',
     reject: '采用对方的',
+    both: '两者都保留',
     Find: '查找',
     Replace: '替换为',
     next: '下一个',

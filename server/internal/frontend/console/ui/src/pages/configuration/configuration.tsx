@@ -69,7 +69,8 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
   const known = read && read.over === query.data ? read.version : query.data
   const live = known ?? {}
   const [last, setLast] = useState<Published>()
-  const published = last?.number === live.number && last?.md5 === live.md5 ? last : undefined
+  const newest = Math.max(live.number ?? 0, ...(live.releases ?? []).map((r) => r.number ?? 0))
+  const published = last?.number === newest && last.md5 === live.md5 ? last : undefined
   const delivery = useDelivery(name, creating ? {} : live, published)
   const problems = useQuery('GET config/problems', !creating && name, { every: 5000 }).data?.items ?? []
 

@@ -1,9 +1,11 @@
+import { useState } from 'preact/hooks'
 import { FormDialog } from '../../kit/dialog'
 import { Text, Time } from '../../kit/display'
+import { Chips } from '../../kit/form'
 import { messages } from '../../lib/i18n'
 import { type Clashes, loadEditor } from './code'
 import { Changes } from './diff'
-import { author, differing, type Version } from './model'
+import { author, differing, type Field, type Version, words } from './model'
 
 const t = messages({
   changed: [
@@ -14,6 +16,9 @@ const t = messages({
   ended: ['The gray release has ended in the meantime', '该灰度已在此期间结束'],
   theirs: ['Their changes', '对方的修改'],
   mine: ['Your changes', '你的修改'],
+  both: [(field: string) => `${field}: both have changed it`, (field) => `${field}：双方都修改过`],
+  keep: [(value: string) => `Keep mine: ${value}`, (value) => `保留我的：${value}`],
+  take: [(value: string) => `Take theirs: ${value}`, (value) => `采用对方的：${value}`],
   merge: ['Merge', '合并'],
   how: [
     'Merging adds their changes to your text, and publishes nothing. Where both have changed a line, you choose.',
@@ -29,19 +34,42 @@ interface Props {
   base: Version
   mine: Version
   theirs: Version
+  /** The places that an earlier merge has left undecided. */
+  undecided?: Clashes
   /** Gets the fields that differ from theirs, and the places that both have changed. */
   onMerge: (edits: Version, clashes?: Clashes) => void
   onClose: () => void
 }
 
-export function Conflict({ namespace, base, mine, theirs, onMerge, onClose }: Props) {
+export function Conflict({ namespace, base, mine, theirs, undecided, onMerge, onClose }: Props) {
+  const [chosen, setChosen] = useState<Partial<Record<Field, string>>>({})
+  const edited = differing(base, mine)
+  const isContested = (f: Field) => f !== 'content' && differing(base, theirs).includes(f) && differing(mine, theirs).includes(f)
+  const contested = theirs.number ? edited.filter(isContested) : []
+  // A choice applies only to the value that the user has seen.
+  const choiceOf = (f: Field) =>
+    chosen[f] === `mine ${theirs[f]}` ? 'mine' : chosen[f] === `theirs ${theirs[f]}` ? 'theirs' : ''
   const run = async () => {
-    if (!theirs.number) return onMerge(mine)
-    const { content, clashes } = (await loadEditor()).merge(base.content ?? '', mine.content ?? '', theirs.content ?? '')
-    onMerge({ ...Object.fromEntries(differing(base, mine).map((field) => [field, mine[field]])), content }, clashes)
+    if (!theirs.number) return onMerge(mine, undecided)
+    const { content, clashes } = (await loadEditor()).merge(
+      base.content ?? '',
+      mine.content ?? '',
+      theirs.content ?? '',
+      undecided,
+    )
+    const kept = edited.filter((field) => choiceOf(field) !== 'theirs')
+    onMerge({ ...Object.fromEntries(kept.map((field) => [field, mine[field]])), content }, clashes)
   }
   return (
-    <FormDialog wide namespace={namespace} title={conflictTitle(base, theirs)} action={t.merge} onSubmit={run} onClose={onClose}>
+    <FormDialog
+      wide
+      namespace={namespace}
+      title={conflictTitle(base, theirs)}
+      action={t.merge}
+      disabled={!contested.every(choiceOf)}
+      onSubmit={run}
+      onClose={onClose}
+    >
       {theirs.number && (
         <>
           <h3>
@@ -52,6 +80,20 @@ export function Conflict({ namespace, base, mine, theirs, onMerge, onClose }: Pr
       )}
       <h3>{t.mine}</h3>
       <Changes before={base} after={mine} />
+      {contested.map((field) => (
+        <div key={field} class="stack">
+          <h3>{t.both(words[field])}</h3>
+          <Chips
+            label={words[field]}
+            value={choiceOf(field)}
+            onChange={(side) => setChosen({ ...chosen, [field]: `${side} ${theirs[field]}` })}
+            options={[
+              ['mine', t.keep(mine[field] || '–')],
+              ['theirs', t.take(theirs[field] || '–')],
+            ]}
+          />
+        </div>
+      ))}
       <p class="muted">{t.how}</p>
     </FormDialog>
   )

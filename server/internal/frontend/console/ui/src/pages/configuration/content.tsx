@@ -40,8 +40,12 @@ const t = messages({
   kept: ['Your text is untouched.', '你的文本未受影响。'],
   merged: ['Merged. Nothing is published yet.', '已合并，尚未发布。'],
   clashes: [
-    (n: number) => `Places that both have changed: ${n}. Your lines stay unless you take theirs.`,
-    (n) => `有 ${n} 处双方都修改过。除非采用对方的，否则保留你的内容。`,
+    (n: number) => `Places that both have changed: ${n}. Decide each one before you publish.`,
+    (n) => `有 ${n} 处双方都修改过。请逐一处理后再发布。`,
+  ],
+  empty: [
+    'The content must not be empty. To take it from clients, remove the configuration.',
+    '内容不能为空。如不再需要，请删除该配置。',
   ],
   started: ['The gray release has started', '灰度已开始'],
   updated: ['The gray release is updated', '灰度已更新'],
@@ -60,14 +64,12 @@ interface Props extends Subject {
   settle?: () => void
   /** The gray release that is edited. Then live is its version. */
   release?: string
-  /** The main content beside that gray release. */
-  main?: Version
   hidden?: boolean
   /** Takes what the server has now, ahead of the stream. */
   onRead?: (live: Version) => void
 }
 
-export function Content({ name, live, writable, changed, creating, settle, release, main, hidden, onRead }: Props) {
+export function Content({ name, live, writable, changed, creating, settle, release, hidden, onRead }: Props) {
   const slot = slotOf(creating ? { ...name, group: '', dataId: '' } : name, release)
   const { draft, stored, others } = useDraft(slot)
   const { intent, intend, hold } = useIntent(slot, draft)
@@ -75,6 +77,7 @@ export function Content({ name, live, writable, changed, creating, settle, relea
   const note = intent.note ?? ''
   const [reviewing, setReviewing] = useState(!!release && place.get().params.has('rule'))
   const [sending, setSending] = useState(false) // its own publication may show up in live before the answer
+  const [failed, setFailed] = useState(false)
   const [full, setFull] = useState(false)
   const editor = useRef<Editor | undefined>(undefined)
 
@@ -87,11 +90,28 @@ export function Content({ name, live, writable, changed, creating, settle, relea
   }, [refused])
   // After a restored backup, the number of an old draft can be that of another content.
   const outdated = (live.number ?? 0) !== (base.number ?? 0) || (live.content ?? '') !== (base.content ?? '')
-  const conflict = !creating && !!draft && !sending && outdated
+  // The live version has all edits: the answer to a publication was lost, or somebody has made the same change.
+  const arrived =
+    !!draft &&
+    !sending &&
+    outdated &&
+    !!live.number &&
+    (!creating || failed) &&
+    differing(base, mine).every((f) => !differing(mine, live).includes(f))
+  useEffect(() => {
+    if (!arrived) return
+    saveDraft(slot, undefined)
+    hold({})
+    setReviewing(false)
+    settle?.()
+    changed(release ? undefined : live)
+  }, [arrived])
+  const conflict = !creating && !!draft && !sending && outdated && !arrived
   const editable = writable || !!draft // an expired login takes the right away only until the next one
   const verdict = useSyntax(mine)
   const problem = verdict?.broken ? verdict : undefined
-  const ready = editable && (!!draft || !!release) && !refused && !!mine.content
+  const empty = !mine.content?.trim()
+  const ready = editable && (!!draft || !!release) && !refused && !empty && (conflict || !draft?.clashes?.count)
   useEditorKeys(!hidden && editable && (() => setReviewing(ready)), full && !hidden && (() => setFull(false)))
 
   const keep = (next: Draft) => {
@@ -110,11 +130,18 @@ export function Content({ name, live, writable, changed, creating, settle, relea
     })
   }
 
-  const send = ({ force, gray }: Publication, mode: Mode = {}) => {
-    const options = { note, force, ...mode }
+  const send = ({ force, discard, gray }: Publication, mode: Mode = {}) => {
+    const options = { note, force, discard, ...mode }
     if (gray) {
       const { rule, ifNumber } = gray
-      return call('PUT config/release', name, { rule, ifNumber, content: mine.content ?? '', dataKey: mine.dataKey, ...options })
+      return call('PUT config/release', name, {
+        rule,
+        ifNumber,
+        base: base.number ?? 0,
+        content: mine.content ?? '',
+        dataKey: mine.dataKey,
+        ...options,
+      })
     }
     const edits = Object.fromEntries(differing(base, mine).map((field) => [field, mine[field] ?? '']))
     return call('PATCH config', name, { ...edits, ifNumber: base.number ?? 0, ...options })
@@ -161,6 +188,7 @@ export function Content({ name, live, writable, changed, creating, settle, relea
       await (proposing ? propose : write)(publication)
       hold({})
     } catch (error) {
+      setFailed(true)
       changed() // after a conflict, this brings the other version
       throw error
     } finally {
@@ -250,7 +278,9 @@ export function Content({ name, live, writable, changed, creating, settle, relea
           />
           <div class="editor-bar row spread">
             <div class="row" role="status">
-              {problem ? (
+              {draft && empty ? (
+                <Status tone="warn">{t.empty}</Status>
+              ) : problem ? (
                 <>
                   <Status tone="bad">{syntaxText.at(problem.line ?? 1)}</Status>
                   <Said text={problem.message} />
@@ -281,6 +311,7 @@ export function Content({ name, live, writable, changed, creating, settle, relea
           base={base}
           mine={mine}
           theirs={live}
+          undecided={draft?.clashes}
           onClose={() => setReviewing(false)}
           onMerge={(edits, clashes) => {
             keep({ base: live, edits, clashes, intent, merged: !!live.number })
@@ -294,7 +325,6 @@ export function Content({ name, live, writable, changed, creating, settle, relea
           before={base}
           after={mine}
           releases={live.releases ?? []}
-          main={main}
           problem={problem}
           intent={intent}
           onIntent={(changes) => sending || intend(changes)}

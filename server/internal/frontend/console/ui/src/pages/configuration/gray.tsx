@@ -15,9 +15,9 @@ import { Content } from './content'
 import { draftedReleases } from './draft'
 import { Comparison } from './history'
 import { listenerText, polling } from './listeners'
-import { changesOf, ifAbsent, type Mode, type Subject, type Version, words } from './model'
+import { changesOf, ifAbsent, type Subject, type Version, words } from './model'
 import { NoteField } from './note'
-import { Replace } from './replace'
+import { type Options, Replace } from './replace'
 import { ruleKinds, ruleText, typedOf } from './rule'
 import { LastStep, reachOf } from './step'
 
@@ -100,7 +100,7 @@ function Release({ release, ...subject }: Subject & { release: string }) {
               </a>
             }
           />
-          <Content {...subject} live={{ ...version, releases: live.releases }} release={release} main={live} changed={changed} />
+          <Content {...subject} live={{ ...version, releases: live.releases }} release={release} changed={changed} />
         </>
       )}
     </Await>
@@ -122,7 +122,7 @@ function Releases(subject: Subject) {
     list.reload()
     changed()
   }
-  const promoteShown = async (options: Mode & { note: string; ifNumber: number }) => {
+  const promoteShown = async (options: Options) => {
     const release = { ...name, release: promote?.release }
     // The condition of a promotion is about the main content. This dry run fails if the release was replaced.
     await call('DELETE config/release', { ...release, ifNumber: promote?.number, dryRun: true })
@@ -229,7 +229,9 @@ function Releases(subject: Subject) {
           title={(id, ns) => t.stopTitle(id, ns, stop.release ?? '')}
           action={t.stop}
           onClose={close}
-          onSubmit={() => call('DELETE config/release', { ...name, release: stop.release, ifNumber: stop.number, note })}
+          onSubmit={() =>
+            call('DELETE config/release', { ...name, release: stop.release, ifNumber: stop.number, note }).catch(ifAbsent(null))
+          }
         >
           <p>{t.stops}</p>
           <NoteField value={note} onChange={setNote} />

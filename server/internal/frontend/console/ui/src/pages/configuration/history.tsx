@@ -4,7 +4,7 @@ import { Dialog } from '../../kit/dialog'
 import { Badge, Text, Time } from '../../kit/display'
 import { Field, Select } from '../../kit/form'
 import { Card } from '../../kit/layout'
-import { Await, Empty } from '../../kit/notice'
+import { Await, Empty, Notice } from '../../kit/notice'
 import { Pager, usePaging } from '../../kit/paging'
 import { Table } from '../../kit/table'
 import { actorText, common } from '../../kit/text'
@@ -66,9 +66,7 @@ export function History(subject: Subject) {
   const versions: Version[] = list.data?.items?.filter(hasContent) ?? []
   // A link to a removal or a stop shows only the list.
   const ended = list.data?.items?.some((v) => String(v.number) === params.get('b') && !hasContent(v))
-  const previous = (number: number) =>
-    versions.find((v) => !v.release && (v.number ?? 0) < number)?.number ?? (list.data && 'next' in list.data ? live.number : 0)
-  const changesIn = ({ number = 0 }: Version) => hrefWith({ a: previous(number) ?? 0, b: number })
+  const changesIn = ({ number }: Version) => hrefWith({ a: undefined, b: number })
   return (
     <Card flush>
       <Await query={list}>
@@ -153,7 +151,7 @@ export function History(subject: Subject) {
           </>
         )}
       </Await>
-      {list.data && !ended && <Comparison name={name} versions={[live, ...versions]} previous={previous} />}
+      {list.data && !ended && <Comparison name={name} versions={[live, ...versions]} />}
       <UndoDialog />
       {target > 0 && (
         <Replace
@@ -187,17 +185,20 @@ interface ComparisonProps {
   name: Name
   /** The live one is first. The URL may call it live. */
   versions: Version[]
-  /** Returns a for a URL that has only b. */
-  previous?: (b: number) => number | undefined
 }
 
-/** Compares the versions a and b of the URL, while it has b. The number 0 stands for no content. */
-export function Comparison({ name, versions, previous }: ComparisonProps) {
+/** Compares the versions a and b of the URL, while it has b. The number 0 stands for no content. Without a, it shows what b has changed. */
+export function Comparison({ name, versions }: ComparisonProps) {
   const { params } = usePlace()
   const b = Number(params.get('b') === 'live' ? versions[0]?.number : params.get('b')) || 0
-  const a = Number(params.get('a') ?? previous?.(b)) || 0
   const read = async (number: number): Promise<Version> => (number ? call('GET config', { ...name, number }) : {})
-  const pair = useLoad(params.has('b') ? `${a} ${b}` : '', () => Promise.all([read(a), read(b)]))
+  const given = params.has('a') ? Number(params.get('a')) || 0 : undefined
+  const pair = useLoad(params.has('b') ? `${given} ${b}` : '', async () => {
+    const after = await read(b)
+    return [await (given === undefined ? read(after.previous ?? 0).catch(ifAbsent<Version>({})) : read(given)), after] as const
+  })
+  const a = given ?? pair.data?.[0].number ?? 0
+  const dropped = given === undefined && !a && !!pair.data?.[1].previous
   if (!params.has('b')) return null
   const nameOf = (n: number) => (n ? words.numbered(n) : t.nothing)
   const options = [...new Set([a, b, 0, ...versions.map((v) => v.number ?? 0)])]
@@ -216,9 +217,10 @@ export function Comparison({ name, versions, previous }: ComparisonProps) {
             <Select value={String(a)} onChange={(a) => setParams({ a })} options={options} />
           </Field>
           <Field label={t.to}>
-            <Select value={String(b)} onChange={(b) => setParams({ b })} options={options} />
+            <Select value={String(b)} onChange={(b) => setParams({ a, b })} options={options} />
           </Field>
         </div>
+        {dropped && <Notice tone="warn" title={words.dropped} />}
         <Await query={pair}>
           {([x, y]) => (
             // A gray release has no attributes of its own.

@@ -47,6 +47,10 @@ export const words = messages({
     'The configuration has changed since. Check its history before you undo anything.',
     '该配置此后已有变更，撤销前请先查看历史版本。',
   ],
+  dropped: [
+    'The history no longer has the previous version, so all lines are shown as new.',
+    '历史版本中已没有变更前的内容，因此所有行都显示为新增。',
+  ],
   broken: ['Syntax error', '语法错误'],
 })
 

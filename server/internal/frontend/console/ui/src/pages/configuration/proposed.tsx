@@ -17,27 +17,36 @@ const t = messages({
     (who: string, reason: string) => `Proposal by ${who} was rejected${reason && `: ${reason}`}`,
     (who, reason) => `${who} 的变更申请已被驳回${reason && `：${reason}`}`,
   ],
+  outdated: [
+    (who: string, note: string) => `Proposal by ${who} is outdated, and was not published: ${note}`,
+    (who, note) => `${who} 的变更申请已过时，未发布：${note}`,
+  ],
   show: ['Show the proposal', '查看申请'],
 })
 
-/** The open proposals of a configuration. A rejected one stays until the next version, or its author's next proposal. */
+/**
+ * The open proposals of a configuration. One that is outdated or rejected stays until its author's next proposal, and a
+ * rejected one at most until the next version.
+ */
 export function Proposed({ name, live }: Subject) {
   const { approvers } = useNamespace(name.namespace)
   const all = useQuery('GET proposals', !!approvers && name, { every: 5000 }).data?.items ?? []
   const isShown = (p: Proposal) => {
-    if (!p.rejected) return p.state === 'open' && !p.outdated
     const latest = all.find((other) => other.author === p.author)
+    if (!p.rejected) return p.state === 'open' && (!p.outdated || p === latest)
     return p === latest && p.rejected.by !== p.author && Date.parse(p.rejected.time) > (live.modifiedMs ?? 0)
   }
   return (
     <>
-      {all.filter(isShown).map(({ id, author, note, rejected }) => (
+      {all.filter(isShown).map(({ id, author, note, rejected, outdated }) => (
         <Notice
           key={id}
-          tone={rejected ? 'warn' : 'info'}
+          tone={rejected || outdated ? 'warn' : 'info'}
           title={
             <Text whole>
-              {rejected ? t.rejected(actorText(author), rejected.reason ?? '') : t.waiting(actorText(author), note)}
+              {rejected
+                ? t.rejected(actorText(author), rejected.reason ?? '')
+                : t[outdated ? 'outdated' : 'waiting'](actorText(author), note)}
             </Text>
           }
           actions={<a href={proposalLink(id, name.namespace)}>{t.show}</a>}

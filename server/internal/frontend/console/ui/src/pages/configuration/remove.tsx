@@ -3,9 +3,11 @@ import { toast } from '../../kit/toast'
 import { call } from '../../lib/api'
 import { messages } from '../../lib/i18n'
 import { showProposal, useApproval } from '../proposals/propose'
+import { useBase } from './base'
 import type { Mode, Subject } from './model'
 import { NoteField } from './note'
 import { LastStep } from './step'
+import { useDiscard } from './unseen'
 
 export const removal = messages({
   remove: ['Remove', '删除'],
@@ -17,11 +19,23 @@ export const removal = messages({
   done: ['The configuration is removed', '配置已删除'],
 })
 
-export function Remove({ name, live, changed, onClose }: Subject & { onClose: () => void }) {
-  const [ifNumber] = useState(live.number ?? 0)
+export function Remove({ onClose, ...subject }: Subject & { onClose: () => void }) {
+  const { name, live, changed } = subject
+  const done = () => {
+    toast(removal.done)
+    onClose()
+  }
+  const { base, notice, onFailure } = useBase(subject, ({ number }) => !number, done)
+  const ifNumber = base.number ?? 0
   const [note, setNote] = useState('')
-  const write = (mode: Mode) => call('DELETE config', { ...name, note, ifNumber, ...mode })
-  const approval = useApproval(name.namespace, 'removal', () => write({ dryRun: true }))
+  const releases = live.releases?.map((r) => r.number).join() ?? ''
+  const unseen = useDiscard(releases && `${ifNumber} ${releases}`, () =>
+    call('DELETE config', { ...name, ifNumber, dryRun: true }),
+  )
+  const write = (mode: Mode) => call('DELETE config', { ...name, note, ifNumber, discard: unseen.discard, ...mode })
+  const approval = useApproval(name.namespace, unseen.pending ? '' : `${ifNumber} ${unseen.discard}`, () =>
+    write({ dryRun: true }),
+  )
   const remove = async () => {
     if (approval.needed) return showProposal(name.namespace, (await write({ propose: true })).proposal)
     await write({})
@@ -35,9 +49,11 @@ export function Remove({ name, live, changed, onClose }: Subject & { onClose: ()
       title={removal.title}
       action={removal.remove}
       approval={approval}
-      onSubmit={remove}
+      unseen={unseen}
+      onSubmit={() => remove().catch(onFailure)}
       onClose={onClose}
     >
+      {notice}
       <p>{removal.consequence}</p>
       <NoteField required={approval.needed} value={note} onChange={setNote} />
     </LastStep>

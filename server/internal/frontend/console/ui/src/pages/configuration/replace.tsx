@@ -3,11 +3,14 @@ import { Await, Notice } from '../../kit/notice'
 import { useQuery } from '../../lib/query'
 import type { ConfigChanged } from '../../lib/types.gen'
 import { showProposal, useApproval } from '../proposals/propose'
+import { useBase } from './base'
 import { Changes } from './diff'
 import { type Mode, type Subject, words } from './model'
 import { NoteField } from './note'
-import { Overtaken } from './review'
 import { LastStep } from './step'
+import { unseenText, useDiscard } from './unseen'
+
+export type Options = Mode & { note: string; ifNumber: number; discard?: number }
 
 interface Props {
   of: Subject
@@ -18,18 +21,30 @@ interface Props {
   action: string
   /** What the action does. */
   children: string
-  write: (options: Mode & { note: string; ifNumber: number }) => Promise<ConfigChanged>
+  write: (options: Options) => Promise<ConfigChanged>
   onClose: () => void
 }
 
 /** Makes a stored version the main content, after showing the diff. A change since the dialog opened is a conflict. */
-export function Replace({ of: { name, live, changed }, number, expected, children, write, ...dialog }: Props) {
-  const [before] = useState(live)
-  const outdated = expected !== undefined && expected !== (before.number ?? 0)
+export function Replace({ of, number, expected, children, write, ...dialog }: Props) {
+  const { name, live, changed } = of
+  const done = () => {
+    changed(live)
+    dialog.onClose()
+  }
+  const { base: before, notice, onFailure } = useBase(of, ({ origin }) => origin === number, done)
+  const [outdated] = useState(expected !== undefined && expected !== (before.number ?? 0))
   const [note, setNote] = useState('')
   const version = useQuery('GET config', { ...name, number })
-  const options = { note, ifNumber: before.number ?? 0 }
-  const approval = useApproval(name.namespace, String(number), () => write({ ...options, dryRun: true }))
+  const ifNumber = before.number ?? 0
+  const unseen = useDiscard(
+    version.data?.release ? `${number} ${ifNumber}` : '',
+    () => write({ note, ifNumber, dryRun: true }),
+    unseenText.overtaken,
+  )
+  const options = { note, ifNumber, discard: unseen.discard }
+  const key = unseen.pending ? '' : `${number} ${ifNumber} ${unseen.discard}`
+  const approval = useApproval(name.namespace, key, () => write({ ...options, dryRun: true }))
   const submit = async () => {
     if (approval.needed) return showProposal(name.namespace, (await write({ ...options, propose: true })).proposal)
     const startedAt = Date.now()
@@ -43,11 +58,12 @@ export function Replace({ of: { name, live, changed }, number, expected, childre
       {...dialog}
       disabled={!version.data || outdated}
       approval={approval}
-      onSubmit={submit}
+      unseen={unseen}
+      onSubmit={() => submit().catch(onFailure)}
     >
       {outdated && <Notice tone="warn" title={words.superseded} />}
+      {notice}
       <p>{children}</p>
-      {version.data?.release && <Overtaken main={before} release={version.data} />}
       <Await query={version}>
         {(v) => <Changes before={before} after={v.release ? { ...before, content: v.content } : v} />}
       </Await>

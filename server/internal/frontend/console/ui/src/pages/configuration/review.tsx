@@ -1,19 +1,21 @@
 import { useState } from 'preact/hooks'
-import { Text } from '../../kit/display'
 import { Checkbox, Chips } from '../../kit/form'
 import { Said } from '../../kit/message'
 import { Notice } from '../../kit/notice'
+import { call } from '../../lib/api'
 import { messages } from '../../lib/i18n'
+import { useQuery } from '../../lib/query'
 import { place } from '../../lib/router'
 import type { ConfigChanged, ConfigRule, SyntaxVerdict } from '../../lib/types.gen'
 import { useApproval } from '../proposals/propose'
 import { Changes } from './diff'
 import type { Intent } from './draft'
-import { author, differing, type Name, type Version, words } from './model'
+import { differing, type Name, type Version, words } from './model'
 import { NoteField } from './note'
 import { RuleFields, replaces, ruleOf, type Typed, typedOf, useMatch } from './rule'
 import { LastStep, reachOf } from './step'
 import { syntaxText } from './syntax'
+import { ConflictNotice, unseenText, useDiscard } from './unseen'
 
 const t = messages({
   title: [(id: string, ns: string) => `Publish ${id} to ${ns}`, (id, ns) => `将 ${id} 发布到 ${ns}`],
@@ -37,27 +39,10 @@ const t = messages({
     '灰度只包含内容，属性的修改不会发布。',
   ],
   replaces: [(name: string) => `This replaces the gray release ${name}`, (name) => `将替换现有灰度 ${name}`],
-  overtaken: ['The main content changed after this gray release started', '该灰度开始后，正式内容已发生变更'],
-  undoes: [
-    (who: string, n: number) =>
-      `${who} published version ${n}. A promotion undoes those of its changes that the gray release lacks.`,
-    (who, n) => `${who} 发布了版本 ${n}。全量发布会撤销其中未包含在灰度内容里的修改。`,
-  ],
 })
 
-/** Warns if the main content is newer than the start of a gray release. An edit of the release keeps its start. */
-export function Overtaken({ main, release }: { main: Version; release: Version }) {
-  const newer = (main.number ?? 0) > (release.number ?? 0) || (main.modifiedMs ?? 0) > (release.createdMs ?? Infinity)
-  if (!main.number || !release.number || !newer || main.md5 === release.md5) return null
-  return (
-    <Notice tone="warn" title={t.overtaken}>
-      <Text>{t.undoes(author(main), main.number)}</Text>
-    </Notice>
-  )
-}
-
 /** With a rule it is a gray release, and ifNumber is that of the release which it replaces. Then the release ends stops. */
-export type Publication = { force: boolean; gray?: { rule: ConfigRule; ifNumber: number; ends?: string } }
+export type Publication = { force: boolean; discard?: number; gray?: { rule: ConfigRule; ifNumber: number; ends?: string } }
 
 interface Props {
   name: Name
@@ -66,8 +51,6 @@ interface Props {
   before: Version
   after: Version
   releases: Version[]
-  /** The main content beside the edited gray release. */
-  main?: Version
   problem?: SyntaxVerdict
   intent: Intent
   onIntent: (changes: Intent) => void
@@ -77,7 +60,7 @@ interface Props {
 }
 
 /** The only way from the editor to a publication. The server refuses a syntax error that the user has not accepted. */
-export function Review({ name, edited, before, after, releases, main, problem, intent, onIntent, ...dialog }: Props) {
+export function Review({ name, edited, before, after, releases, problem, intent, onIntent, ...dialog }: Props) {
   const [force, setForce] = useState(false)
   const gray = !!edited || (!!intent.gray && !after.dataKey)
   const first: Typed = place.get().params.get('rule') === 'percent' ? { kind: 'percent', value: '' } : typedOf(before.rule)
@@ -93,10 +76,17 @@ export function Review({ name, edited, before, after, releases, main, problem, i
   // A share must extend the version that the dialog shows.
   const counted =
     typed.kind === 'percent' ? picked?.extends === ifNumber : match.failure ? match.failure.body.code !== 'invalid' : !!match.data
-  const publication = { force, gray: gray ? release : undefined }
-  const approval = useApproval(name.namespace, gray && !counted ? '' : JSON.stringify([publication.gray]), () =>
-    dialog.onCheck({ ...publication, force: true }),
-  )
+  const planned = { force: true, gray: gray ? release : undefined }
+  const unseen = useDiscard(gray && counted && replaced ? JSON.stringify(release) : '', () => dialog.onCheck(planned))
+  const checked = { ...planned, discard: unseen.discard }
+  const incomplete = (gray && !counted) || unseen.pending
+  const approval = useApproval(name.namespace, incomplete ? '' : JSON.stringify(checked), () => dialog.onCheck(checked))
+  // The author of a proposal sees the diff that its approver will see.
+  const other = gray && approval.needed && !!approval.seen && approval.seen !== before.number
+  const shown = useQuery('GET config', other && { ...name, number: approval.seen }).data ?? before
+  const overtaken = useDiscard(edited && before.number ? edited : '', () =>
+    call('POST config/release/promote', { ...name, release: edited, dryRun: true }),
+  ).conflict
   return (
     <LastStep
       wide
@@ -107,11 +97,12 @@ export function Review({ name, edited, before, after, releases, main, problem, i
       action={edited ? t.change : gray ? t.start : words.publish}
       disabled={(!!problem && !force) || (gray && !counted)}
       approval={approval}
+      unseen={unseen}
       onClose={dialog.onClose}
-      onSubmit={() => dialog.onPublish(publication, approval.needed)}
+      onSubmit={() => dialog.onPublish({ ...checked, force }, approval.needed)}
     >
-      {main && <Overtaken main={main} release={before} />}
-      <Changes before={before} after={gray ? { ...before, content: after.content } : after} />
+      {overtaken && <ConflictNotice of={overtaken} title={unseenText.overtaken} />}
+      <Changes before={shown} after={gray ? { ...shown, content: after.content } : after} />
       {problem && (
         <Notice
           tone="bad"

@@ -11,6 +11,7 @@ import { useLoad } from '../../lib/query'
 import { type Approval, ApprovalNotice, proposeText } from '../proposals/propose'
 import { countGray, listenerText, polling } from './listeners'
 import { ifAbsent, type Name, type Version, words } from './model'
+import type { Discard } from './unseen'
 
 export const reachText = messages({
   title: [(step: string, reach: string) => `${step}, ${reach}`, (step, reach) => `${step}，${reach}`],
@@ -32,10 +33,12 @@ interface Props extends Omit<ComponentProps<typeof FormDialog>, 'title'> {
   spares?: Version[]
   /** Turns the button into Propose while the step needs approval. */
   approval?: Approval
+  /** Holds the button back until the user has confirmed what the step discards. */
+  unseen?: Discard
 }
 
 /** The last step before a change. It says what changes, where, and for how many listeners. */
-export function LastStep({ name, title, reach, spares = [], approval, children, ...dialog }: Props) {
+export function LastStep({ name, title, reach, spares = [], approval, unseen, children, ...dialog }: Props) {
   const { data, failure } = useLoad(
     reach === undefined ? JSON.stringify([name, spares.map((r) => r.release)]) : '',
     async (signal) => {
@@ -52,6 +55,7 @@ export function LastStep({ name, title, reach, spares = [], approval, children, 
   const submit = () =>
     dialog.onSubmit().catch((error) => {
       approval?.recheck()
+      unseen?.recheck()
       throw error
     })
   return (
@@ -59,7 +63,7 @@ export function LastStep({ name, title, reach, spares = [], approval, children, 
       {...dialog}
       {...(approval?.needed && { action: proposeText.propose, danger: false })}
       title={listeners ? reachText.title(step, listeners) : step}
-      disabled={dialog.disabled || approval?.pending}
+      disabled={dialog.disabled || approval?.pending || unseen?.blocked}
       onSubmit={submit}
     >
       <p class="row step-target">
@@ -73,6 +77,7 @@ export function LastStep({ name, title, reach, spares = [], approval, children, 
         </Notice>
       )}
       {children}
+      {unseen?.field}
     </FormDialog>
   )
 }

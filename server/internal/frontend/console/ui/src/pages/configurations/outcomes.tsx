@@ -8,6 +8,7 @@ import { common } from '../../kit/text'
 import { number } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
 import type { Imported, ImportedConfig } from '../../lib/types.gen'
+import { UnseenChanges } from '../configuration/unseen'
 import { listenersOf } from './plan'
 import { hasDiff, PlannedDiff, PlannedSummary } from './planned'
 import { keyOf, words } from './shared'
@@ -19,6 +20,7 @@ const t = messages({
   namespace: [(id: string) => `namespace ${id}`, (id) => `命名空间 ${id}`],
   moved: ['Changed since the last preview', '自上次预览后已变化'],
   at: [(line: number, column: number) => `Line ${line}, column ${column}`, (line, column) => `第 ${line} 行，第 ${column} 列`],
+  unseen: ['Changed since the file was exported:', '导出后已有变更：'],
   gray: [(which: string) => `Gray releases that stay: ${which}`, (which) => `仍然生效的灰度发布：${which}`],
   further: [(n: string) => `and ${n} more`, (n) => `另有 ${n} 项`],
 })
@@ -123,13 +125,15 @@ function Outcomes({ of, namespace, preview, moved }: { of: Outcome[]; namespace:
           columns={[
             { title: common.name, cell: (o) => <Text whole>{o.name}</Text> },
             { title: t.result, kind: 'fit', cell: (o) => <Status tone={tones[o.action] ?? 'idle'}>{word(o.action)}</Status> },
-            rows.some((o) => o.problem || o.diff || o.gray || moved.has(o.name)) && {
+            rows.some((o) => o.problem || o.conflict || o.diff || o.gray || moved.has(o.name)) && {
               title: t.details,
               cell: (o) => (
                 <>
                   {moved.has(o.name) && <Badge tone="warn">{t.moved}</Badge>}
                   {!!o.line && <div>{t.at(o.line, o.column ?? 1)}</div>}
-                  {o.problem && (
+                  {o.conflict && t.unseen}
+                  {o.conflict && <UnseenChanges of={o.conflict} />}
+                  {o.problem && !o.conflict && (
                     <span class="muted">
                       <Said alone text={o.line ? o.problem.replace(/, line \d+, column \d+/, '') : o.problem} />
                     </span>

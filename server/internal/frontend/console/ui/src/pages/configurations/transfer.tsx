@@ -26,6 +26,7 @@ const t = messages({
   abort: ['Write nothing at all', '全部终止'],
   note: ['Note for the history', '变更说明'],
   force: ['Accept syntax errors', '允许语法错误'],
+  discard: ['Discard the changes since the export', '覆盖导出后的变更'],
   write: [(n: number) => (n ? `Publish ${plural(n, 'configuration')}` : 'Publish'), (n) => (n ? `发布 ${n} 个配置` : '发布')],
   blocked: ['Nothing can be published while a configuration is refused.', '有配置被拒绝，无法发布任何配置。'],
   kept: [
@@ -37,7 +38,7 @@ const t = messages({
 
 const policies = ['skip', 'overwrite', 'abort'] as const
 
-type Options = Step & { policy: string; force: boolean }
+type Options = Step & { policy: string; force: boolean; forceConflicts?: true }
 export type Send = (options: Options, signal?: AbortSignal) => Promise<Imported>
 
 export function ImportDialog({ namespace, onClose }: { namespace: string; onClose: () => void }) {
@@ -102,27 +103,35 @@ interface TransferProps {
 export function Transfer({ details, source, send, options, children, ...dialog }: TransferProps) {
   const [policy, setPolicy] = useState('skip')
   const [force, setForce] = useState(false)
+  const [discard, setDiscard] = useState<string>() // the source for which the user has chosen it
+  const forceConflicts = discard === source || undefined
   const [note, setNote] = useState('')
   const [undone, setUndone] = useState<string>()
   if (undone) return <Undo namespace={dialog.namespace} batch={undone} onClose={dialog.onClose} />
   return (
     <PlanDialog
       {...dialog}
-      source={source && JSON.stringify([source, policy, force])}
-      send={(step, signal) => send({ policy, force, note: step.dryRun ? undefined : note, ...step }, signal)}
+      source={source && JSON.stringify([source, policy, force, forceConflicts])}
+      send={(step, signal) => send({ policy, force, forceConflicts, note: step.dryRun ? undefined : note, ...step }, signal)}
       note={note}
       action={t.write}
       blocked={t.blocked}
       idle={(items) => (items.some((i) => i.action === 'skipped' && !i.problem) ? t.kept : t.nothing)}
       options={(items) => {
         const forcible = force || items.some((i) => i.line)
+        const conflicts = forceConflicts || items.some((i) => i.conflict)
         return (
-          (options || forcible) && (
+          (options || forcible || conflicts) && (
             <div class="row">
               {options}
               {forcible && (
                 <Checkbox value={force} onChange={setForce}>
                   {t.force}
+                </Checkbox>
+              )}
+              {conflicts && (
+                <Checkbox value={!!forceConflicts} onChange={(on) => setDiscard(on ? source : undefined)}>
+                  {t.discard}
                 </Checkbox>
               )}
             </div>

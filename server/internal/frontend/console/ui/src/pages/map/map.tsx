@@ -7,7 +7,7 @@ import { Await, Empty } from '../../kit/notice'
 import { messages } from '../../lib/i18n'
 import { serviceLink } from '../../lib/links'
 import { useQuery } from '../../lib/query'
-import { hrefWith, setParams, usePlace } from '../../lib/router'
+import { href, hrefWith, setParams, usePlace } from '../../lib/router'
 import type { Map as Graph, Problem, ServiceName, Vertex } from '../../lib/types.gen'
 import { FoldBox, VertexBox } from './boxes'
 import { type Box, choose, idOf, mostBoxes, type Picture, type View } from './choose'
@@ -127,6 +127,11 @@ function Boxes({ graph, problems, view, linkOf, alone }: BoxesProps) {
     const callees = boxes.filter((to) => arrows.some((a) => a.from === box.id && a.to === to.id))
     return <VertexBox of={box} link={linkOf(box)} callees={callees.map((b) => b.vertex.name)} />
   }
+  // A group that does not fit into the map is shown as a list.
+  const foldLink = (group: string) =>
+    (graph.vertices ?? []).filter((v) => v.group === group).length < mostBoxes && group !== view.group
+      ? hrefWith({ ...noView, within: group })
+      : href('services', { group })
   const loose = boxes.filter((b) => !layout.spots.has(b.id))
   return (
     <div class="map">
@@ -142,7 +147,7 @@ function Boxes({ graph, problems, view, linkOf, alone }: BoxesProps) {
           ))}
           {folds.map((fold) => (
             <li key={fold.group ?? ''}>
-              <FoldBox of={fold} link={fold.group && hrefWith({ ...noView, within: fold.group })} />
+              <FoldBox of={fold} link={fold.group && foldLink(fold.group)} />
             </li>
           ))}
         </ul>

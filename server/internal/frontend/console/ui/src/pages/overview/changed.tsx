@@ -14,6 +14,7 @@ const t = messages({
   promoted: [(n: number) => `Promoted as version ${n}`, (n) => `已全量发布为版本 ${n}`],
   gray: ['Gray release', '灰度发布'],
   replaced: ['No longer live', '已不再生效'],
+  kept: [(n: number) => `Still in effect in version ${n}`, (n) => `其修改在版本 ${n} 中仍然生效`],
   by: [(who: string) => `by ${who}`, (who) => `由 ${who} 发布`],
   lead: [(time: string) => `${time} earlier`, (time) => `早于故障 ${time}`],
   share: [(n: string, all: string) => `${n} of ${all}`, (n, all) => `${n}/${all}`],
@@ -49,8 +50,9 @@ export function ChangedBefore({ of }: { of: Problem[] }) {
   )
 }
 
-/** Returns the parameters of the review that undoes a change, and nothing that has happened since. */
-function undoOf({ version, replaces, release, removed, live, promoted }: PrecedingChange) {
+/** Returns the parameters of the review that undoes a change, and no later one unless that has kept it. */
+function undoOf({ version, replaces, release, removed, live, promoted, keptBy }: PrecedingChange) {
+  if (keptBy) return { tab: 'history', to: replaces, over: keptBy }
   if (promoted) return promoted.replaces ? { tab: 'history', to: promoted.replaces, over: promoted.version } : undefined
   if (!live || !replaces) return undefined
   return release ? { tab: 'gray', stop: version } : { tab: 'history', to: replaces, over: removed ? 0 : version }
@@ -83,7 +85,9 @@ function Change({ of: c }: { of: PrecedingChange }) {
           {c.release && <Badge tone="info">{t.gray}</Badge>}
           {c.author && <Text>{t.by(actorText(withoutAddress(c.author)))}</Text>}
           <span>· {t.lead(duration(Math.max(c.leadMs + 500, 1000)))}</span>
-          {!c.live && !stopped && <Badge>{c.promoted ? t.promoted(c.promoted.version) : t.replaced}</Badge>}
+          {!c.live && !stopped && (
+            <Badge>{c.promoted ? t.promoted(c.promoted.version) : c.keptBy ? t.kept(c.keptBy) : t.replaced}</Badge>
+          )}
         </div>
         {!c.suspect && <div class="muted">{reach.filter(Boolean).join(' · ')}</div>}
       </div>

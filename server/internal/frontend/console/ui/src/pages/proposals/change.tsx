@@ -13,6 +13,7 @@ import { Diff } from '../configuration/diff'
 import { words as configWords, formatOf } from '../configuration/model'
 import { ruleKinds, ruleText } from '../configuration/rule'
 import { reachOf } from '../configuration/step'
+import { ConflictNotice } from '../configuration/unseen'
 import { escaped, PlannedDiff } from '../configurations/planned'
 import { keyOf } from '../configurations/shared'
 import { mayReopen, nameOf, reopen } from './changes'
@@ -30,10 +31,6 @@ const t = messages({
   byClient: ['Its client has encrypted it.', '内容已由客户端加密。'],
   unreadable: ['You may not read this configuration.', '你无权查看此配置。'],
   same: ['The content is the same.', '内容相同。'],
-  dropped: [
-    'The history no longer has the previous version, so all lines are shown as new.',
-    '历史版本中已没有变更前的内容，因此所有行都显示为新增。',
-  ],
 })
 
 const actions = messages({
@@ -93,7 +90,8 @@ export function Change({ proposal, of: c, approvedAt }: Props) {
           {t.byClient}
         </Notice>
       )}
-      {c.diff?.truncated && <Notice tone="warn" title={t.dropped} />}
+      {c.discarded && <ConflictNotice of={c.discarded} />}
+      {c.diff?.truncated && <Notice tone="warn" title={configWords.dropped} />}
       {c.diff?.attributes && <PlannedDiff of={{ attributes: c.diff.attributes }} />}
       {c.diff?.content && <ContentDiff of={c} />}
       {!c.diff?.content && !c.encrypted && <p class="muted">{c.diff ? t.same : t.unreadable}</p>}

@@ -23,6 +23,8 @@ export const proposeText = messages({
 export interface Approval {
   /** The button proposes, and the note is required. */
   needed: boolean
+  /** The version that the approver's diff starts from. */
+  seen?: number
   /** The server has not answered yet, so the button must wait. */
   pending: boolean
   /** Asks again. Call it after a failed write, because the settings of the namespace may have changed. */
@@ -33,7 +35,11 @@ export interface Approval {
  * Asks the server by a dry run whether a write can only be proposed. The key identifies the write; it is empty while
  * that is incomplete. In a namespace without approval it asks only after a failure.
  */
-export function useApproval(namespace: string, key: string, dryRun: () => Promise<{ approvalRequired?: boolean }>): Approval {
+export function useApproval(
+  namespace: string,
+  key: string,
+  dryRun: () => Promise<{ approvalRequired?: boolean; seen?: number }>,
+): Approval {
   const { approvers } = useNamespace(namespace)
   const [attempt, setAttempt] = useState(0)
   const { data, stale } = useLoad(key && (approvers || attempt) ? `${approvers} ${attempt} ${key}` : '', dryRun, { keep: true })
@@ -41,7 +47,7 @@ export function useApproval(namespace: string, key: string, dryRun: () => Promis
     setAttempt((n) => n + 1)
     reloadNamespaces()
   }
-  return { needed: data ? !!data.approvalRequired : !!approvers, pending: !!stale, recheck }
+  return { needed: data ? !!data.approvalRequired : !!approvers, seen: data?.seen, pending: !!stale, recheck }
 }
 
 /** Leads to the proposal that a write has stored. A write without a change stores none. */

@@ -19,6 +19,10 @@ export const confirmations = messages({
     (who: string) => `${who} stays in traffic, because it has become the last instance of its callers.`,
     (who) => `${who} 已是调用方的最后一个实例，仍保持接收流量。`,
   ],
+  overtaken: [
+    'Somebody has ended or changed this drain in the meantime, so nothing was saved.',
+    '该摘流在此期间已被他人结束或修改，因此未保存。',
+  ],
   partly: [(n: number, of: number) => `failed for ${n} of ${of}`, (n, of) => `${of} 个中有 ${n} 个失败`],
 })
 
@@ -107,6 +111,15 @@ export async function drain(list: Instance[], options?: DrainOptions) {
     const before = list.filter((i) => own.some((o) => sameInstance(i, o)))
     await Promise.all([undrain(before.filter((i) => !isDrained(i))), ...before.filter(isDrained).map(drainAgain)])
   })
+}
+
+/** Changes the reason and the end of a drain, unless somebody has ended or replaced it. */
+export async function changeDrain(list: Instance[], options: DrainOptions) {
+  const stateOf = (i: Instance) => JSON.stringify(i.override?.drain)
+  const now = await written(reread(list))
+  if (!list.every((i) => now.some((n) => sameInstance(i, n) && stateOf(i) === stateOf(n))))
+    throw new Failure({ code: 'conflict', text: confirmations.overtaken, hint: '' })
+  await drain(list, options)
 }
 
 /** Reports whether a drain of some instances of one service would take the last one in traffic from its callers. */

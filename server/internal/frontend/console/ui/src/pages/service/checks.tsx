@@ -66,7 +66,13 @@ export function CheckDialog({ service, of }: { service: ServiceName; of: CheckSe
     const shown = (key: Key) => (form.type !== before.type && form[key]) || (key === 'verify' && !before.tls)
     const keys = keysOf(form).filter((key) => form[key] !== before[key] || shown(key))
     const values = Object.fromEntries(keys.map((key) => [key, numbers.includes(key) ? Number(form[key]) : form[key]]))
-    return saved(call('PATCH checks/settings', { ...service, cluster: of.cluster }, { ...values, type: form.type }))
+    return saved(
+      call(
+        'PATCH checks/settings',
+        { ...service, cluster: of.cluster },
+        { ...values, type: form.type === before.type ? undefined : form.type },
+      ),
+    )
   }
   const types = Object.keys(ofType).map((type): [string, string] => [type, type])
   return (

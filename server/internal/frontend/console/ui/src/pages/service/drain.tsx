@@ -14,7 +14,7 @@ import { messages } from '../../lib/i18n'
 import { useWait } from '../../lib/query'
 import { serviceTopic } from '../../lib/stream'
 import type { Instance, InstanceDrain, ServiceName } from '../../lib/types.gen'
-import { type DrainOptions, drain, timeLeft, who } from './changes'
+import { changeDrain, type DrainOptions, timeLeft, who } from './changes'
 import { mayWrite, orNull, useLive } from './data'
 import { closeDialog, Opener } from './dialogs'
 import { words } from './text'
@@ -107,7 +107,7 @@ function ChangeDrain({ of }: { of: Instance[] }) {
       namespace={of[0]?.namespace}
       action={common.save}
       present={group[0]?.override?.drain}
-      onSubmit={(options) => drain(group, options)}
+      onSubmit={(options) => changeDrain(group, options)}
     >
       {groups.length > 1 && (
         <Field label={t.toChange}>

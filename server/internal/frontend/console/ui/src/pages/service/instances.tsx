@@ -33,6 +33,9 @@ const t = messages({
 
 const states = ['healthy', 'unhealthy', 'drained', 'disabled', 'overridden'] as const
 
+/** Reports whether a text is a list of addresses or a whole IPv4 address, which must not match longer ones. */
+const isWhole = (text: string) => /,|^\d+(\.\d+){3}(:\d+)?$/.test(text)
+
 /** Leaves out the keys that SDKs and nodes set for themselves, which would crowd out the others. */
 const ownMetadata = (i: Instance) =>
   Object.fromEntries(Object.entries(i.metadata ?? {}).filter(([key]) => !/^(preserved|rollcall)\./.test(key)))
@@ -61,7 +64,7 @@ export function Instances({ service, about }: { service: ServiceName; about?: Se
   const [q = '', state = '', cluster = '', address = '', within = ''] = ['q', 'state', 'cluster', 'address', 'in'].map(
     (name) => params.get(name) ?? '',
   )
-  const search = /[=!]/.test(q) ? { selector: q } : { address: q.trim().replace(/:$/, '') }
+  const search = /[=!]/.test(q) ? { selector: q } : isWhole(q.trim()) ? { address: q.trim() } : { q: q.trim() }
   const query = { ...service, ...search, state, cluster, ...usePaging() }
   const list = useLive('GET instances', query, { keep: true })
   const rows = list.data?.items ?? []

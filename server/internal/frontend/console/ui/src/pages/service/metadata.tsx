@@ -33,7 +33,7 @@ function parse(text: string) {
     lines.map((line) => {
       const [, key, value = ''] = /^(\s*"(?:[^"\\]|\\.)*"\s*|[^=]+)=(.*)$/s.exec(line) ?? []
       if (!key) throw new Failure({ code: 'invalid', text: line, hint: t.hint })
-      return [unquoted(key.trim()), unquoted(value)]
+      return [unquoted(key.trim()), unquoted(value.trim())]
     }),
   )
 }
@@ -42,7 +42,7 @@ function parse(text: string) {
 export function useMetadata(initial?: Record<string, string> | null) {
   const [before] = useState(() =>
     withoutStart(initial)
-      .map(([key, value]) => `${quoted(key, /^$|[=\s"]/)}=${quoted(value, /^"|[\r\n]/)}`)
+      .map(([key, value]) => `${quoted(key, /^$|[=\s"]/)}=${quoted(value, /^["\s]|\s$|[\r\n]/)}`)
       .join('\n'),
   )
   const [text, setText] = useState(before)

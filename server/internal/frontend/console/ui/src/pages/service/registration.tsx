@@ -3,7 +3,7 @@ import { FormDialog } from '../../kit/dialog'
 import { Field, Input, Select } from '../../kit/form'
 import { common } from '../../kit/text'
 import { toast } from '../../kit/toast'
-import { call } from '../../lib/api'
+import { call, Failure } from '../../lib/api'
 import { messages } from '../../lib/i18n'
 import { serviceLink } from '../../lib/links'
 import { defaultGroup, go } from '../../lib/router'
@@ -16,6 +16,10 @@ import { words } from './text'
 const t = messages({
   register: ['Register', '注册'],
   registered: [(address: string) => `Registered ${address}`, (address) => `已注册 ${address}`],
+  exists: [
+    (address: string) => `${address} is already registered. To change its weight or metadata, edit it in the list.`,
+    (address) => `${address} 已注册。如需修改权重或元数据，请在列表中编辑。`,
+  ],
   ephemeral: ['It stays for an hour without heartbeats.', '没有心跳时保留一小时。'],
   persistent: ['It stays until it is deregistered. The nodes check its port.', '保留到注销为止，节点会检查其端口。'],
 })
@@ -39,6 +43,10 @@ export function Register({ service: given, kind: fixed }: Props) {
     const { address, cluster, weight, ...service } = form
     const ephemeral = kind === 'ephemeral'
     const body = { address: address.trim(), cluster, weight: Number(weight), ephemeral }
+    // A registration would replace all values. The write reports an invalid address, and needs no permission to read.
+    const found = await call('GET instances', { ...service, address: body.address, consistent: true }).catch(() => undefined)
+    if (found?.items?.some((i) => i.ip !== body.address))
+      throw new Failure({ code: 'conflict', text: t.exists(body.address), hint: '' })
     await written(call('POST instances', service, { ...body, metadata: { ...(ephemeral && forAnHour), ...metadata.all() } }))
     toast(t.registered(address))
     go(serviceLink(service))

@@ -12,6 +12,7 @@ const t = messages({
   revokes: ['revokes', '撤销'],
   all: ['Show all', '显示全部'],
 })
+const furtherKinds = messages({ 'service-settings': ['Settings of a service', '服务设置'], logout: ['Logout', '退出登录'] })
 const actions = messages({ removed: ['Remove', '删除'], altered: ['Alter', '修改'], added: ['Add', '新增'] })
 
 const maxShown = 20
@@ -20,7 +21,7 @@ const maxShown = 20
 export function Differences({ of }: { of: BackupDifference[] }) {
   const groups = new Map<string, BackupDifference[]>()
   for (const d of of) {
-    const title = `${translate(actions, d.action)} · ${translate(kinds, d.kind)}`
+    const title = `${translate(actions, d.action)} · ${translate(kinds, translate(furtherKinds, d.kind))}`
     if (!groups.has(title)) groups.set(title, [])
     groups.get(title)?.push(d)
   }

@@ -214,18 +214,22 @@ function Edit({ of, onClose }: Closable & { of?: Namespace }) {
   const roles = new Set([...(useAccounts('roles').data ?? []).map((role) => role.name), approvers].filter(Boolean))
   const named = of?.id !== defaultNamespace
   const submit = async () => {
-    const before = { approvers: of?.approvers ?? '', approvalExcept: of?.approvalExcept ?? '' }
-    const after = { approvers, approvalExcept: approvers && except.trim() }
+    const before = {
+      ...(named && { name: of?.created ? of.name : undefined, description: of?.description ?? '' }),
+      approvers: of?.approvers ?? '',
+      approvalExcept: of?.approvalExcept ?? '',
+    }
+    const after = { ...(named && { name: name || id, description }), approvers, approvalExcept: approvers && except.trim() }
     // Only changed fields are sent, so that saving or undoing does not revert what someone else has set meanwhile.
     const changing = (values: typeof before) =>
       Object.fromEntries(Object.entries(values).filter(([key]) => Reflect.get(before, key) !== Reflect.get(after, key)))
     const remarked = mark !== markOf(of)
-    const body = { ...(named && { name: name || id, description }), ...changing(after), ...(remarked && marking(mark)) }
+    const body = { ...changing(after), ...(remarked && marking(mark)) }
     if (of?.created) {
+      if (!Object.keys(body).length) return
       await patch(id, body)
       toast(words.changed(id), () =>
         patch(id, {
-          ...(named && { name: of.name, description: of.description }),
           ...changing(before),
           ...(remarked && marking(markOf(of))),
         }),

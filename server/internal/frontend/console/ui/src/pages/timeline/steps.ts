@@ -13,6 +13,7 @@ interface Step {
 /**
  * Returns the steps of the observed buckets up to the present, and the band of those whose number varied.
  * A bucket does not tell when its number changed. The step is at its end, or at the onset of a problem within it.
+ * A loss in the present bucket or during a problem is at its start, so that the line claims no instances that are gone.
  */
 export function outline(buckets: TimelineBucket[], present: number, onset: number) {
   const steps: Step[] = []
@@ -26,7 +27,8 @@ export function outline(buckets: TimelineBucket[], present: number, onset: numbe
     const failsHere = from <= onset && onset <= to
     const before = previous && !previous.unobserved ? previous.last : undefined
     const first = from === born && !before ? high : (before ?? (failsHere ? high : last))
-    const change = failsHere ? onset : to
+    const lost = last < first && (to === present || onset < from)
+    const change = failsHere ? onset : lost ? from : to
     steps.push({ from, to: change, count: first, before: before ?? first }, { from: change, to, count: last, before: first })
     const explained = failsHere && high === first && low === last
     if (low < high && !explained) band.push({ from, to, low, high })

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-E7DSJ4XF.js";import"./chunk-W3WHWAPK.js";import"./chunk-SBDGOZZT.js";import"./chunk-E6ZUMLMT.js";import"./chunk-XVQG33UK.js";import"./chunk-2CQPXMGE.js";import"./chunk-ZZ3DYOQP.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

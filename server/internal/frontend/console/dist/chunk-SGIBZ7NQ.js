@@ -1,1 +1,0 @@
-import{a}from"./chunk-4WADBK42.js";import{$a as t,w as r}from"./app.js";async function f(o){try{a(await(await r("GET configs/export",o)).blob(),`configs-${o.namespace}.zip`)}catch(e){t(e)}}export{f as a};
