@@ -82,7 +82,7 @@ func guardedWrites() []guardedWrite {
 		{"DELETE /rollcall/v1/config", "", isRefused},
 		{"POST /rollcall/v1/config/restore", `{"position":2}`, isRefused},
 		{"POST /rollcall/v1/config/restore", `{"position":1}`, rollsBack},
-		{"PUT /rollcall/v1/config/release", `{"content":"new","rule":{"tag":"blue"}}`, isRefused},
+		{"PUT /rollcall/v1/config/release", `{"content":"new","rule":{"tag":"blue"},"discard":4}`, isRefused},
 		{"POST /rollcall/v1/config/release/promote?release=tag_blue", "", isRefused},
 		{"DELETE /rollcall/v1/config/release?release=tag_blue", "", stopsRelease},
 		{"POST /rollcall/v1/configs/import?policy=overwrite", "ZIP", isRefused},
@@ -305,17 +305,20 @@ func TestRelease_AShare_ReplacesNoContentOfAnotherAuthorUnlessConfirmed(t *testi
 	t.Parallel()
 	g, _ := startGuardedNode(t, authEnforce, nil)
 	anna, ben := g.admin, g.addUser(t, "ben", account.RoleAdmin)
+	addresses := "127.0.1.100"
 	for n, step := range []struct{ token, fields, want string }{
 		{anna, `"content":"a","extends":0`, "^200 "},
 		{anna, `"content":"b","extends":1`, "^200 "},
 		{ben, `"content":"b","extends":2`, "^200 "},
-		{ben, `"content":"c","extends":3`, "^409 .*by root.*--if-number 3"},
+		{ben, `"content":"c","extends":3`, "^409 .*by root.*--discard 2"},
 		{anna, `"content":"c","extends":1`, "^409 "},
-		{ben, `"content":"c","extends":3,"ifNumber":3`, "^200 "},
+		{ben, `"content":"c","extends":3,"ifNumber":3`, "^409 .*--discard 2"},
+		{ben, `"content":"c","extends":3,"discard":2`, "^200 "},
 	} {
+		addresses += fmt.Sprint(",127.0.1.", n)
 		require.Regexp(t, step.want, g.send(t, step.token, attempt{
 			method: http.MethodPut, target: "/rollcall/v1/config/release?dataId=a", contentType: "application/json",
-			body: fmt.Sprintf(`{"rule":{"addresses":"127.0.1.%d"},%s}`, n, step.fields),
+			body: fmt.Sprintf(`{"rule":{"addresses":%q},%s}`, addresses, step.fields),
 		}), step.fields)
 	}
 }

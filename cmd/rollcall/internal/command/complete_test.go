@@ -38,6 +38,7 @@ func TestCommandTree_CompletesRolesGroupsVersionsAndWords(t *testing.T) {
 			switch {
 			case f.Name == "role":
 				offers("admin\n", typed...)
+			case f.Name == "discard": // a confirmation is taken from the refusal that has shown the change
 			case f.Value.Type() == "int64" && strings.Contains(f.Usage, "version"):
 				offers("3\n1\n:", slices.Insert(typed, len(path), "a")...)
 			case f.Name == "group" || flagKind(f) == input.Word:
