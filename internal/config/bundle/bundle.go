@@ -59,8 +59,7 @@ type File struct {
 	Namespace     string // empty unless the source is a dump
 	Group, DataID string
 	Attributes
-	// Exported identifies the version that an export has written into the file; empty: none. Its form is the server's.
-	Exported string
+	Exported Exports
 	Path     string // in the source, with slashes; for a dump, the name and the line of the row
 	Size     int    // in bytes
 	MD5      string // of the content, in hexadecimal

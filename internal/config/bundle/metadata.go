@@ -66,9 +66,9 @@ type metadata struct {
 	name     string // of the file
 	order    []key
 	items    map[key]Attributes // of the new format
-	exported map[key]string     // see [File.Exported]
-	lines    map[string]string  // of the old format
-	long     map[string]string  // groups and data ids, by their [shortName]
+	exported map[key]Exports
+	lines    map[string]string // of the old format
+	long     map[string]string // groups and data ids, by their [shortName]
 	warnings []string
 
 	values, aliased int // so far
@@ -178,7 +178,7 @@ func (m *metadata) parseNew(raw []byte, most int) error {
 	if hasTagDirective(raw) {
 		return errors.New("it has a %TAG directive. Remove it")
 	}
-	m.items, m.exported, m.long = map[key]Attributes{}, map[key]string{}, map[string]string{}
+	m.items, m.exported, m.long = map[key]Attributes{}, map[key]Exports{}, map[string]string{}
 	dash := append([]byte("\n"), itemStart.Find(raw[:min(len(raw), maxPiece)])...)
 	for head, lines := "", 0; len(raw) > 0; head = "metadata:\n" {
 		end := affordable(raw[:min(len(raw), maxPiece)], most)
@@ -325,8 +325,9 @@ func (m *metadata) parseItem(item *yaml.Node) error {
 		return fmt.Errorf("%s has a second item. Remove one", k)
 	}
 	m.unused -= bytesPerItem
-	m.items[k], m.exported[k], m.order = a, *cmp.Or(exported, new("")), append(m.order, k)
-	return nil
+	exports, err := parseExports(*cmp.Or(exported, new("")))
+	m.items[k], m.exported[k], m.order = a, exports, append(m.order, k)
+	return err
 }
 
 func (m *metadata) warn(text string) {
@@ -337,9 +338,9 @@ func (m *metadata) warn(text string) {
 }
 
 // newItem returns the item of a configuration in .metadata.yml.
-func newItem(k key, a Attributes, exported string) ([]byte, error) {
+func newItem(k key, a Attributes, exported Exports) ([]byte, error) {
 	item := &yaml.Node{Kind: yaml.MappingNode}
-	for _, f := range itemFields(new(&k.group), new(&k.dataID), new(Named(exported)), &a) {
+	for _, f := range itemFields(new(&k.group), new(&k.dataID), new(Named(exported.String())), &a) {
 		if *f.value == nil {
 			continue
 		}

@@ -166,7 +166,7 @@ func (b *Bundle) match(entries []entry, root string, m *metadata, o Options) ([]
 			order = append(order, k)
 		} else {
 			b.Unrecognized = append(b.Unrecognized, Unrecognized{Path: k.String(), Reason: m.name + " has an item for it, but there is no such file", Missing: true})
-			if exported := m.exported[k]; exported != "" {
+			if exported := m.exported[k]; exported != nil {
 				b.Deleted = append(b.Deleted, File{Group: k.group, DataID: k.dataID, Exported: exported})
 			}
 		}

@@ -24,7 +24,7 @@ type Writer struct {
 	finish   func() error
 	order    []key // of the metadata
 	added    map[key]Attributes
-	exported map[key]string     // of added and kept items
+	exported map[key]Exports    // of added and kept items
 	kept     map[key]Attributes // items of the folder that the output is merged into
 	paths    map[key]string     // files of that folder
 	owners   map[string]string  // on disk: the group or data id that has a path, by the path in lower case
@@ -42,7 +42,7 @@ func NewZipWriter(w io.Writer, format Format) *Writer {
 		}
 		return err
 	}
-	return &Writer{format: format, put: put, finish: archive.Close, added: map[key]Attributes{}, exported: map[key]string{}}
+	return &Writer{format: format, put: put, finish: archive.Close, added: map[key]Attributes{}, exported: map[key]Exports{}}
 }
 
 // NewFolderWriter returns a writer of the new format into a folder. It replaces no file, and only the owner
@@ -61,7 +61,7 @@ func NewFolderWriter(folder *os.Root) *Writer {
 	}
 	return &Writer{
 		onDisk: true, put: put, finish: func() error { return nil },
-		added: map[key]Attributes{}, exported: map[key]string{}, owners: map[string]string{},
+		added: map[key]Attributes{}, exported: map[key]Exports{}, owners: map[string]string{},
 	}
 }
 
@@ -108,9 +108,10 @@ func (w *Writer) Add(group, dataID, content string, a Attributes) error {
 	return w.add(key{group, dataID}, content, a)
 }
 
-// SetExported sets the [File.Exported] of a configuration.
-func (w *Writer) SetExported(group, dataID, exported string) {
-	w.exported[key{group, dataID}] = exported
+// SetExported adds to the [File.Exported] of a configuration.
+func (w *Writer) SetExported(group, dataID string, exports ...Export) {
+	k := key{group, dataID}
+	w.exported[k] = w.exported[k].with(exports)
 }
 
 // Copy writes the files of a source with just the attributes that it names, and closes the writer. Of a file without
@@ -118,7 +119,7 @@ func (w *Writer) SetExported(group, dataID, exported string) {
 func (w *Writer) Copy(files []File) error {
 	for _, f := range files {
 		k := key{f.Group, f.DataID}
-		w.exported[k] = f.Exported
+		w.SetExported(f.Group, f.DataID, f.Exported...)
 		if f.Content == nil {
 			w.added[k], w.order = f.Attributes, append(w.order, k)
 			continue

@@ -66,7 +66,7 @@ func Authors(versions []*Version) string {
 			action = "gray release " + name + " " + action
 		}
 		at := time.UnixMilli(v.ModifiedMs).UTC().Format(time.RFC3339)
-		parts = append(parts, fmt.Sprintf("version %d (%s by %s at %s)", v.Number, action, v.author(), at))
+		parts = append(parts, fmt.Sprintf("version %d (%s by %s at %s)", v.Number, action, cmp.Or(v.author(), "an unknown user"), at))
 	}
 	if rest := len(versions) - most; rest > 0 {
 		parts = append(parts, fmt.Sprint("and ", rest, " more"))
@@ -99,6 +99,9 @@ func (d *draft) unseen(w Write) (unseen []*Version, _ error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(c.Live) == 0 && c.Last > 0 && versionIn(history, c.Last) == nil { // the mark of the removal is dropped
+		history = slices.Insert(history, 0, &Version{Number: c.Last, Action: Removed, Config: Config{ModifiedMs: c.ModifiedMs}})
+	}
 	line := slices.DeleteFunc(slices.Clone(history), func(v *Version) bool { return v.Rule.Name() != w.Rule.Name() })
 	if n := slices.IndexFunc(line, seen); n >= 0 {
 		line = line[:n]
@@ -107,8 +110,9 @@ func (d *draft) unseen(w Write) (unseen []*Version, _ error) {
 	}
 	atRisk := d.partsAtRisk(b.Blind)
 	for _, v := range line {
-		changed := changedParts(versionIn(history, v.Replaces), v)
-		isChanged := func(part string) bool { return slices.Contains(changed, part) }
+		previous := versionIn(history, v.Replaces)
+		changed, unknown := changedParts(previous, v), previous == nil && v.Action != Created
+		isChanged := func(part string) bool { return unknown || slices.Contains(changed, part) }
 		if b.Own && v.isBy(w) {
 			atRisk = slices.DeleteFunc(atRisk, isChanged)
 		} else if slices.ContainsFunc(atRisk, isChanged) {

@@ -140,7 +140,7 @@ func (s *Store) Edit(ctx context.Context, k naming.ServiceKey, w Write, edit fun
 		}
 		if v.Rule != (Rule{}) {
 			v.measure()
-			if v.Base, err = c.baseOfNew(v, present, w.Base); err != nil {
+			if v.Base, err = c.baseOfNew(v, present, w); err != nil {
 				return nil, err
 			}
 		}

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/aymanbagabas/go-udiff"
+
 	"rollcall/naming"
 	"rollcall/server/internal/config/gray"
 )
@@ -145,17 +147,43 @@ func (s *Store) Promote(ctx context.Context, k naming.ServiceKey, name string, w
 		if err != nil {
 			return nil, err
 		}
-		history, err := c.history()
-		w.Base.Number, w.Base.checksums = new(baseOf(v, history)), nil
-		// A return to the base is no change, unless it has undone a promotion, which may have had the same edits.
-		promotedSince := slices.ContainsFunc(history, func(o *Version) bool { return o.Action == Promoted && o.Number > *w.Base.Number })
-		if base := versionIn(history, *w.Base.Number); base != nil && !promotedSince {
-			w.Base.checksums = []string{base.MD5()}
-		}
-		for had := v; had != nil; had = versionIn(history, had.Replaces) {
-			w.Base.checksums = append(w.Base.checksums, had.MD5())
-		}
+		*w.Base, err = c.promotionBase(v, main)
 		return v.republished(Promoted, main), err
+	})
+}
+
+// promotionBase returns the main contents that a gray release has seen.
+func (c *snapshot) promotionBase(release, main *Version) (Base, error) {
+	history, err := c.history()
+	if err != nil {
+		return Base{}, err
+	}
+	b := Base{Number: new(baseOf(release, history))}
+	for had := release; had != nil; had = versionIn(history, had.Replaces) {
+		b.checksums = append(b.checksums, had.MD5())
+	}
+	start, err := c.numbered(*b.Number)
+	if start == nil || main == nil {
+		return b, err
+	}
+	// A return to the start is no change, unless it has undone a promotion, which may have had the same edits.
+	promotedSince := slices.ContainsFunc(history, func(v *Version) bool { return v.Action == Promoted && v.Number > start.Number })
+	if !promotedSince && hasEdits(release.Content, start.Content, main.Content) {
+		b.checksums = append(b.checksums, main.MD5())
+	}
+	return b, nil
+}
+
+// hasEdits reports whether content has each edit that turns start into other, at the same place. It may have edited
+// the neighbouring lines too, but not beside a deletion: there, a new line may be the deleted one with another value.
+func hasEdits(content, start, other string) bool {
+	edits := func(to string) []udiff.Edit { return udiff.Lines(start+"\n", to+"\n") } // each line has an end
+	own := edits(content)
+	return !slices.ContainsFunc(edits(other), func(e udiff.Edit) bool {
+		return !slices.ContainsFunc(own, func(o udiff.Edit) bool {
+			hasLines := o.New == e.New || e.New != "" && strings.Contains("\n"+o.New, "\n"+e.New)
+			return o.Start <= e.Start && e.End <= o.End && hasLines
+		})
 	})
 }
 
@@ -174,21 +202,33 @@ func baseOf(release *Version, history []*Version) int64 {
 
 // baseOfNew returns the [Version.Base] for the next version of a gray release. Content that comes from a release
 // keeps the base of that release, whichever clients it is for, because it need not have later changes.
-func (c *snapshot) baseOfNew(next, present *Version, b *Base) (*int64, error) {
+func (c *snapshot) baseOfNew(next, present *Version, w Write) (*int64, error) {
 	history, err := c.history()
 	source := present
-	if b != nil && b.Number != nil {
+	if b := w.Base; b != nil && b.Number != nil {
 		if source = versionIn(history, *b.Number); source == nil || source.Rule == (Rule{}) {
 			return b.Number, err
 		}
 	}
 	if source == nil {
-		// The same content for other clients, unless it has been promoted since.
-		n := slices.IndexFunc(history, func(v *Version) bool { return v.MD5() == next.MD5() })
-		if n < 0 || history[n].Rule == (Rule{}) {
-			return new(c.Live.Find("").Number), err
-		}
-		source = history[n]
+		source = likelySource(next, history, w)
+	}
+	if source == nil {
+		return new(c.Live.Find("").Number), err
 	}
 	return new(baseOf(source, history)), err
+}
+
+// likelySource returns the release that a new one may come from: one with the same content that has not been promoted
+// since, or else the oldest live one of the same author. It is nil if there is none.
+func likelySource(next *Version, history []*Version, w Write) *Version {
+	if n := slices.IndexFunc(history, func(v *Version) bool { return v.MD5() == next.MD5() }); n >= 0 && history[n].Rule != (Rule{}) {
+		return history[n]
+	}
+	for _, v := range slices.Backward(history) {
+		if v.Live && v.Rule != (Rule{}) && v.isBy(w) {
+			return v
+		}
+	}
+	return nil
 }

@@ -16,37 +16,22 @@ import (
 // maxUnseenDiffs is the number of changes of a conflict that have a diff.
 const maxUnseenDiffs = 5
 
-// exportedForm is the form of [bundle.File.Exported]: the number of the version, its time, its namespace and its cluster.
-const exportedForm = "version %d at %d in %s of %s"
-
 // setBases gives each item of an import the versions that its file has seen.
-func (c *Change) setBases(items []appconfig.Item, b *bundle.Bundle) error {
-	exported := make(map[[2]string]string)
+func (c *Change) setBases(items []appconfig.Item, b *bundle.Bundle) {
+	exported := make(map[[2]string]bundle.Exports)
 	for _, f := range slices.Concat(b.Files, b.Deleted) {
 		exported[[2]string{f.Group, f.DataID}] = f.Exported
 	}
 	for n, item := range items {
 		k := item.Key
 		base := &appconfig.Base{Applied: !c.Manual, Blind: !c.MayRead(k)}
-		if text := exported[[2]string{k.Group, k.Name}]; text != "" {
-			var number, modifiedMs int64
-			var namespace, cluster string
-			if _, err := fmt.Sscanf(text, exportedForm, &number, &modifiedMs, &namespace, &cluster); err != nil {
-				return &api.Error{
-					Code: api.CodeInvalid, Field: "exported", Hint: "export the configuration again, or remove the key",
-					Text: fmt.Sprintf("nothing was written: in .metadata.yml, exported of %s/%s is %q, which no export has written",
-						naming.Clip(k.Group), naming.Clip(k.Name), naming.Clip(text)),
-				}
-			}
-			if namespace == k.Namespace && cluster == c.Cluster {
-				base.Number, base.ModifiedMs = &number, modifiedMs
-			}
+		if e := exported[[2]string{k.Group, k.Name}].From(k.Namespace, c.Cluster); e != nil {
+			base.Number, base.ModifiedMs = &e.Number, e.ModifiedMs
 		}
 		if base.Applied || base.Number != nil {
 			items[n].Base = base
 		}
 	}
-	return nil
 }
 
 // addConflicts describes the conflicts of some outcomes in the items of their result.

@@ -2,7 +2,6 @@ package transfer
 
 import (
 	"context"
-	"fmt"
 
 	"rollcall/internal/config/attribute"
 	"rollcall/internal/config/bundle"
@@ -37,7 +36,7 @@ func Export(ctx context.Context, store *appconfig.Store, keys []naming.ServiceKe
 		named.App = &v.App
 		named.DataKey = bundle.Named(v.DataKey) // older commands report every named key as an encrypted content
 		if cluster != "" {
-			w.SetExported(k.Group, k.Name, fmt.Sprintf(exportedForm, v.Number, v.ModifiedMs, k.Namespace, cluster))
+			w.SetExported(k.Group, k.Name, bundle.Export{Number: v.Number, ModifiedMs: v.ModifiedMs, Namespace: k.Namespace, Cluster: cluster})
 		}
 		if err := w.Add(k.Group, k.Name, v.Content, named); err != nil {
 			return err

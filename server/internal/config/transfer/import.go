@@ -84,9 +84,7 @@ func (c *Change) Import(ctx context.Context, b *bundle.Bundle, q api.ImportQuery
 		}
 		items = append(items, removals(surplus)...)
 	}
-	if err := c.setBases(items, b); err != nil {
-		return api.Imported{}, err
-	}
+	c.setBases(items, b)
 	if q.ForceConflicts {
 		c.Author.Discard = appconfig.DiscardAll
 	}

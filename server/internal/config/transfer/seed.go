@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/internal/config/bundle"
 	"rollcall/internal/problem"
@@ -250,6 +251,7 @@ func (storeAudit) Wrote()                                    {}
 func (s *Seed) write(ctx context.Context, store *appconfig.Store, items []appconfig.Item, dryRun bool) (created int, err error) {
 	const author = "appconfig-seed"
 	w := appconfig.Write{User: author, Note: "first start", Syntax: appconfig.SyntaxRefuse, DryRun: dryRun}
+	w.Batch = NewBatch(api.BatchImport, "") // an apply, so that the next one keeps the changes in between
 	ctx = consistency.WithAuthor(ctx, consistency.Author{Actor: author, User: author, Auditor: storeAudit{}})
 	outcomes, err := store.Import(ctx, items, appconfig.Skip, w)
 	var faults []error

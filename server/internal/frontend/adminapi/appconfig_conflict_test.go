@@ -88,7 +88,7 @@ func (e *editor) export() {
 	r := e.do(e.t, "GET "+prefix+"configs/export", e.login, nil)
 	b, err := bundle.ReadZip(strings.NewReader(r.body), int64(len(r.body)), bundle.Options{})
 	require.NoError(e.t, err)
-	e.exported = b.Files[0].Exported
+	e.exported = b.Files[0].Exported.String()
 	e.file, err = b.Files[0].Content()
 	require.NoError(e.t, err)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/netip"
 	"slices"
 	"strings"
@@ -269,7 +270,11 @@ func stopRelease(q *request, asked api.ConfigReleaseEnd, _ none) (api.ConfigRele
 }
 
 func promoteRelease(q *request, asked api.ConfigReleaseEnd, _ none) (api.ConfigReleaseChanged, error) {
-	return q.endRelease(asked, q.Backend.Configs.Promote)
+	out, err := q.endRelease(asked, q.Backend.Configs.Promote)
+	if e, ok := errors.AsType[*api.Error](err); ok && e.Reason == api.ReasonUnseen {
+		e.Hint = "to keep it, publish the gray release again with the same edits; " + e.Hint
+	}
+	return out, err
 }
 
 func (q *request) endRelease(asked api.ConfigReleaseEnd, end func(context.Context, naming.ServiceKey, string, appconfig.Write) (appconfig.Result, error)) (out api.ConfigReleaseChanged, err error) {
@@ -279,8 +284,8 @@ func (q *request) endRelease(asked api.ConfigReleaseEnd, end func(context.Contex
 	}
 	w := q.configWrite(asked.ConfigWrite)
 	result, err := end(q.Context(), k, name, w)
-	if errors.Is(err, appconfig.ErrChanged) {
-		return out, err
+	if q.Method == http.MethodDelete { // the condition of a stop refers to the release
+		w.Rule = gray.Named(name)
 	}
 	if asked.Release != "" || q.showsConfig(k) {
 		out.Release = name

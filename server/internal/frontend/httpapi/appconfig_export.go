@@ -48,7 +48,7 @@ func (s *Server) export(q *request, format bundle.Format) (any, error) {
 // unknown ids only for a caller who has that permission everywhere. An id follows from the name, so the difference
 // between 403 and 200 would reveal names.
 //
-// With a namespace, the ids of others are unknown. An empty one is none: the Nacos console sends it from every namespace.
+// With a namespace, the ids of others are unknown.
 func (q *request) configsByID(ids []uint64, namespace string, permission access.Permission) (map[uint64]naming.ServiceKey, error) {
 	found, err := q.configs.ByID(q.Context(), ids)
 	if err != nil {
@@ -64,7 +64,8 @@ func (q *request) configsByID(ids []uint64, namespace string, permission access.
 	return found, nil
 }
 
-// exportedByID returns the configurations with some ids.
+// exportedByID returns the configurations with some ids. An empty namespace is none here, because the Nacos console
+// sends it from every namespace.
 func (q *request) exportedByID() ([]naming.ServiceKey, error) {
 	ids, err := q.configIDs()
 	if err != nil {

@@ -33,6 +33,7 @@ func TestConfigsByID_StayWithinTheNamedNamespace(t *testing.T) {
 	}
 	n.ok(t, "DELETE "+admin+"/batch?namespaceId=stage&ids="+id)
 	n.ok(t, "DELETE /nacos/v1/cs/configs?delType=ids&tenant=stage&ids="+id)
+	n.ok(t, "DELETE /nacos/v1/cs/configs?delType=ids&tenant=&ids="+id)
 	require.Equal(t, "1", read().Content)
 }
 

@@ -115,7 +115,13 @@ func (s *Server) removeConfigs(q *request) (any, error) {
 	if err := q.registry.AwaitConsistent(q.Context()); err != nil { // an id may be unknown to this node only
 		return nil, err
 	}
-	keys, err := q.configsByID(ids, q.sentNamespace(), access.WriteConfig)
+	namespace := "" // any
+	for _, name := range []string{"tenant", "namespaceId"} {
+		if _, sent := q.params[name]; sent {
+			namespace = q.configNamespace()
+		}
+	}
+	keys, err := q.configsByID(ids, namespace, access.WriteConfig)
 	if err != nil {
 		return nil, err
 	}

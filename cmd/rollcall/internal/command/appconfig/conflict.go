@@ -1,9 +1,11 @@
 package appconfig
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -42,8 +44,12 @@ func writeConflict(w io.Writer, label string, conflict *api.Conflict) {
 		if v.Release != "" {
 			action = "gray release " + v.Release + " " + action
 		}
-		line := fmt.Sprintf("%s version %d, %s by %s at %s", name, v.Number, action, changedBy(v.ConfigState), changedAt(v.ConfigState))
+		line := fmt.Sprintf("%s version %d, %s by %s at %s", name, v.Number, action,
+			cmp.Or(changedBy(v.ConfigState), "an unknown user"), changedAt(v.ConfigState))
 		cli.Printf(w, "%s: %s\n", label, strings.TrimSuffix(line+": "+v.Note, ": "))
+		if v.Rule.Addresses != "" {
+			cli.Printf(w, "%s: for the clients with %s\n", name, ruleText(v.Rule))
+		}
 		if v.Diff != nil {
 			writeDiff(w, true, name, v.Diff.Attributes, v.Diff.Content)
 		}
@@ -87,8 +93,15 @@ func (a *applyCommand) takeChange(k naming.ServiceKey, conflict *api.Conflict) s
 	case conflict.Changes[0].Release != "":
 		return "promote or stop the gray releases of " + name + ": see " + hint.Config("gray list", k)
 	case a.files.Dump || isZipName(a.source):
-		return "replace " + name + " with the output of " + hint.Config("get", k) + a.GivenServer()
+		return "export the namespace " + k.Namespace + " again, and edit " + name + " in that export"
 	}
-	return fmt.Sprintf("rollcall appconfig export %s --force -n %s --group %s --name %s%s",
+	export := fmt.Sprintf("rollcall appconfig export %s --force -n %s --group %s --name %s%s",
 		hint.Quote(a.source), k.Namespace, k.Group, k.Name, a.GivenServer())
+	for _, f := range a.files.Files {
+		// An export takes a file in no directory for one of the default group.
+		if f.Group == k.Group && f.DataID == k.Name && k.Group != naming.DefaultGroup && !strings.Contains(f.Path, "/") {
+			return "delete " + hint.Quote(filepath.Join(a.source, f.Path)) + ", and run " + export
+		}
+	}
+	return export
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/server"
 )
 
 func saveFile(t *testing.T, dir, name, content string) {
@@ -45,6 +46,33 @@ func TestApply_KeepsAChangeSinceTheExport(t *testing.T) {
 	outputOf(sh, "", advice)
 	saveFile(t, dir, "db.yaml", "password: new\nuser: shop\n")
 	require.Contains(t, outputOf(sh, "", "apply "+dir), "2 changed")
+}
+
+func TestApply_KeepsTheRecordsOfOtherNamespaces(t *testing.T) {
+	t.Parallel()
+	sh, _ := clitest.Start(t)
+	dir := filepath.Join(t.TempDir(), "configs")
+	for _, namespace := range []string{"stage", "prod"} {
+		outputOf(sh, namespace, "set a -n "+namespace)
+		exits(t, sh, 0, "export", dir, "--force", "-n", namespace)
+	}
+	outputOf(sh, "hotfix", "set a -n stage")
+	exits(t, sh, 1, "apply", dir, "-n", "stage")
+}
+
+func TestApply_NeedsNoHistory_AndFollowsASeed(t *testing.T) {
+	t.Parallel()
+	dir := configDir(t, "a", "1", "b", "1")
+	sh, _ := clitest.Start(t, func(c *server.Config) { c.AppConfigVersions, c.AppConfigSeed = 1, dir })
+	for _, line := range []string{"set a", "set b", "set b --description d", "set b --description=", "remove a"} {
+		outputOf(sh, "hotfix", line)
+	}
+	require.Contains(t, exits(t, sh, 1, "apply", dir).Out, "2 refused")
+
+	loose := configDir(t, "a", "1")
+	exits(t, sh, 0, "apply", loose, "--group", "G")
+	outputOf(sh, "hotfix", "set a --group G")
+	require.ErrorContains(t, exits(t, sh, 1, "apply", loose, "--group", "G").Err, "delete "+filepath.Join(loose, "a")+", and run")
 }
 
 func TestApply_DoesNotUndoARollback(t *testing.T) {
@@ -87,7 +115,7 @@ func TestApply_ComparesOnlyWhatItWouldOverwrite(t *testing.T) {
 	require.Equal(t, "theirs\n", outputOf(sh, "", "history a --jq .[0].description"))
 
 	damaged := configDir(t, "a", "3", ".metadata.yml", "metadata: [{group: DEFAULT_GROUP, dataId: a, exported: 7}]")
-	require.ErrorContains(t, exits(t, sh, 1, "apply", damaged).Err, `exported of DEFAULT_GROUP/a is "7"`)
+	require.ErrorContains(t, exits(t, sh, 1, "apply", damaged).Err, `line 1: exported is "7"`)
 }
 
 func TestApply_PrunesOnlyWhatItsFilesHaveSeen(t *testing.T) {
@@ -130,6 +158,11 @@ func TestGraySet_KeepsItsBase_AndTheReleaseOfAnother(t *testing.T) {
 	refused = runLine(sh, "", "gray promote a --if-number 4")
 	require.ErrorContains(t, refused.Err, "version 4 (changed by ben")
 	require.Contains(t, refused.Notes, "+password: new\n")
+
+	outputOf(sh, "password: old\npool: 3\n", "gray set a --tag y") // edited, and for other clients
+	require.ErrorContains(t, runLine(sh, "", "gray promote a tag_y").Err, "to keep it, publish the gray release again")
+	outputOf(sh, "password: new\npool: 3\n", "gray set a --tag y")
+	require.NotContains(t, exits(t, sh, 0, "gray", "promote", "a", "tag_y").Notes, "discards")
 }
 
 func TestProposal_ShowsItsApproverWhatItDiscards(t *testing.T) {

@@ -67,7 +67,7 @@ With --force, an export into an existing directory keeps the other files and the
 				cli.Printf(c.ErrOrStderr(), "note: clients have encrypted %d of the contents. Rollcall imports them with their keys; "+
 					"do not import them into Nacos, which ignores the keys\n", result.Encrypted)
 			}
-			if force && !isZipName(target) {
+			if force && !isZipName(target) && selection.DataID == "" { // with --name, the other files are expected
 				warnOfOtherFiles(c, target, files)
 			}
 			return t.Print(c.OutOrStdout(), result, func(w io.Writer) {

@@ -45,6 +45,9 @@ func openFiles(t *cli.Tool, c *cobra.Command, cl *admin.Client, source, ofDump s
 			b.Doubt(), naming.DefaultGroup, b.LoneFolder)
 	}
 	for _, u := range b.Unrecognized {
+		if u.Missing && len(b.Deleted) > 0 { // the item says which version may be pruned
+			u.Reason += ". Delete the item once --prune has removed the configuration"
+		}
 		cli.Printf(c.ErrOrStderr(), "warning: %s is left out: %s\n", u.Path, u.Reason)
 	}
 	b.Unrecognized = slices.DeleteFunc(b.Unrecognized, func(u bundle.Unrecognized) bool { return u.Missing })

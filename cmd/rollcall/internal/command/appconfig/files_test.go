@@ -64,7 +64,8 @@ func TestAppConfigExport_ReplacesOnlyWithForce(t *testing.T) {
 	require.ErrorContains(t, exits(t, sh, 1, "export", filepath.Join(dir, "a.zip")).Err, "--force")
 	require.NoError(t, os.Remove(filepath.Join(dir, "a.zip")))
 
-	require.Contains(t, exits(t, sh, 0, "export", dir, "--force", "--name", "a").Notes, "mine is not from this export")
+	require.Empty(t, exits(t, sh, 0, "export", dir, "--force", "--name", "a").Notes)
+	require.Contains(t, exits(t, sh, 0, "export", configDir(t, "mine", "1"), "--force").Notes, "mine is not from this export")
 	content, err := os.ReadFile(filepath.Join(dir, "G/a"))
 	require.NoError(t, err)
 	require.Equal(t, "new", string(content))

@@ -82,7 +82,7 @@ func newGrayEnd(t *cli.Tool, verb, done, short string, end endRelease) *cobra.Co
 	wait.addFlag(c)
 	if verb == "promote" {
 		c.Long += "\n\nIf the main content has changed since the release began, the promotion would discard that change.\n" +
-			"The command then shows it, and changes nothing. Add it to the release, and confirm with --discard."
+			"The command then shows it, and changes nothing. Make the same edits in the release, or confirm with --discard."
 		w.flags(c)
 		w.discardFlag(c)
 	} else { // a stop needs no approval

@@ -142,7 +142,9 @@ export function mount(host: HTMLElement, first: Options) {
       const old = options
       const summary = (o: Options) => JSON.stringify([o.type, o.label, o.phrases, !o.onChange])
       options = next
+      const relabeled = next.original !== undefined && next.phrases !== old.phrases // the buttons of the clashes
       const replaced =
+        relabeled ||
         (next.content !== old.content && next.content !== content) ||
         (next.original !== old.original && next.original !== original)
       if (replaced) {

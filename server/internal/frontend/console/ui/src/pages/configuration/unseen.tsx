@@ -20,7 +20,11 @@ const t = messages({
   removed: [(who: string, n: number) => `${who} removed it in version ${n}`, (who, n) => `${who} 在版本 ${n} 中删除了该配置`],
   discards: ['This discards changes that were made in the meantime', '此操作会覆盖期间发生的变更'],
   overtaken: ['The main content changed after this gray release started', '该灰度开始后，正式内容已发生变更'],
-  confirm: [(n: number) => `Discard version ${n}`, (n) => `覆盖版本 ${n}`],
+  keep: ['To keep these changes, make the same edits in the gray release.', '如需保留这些变更，请在灰度内容中做同样的修改。'],
+  confirm: [
+    (all: number[]) => `Discard ${all.length > 1 ? 'versions' : 'version'} ${all.join(', ')}`,
+    (all) => `覆盖版本 ${all.join('、')}`,
+  ],
 })
 
 export { t as unseenText }
@@ -38,6 +42,11 @@ export function UnseenChanges({ of }: { of: Conflict }) {
       {of.changes?.map((c) => (
         <div key={c.number}>
           <Text whole>{titleOf(c)}</Text> · <Time at={c.modifiedMs} /> {c.note && <Text whole>{`· ${c.note}`}</Text>}
+          {c.rule?.addresses && (
+            <div>
+              <Text mono>{c.rule.addresses.replaceAll(',', ', ')}</Text>
+            </div>
+          )}
           {hasDiff(c.diff) && <PlannedDiff of={c.diff} />}
         </div>
       ))}
@@ -56,7 +65,9 @@ export function ConflictNotice({
 }) {
   return (
     <div class="stack">
-      <Notice tone="warn" title={title} />
+      <Notice tone="warn" title={title}>
+        {title === t.overtaken && t.keep}
+      </Notice>
       <UnseenChanges of={of} />
       {children}
     </div>
@@ -94,7 +105,7 @@ export function useDiscard(key: string, dryRun: () => Promise<unknown>, title?: 
   const field = conflict && (
     <ConflictNotice of={conflict} title={title}>
       <Checkbox value={confirmed === discard} onChange={(on) => setConfirmed(on ? discard : undefined)}>
-        {t.confirm(discard ?? 0)}
+        {t.confirm(conflict.changes?.map((c) => c.number ?? 0).reverse() ?? [])}
       </Checkbox>
     </ConflictNotice>
   )

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import { useState } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import { Checkbox, Field, FileInput, Input, Select } from '../../kit/form'
 import { common } from '../../kit/text'
 import { request } from '../../lib/api'
@@ -8,7 +8,7 @@ import { messages } from '../../lib/i18n'
 import type { Imported } from '../../lib/types.gen'
 import { PlanDialog } from './apply'
 import type { Step } from './plan'
-import { typingPause } from './shared'
+import { keyOf, typingPause } from './shared'
 import { Undo } from './undo'
 
 const t = messages({
@@ -84,6 +84,18 @@ export function ImportDialog({ namespace, onClose }: { namespace: string; onClos
   )
 }
 
+/** Confirms the conflicts of a plan. The confirmation ends when there are others. */
+function DiscardField({ conflicts, value, onChange }: { conflicts: string; value?: string; onChange: (value?: string) => void }) {
+  useLayoutEffect(() => {
+    if (value !== conflicts) onChange(undefined)
+  }, [conflicts])
+  return (
+    <Checkbox value={value === conflicts} onChange={(on) => onChange(on ? conflicts : undefined)}>
+      {t.discard}
+    </Checkbox>
+  )
+}
+
 interface TransferProps {
   title: string
   /** The namespace that is written. */
@@ -103,8 +115,8 @@ interface TransferProps {
 export function Transfer({ details, source, send, options, children, ...dialog }: TransferProps) {
   const [policy, setPolicy] = useState('skip')
   const [force, setForce] = useState(false)
-  const [discard, setDiscard] = useState<string>() // the source for which the user has chosen it
-  const forceConflicts = discard === source || undefined
+  const [discarded, setDiscarded] = useState<string>() // the conflicts that the user has confirmed
+  const forceConflicts = !!discarded || undefined
   const [note, setNote] = useState('')
   const [undone, setUndone] = useState<string>()
   if (undone) return <Undo namespace={dialog.namespace} batch={undone} onClose={dialog.onClose} />
@@ -119,7 +131,7 @@ export function Transfer({ details, source, send, options, children, ...dialog }
       idle={(items) => (items.some((i) => i.action === 'skipped' && !i.problem) ? t.kept : t.nothing)}
       options={(items) => {
         const forcible = force || items.some((i) => i.line)
-        const conflicts = forceConflicts || items.some((i) => i.conflict)
+        const conflicts = items.flatMap((i) => (i.conflict ? `${keyOf(i)} ${i.conflict.changes?.[0]?.number}` : [])).join()
         return (
           (options || forcible || conflicts) && (
             <div class="row">
@@ -129,11 +141,7 @@ export function Transfer({ details, source, send, options, children, ...dialog }
                   {t.force}
                 </Checkbox>
               )}
-              {conflicts && (
-                <Checkbox value={!!forceConflicts} onChange={(on) => setDiscard(on ? source : undefined)}>
-                  {t.discard}
-                </Checkbox>
-              )}
+              {conflicts && <DiscardField conflicts={conflicts} value={discarded} onChange={setDiscarded} />}
             </div>
           )
         )

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-RWOXIWB6.js";import"./chunk-YNVQ4Z25.js";import"./chunk-WYDAII3P.js";import"./chunk-OVLZ5TBH.js";import"./chunk-KHYDYWQ7.js";import"./chunk-AF6ZF5G7.js";import"./chunk-BLHDSQCK.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
