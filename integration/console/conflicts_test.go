@@ -165,6 +165,7 @@ func TestShare_NamesTheReleaseThatItReplaces(t *testing.T) {
 	b.reload()
 	b.replaceText("a: 2\n")
 	b.click("Review changes")
+	b.sees("All clients")
 	b.click("Gray release")
 	b.choose("Select clients by", "A share of the listeners")
 	b.click("50%")

@@ -96,11 +96,11 @@ func TestOverview_CausesSearchEventsAndClients(t *testing.T) {
 		"serviceName": "db", "ip": "127.0.0.1", "port": "1", "ephemeral": "false",
 	}).Status)
 	b.sees("Callers have no instance", "the last instance was removed")
-	b.until("the search finds the expired service", func() bool {
-		return strings.Contains(n.Do(t, "GET", "/rollcall/v1/search", integration.Params{"q": "db"}).Body, `"removed":true`)
+	b.until("the service has expired", func() bool {
+		return n.Do(t, "GET", "/rollcall/v1/service", integration.Params{"service": "db"}).Status == 404
 	})
 	b.press("/db")
-	b.sees("db Gone Service")
+	b.sees("db Service")
 	b.press(kb.Escape)
 	b.click("Dismiss…")
 	b.click("Dismiss")

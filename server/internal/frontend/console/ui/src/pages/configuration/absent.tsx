@@ -1,12 +1,14 @@
 import { useState } from 'preact/hooks'
 import { Button } from '../../kit/button'
 import { Text, Time } from '../../kit/display'
+import { lazy } from '../../kit/lazy'
 import { Await, Notice } from '../../kit/notice'
 import { call } from '../../lib/api'
 import { messages } from '../../lib/i18n'
 import { useQuery } from '../../lib/query'
 import { author, changesOf, type Subject } from './model'
-import { Replace } from './replace'
+
+const Replace = lazy(() => import('./replace').then((m) => m.Replace))
 
 const t = messages({
   absent: ['This configuration does not exist', '该配置不存在'],

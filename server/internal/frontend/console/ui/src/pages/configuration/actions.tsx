@@ -10,12 +10,13 @@ import { may } from '../../lib/session'
 import { download } from '../configurations/export'
 import { keyOf } from '../configurations/shared'
 import { type Subject, words } from './model'
-import { Remove, removal } from './remove'
-import { Snippets } from './snippets'
 
 const CloneDialog = lazy(() => import('../configurations/clone').then((m) => m.CloneDialog))
+const Snippets = lazy(() => import('./snippets').then((m) => m.Snippets))
+const Remove = lazy(() => import('./remove').then((m) => m.Remove))
 
 const t = messages({
+  remove: ['Remove…', '删除…'],
   clone: ['Clone…', '克隆…'],
   export: ['Export', '导出'],
   compare: ['Compare with another namespace', '与其他命名空间对比'],
@@ -51,7 +52,7 @@ export function Actions(subject: Subject) {
         <Button onClick={() => setParams({ code: true })}>{`${words.clientCode}…`}</Button>
         {writable && !!(live.number || live.releases?.length) && (
           <Button kind="danger" writes onClick={() => setOpen('remove')}>
-            {`${removal.remove}…`}
+            {t.remove}
           </Button>
         )}
       </Menu>

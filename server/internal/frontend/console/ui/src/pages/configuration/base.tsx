@@ -1,7 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
 import { Notice } from '../../kit/notice'
-import { conflictTitle } from './conflict'
-import type { Subject, Version } from './model'
+import { conflictTitle, type Subject, type Version } from './model'
 
 /**
  * Keeps the version that a dialog shows and changes. After a failed write it moves on to the live one, and says so.

@@ -5,15 +5,9 @@ import { Chips } from '../../kit/form'
 import { messages } from '../../lib/i18n'
 import { type Clashes, loadEditor } from './code'
 import { Changes } from './diff'
-import { author, differing, type Field, type Version, words } from './model'
+import { conflictTitle, differing, type Field, type Version, words } from './model'
 
 const t = messages({
-  changed: [
-    (who: string, n: number) => `${who} has published version ${n} in the meantime`,
-    (who, n) => `${who} 已在此期间发布了版本 ${n}`,
-  ],
-  removed: ['The configuration was removed in the meantime', '该配置已在此期间被删除'],
-  ended: ['The gray release has ended in the meantime', '该灰度已在此期间结束'],
   theirs: ['Their changes', '对方的修改'],
   mine: ['Your changes', '你的修改'],
   both: [(field: string) => `${field}: both have changed it`, (field) => `${field}：双方都修改过`],
@@ -25,9 +19,6 @@ const t = messages({
     '合并会把对方的修改加入你的文本，不会发布。双方都修改过的行由你选择。',
   ],
 })
-
-export const conflictTitle = (base: Version, theirs: Version) =>
-  theirs.number ? t.changed(author(theirs), theirs.number) : base.release ? t.ended : t.removed
 
 interface Props {
   namespace: string

@@ -4,6 +4,7 @@ import { Badge, Status, Text, Time } from '../../kit/display'
 import { Select } from '../../kit/form'
 import { Icon } from '../../kit/icon'
 import { Card } from '../../kit/layout'
+import { lazy } from '../../kit/lazy'
 import { Said } from '../../kit/message'
 import { NamespaceBadge } from '../../kit/namespace'
 import { Notice } from '../../kit/notice'
@@ -14,15 +15,27 @@ import { go, hrefWith, place, setParams, useLeaveGuard } from '../../lib/router'
 import { proposeText, showProposal } from '../proposals/propose'
 import { Attributes } from './attributes'
 import { type Editor, Source } from './code'
-import { Conflict, conflictTitle } from './conflict'
 import { formOf } from './diff'
 import { type Draft, openDraft, saveDraft, slotOf, useDraft } from './draft'
 import { useDraftName, useIntent } from './intent'
 import { useEditorKeys } from './keys'
-import { differing, formatOf, type Mode, readLive, type Subject, typeOfName, types, type Version, words } from './model'
+import {
+  conflictTitle,
+  differing,
+  formatOf,
+  type Mode,
+  readLive,
+  type Subject,
+  typeOfName,
+  types,
+  type Version,
+  words,
+} from './model'
 import { validName } from './name'
 import { type Publication, Review } from './review'
 import { syntaxText, useSyntax } from './syntax'
+
+const Conflict = lazy(() => import('./conflict').then((m) => m.Conflict))
 
 const t = messages({
   review: ['Review changes', '查看变更'],

@@ -71,6 +71,19 @@ export const differing = (a: Version, b: Version) => fields.filter((field) => (a
 
 export const author = (v: Version) => actorText(v.user || v.from || '?')
 
+const meanwhile = messages({
+  changed: [
+    (who: string, n: number) => `${who} has published version ${n} in the meantime`,
+    (who, n) => `${who} 已在此期间发布了版本 ${n}`,
+  ],
+  removed: ['The configuration was removed in the meantime', '该配置已在此期间被删除'],
+  ended: ['The gray release has ended in the meantime', '该灰度已在此期间结束'],
+})
+
+/** Says what has replaced the version that an edit started from. */
+export const conflictTitle = (base: Version, theirs: Version) =>
+  theirs.number ? meanwhile.changed(author(theirs), theirs.number) : base.release ? meanwhile.ended : meanwhile.removed
+
 /** Returns a handler that turns "not found" into a value. */
 export const ifAbsent =
   <T>(value: T) =>

@@ -4,10 +4,10 @@ import { call } from '../../lib/api'
 import { messages } from '../../lib/i18n'
 import { showProposal, useApproval } from '../proposals/propose'
 import { useBase } from './base'
+import { useDiscard } from './discard'
 import type { Mode, Subject } from './model'
 import { NoteField } from './note'
 import { LastStep } from './step'
-import { useDiscard } from './unseen'
 
 export const removal = messages({
   remove: ['Remove', '删除'],

@@ -5,10 +5,10 @@ import type { ConfigChanged } from '../../lib/types.gen'
 import { showProposal, useApproval } from '../proposals/propose'
 import { useBase } from './base'
 import { Changes } from './diff'
+import { useDiscard } from './discard'
 import { type Mode, type Subject, words } from './model'
 import { NoteField } from './note'
 import { LastStep } from './step'
-import { unseenText, useDiscard } from './unseen'
 
 export type Options = Mode & { note: string; ifNumber: number; discard?: number }
 
@@ -40,7 +40,7 @@ export function Replace({ of, number, expected, children, write, ...dialog }: Pr
   const unseen = useDiscard(
     version.data?.release ? `${number} ${ifNumber}` : '',
     () => write({ note, ifNumber, dryRun: true }),
-    unseenText.overtaken,
+    true,
   )
   const options = { note, ifNumber, discard: unseen.discard }
   const key = unseen.pending ? '' : `${number} ${ifNumber} ${unseen.discard}`

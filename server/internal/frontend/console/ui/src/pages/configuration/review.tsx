@@ -9,13 +9,13 @@ import { place } from '../../lib/router'
 import type { ConfigChanged, ConfigRule, SyntaxVerdict } from '../../lib/types.gen'
 import { useApproval } from '../proposals/propose'
 import { Changes } from './diff'
+import { LazyConflict, useDiscard } from './discard'
 import type { Intent } from './draft'
 import { differing, type Name, type Version, words } from './model'
 import { NoteField } from './note'
 import { RuleFields, replaces, ruleOf, type Typed, typedOf, useMatch } from './rule'
 import { LastStep, reachOf } from './step'
 import { syntaxText } from './syntax'
-import { ConflictNotice, unseenText, useDiscard } from './unseen'
 
 const t = messages({
   title: [(id: string, ns: string) => `Publish ${id} to ${ns}`, (id, ns) => `将 ${id} 发布到 ${ns}`],
@@ -101,7 +101,7 @@ export function Review({ name, edited, before, after, releases, problem, intent,
       onClose={dialog.onClose}
       onSubmit={() => dialog.onPublish({ ...checked, force }, approval.needed)}
     >
-      {overtaken && <ConflictNotice of={overtaken} title={unseenText.overtaken} />}
+      {overtaken && <LazyConflict of={overtaken} overtaken />}
       <Changes before={shown} after={gray ? { ...shown, content: after.content } : after} />
       {problem && (
         <Notice

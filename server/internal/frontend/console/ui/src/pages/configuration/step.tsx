@@ -9,9 +9,9 @@ import { number, plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { useLoad } from '../../lib/query'
 import { type Approval, ApprovalNotice, proposeText } from '../proposals/propose'
+import type { Discard } from './discard'
 import { countGray, listenerText, polling } from './listeners'
 import { ifAbsent, type Name, type Version, words } from './model'
-import type { Discard } from './unseen'
 
 export const reachText = messages({
   title: [(step: string, reach: string) => `${step}, ${reach}`, (step, reach) => `${step}，${reach}`],

@@ -1,11 +1,7 @@
-import type { ComponentChildren } from 'preact'
-import { useState } from 'preact/hooks'
 import { Text, Time } from '../../kit/display'
 import { Checkbox } from '../../kit/form'
 import { Notice } from '../../kit/notice'
-import { failureOf } from '../../lib/api'
 import { messages } from '../../lib/i18n'
-import { useLoad } from '../../lib/query'
 import type { Conflict, UnseenChange } from '../../lib/types.gen'
 import { hasDiff, PlannedDiff } from '../configurations/planned'
 import { author } from './model'
@@ -26,8 +22,6 @@ const t = messages({
     (all) => `覆盖版本 ${all.join('、')}`,
   ],
 })
-
-export { t as unseenText }
 
 function titleOf(c: UnseenChange) {
   const [who, number] = [author(c), c.number ?? 0]
@@ -54,61 +48,26 @@ export function UnseenChanges({ of }: { of: Conflict }) {
   )
 }
 
-export function ConflictNotice({
-  of,
-  title = t.discards,
-  children,
-}: {
+interface Props {
   of: Conflict
-  title?: string
-  children?: ComponentChildren
-}) {
+  /** The changes are those of the main content since a gray release has started. */
+  overtaken?: boolean
+  /** Asks for a confirmation. */
+  confirmation?: { value: boolean; onChange: (on: boolean) => void }
+}
+
+export function ConflictNotice({ of, overtaken, confirmation }: Props) {
+  const numbers = of.changes?.map((c) => c.number ?? 0).reverse() ?? []
+  const checkbox = confirmation && <Checkbox {...confirmation}>{t.confirm(numbers)}</Checkbox>
   return (
     <div class="stack">
-      <Notice tone="warn" title={title}>
-        {title === t.overtaken && t.keep}
+      <Notice tone="warn" title={overtaken ? t.overtaken : t.discards} actions={checkbox}>
+        {overtaken && t.keep}
       </Notice>
-      <UnseenChanges of={of} />
-      {children}
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
+      <div class="unseen" tabIndex={0}>
+        <UnseenChanges of={of} />
+      </div>
     </div>
   )
-}
-
-export interface Discard {
-  conflict?: Conflict
-  /** The version that a write must name to discard the conflict. Send it only once the step is no longer blocked. */
-  discard?: number
-  /** The server has not answered yet. */
-  pending: boolean
-  /** The button must wait for that answer, or for the user's confirmation. */
-  blocked: boolean
-  /** Shows the conflict, and asks for the confirmation. */
-  field: ComponentChildren
-  /** Asks again. Call it after a failed write. */
-  recheck: () => void
-}
-
-/** Asks the server by a dry run whether a write would discard changes. The key identifies the write; empty: it cannot. */
-export function useDiscard(key: string, dryRun: () => Promise<unknown>, title?: string): Discard {
-  const [attempt, setAttempt] = useState(0)
-  const [confirmed, setConfirmed] = useState<number>()
-  // The write itself reports any other failure.
-  const { data } = useLoad<{ conflict?: Conflict }>(key && `${attempt} ${key}`, () =>
-    dryRun().then(
-      () => ({}),
-      (error) => ({ conflict: failureOf(error).body.conflict }),
-    ),
-  )
-  const conflict = data?.conflict
-  const discard = conflict?.changes?.[0]?.number
-  const pending = !!key && !data
-  const field = conflict && (
-    <ConflictNotice of={conflict} title={title}>
-      <Checkbox value={confirmed === discard} onChange={(on) => setConfirmed(on ? discard : undefined)}>
-        {t.confirm(conflict.changes?.map((c) => c.number ?? 0).reverse() ?? [])}
-      </Checkbox>
-    </ConflictNotice>
-  )
-  const blocked = pending || (!!conflict && confirmed !== discard)
-  return { conflict, discard, pending, blocked, field, recheck: () => setAttempt((n) => n + 1) }
 }

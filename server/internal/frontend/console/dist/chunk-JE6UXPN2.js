@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-NPV435BY.js";import"./chunk-5U422XRR.js";import"./chunk-QJSQTHLE.js";import"./chunk-ALMXKQGY.js";import"./chunk-OUD45BNP.js";import"./chunk-YURUFR32.js";import"./chunk-H7KEHE7C.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
