@@ -46,7 +46,7 @@ func TestIncident_AKeptLine_OffersTheWayBack(t *testing.T) {
 	crash(t, caller, 0, p)
 	b.sees("Changed before: orders.yaml version 2", "Still in effect in version 3")
 	status, _, _ := n.Tool(t, "status")
-	require.Contains(t, status, "--to 1 --if-number 3")
+	require.Regexp(t, "and the later ones up to 3, run .* --to 1 --if-number 3", status)
 	b.click("Roll back…")
 	b.click("Publish")
 	b.sees("Version 4 is published")

@@ -218,7 +218,7 @@ var catalog = map[string]string{
 	"fix.undrain":          "if the drained instances run, put them back with `{command}`; otherwise start one",
 	"fix.replace-lost":     "bring the instances back; `{events}` shows what happened. After a scale-down, run `{dismiss}`",
 	"fix.stop-restarts":    "check the logs of these processes, and their network; `{events}` shows each end",
-	"fix.undo-change":      "to undo version {version} of {config}, run `{command}`",
+	"fix.undo-change":      "to undo version {version} of {config}[ and the later ones up to {kept}], run `{command}`",
 	"fix.read-change":      "`{command}` shows the change. If it is unrelated, {otherwise}",
 	"fix.repair-instances": "repair the instances; `{command}` shows the causes",
 	"fix.correct-check":    "correct the check; `{command}` shows the results",

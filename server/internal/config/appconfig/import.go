@@ -146,7 +146,7 @@ func (s *Store) MarkApplied(ctx context.Context, items []Item, outcomes []Outcom
 	ctx = ownWork(ctx)
 	return each(ctx, len(items), func(n int) error {
 		found := outcomes[n].Version
-		if outcomes[n].Effect != EffectUnchanged || found == nil {
+		if outcomes[n].Effect != EffectUnchanged || found == nil || found.isApplied() {
 			return nil
 		}
 		return s.exclusively(ctx, items[n].Key, func(c *snapshot) error {

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/aymanbagabas/go-udiff"
-
 	"rollcall/naming"
 	"rollcall/server/internal/config/gray"
 )
@@ -135,9 +133,10 @@ func (s *Store) Stop(ctx context.Context, k naming.ServiceKey, name string, w Wr
 }
 
 // Promote makes the content of a gray release the main content and ends the release, in one step. It fails with
-// [ErrNoRelease]. The conditions of the write refer to the main content. Its base is that of the release.
+// [ErrNoRelease]. The conditions of the write refer to the main content. Its base is that of the release, so only
+// [Base.Blind] is taken from the write.
 func (s *Store) Promote(ctx context.Context, k naming.ServiceKey, name string, w Write) (Result, error) {
-	w.Rule, w.Base = Rule{}, new(Base)
+	w.Rule, w.Base = Rule{}, &Base{Blind: w.Base != nil && w.Base.Blind}
 	return s.change(ctx, k, w, func(c *snapshot, main *Version) (*Version, error) {
 		l, err := c.release(name)
 		if err != nil {
@@ -147,44 +146,27 @@ func (s *Store) Promote(ctx context.Context, k naming.ServiceKey, name string, w
 		if err != nil {
 			return nil, err
 		}
-		*w.Base, err = c.promotionBase(v, main)
+		history, err := c.history()
+		*w.Base = promotionBase(v, history, w.Base.Blind)
 		return v.republished(Promoted, main), err
 	})
 }
 
-// promotionBase returns the main contents that a gray release has seen.
-func (c *snapshot) promotionBase(release, main *Version) (Base, error) {
-	history, err := c.history()
-	if err != nil {
-		return Base{}, err
-	}
-	b := Base{Number: new(baseOf(release, history))}
-	for had := release; had != nil; had = versionIn(history, had.Replaces) {
+// promotionBase returns the main contents that a gray release has seen. It does not try to find the edits of a later
+// one in the release: a line that is moved, or taken and then rolled back, would pass for one of them.
+func promotionBase(release *Version, history []*Version, blind bool) Base {
+	b := Base{Number: new(baseOf(release, history)), Blind: blind}
+	for had := release; had != nil && !blind; had = versionIn(history, had.Replaces) {
 		b.checksums = append(b.checksums, had.MD5())
 	}
-	start, err := c.numbered(*b.Number)
-	if start == nil || main == nil {
-		return b, err
+	// A return to the base is no change, unless the release can have what it has undone.
+	mayHave := func(v *Version) bool {
+		return v.Rule == (Rule{}) && v.Number > *b.Number && (v.Number < release.Number || v.Action == Promoted)
 	}
-	// A return to the start is no change, unless it has undone a promotion, which may have had the same edits.
-	promotedSince := slices.ContainsFunc(history, func(v *Version) bool { return v.Action == Promoted && v.Number > start.Number })
-	if !promotedSince && hasEdits(release.Content, start.Content, main.Content) {
-		b.checksums = append(b.checksums, main.MD5())
+	if base := versionIn(history, *b.Number); base != nil && !slices.ContainsFunc(history, mayHave) {
+		b.checksums = append(b.checksums, base.MD5())
 	}
-	return b, nil
-}
-
-// hasEdits reports whether content has each edit that turns start into other, at the same place. It may have edited
-// the neighbouring lines too, but not beside a deletion: there, a new line may be the deleted one with another value.
-func hasEdits(content, start, other string) bool {
-	edits := func(to string) []udiff.Edit { return udiff.Lines(start+"\n", to+"\n") } // each line has an end
-	own := edits(content)
-	return !slices.ContainsFunc(edits(other), func(e udiff.Edit) bool {
-		return !slices.ContainsFunc(own, func(o udiff.Edit) bool {
-			hasLines := o.New == e.New || e.New != "" && strings.Contains("\n"+o.New, "\n"+e.New)
-			return o.Start <= e.Start && e.End <= o.End && hasLines
-		})
-	})
+	return b
 }
 
 // baseOf returns the [Version.Base] of a gray release. If it has none, that is the main content at its start.

@@ -275,6 +275,10 @@ func TestConflicts_WithoutReadPermission_TestNoGuess(t *testing.T) {
 	}
 	require.Equal(t, release("guess").body, release("secret").body)
 	release("guess").requireError(t, 409, api.CodeConflict, "discard version 3")
+
+	askConfigs[api.ConfigChanged](blind, "PUT config/release?dataId=a", `{"rule":{"tag":"own"},"content":"rotated"}`)
+	c.patch("a", `{"content":"rotated"}`)
+	blind.ask("POST config/release/promote?dataId=a&release=tag_own&dryRun=true", "").requireError(t, 409, api.CodeConflict, "discard version 5")
 }
 
 func TestConflicts_AConfirmationCoversOnlyTheVersionThatItNames(t *testing.T) {

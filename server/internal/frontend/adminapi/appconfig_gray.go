@@ -270,9 +270,16 @@ func stopRelease(q *request, asked api.ConfigReleaseEnd, _ none) (api.ConfigRele
 }
 
 func promoteRelease(q *request, asked api.ConfigReleaseEnd, _ none) (api.ConfigReleaseChanged, error) {
-	out, err := q.endRelease(asked, q.Backend.Configs.Promote)
-	if e, ok := errors.AsType[*api.Error](err); ok && e.Reason == api.ReasonUnseen {
-		e.Hint = "to keep it, publish the gray release again with the same edits; " + e.Hint
+	promote := func(ctx context.Context, k naming.ServiceKey, name string, w appconfig.Write) (appconfig.Result, error) {
+		w.Base = &appconfig.Base{Blind: !q.showsConfig(k)}
+		return q.Backend.Configs.Promote(ctx, k, name, w)
+	}
+	out, err := q.endRelease(asked, promote)
+	switch e, refused := errors.AsType[*api.Error](err); {
+	case refused && e.Reason == api.ReasonUnseen:
+		e.Hint = "copy what must stay into the gray release, and then add --discard " + e.Value + " (in the API: discard)"
+	case refused && e.Code == api.CodeConflict && asked.IfNumber != nil:
+		e.Text = "the main content of " + e.Text
 	}
 	return out, err
 }

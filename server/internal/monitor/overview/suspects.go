@@ -44,7 +44,8 @@ func (r *Reporter) addChanges(problems []api.Problem, reader Reader) []api.Probl
 		fix := p.RemedyMessage.Decode()
 		switch c := &changes[0]; {
 		case c.Suspect:
-			fix = message.New("fix.undo-change", "version", c.Version, "config", c.DataID, "command", undoCommand(c))
+			fix = message.New("fix.undo-change", "version", c.Version, "config", c.DataID, "kept", message.NonZero(int(c.KeptBy)),
+				"command", undoCommand(c))
 		case (c.Live || c.KeptBy != 0) && c.Replaces > 0 && !c.Removed:
 			diff := fmt.Sprintf("%s --from-number %d --to-number %d", hint.Config("diff", c.ConfigKey()), c.Replaces, c.Version)
 			fix = message.New("fix.read-change", "command", diff, "otherwise", fix)

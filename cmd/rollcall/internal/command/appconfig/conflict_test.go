@@ -160,9 +160,7 @@ func TestGraySet_KeepsItsBase_AndTheReleaseOfAnother(t *testing.T) {
 	require.Contains(t, refused.Notes, "+password: new\n")
 
 	outputOf(sh, "password: old\npool: 3\n", "gray set a --tag y") // edited, and for other clients
-	require.ErrorContains(t, runLine(sh, "", "gray promote a tag_y").Err, "to keep it, publish the gray release again")
-	outputOf(sh, "password: new\npool: 3\n", "gray set a --tag y")
-	require.NotContains(t, exits(t, sh, 0, "gray", "promote", "a", "tag_y").Notes, "discards")
+	require.ErrorContains(t, runLine(sh, "", "gray promote a tag_y").Err, "copy what must stay into the gray release, and then add --discard 4")
 }
 
 func TestProposal_ShowsItsApproverWhatItDiscards(t *testing.T) {

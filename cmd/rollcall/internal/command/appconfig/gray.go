@@ -3,6 +3,7 @@ package appconfig
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -82,7 +83,7 @@ func newGrayEnd(t *cli.Tool, verb, done, short string, end endRelease) *cobra.Co
 	wait.addFlag(c)
 	if verb == "promote" {
 		c.Long += "\n\nIf the main content has changed since the release began, the promotion would discard that change.\n" +
-			"The command then shows it, and changes nothing. Make the same edits in the release, or confirm with --discard."
+			"The command then shows it, and changes nothing. Copy what must stay into the release, and confirm with --discard."
 		w.flags(c)
 		w.discardFlag(c)
 	} else { // a stop needs no approval
@@ -118,7 +119,11 @@ func changeRelease(
 		mentionApproval(c, k.Namespace)
 	}
 	err = printWithoutProposal(wait.tool, c, result, func(w io.Writer) {
-		cli.Printf(w, "%s %s of %s, version %d\n", done, strings.TrimSpace("gray release "+result.Release), configText(k), result.Number)
+		text := fmt.Sprintf("%s %s of %s", done, strings.TrimSpace("gray release "+result.Release), configText(k))
+		if result.Number != 0 { // a dry run shows it only to a reader
+			text += fmt.Sprint(", version ", result.Number)
+		}
+		cli.Printf(w, "%s\n", text)
 	})
 	if err != nil {
 		return err

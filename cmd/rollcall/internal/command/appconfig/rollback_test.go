@@ -105,7 +105,7 @@ func TestAppConfig_GrayPromote_DiscardsNoChangeUnlessConfirmed(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)
 	// Each letter is one publication, and a capital marks a gray release. The value is the version that would be lost.
-	for steps, lost := range map[string]int{"aB": 0, "aBb": 0, "aBca": 0, "aBbC": 0, "B": 0, "aBc": 3, "aBcD": 3, "Bc": 2, "caBc": 4} {
+	for steps, lost := range map[string]int{"aB": 0, "aBb": 0, "aBca": 0, "aBbC": 0, "B": 0, "aBc": 3, "aBcD": 3, "Bc": 2, "caBc": 4, "aBcDa": 5} {
 		for step := range strings.SplitSeq(steps, "") {
 			if content := strings.ToLower(step); content == step {
 				outputOf(sh, content, "set "+steps)

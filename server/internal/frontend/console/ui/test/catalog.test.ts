@@ -91,6 +91,9 @@ test('what the catalog lacks keeps the text of the server', () => {
   assert.equal(sentence({ code: 'of.the-future' }), undefined)
   assert.equal(sentence({ code: 'node.dead-voter', parts: { state: [{ code: 'constructor' }] } }), undefined)
   assert.equal(phrase('HTTP status 503 (seen by n1)'), 'HTTP 状态码 503（由 n1 判定）')
+  const notReady = 'not ready: local data is not complete'
+  for (const reason of ['draining: this node takes no new clients', `${notReady}\nraft: ${notReady}`])
+    assert.doesNotMatch(phrase(reason), /[a-z]/)
   assert.equal(phrase('tls: bad record'), quoted('tls: bad record'))
   const future = new Failure({ code: 'of-the-future', text: 'it is so', hint: 'use curl' }, { route: 'GET services' })
   language.set('zh')

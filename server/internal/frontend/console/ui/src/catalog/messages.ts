@@ -195,7 +195,7 @@ export const templates: Record<string, string> = {
   'fix.undrain': '若已摘流的实例仍在运行，执行 `{command}` 让其上线；否则请启动一个实例',
   'fix.replace-lost': '恢复这些实例，`{events}` 可查看经过。若是缩容，执行 `{dismiss}`',
   'fix.stop-restarts': '检查这些进程的日志和网络，`{events}` 可查看每次终止',
-  'fix.undo-change': '如需撤销 {config} 的版本 {version}，执行 `{command}`',
+  'fix.undo-change': '如需撤销 {config} 的版本 {version}[ 及其后直至版本 {kept} 的变更]，执行 `{command}`',
   'fix.mark-namespace': '{fix}。如果 {namespace} 不是生产环境，`{command}` 可将其警告降为提示',
   'fix.read-change': '`{command}` 可查看该变更。若与其无关，{otherwise}',
   'fix.repair-instances': '修复这些实例，`{command}` 可查看原因',

@@ -16,7 +16,10 @@ const t = messages({
   removed: [(who: string, n: number) => `${who} removed it in version ${n}`, (who, n) => `${who} 在版本 ${n} 中删除了该配置`],
   discards: ['This discards changes that were made in the meantime', '此操作会覆盖期间发生的变更'],
   overtaken: ['The main content changed after this gray release started', '该灰度开始后，正式内容已发生变更'],
-  keep: ['To keep these changes, make the same edits in the gray release.', '如需保留这些变更，请在灰度内容中做同样的修改。'],
+  keep: [
+    'Copy what must stay into the gray release before you promote it.',
+    '请在全量发布前，把需要保留的修改复制到灰度内容中。',
+  ],
   confirm: [
     (all: number[]) => `Discard ${all.length > 1 ? 'versions' : 'version'} ${all.join(', ')}`,
     (all) => `覆盖版本 ${all.join('、')}`,

@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-5PEBEC26.js";import"./chunk-NSVIAGIB.js";import"./chunk-3DS6AQYQ.js";import"./chunk-Q7TIYFJ6.js";import"./chunk-IOFEHMHX.js";import"./chunk-ROLTDVN3.js";import"./chunk-W4276HKK.js";import"./chunk-CFZXEW2I.js";import"./chunk-BDYXYUFU.js";import"./chunk-MXMECNLW.js";import"./app.js";export{o as Replace};

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-K2SKLHC5.js";import"./chunk-G6JKWJFF.js";import"./chunk-HRR2TT4F.js";import"./chunk-L366UKLM.js";import"./chunk-6LELN5N5.js";import"./chunk-ROLTDVN3.js";import"./chunk-W4276HKK.js";import"./chunk-CFZXEW2I.js";import"./chunk-MXMECNLW.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
