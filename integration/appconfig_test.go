@@ -85,6 +85,21 @@ func configClientV1(t *testing.T, nodes []*Node) configClient {
 	}
 }
 
+func TestAppConfig_SDKs_KeepTheAttributesThatTheyCannotSend(t *testing.T) {
+	t.Parallel()
+	n := StartNode(t)
+	nodes := []*Node{n}
+	for id, sdk := range map[string]configClient{"v1": configClientV1(t, nodes), "v2": configClientV2(sdkForConfigs(t, nodes, nil))} {
+		name := Params{"dataId": id, "group": configGroup}
+		first := n.Do(t, "POST", "/nacos/v1/cs/configs", name.With(Params{"content": "1", "desc": "ask", "appName": "shop"}))
+		require.Equal(t, "true", first.Body)
+		require.NoError(t, done(sdk.publish(id, "2")))
+		var got struct{ Content, Description, App string }
+		n.Query(t, "GET", "/rollcall/v1/config", name).JSON(t, &got)
+		require.Equal(t, []string{"2", "ask", "shop"}, []string{got.Content, got.Description, got.App}, id)
+	}
+}
+
 // heard receives the contents that a listener is notified of.
 type heard chan string
 

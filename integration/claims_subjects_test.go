@@ -180,7 +180,7 @@ func (c *claimChecker) claimChange(t *testing.T, s *claimSubject, wait time.Dura
 	case "gray":
 		args = []string{"appconfig", "gray", "set", s.name, s.writeFile(t), "--address", c.network.address(0) + "/24"}
 	case "apply":
-		args = []string{"appconfig", "apply", filepath.Dir(s.writeFile(t))}
+		args = []string{"appconfig", "apply", filepath.Dir(s.writeFile(t)), "--force-conflicts"}
 	}
 	result := s.ask(t, c.anyNode(s), append(args, "--wait="+wait.String())...)
 	if result.code != 0 {

@@ -2,6 +2,7 @@ package console
 
 import (
 	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -92,17 +93,19 @@ func TestOutage_IsShownAlikeOnEveryPage(t *testing.T) {
 	processes := []process{apps.startOrders(t, 1), apps.startOrders(t, 2), apps.startOrders(t, 3)}
 	b := open(t, n, "service?name=orders")
 	b.until("the timeline has the instances", func() bool { return b.offers(`css=[aria-valuetext*="3 in traffic"]`) })
+	backup := filepath.Join(t.TempDir(), "backup")
+	n.RequireTool(t, "snapshot", "save", backup)
 	crash(t, caller, 0, processes...)
 	b.until("the service has expired", func() bool {
 		return n.Query(t, "GET", "/rollcall/v1/service", integration.Params{"service": "orders"}).Status == 404
 	})
 	b.until("the timeline has the outage", func() bool { return b.offers(`css=[aria-valuetext*="0 in traffic"]`) })
-	b.shoot("outage-timeline")
 	b.until("its line ends at 0", func() bool { return b.offers(`css=.chart g:not(.good) .line[d*="V100H"]`) })
 
 	b.visit("overview")
 	b.sees("Services 2")
 	require.NotContains(t, n.Query(t, "GET", "/rollcall/v1/search", integration.Params{"q": "orders"}).Body, `"removed"`)
+	require.NotContains(t, n.RequireTool(t, "snapshot", "restore", backup, "--dry-run"), "outages")
 }
 
 func TestInstances_AreFoundByAPartOfTheirAddress_AndEditedByName(t *testing.T) {
