@@ -15,7 +15,7 @@ import (
 
 const appPage = "configuration?id=app.yaml"
 
-// replaceText types a content over that of the editor.
+// replaceText types text over the content of the editor.
 func (b *tab) replaceText(content string) {
 	b.t.Helper()
 	b.typeAtLine(1, "")
