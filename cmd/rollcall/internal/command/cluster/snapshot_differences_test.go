@@ -27,7 +27,7 @@ func TestSnapshotRestore_ListsWhatItChanges(t *testing.T) {
 		"user add ann --role admin --password-file -", "token add leaked --role writer", "snapshot save "+file)
 	preview := "snapshot restore " + file + " --dry-run"
 	require.Equal(t, []api.BackupDifference{}, clitest.JSON[api.Restored](sh, preview).Differences)
-	require.Equal(t, 4, clitest.JSON[api.Restored](sh, preview).Snapshot.Configurations, "one is removed")
+	require.Equal(t, 4, clitest.JSON[api.Backup](sh, preview).Configurations, "one is removed")
 
 	leaked := strings.TrimSpace(sh.OK("token", "list", "--jq", `.[] | select(.user == "leaked").id`))
 	run("second-hidden-text", "appconfig set edited", "appconfig remove gone --yes", "appconfig set again",
