@@ -4,12 +4,13 @@ published=0 promised=0 token=
 
 first_day() { production && token=$(rollcall token add shop --role writer) && publish && keys_changed; }
 
-log_in() { await rollcall login admin --password-file production/password; }
+# The waits name themselves, so that the output of a step that hangs shows where it is.
+log_in() { echo 'waiting for a login' && await rollcall login admin --password-file production/password; }
 
 publish() { published=$((published + 1)) && rollcall appconfig set "c$published" <<<"content $published"; }
 
 # keys_changed: waits until the newest backup of n1 has the present data, as promised after a restore or a change of keys.
-keys_changed() { await backup_is_current && promised=$published; }
+keys_changed() { echo 'waiting for a backup' && await backup_is_current && promised=$published; }
 
 backup_is_current() {
   fetch_backup && rollcall snapshot restore newest.snapshot --dry-run -o json | jq -e '.differences | length == 0'
