@@ -3,6 +3,7 @@ package demo
 import (
 	"context"
 	"fmt"
+	"net"
 	"syscall"
 	"time"
 
@@ -71,9 +72,18 @@ func deploy(ctx context.Context, s *supervisor, c child) (first rollout, err err
 		}
 		if n == 0 {
 			first = rollout{replaced: previous.address, running: next.address}
+			reserve(ctx, previous.address)
 		}
 	}
 	return first, nil
+}
+
+// reserve keeps a restarted instance from getting an address that a suggestion calls gone. If the port is taken
+// already, the demo still works.
+func reserve(ctx context.Context, address string) {
+	if listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address); err == nil {
+		context.AfterFunc(ctx, func() { _ = listener.Close() })
+	}
 }
 
 // replace starts a supervised successor of an instance, and then shuts that instance down gracefully.
