@@ -71,6 +71,7 @@ type configEntry struct {
 	mu      sync.Mutex
 	now     *AppConfig // immutable; nil: none yet
 	session uint64     // connection that it came over; 0: none
+	applied string     // see clienthook.Client.AppliedConfig
 }
 
 // current returns the configuration, nil if there is none or e is nil.
@@ -84,15 +85,13 @@ func (e *configEntry) current() *AppConfig {
 }
 
 // sync listens with the checksum of the entry, and reads the configuration until the server agrees with it.
-// The last checksum also tells the server that the client has the content.
+// The last checksum also tells the server that the client has the content. So a deferred client stops after the
+// read, and listens again when its owner has applied the content.
 func (e *configEntry) sync(ctx context.Context, conn connection) error {
 	for range 3 {
-		have, md5 := e.current(), ""
-		if have != nil {
-			md5 = have.MD5()
-		}
+		md5, current := e.checksum()
 		changed, err := conn.listen(ctx, e.key, md5)
-		if err != nil || !changed && have != nil && !have.Cached {
+		if err != nil || !changed && current {
 			return err
 		}
 		got, err := conn.config(ctx, e.key)
@@ -104,8 +103,33 @@ func (e *configEntry) sync(ctx context.Context, conn connection) error {
 			return nil
 		}
 		e.set(got, conn.state().number)
+		if e.client.hooks.Deferred {
+			return nil
+		}
 	}
 	return errors.New("the server reports one change after another")
+}
+
+// checksum returns the checksum to listen with, and whether the entry has that content from a server.
+func (e *configEntry) checksum() (md5 string, current bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	switch {
+	case e.now == nil:
+		return "", false
+	case e.client.hooks.Deferred:
+		return e.applied, e.applied == e.now.MD5()
+	}
+	return e.now.MD5(), !e.now.Cached
+}
+
+// confirm sets the checksum of the applied content, and reports whether it has changed.
+func (e *configEntry) confirm(md5 string) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	changed := e.applied != md5
+	e.applied = md5
+	return changed
 }
 
 func (e *configEntry) set(a AppConfig, session uint64) {

@@ -9,17 +9,18 @@ import (
 
 // usage describes the instances of a service that the application can get; see package applied.
 type usage struct {
-	listed *Service             // the newest list as the server sent it; nil: none
-	kept   []naming.InstanceKey // sorted
+	listed    *Service             // the newest list as the server sent it; nil: none, or the application may get any instance
+	kept      []naming.InstanceKey // sorted
+	appliedMs int64                // see applied.Report
 }
 
 // usageLocked finds the instances that the application can still get although the server's list lacks them. It
 // compares the lists themselves, so it covers every reason for which an instance is kept.
 func (e *entry) usageLocked() usage {
-	u := usage{listed: e.listed}
-	if e.listed == nil {
-		return u
+	if e.listed == nil || e.cache.deferred && e.applied == nil {
+		return usage{}
 	}
+	u := usage{listed: e.listed, appliedMs: e.appliedMsLocked()}
 	add := func(list []*naming.Instance) {
 		for _, i := range missingIn(e.listed.Instances, list) {
 			u.kept = append(u.kept, i.Key())
@@ -36,6 +37,19 @@ func (e *entry) usageLocked() usage {
 	return u
 }
 
+// appliedMsLocked returns the time of the newest list that the owner has applied. An unchanged list counts as applied,
+// because it causes no callback.
+func (e *entry) appliedMsLocked() int64 {
+	switch {
+	case e.applied == nil:
+		return 0
+	case slices.EqualFunc(e.applied.Instances, e.listed.Instances, (*naming.Instance).Equal):
+		return e.listed.LastRefTimeMs
+	}
+	// During a grace period, the applied list has the time of the server's list, and more instances.
+	return min(e.applied.LastRefTimeMs, e.listed.LastRefTimeMs-1)
+}
+
 // missingIn returns the instances of some whose keys are not in list. Both must be sorted.
 func missingIn(list, some []*naming.Instance) []*naming.Instance {
 	_, missing, _ := diffSorted(some, list, byKey, func(_, _ *naming.Instance) bool { return true })
@@ -47,9 +61,9 @@ func (e *entry) report(session uint64, maxBytes int) []byte {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	r := applied.Report{Service: e.key}
-	if e.listed != nil && e.session == session {
-		e.reported = e.usageLocked()
-		r.ListMs, r.Kept = e.listed.LastRefTimeMs, e.reported.kept
+	if u := e.usageLocked(); u.listed != nil && e.session == session {
+		e.reported = u
+		r.ListMs, r.Kept, r.AppliedMs = u.listed.LastRefTimeMs, u.kept, u.appliedMs
 	}
 	return r.Encode(maxBytes)
 }
@@ -71,7 +85,7 @@ func (r *redoService) sendReport(e *entry) {
 	last, now := e.reported, e.usageLocked()
 	e.mu.Unlock()
 	sameKept := slices.Equal(last.kept, now.kept)
-	unchanged := sameKept && last.listed == now.listed
+	unchanged := sameKept && last.listed == now.listed && last.appliedMs == now.appliedMs
 	if unchanged || r.cache.find(e.key) != e {
 		return
 	}

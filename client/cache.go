@@ -25,7 +25,7 @@ type cache struct {
 	stored   map[naming.ServiceKey]*Service // lists of the disk cache at the start; read only
 	redo     refresher
 
-	graceForUnseenOnly bool // see clienthook.Hooks
+	graceForUnseenOnly, deferred bool // see clienthook.Hooks
 
 	mu       sync.Mutex
 	entries  map[naming.ServiceKey]*entry
@@ -61,6 +61,7 @@ type entry struct {
 	listed   *Service // see usage
 	users    []*Subscription
 	passedOn []*naming.Instance // see clienthook.Client.PassedOn
+	applied  *Service           // see clienthook.Client.Applied; nil: none
 	reported usage
 
 	// During the grace period after a reconnect, live also has the instances that are

@@ -82,7 +82,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 		c.auth = other.client.auth
 	}
 	c.cache = newCache(cfg, c.notifier)
-	c.cache.graceForUnseenOnly = hooks.GraceForUnseenOnly
+	c.cache.graceForUnseenOnly, c.cache.deferred = hooks.GraceForUnseenOnly, hooks.Deferred
 	c.redo = newRedoService(cfg, log, c.cache, c.metrics)
 	c.connector = newConnector(c, servers)
 	if cfg.CacheDir != "" {

@@ -101,6 +101,9 @@ func (s *grpcSession) open(ctx context.Context) error {
 	abilities := map[string]bool{
 		abilityFuzzyWatch: true, naming.MetaStart: true, applied.Name: true, clienthook.TokenRequest: true,
 	}
+	if s.client.hooks.Deferred {
+		abilities[applied.Deferred] = true
+	}
 	maps.Copy(abilities, s.client.hooks.Abilities)
 	if err := s.send(wire.TypeConnectionSetup, request{
 		"clientVersion": wire.ClientVersion, "tenant": s.client.cfg.Namespace, "module": "internal", "labels": labels,

@@ -130,6 +130,20 @@ func (h hooked) PassedOn(svc naming.ServiceKey, list []*naming.Instance) {
 	}
 }
 
+func (h hooked) Applied(svc naming.ServiceKey, list []*naming.Instance, listMs int64) {
+	if e := h.client.cache.find(svc); e != nil {
+		e.use(func() { e.applied = &Service{Instances: list, LastRefTimeMs: listMs} })
+	}
+}
+
+func (h hooked) AppliedConfig(key naming.ServiceKey, md5 string) {
+	if e := h.client.redo.configEntry(key); e != nil && e.confirm(md5) {
+		h.client.redo.configChanged(key)
+	}
+}
+
+func (h hooked) Flush(ctx context.Context) { h.client.redo.waitIdle(ctx) }
+
 // unsubscribedLocked reports whether the list of an entry is from a previous connection.
 func (h hooked) unsubscribedLocked(e *entry) bool {
 	conn := h.client.connector.current()

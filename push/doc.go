@@ -44,7 +44,8 @@
 // Clients without a subscription are remembered by [Engine.Polled], and those that have left by [Engine.Dropped].
 //
 // The Go SDK also reports which list it has applied, and which other instances it keeps ([Subscriber.Report]).
-// The search then includes those. Reports have no effect on pushes.
+// The search then includes those. A client that renders files for another program is current only when it reports that
+// the program has reloaded them ([Subscriber.Defer]). Reports have no effect on pushes.
 //
 // # Guarantees
 //

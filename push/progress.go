@@ -19,7 +19,7 @@ type Progress struct {
 	LastAck   time.Time     // of the subscriber, for any service; zero: none
 	Updated   time.Time     // when the client first acknowledged the list that it has; zero: it has none
 	Refusals  int           // pushes that the subscriber refused, for any service
-	Current   bool          // the client has acknowledged the newest list
+	Current   bool          // the client has acknowledged the newest list; see also [Subscriber.Defer]
 	Behind    time.Duration // since the oldest change that it has not acknowledged
 	// Holds is set if the client has a matching instance in its list, or may still receive one.
 	Holds bool
@@ -177,6 +177,10 @@ func (in inspection) progress(x *subscription) Progress {
 	if !p.Current {
 		p.Behind = x.evidence.behind(now)
 	}
+	awaitsNewest := !p.Current
+	if since, lacks := x.evidence.usage.lacks(newest); s.deferred && lacks {
+		p.Current, p.Behind = false, now-max(since, s.created.Sub(in.engine.started))
+	}
 	if in.match == nil || x.delivery.state == canceled {
 		s.mu.Unlock()
 		return p
@@ -186,7 +190,7 @@ func (in inspection) progress(x *subscription) Progress {
 	switch {
 	case !known, slices.ContainsFunc(held, in.has):
 		p.Holds = true
-	case !p.Current: // the client is yet to receive the newest list
+	case awaitsNewest:
 		p.Holds = in.has(newest)
 	}
 	return p

@@ -1,7 +1,9 @@
 package push
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
 	"rollcall/internal/protocol/applied"
 	"rollcall/naming"
@@ -10,9 +12,48 @@ import (
 // usage tracks which instances the application behind a subscription can still get from its SDK. Only clients that send
 // reports have one.
 type usage struct {
-	listMs int64      // of the last report
-	kept   *content   // of the last report; nil: none
-	lists  []*content // the reported list and later ones up to the last acknowledged, oldest first; at most window
+	listMs  int64      // of the last report
+	kept    *content   // of the last report; nil: none
+	lists   []*content // the reported list and later ones up to the last acknowledged, oldest first; at most window
+	program *program   // nil unless the client is deferred
+}
+
+// program tracks how far the program behind a deferred client, such as a proxy, has followed the lists.
+type program struct {
+	appliedMs int64
+	lists     []*content // the applied list or an older one, and some of its successors; at most window
+}
+
+// follow records a report. latest is the newest list of the client, or nil.
+func (p *program) follow(appliedMs int64, latest *content) {
+	p.appliedMs = appliedMs
+	if latest != nil && len(p.lists) < window {
+		p.lists = withContent(p.lists, latest)
+	}
+	for len(p.lists) > 1 && p.lists[1].ms() <= appliedMs {
+		p.lists = slices.Delete(p.lists, 0, 1)
+	}
+}
+
+// lacks reports whether the program lacks a list, and since when at the earliest; 0: it has no list of this node.
+func (u *usage) lacks(newest *content) (since time.Duration, lacks bool) {
+	switch {
+	case u == nil || u.program == nil:
+		return 0, true
+	case u.program.appliedMs >= newest.ms():
+		return 0, false
+	case len(u.program.lists) == 0 || u.program.lists[0].ms() > u.program.appliedMs:
+		return 0, true
+	}
+	return time.Duration(u.program.lists[0].outdated.Load()), true
+}
+
+// Defer makes [Progress].Current wait for the report that the client's program has applied the newest list. Call it
+// after [Subscriber.ExpectReports].
+func (s *Subscriber) Defer() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.deferred = true
 }
 
 // ExpectReports sets whether the client reports the lists that it has applied. If so, [Progress].Holds stays true after
@@ -45,6 +86,10 @@ func (s *Subscriber) Report(encoded []byte) {
 		u.kept.hosts = append(u.kept.hosts, &naming.Instance{Cluster: k.Cluster, IP: k.IP, Port: k.Port})
 	}
 	u.trim()
+	if s.deferred {
+		u.program = cmp.Or(u.program, new(program))
+		u.program.follow(r.AppliedMs, x.evidence.latest())
+	}
 	v.topic.signalProgress()
 }
 

@@ -64,6 +64,7 @@ type Subscriber struct {
 	lastAck       time.Time
 	refusals      int
 	reports       bool // see ExpectReports
+	deferred      bool // see Defer
 	reachable     bool // it has acknowledged a push, and none has been given up since
 	closed        bool
 }

@@ -14,6 +14,10 @@ import (
 // a poll over HTTP. The acknowledgement of a datagram has the report in its field data.
 const Name = "rollcall.applied"
 
+// Deferred is the ability of a client that passes its lists on to another program, such as a proxy. It is current only
+// when [Report].AppliedMs says so.
+const Deferred = "rollcall.deferred"
+
 // Limits of a report.
 const (
 	StreamBytes = 64 << 10
@@ -26,6 +30,8 @@ type Report struct {
 	Service naming.ServiceKey
 	ListMs  int64                // lastRefTime of the list; 0: the application may get any instance
 	Kept    []naming.InstanceKey `json:",omitempty"`
+	// AppliedMs is the lastRefTime of the list that the program of a [Deferred] client uses; 0: none.
+	AppliedMs int64 `json:",omitempty"`
 }
 
 // Encode returns the report as JSON. With too many kept instances, it says that the application may get any.
@@ -33,7 +39,7 @@ func (r Report) Encode(maxBytes int) []byte {
 	b, _ := json.Marshal(r) // strings and integers have no error
 	tooLarge := len(r.Kept) > maxKept || len(b) > maxBytes
 	if tooLarge && len(r.Kept) > 0 {
-		return Report{Service: r.Service}.Encode(maxBytes)
+		return Report{Service: r.Service, AppliedMs: r.AppliedMs}.Encode(maxBytes)
 	}
 	return b
 }

@@ -1,6 +1,6 @@
-// Package clienthook gives a link access to parts of the SDK that are not public API. The hooks travel in the
-// context of client.New, as those of net/http/httptrace do. The package also names the messages that only the SDK
-// and the nodes exchange.
+// Package clienthook gives the commands link and render access to parts of the SDK that are not public API. The hooks
+// travel in the context of client.New, as those of net/http/httptrace do. The package also names the messages that only
+// the SDK and the nodes exchange.
 package clienthook
 
 import (
@@ -26,6 +26,9 @@ type Hooks struct {
 	QuietTime time.Duration
 	// GraceForUnseenOnly limits the grace period to the instances that the server has not listed since the reconnect.
 	GraceForUnseenOnly bool
+	// Deferred makes the client confirm a list or a configuration only when its owner has applied it; see
+	// [Client.Applied] and [Client.AppliedConfig]. It needs gRPC.
+	Deferred bool
 	// TokenOf is a client with the same servers and credentials, whose token the new one shares; nil: none.
 	TokenOf Client
 	// NewToken returns the replacement for a token that a server has refused; nil: there is none.
@@ -57,6 +60,14 @@ type Client interface {
 	// PassedOn sets the instances of a subscribed service that others may still get from the owner, sorted by key.
 	// A drain of one of them waits. It does not block.
 	PassedOn(svc naming.ServiceKey, list []*naming.Instance)
+	// Applied confirms a list of a subscription, with its lastRefTime. Until the first call, a drain of any instance of
+	// the service waits. It does not block.
+	Applied(svc naming.ServiceKey, list []*naming.Instance, listMs int64)
+	// AppliedConfig sets the checksum with which the client listens to a watched configuration; empty: the content
+	// in use is unknown. It does not block.
+	AppliedConfig(key naming.ServiceKey, md5 string)
+	// Flush waits until the server has answered all calls, such as those that end subscriptions, or ctx ends.
+	Flush(ctx context.Context)
 }
 
 type key struct{}

@@ -18,6 +18,7 @@ import (
 	"rollcall/cmd/rollcall/internal/command/link"
 	"rollcall/cmd/rollcall/internal/command/migrate"
 	"rollcall/cmd/rollcall/internal/command/namespace"
+	"rollcall/cmd/rollcall/internal/command/render"
 	"rollcall/cmd/rollcall/internal/command/server"
 	"rollcall/cmd/rollcall/internal/command/service"
 	"rollcall/cmd/rollcall/internal/command/webhook"
@@ -37,6 +38,7 @@ Put it back                                      rollcall instance undrain SERVI
 Change its weight or metadata                    rollcall instance set SERVICE IP:PORT --weight 5
 Who subscribes to a service?                     rollcall subscribers SERVICE
 Who calls a service, and what does it call?      rollcall graph SERVICE
+Keep the upstreams of nginx current              rollcall render TEMPLATE FILE --reload COMMAND
 Which service has this IP?                       rollcall explain IP
 Do all nodes agree?                              rollcall node compare
 List namespaces, or create one                   rollcall namespace list, rollcall namespace add ID
@@ -77,7 +79,8 @@ func New(env *cli.Env) *cobra.Command {
 		cluster.Status(env), diagnose.Console(env), diagnose.Explain(env), diagnose.Events(env), diagnose.Audit(env),
 		service.Checks(env), instance.Watch(env))
 	section("Services and their callers:",
-		service.Command(env), instance.Command(env), diagnose.Subscribers(env), diagnose.Clients(env), diagnose.Graph(env))
+		service.Command(env), instance.Command(env), diagnose.Subscribers(env), diagnose.Clients(env), diagnose.Graph(env),
+		render.Command(env))
 	section("Configurations and namespaces:",
 		appconfig.Command(env), appconfig.Proposal(env), namespace.Command(env))
 	section("Run a cluster:",

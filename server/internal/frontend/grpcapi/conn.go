@@ -142,6 +142,9 @@ func (c *conn) register(setup *wire.ConnectionSetupRequest, client push.Client) 
 		policy.Spacing = c.sdkLocked().PushSpacing
 		c.subscriber = c.server.engine.NewSubscriber(client, policy, c.wake)
 		c.subscriber.ExpectReports(setup.AbilityTable[applied.Name].Value)
+		if setup.AbilityTable[applied.Deferred].Value {
+			c.subscriber.Defer()
+		}
 		c.services = make(map[naming.ServiceKey]int)
 	}
 	c.tested.Store(agent.Of(client.Agent).Tested)

@@ -1,0 +1,30 @@
+// Package render keeps a file current for a program that has no SDK, such as nginx.
+//
+// A renderer is a plain client, so it also works with Nacos. It works in rounds. Each round executes the template,
+// which subscribes to whatever it asks for. It then replaces the file, runs the reload command, and confirms the lists
+// and configurations that it has used.
+//
+// # Invariants
+//
+//   - The file is written only when a server has answered for every input. There is no other cache.
+//   - A reader of the file sees one whole version. A version whose reload has not succeeded is replaced by the previous
+//     one, at the next start if the process is killed.
+//   - The nodes know every instance that the program may have, so a drain waits for the reload. Until the first
+//     reload, the program may have any.
+//   - The client listens with the checksum of the content that the program has accepted, and with none during the reload
+//     of another content.
+//   - Whoever may register controls addresses and metadata, and root often reads the file. So a template gets no
+//     character from an instance that could end a directive, and no instance that would make a proxy refuse the file.
+//
+// # Decisions
+//
+//   - The reload command is also the check. A separate check would need a staged copy of the program's whole
+//     configuration.
+//   - Templates get three functions. A library of functions would give them the environment.
+//   - An empty list is rendered. The previous list would send traffic to a drained instance.
+//
+// # Goroutines
+//
+// [Run] makes all rounds. The callbacks of the client only store what they receive. Host names are looked up
+// concurrently within a round.
+package render

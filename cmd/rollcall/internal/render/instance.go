@@ -1,0 +1,122 @@
+package render
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"net"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"rollcall/naming"
+)
+
+const (
+	maxWeight     = 256 // of HAProxy
+	lookupTimeout = 2 * time.Second
+	maxLookups    = 16 // at once
+)
+
+// plainValue matches text that cannot end a directive, a quote or a line in any common format.
+var plainValue = regexp.MustCompile(`^[A-Za-z0-9._:/-]*$`)
+
+// Instance is an instance as templates see it.
+type Instance struct {
+	Address string `json:"address"` // IP and port, with IPv6 in brackets
+	IP      string `json:"ip"`
+	Port    int    `json:"port"`
+	Weight  int    `json:"weight"` // from 1 to 256
+	Cluster string `json:"cluster"`
+
+	meta func(key string) string // a function, so that no verb of printf shows the raw metadata
+}
+
+// Meta returns a value of the metadata; empty if there is none, or if it has unsafe characters.
+func (i Instance) Meta(key string) string { return i.meta(key) }
+
+// String returns the address.
+func (i Instance) String() string { return i.Address }
+
+// describe converts instances with valid addresses, and keeps their order.
+func describe(instances []*naming.Instance, warn func(string)) []Instance {
+	out, scale := make([]Instance, len(instances)), scaleOf(instances)
+	for n, i := range instances {
+		host := naming.WithoutBrackets(i.IP)
+		address := net.JoinHostPort(host, strconv.Itoa(i.Port))
+		plain := func(name, value string) string {
+			if plainValue.MatchString(value) {
+				return value
+			}
+			warn(fmt.Sprintf("the %s of %s counts as absent: it may have only letters, digits and ._:/-", name, address))
+			return ""
+		}
+		out[n] = Instance{
+			Address: address, IP: host, Port: i.Port, Cluster: plain("cluster", i.Cluster),
+			Weight: max(1, int(math.Round(i.Weight*scale))),
+			meta:   func(key string) string { return plain("metadata "+key, i.Metadata[key]) },
+		}
+	}
+	return out
+}
+
+// scaleOf returns the factor for the weights of a list: 1 if proxies accept all of them as they are.
+func scaleOf(instances []*naming.Instance) float64 {
+	largest, whole := 0.0, true
+	for _, i := range instances {
+		largest, whole = max(largest, i.Weight), whole && i.Weight == math.Trunc(i.Weight)
+	}
+	if whole && largest <= maxWeight {
+		return 1
+	}
+	return maxWeight / largest
+}
+
+// withValidAddress returns the instances whose addresses a proxy accepts. Nacos stores any text as an IP address.
+func withValidAddress(instances []*naming.Instance, warn func(string)) []*naming.Instance {
+	return slices.DeleteFunc(slices.Clone(instances), func(i *naming.Instance) bool {
+		hasZone := strings.Contains(i.IP, "%")
+		valid := naming.CheckIP(i.IP) == nil && !hasZone && i.Port >= 1 && i.Port <= math.MaxUint16
+		if !valid {
+			warn(fmt.Sprintf("%q is left out: it needs an IP address without a zone or a host name, and a port from 1 to 65535",
+				naming.Clip(i.Key().Address())))
+		}
+		return !valid
+	})
+}
+
+// withoutUnknownHosts drops the instances whose host names do not exist, and reports whether there were any. A proxy
+// refuses a whole file with one such name. Other failures of DNS drop nothing, or an outage would empty the list.
+func withoutUnknownHosts(ctx context.Context, instances []*naming.Instance, warn func(string)) (known []*naming.Instance, dropped bool) {
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	unknown := make([]bool, len(instances))
+	var lookups errgroup.Group
+	lookups.SetLimit(maxLookups)
+	for n, i := range instances {
+		if _, err := netip.ParseAddr(naming.WithoutBrackets(i.IP)); err == nil {
+			continue
+		}
+		lookups.Go(func() error {
+			_, err := net.DefaultResolver.LookupHost(ctx, i.IP)
+			failure, _ := errors.AsType[*net.DNSError](err)
+			unknown[n] = failure != nil && failure.IsNotFound
+			return nil
+		})
+	}
+	_ = lookups.Wait() // none returns an error
+	for n, i := range instances {
+		if unknown[n] {
+			warn(i.Key().Address() + " is left out: its host name does not exist in DNS")
+			continue
+		}
+		known = append(known, i)
+	}
+	return known, len(known) < len(instances)
+}

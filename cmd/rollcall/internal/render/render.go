@@ -1,0 +1,175 @@
+package render
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"time"
+
+	"rollcall/client"
+	"rollcall/internal/system/pause"
+)
+
+const (
+	// settleTime follows each reload. nginx -s reload returns about 100 ms before the new file is in effect.
+	settleTime = time.Second
+	// retryInterval is the time from the start of a failed round to the next one, unless an input changes.
+	retryInterval = 10 * time.Second
+	// answerTimeout limits the wait for a server.
+	answerTimeout = 30 * time.Second
+)
+
+// Config describes one file.
+type Config struct {
+	Template *Template
+	Target   string // path of the file
+	Group    string // of the names without one
+
+	Reload      string   // shell command; empty: the program reads the file by itself
+	Environment []string // of that command
+	Once        bool     // end after one round
+
+	// Client has the servers, the namespace and the labels.
+	Client client.Config
+	// Token returns the caller's token, or the file that has it. It may call a server. It is called again after an
+	// error, and when a server refuses the token.
+	Token func(ctx context.Context) (token, file string, err error)
+
+	Out, Err io.Writer
+}
+
+type renderer struct {
+	cfg    Config
+	out    *output
+	target *target
+	inputs *inputs
+	loaded bool // the program uses the file as it is
+}
+
+// Run keeps the file current until ctx ends, and then returns nil. It reports failed rounds and goes on, unless no
+// later round can succeed. With [Config].Once it returns the result of the first round.
+func Run(ctx context.Context, cfg Config) error {
+	r := &renderer{cfg: cfg, out: newOutput(cfg.Out, cfg.Err)}
+	var err error
+	r.target, err = openTarget(cfg.Target)
+	if err != nil {
+		return err
+	}
+	defer r.target.close()
+	restored, err := r.target.restore()
+	if err != nil {
+		return err
+	}
+	if restored {
+		r.out.warn("the last run ended during a reload, so the previous " + r.name() + " is back")
+	}
+	r.inputs = newInputs(cfg, r.out.logger())
+	defer r.inputs.close()
+	if cfg.Once {
+		err = r.round(ctx)
+		r.inputs.unsubscribe(ctx)
+		return err
+	}
+	return r.follow(ctx)
+}
+
+// follow makes a round after each change.
+func (r *renderer) follow(ctx context.Context) error {
+	for {
+		retry := time.After(retryInterval)
+		err := r.round(ctx)
+		_, hopeless := errors.AsType[permanentError](err)
+		switch {
+		case hopeless:
+			return err
+		case err == nil && !r.inputs.unresolved:
+			retry = nil
+		case err != nil && !errors.Is(err, context.Canceled):
+			r.out.fail(err)
+		}
+		select {
+		case <-r.inputs.changed:
+		case <-retry:
+		case <-ctx.Done():
+		}
+		if ctx.Err() != nil {
+			return nil //nolint:nilerr // a signal is the regular end
+		}
+	}
+}
+
+// permanentError is the failure of a round that no later round can avoid.
+type permanentError struct{ error }
+
+func (e permanentError) Unwrap() error { return e.error }
+
+// round renders the newest inputs, and confirms them when the program has the result.
+func (r *renderer) round(ctx context.Context) error {
+	answered, cancel := context.WithTimeoutCause(ctx, answerTimeout, fmt.Errorf("no server has answered within %v", answerTimeout))
+	defer cancel()
+	v := r.inputs.view()
+	content, err := r.cfg.Template.execute(answered, v)
+	r.out.warnOfNew(v.warnings)
+	if err != nil {
+		v.discard()
+		return fmt.Errorf("%s was not written: %w", r.name(), err)
+	}
+	previous, err := r.target.read()
+	if err != nil {
+		v.discard()
+		return err
+	}
+	unchanged := previous.has(content)
+	if unchanged && r.loaded {
+		v.confirm()
+		return nil
+	}
+	v.announce()
+	if !unchanged {
+		err = r.target.replace(previous, content, r.cfg.Reload != "")
+	}
+	if err != nil {
+		v.discard()
+		return err
+	}
+	err = r.reload(ctx, v, unchanged)
+	r.loaded = err == nil
+	return err
+}
+
+// reload makes the program read the file. It returns when the next reload may begin.
+func (r *renderer) reload(ctx context.Context, v *view, unchanged bool) error {
+	result := fmt.Sprintf("wrote %s (%s)", r.name(), v.summary())
+	if unchanged {
+		result = fmt.Sprintf("%s is current (%s)", r.name(), v.summary())
+	}
+	if r.cfg.Reload == "" {
+		r.out.print(result)
+		v.confirm()
+		return nil
+	}
+	if err := runCommand(ctx, r.cfg.Reload, r.cfg.Environment); err != nil {
+		restored, restoreErr := r.target.restore()
+		v.refuse()
+		r.settle(ctx)
+		if restored {
+			return fmt.Errorf("the new %s was withdrawn, because %w", r.name(), err)
+		}
+		return errors.Join(err, restoreErr)
+	}
+	if err := r.target.commit(); err != nil {
+		return err
+	}
+	r.out.print(result + "; reloaded")
+	if r.settle(ctx) {
+		v.confirm()
+	}
+	return nil
+}
+
+// settle waits until a reload is in effect. It returns false if the process ends first.
+func (r *renderer) settle(ctx context.Context) bool { return !r.cfg.Once && pause.For(ctx, settleTime) }
+
+func (r *renderer) name() string { return filepath.Base(r.cfg.Target) }

@@ -1,0 +1,19 @@
+package render
+
+import (
+	"context"
+	"io/fs"
+	"os"
+	"os/exec"
+	"syscall"
+)
+
+// shell passes the command on as it is, because cmd.exe has its own rules for quotes.
+func shell(ctx context.Context, command string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, "cmd.exe")
+	cmd.SysProcAttr = &syscall.SysProcAttr{CmdLine: `cmd.exe /S /C "` + command + `"`}
+	return cmd
+}
+
+// copyOwner does nothing: a new file inherits the permissions of its directory.
+func copyOwner(*os.File, fs.FileInfo) error { return nil }
