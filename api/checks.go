@@ -44,12 +44,12 @@ type CheckState struct {
 	Failed    int    `json:"failed"`            // probes in a row
 }
 
-// CheckSettings configure the checks of the persistent instances of one cluster. Defaults are filled in,
+// CheckSettings configure the checks of the instances of one cluster. Defaults are filled in,
 // and credentials are replaced by ******.
 type CheckSettings struct {
 	Cluster    string `json:"cluster"`
 	Configured bool   `json:"configured"` // false: the cluster has no settings of its own
-	Instances  int    `json:"instances"`  // persistent ones in the cluster
+	Instances  int    `json:"instances"`  // in the cluster
 
 	Type       string `json:"type"`           // TCP, HTTP, GRPC, MYSQL or NONE
 	Port       int    `json:"port,omitempty"` // absent: that of each instance
@@ -76,7 +76,7 @@ type CheckSettings struct {
 // they are, a zero value selects the default, and ****** keeps a credential. A new type drops the
 // settings of the old one.
 type CheckChange struct {
-	Reset bool `json:"reset,omitempty"` // begin with the defaults
+	Reset bool `json:"reset,omitempty"` // begin with the defaults; alone, it turns the check of an ephemeral service off
 
 	Type       *string `json:"type,omitempty"`
 	Port       *int    `json:"port,omitempty"`

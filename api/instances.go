@@ -95,7 +95,7 @@ type Health struct {
 	Cause   string    `json:"cause"` // such as HealthNoHeartbeat
 	Text    string    `json:"text"`  // for people
 	Since   time.Time `json:"since,omitzero"`
-	Check   string    `json:"check,omitempty"` // type of the check of a persistent instance
+	Check   string    `json:"check,omitempty"` // type of its check; empty for an ephemeral instance without one
 	Nodes   []string  `json:"nodes,omitempty"` // that saw the check fail
 	// Protected reports that it is unhealthy, and that protection lists it as healthy.
 	Protected bool `json:"protected,omitempty"`

@@ -146,7 +146,7 @@ type ServiceCluster struct {
 	Instances int               `json:"instances"`
 	Healthy   int               `json:"healthy"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
-	Check     CheckSettings     `json:"check"` // of its persistent instances
+	Check     CheckSettings     `json:"check"`
 }
 
 // ServiceChange is the body of PATCH /rollcall/v1/service. Absent values stay as they are.

@@ -64,8 +64,7 @@ func (r record) datum(svc naming.ServiceKey, publisher string) Datum {
 	return Datum{Key{svc, publisher, r.instance.Key()}, r.version, r.instance, r.life}
 }
 
-// hasPredecessor reports whether an earlier process at the address is known to have ended.
-func (r record) hasPredecessor() bool { return r.life.Left != 0 || r.life.Restarted != 0 }
+func (r record) hasLife() bool { return r.life != naming.Life{} }
 
 // comparePrecedence implements [Datum.ComparePrecedence].
 func (r record) comparePrecedence(o record) int {
@@ -188,7 +187,7 @@ func (d *DataStore) Service(k naming.ServiceKey) (naming.Service, bool) {
 // columnsOf returns the instances of records, and their lives as [naming.Service] has them.
 func columnsOf(rows []record) (instances []*naming.Instance, lives []naming.Life) {
 	instances = make([]*naming.Instance, len(rows))
-	if slices.ContainsFunc(rows, record.hasPredecessor) {
+	if slices.ContainsFunc(rows, record.hasLife) {
 		lives = make([]naming.Life, len(rows))
 	}
 	for n, r := range rows {

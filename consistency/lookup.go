@@ -144,7 +144,8 @@ func (r *Router) ServiceAt(svc naming.ServiceKey, k naming.InstanceKey) (naming.
 		return s, true
 	}
 	e, okE := r.ephemeral.ServiceAt(svc, k)
-	s.Instances, s.Overrides = e.Instances, overridesFor(&e, s.Overrides)
+	s.Instances = e.Instances
+	dropEnded(&s, &e)
 	return s, ok || okE
 }
 

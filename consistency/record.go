@@ -278,7 +278,7 @@ func (s *service) withPassedChecks(out map[naming.InstanceKey]*naming.Verdict, r
 	}
 	for _, r := range rows {
 		if k := r.instance.Key(); !r.instance.Healthy && out[k] == nil {
-			if _, value := records.get(k.String()); value != nil {
+			if _, value := records.get(k.String()); value != nil && ReadVerdict(value).Process == "" {
 				out = with(out, k, &naming.Verdict{Healthy: true})
 			}
 		}

@@ -3,6 +3,7 @@ package consistency
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"rollcall/naming"
@@ -43,7 +44,7 @@ func (r *Router) Publish(ctx context.Context, ephemeral bool, p Publication) err
 
 // Service joins what both stores hold of a service. ok is false when neither
 // holds anything. Where both have one address, the persistent instance is shown. The result lacks what
-// overrides say about earlier processes; see [naming.Override.For].
+// overrides and verdicts say about earlier processes; see [naming.Override.For].
 func (r *Router) Service(k naming.ServiceKey) (s naming.Service, ok bool) {
 	p, okP := r.persistent.Service(k)
 	e, okE := r.ephemeral.Service(k)
@@ -53,7 +54,7 @@ func (r *Router) Service(k naming.ServiceKey) (s naming.Service, ok bool) {
 	case !okP:
 		return e, okE
 	}
-	p.Overrides = overridesFor(&e, p.Overrides)
+	dropEnded(&p, &e)
 	if len(p.Instances) == 0 {
 		p.Instances = e.Instances
 		return p, true
@@ -64,27 +65,27 @@ func (r *Router) Service(k naming.ServiceKey) (s naming.Service, ok bool) {
 	return p, true
 }
 
-// overridesFor reduces overrides to what applies to the instances of the ephemeral store. It changes the map.
-func overridesFor(
-	ephemeral *naming.Service, overrides map[naming.InstanceKey]*naming.Override,
-) map[naming.InstanceKey]*naming.Override {
-	for k, o := range overrides {
-		n, listed := slices.BinarySearchFunc(ephemeral.Instances, k, func(i *naming.Instance, k naming.InstanceKey) int {
+// dropEnded reduces the overrides and verdicts of a service to what applies to the instances of the ephemeral store.
+func dropEnded(s, ephemeral *naming.Service) {
+	find := func(k naming.InstanceKey) (int, bool) {
+		return slices.BinarySearchFunc(ephemeral.Instances, k, func(i *naming.Instance, k naming.InstanceKey) int {
 			return i.Key().Compare(k)
 		})
+	}
+	for k, o := range s.Overrides {
+		n, listed := find(k)
 		if !listed {
 			continue
 		}
-		var life naming.Life
-		if ephemeral.Lives != nil {
-			life = ephemeral.Lives[n]
-		}
-		overrides[k] = o.For(ephemeral.Instances[n], life)
-		if overrides[k] == nil {
-			delete(overrides, k)
+		s.Overrides[k] = o.For(ephemeral.Instances[n], ephemeral.LifeAt(n))
+		if s.Overrides[k] == nil {
+			delete(s.Overrides, k)
 		}
 	}
-	return overrides
+	maps.DeleteFunc(s.Verdicts, func(k naming.InstanceKey, v *naming.Verdict) bool {
+		n, listed := find(k)
+		return listed && v.Process != "" && v.Process != ephemeral.LifeAt(n).Process(ephemeral.Instances[n])
+	})
 }
 
 // Stat joins the facts of both stores. Kind is the kind of instances that the service accepts now.

@@ -72,12 +72,17 @@ groups:
           summary: "{{ $labels.instance }} lacks the secret of stored data."
           description: "Add that secret to the secret file. `rollcall status` names it. See docs/operate/monitoring.md#rollcallundecryptable."
       - alert: RollcallServiceWithoutInstances
-        expr: max by (job) (rollcall_problems{job=~"rollcall.*", code="no-instances", severity="warning"}) > 0
+        # Prometheus adds the prefix exported_ if the target has such a label too, as in Kubernetes.
+        expr: >-
+          max by (job, namespace, group, service) (label_replace(label_replace(
+          rollcall_service_problems{job=~"rollcall.*", code="no-instances", severity="warning"},
+          "namespace", "$1", "exported_namespace", "(.+)"), "service", "$1", "exported_service", "(.+)"))
+          or on (job) max by (job) (rollcall_problems{job=~"rollcall.*", code="no-instances", severity="warning"}) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "A service of {{ $labels.job }} has callers and no instance in traffic."
-          description: "`rollcall status` shows the service and the cause. See docs/operate/monitoring.md#rollcallservicewithoutinstances."
+          summary: '{{ with $labels.service }}The service {{ . }} in {{ $labels.namespace }}{{ else }}A service{{ end }} of {{ $labels.job }} has callers and no instance in traffic.'
+          description: "`rollcall status` shows the cause. See docs/operate/monitoring.md#rollcallservicewithoutinstances."
       - alert: RollcallFollowerLags
         expr: rollcall_raft_peer_lag_seconds{job=~"rollcall.*"} > 5
         for: 2m
@@ -162,10 +167,13 @@ groups:
           description: "`rollcall status` shows the details and the fix. See docs/operate/monitoring.md#rollcallproblemdegraded."
       - alert: RollcallProblemWarning
         expr: >-
-          max by (job, code) (rollcall_problems{job=~"rollcall.*", severity="warning",
+          max by (job, code, namespace, group, service) (label_replace(label_replace(
+          rollcall_service_problems{job=~"rollcall.*", severity="warning", code!~"no-instances|limit|certificate"},
+          "namespace", "$1", "exported_namespace", "(.+)"), "service", "$1", "exported_service", "(.+)"))
+          or on (job, code) max by (job, code) (rollcall_problems{job=~"rollcall.*", severity="warning",
           code!~"no-instances|limit|certificate"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }} has the problem {{ $labels.code }}."
+          summary: '{{ with $labels.service }}The service {{ . }} in {{ $labels.namespace }} of {{ end }}{{ $labels.job }} has the problem {{ $labels.code }}.'
           description: "`rollcall status` shows the details and the fix. See docs/operate/monitoring.md#rollcallproblemwarning."

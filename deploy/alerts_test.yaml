@@ -168,7 +168,32 @@ tests:
           - exp_labels: {severity: critical, job: rollcall}
             exp_annotations:
               summary: "A service of rollcall has callers and no instance in traffic."
-              description: "`rollcall status` shows the service and the cause. See docs/operate/monitoring.md#rollcallservicewithoutinstances."
+              description: "`rollcall status` shows the cause. See docs/operate/monitoring.md#rollcallservicewithoutinstances."
+  - name: "ServiceWithoutInstances: one alert for each service, also if the targets have labels of the same names"
+    interval: 1m
+    input_series:
+      - series: 'rollcall_problems{code="no-instances", severity="warning", job="rollcall", instance="n1"}'
+        values: 2x20
+      - series: 'rollcall_service_problems{code="no-instances", severity="warning", job="rollcall", instance="n1", namespace="shop", group="g", service="orders"}'
+        values: 1x20
+      - series: 'rollcall_service_problems{code="no-instances", severity="warning", job="rollcall", instance="n2", namespace="shop", group="g", service="orders"}'
+        values: 1x20
+      - series: 'rollcall_service_problems{code="no-instances", severity="warning", job="rollcall", instance="n1", namespace="infra", exported_namespace="shop", group="g", service="rollcall-peers", exported_service="stock"}'
+        values: 1x20
+      - series: 'rollcall_service_problems{code="no-instances", severity="notice", job="rollcall", instance="n1", namespace="test", group="g", service="orders"}'
+        values: 1x20
+    alert_rule_test:
+      - alertname: RollcallServiceWithoutInstances
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: rollcall, namespace: shop, group: g, service: orders}
+            exp_annotations:
+              summary: "The service orders in shop of rollcall has callers and no instance in traffic."
+              description: "`rollcall status` shows the cause. See docs/operate/monitoring.md#rollcallservicewithoutinstances."
+          - exp_labels: {severity: critical, job: rollcall, namespace: shop, group: g, service: stock}
+            exp_annotations:
+              summary: "The service stock in shop of rollcall has callers and no instance in traffic."
+              description: "`rollcall status` shows the cause. See docs/operate/monitoring.md#rollcallservicewithoutinstances."
   - name: "FollowerLags: 5 s do not fire"
     interval: 1m
     input_series:
@@ -344,6 +369,9 @@ tests:
       - {series: 'rollcall_problems{job="rollcall", instance="n2", code="link-silent", severity="warning"}', values: 1x20}
       - {series: 'rollcall_problems{job="rollcall", instance="n1", code="no-instances", severity="warning"}', values: 1x20}
       - {series: 'rollcall_problems{job="rollcall", instance="n1", code="old-drain", severity="notice"}', values: 1x20}
+      - {series: 'rollcall_problems{job="rollcall", instance="n1", code="unhealthy", severity="warning"}', values: 1x20}
+      - series: 'rollcall_service_problems{job="rollcall", instance="n1", code="unhealthy", severity="warning", namespace="shop", group="g", service="orders"}'
+        values: 1x20
     alert_rule_test:
       - {alertname: RollcallProblemWarning, eval_time: 0m, exp_alerts: []}
       - alertname: RollcallProblemWarning
@@ -352,4 +380,8 @@ tests:
           - exp_labels: {severity: warning, job: rollcall, code: link-silent}
             exp_annotations:
               summary: "rollcall has the problem link-silent."
+              description: "`rollcall status` shows the details and the fix. See docs/operate/monitoring.md#rollcallproblemwarning."
+          - exp_labels: {severity: warning, job: rollcall, code: unhealthy, namespace: shop, group: g, service: orders}
+            exp_annotations:
+              summary: "The service orders in shop of rollcall has the problem unhealthy."
               description: "`rollcall status` shows the details and the fix. See docs/operate/monitoring.md#rollcallproblemwarning."

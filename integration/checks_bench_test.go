@@ -88,6 +88,36 @@ func ranInOwnNetwork(b *testing.B) bool {
 	return true
 }
 
+// BenchmarkChecks_Ephemeral measures what HTTP checks of 10,000 ephemeral instances add to the processor time of a node.
+func BenchmarkChecks_Ephemeral(b *testing.B) {
+	if ranInOwnNetwork(b) {
+		return
+	}
+	const services, size, during = 100, 100, 20 * time.Second
+	n, port := StartNode(b, WithArgs("--bind", "127.0.0.1")), serveChecks(b, "HTTP")
+	conn := Connect(b, n.GRPCAddr())
+	for s := range services {
+		var instances []Fields
+		for k := range size {
+			instances = append(instances, Instance(fmt.Sprintf("127.1.%d.%d", s, 1+k), port))
+		}
+		conn.Batch(b, Service{Group: "DEFAULT_GROUP", Name: fmt.Sprint("s", s)}, instances...).OK(b)
+	}
+	share := func() float64 {
+		before := usage(b, []*Node{n})[0]
+		<-time.After(during)
+		return 100 * (usage(b, []*Node{n})[0].cpu - before.cpu).Seconds() / during.Seconds()
+	}
+	b.ReportMetric(share(), "%core-unchecked")
+	for s := range services {
+		n.RequireTool(b, "checks", "set", fmt.Sprint("s", s), "--type", "http")
+	}
+	checksAre(b, "up", services*size, n)
+	probes := n.metric(b, "rollcall_check_probes_total")
+	b.ReportMetric(share(), "%core")
+	b.ReportMetric((n.metric(b, "rollcall_check_probes_total")-probes)/during.Seconds(), "checks/s")
+}
+
 // BenchmarkChecks_Cost measures the processor time of one check at 5,000 checks per second, and
 // with as many as the machine can make.
 func BenchmarkChecks_Cost(b *testing.B) {

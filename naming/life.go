@@ -2,6 +2,7 @@ package naming
 
 import (
 	"slices"
+	"strconv"
 	"time"
 )
 
@@ -37,6 +38,14 @@ type Life struct {
 	// Restarted is the last registration of a process whose predecessor is known to have ended. Unlike Born, it does
 	// not rise merely because a node lacks the history of the address.
 	Restarted Stamp
+}
+
+// Process identifies the process of an ephemeral instance with this life. It is empty for a persistent instance.
+func (l Life) Process(i *Instance) string {
+	if !i.Ephemeral {
+		return ""
+	}
+	return strconv.FormatUint(uint64(l.Born), 36) + "/" + i.Metadata[MetaStart]
 }
 
 // For returns the part of an override that applies to an instance: o itself, a part of it, or nil. Values end when the

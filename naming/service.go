@@ -52,6 +52,14 @@ type Cluster struct {
 	UseInstancePort bool              `json:"useInstancePort"`
 	Checker         Checker           `json:"checker"`
 	Metadata        map[string]string `json:"metadata,omitzero"` // nil: none; in an update: unchanged
+	// Ephemeral applies the checker to ephemeral instances too. The Nacos endpoints never set it, because Nacos stores a
+	// TCP checker with any setting of a cluster.
+	Ephemeral bool `json:"ephemeral,omitempty"`
+}
+
+// Checks reports whether the nodes probe the ephemeral or the persistent instances of the cluster.
+func (c *Cluster) Checks(ephemeral bool) bool {
+	return c.Checker.Type != CheckNone && (c.Ephemeral || !ephemeral)
 }
 
 // DefaultCheckPort is the default port of a cluster's checker (http.md 9.4).
@@ -75,7 +83,7 @@ const (
 // HiddenPassword is shown in place of a checker's credentials. In an update it keeps the stored one.
 const HiddenPassword = "******"
 
-// Checker configures the health checks for the persistent instances of a cluster. Nacos lacks the
+// Checker configures the health checks for the instances of a cluster. Nacos lacks the
 // type GRPC and all fields that begin with TLS. Comparable.
 type Checker struct {
 	Type string `json:"type"` // such as CheckTCP
@@ -106,8 +114,8 @@ type Checker struct {
 	Strict   bool          `json:"strict,omitempty"` // silence counts also if no node has ever reached the instance
 }
 
-// Verdict is the health of a persistent instance as checks or an operator found it. It replaces the
-// registered one. Immutable once stored.
+// Verdict is the health of an instance as checks or an operator found it. It replaces the registered health of a
+// persistent instance. An ephemeral instance is healthy only if both are. Immutable once stored.
 type Verdict struct {
 	Healthy  bool   `json:"healthy"`
 	SinceMs  int64  `json:"since"`              // milliseconds since 1970
@@ -117,6 +125,8 @@ type Verdict struct {
 	// RegisteredMs is the last registration since the instance was found unhealthy: it deserves a
 	// look at once.
 	RegisteredMs int64 `json:"registered,omitempty"`
+	// Process is the only process to which the verdict applies; see [Life.Process].
+	Process string `json:"process,omitempty"`
 }
 
 // HealthWord returns "healthy" or "unhealthy", for logs.
@@ -157,10 +167,10 @@ type Service struct {
 	Settings  *Settings                 // nil: none
 	Clusters  map[string]*Cluster       // by name; may be nil
 	Instances []*Instance               // sorted by key, without duplicates; shared, do not change
-	Lives     []Life                    // of Instances; nil if none has a predecessor that has ended
+	Lives     []Life                    // of Instances, as the ephemeral store has them; otherwise nil
 	Overrides map[InstanceKey]*Override // may be nil, and may have keys without an instance
 	// Verdicts is like Overrides. It omits a passed check unless the instance is registered as
-	// unhealthy, and then has only its field Healthy.
+	// unhealthy, and then has only its field Healthy. It has none about earlier processes of listed instances.
 	Verdicts map[InstanceKey]*Verdict
 }
 
@@ -170,6 +180,14 @@ func (s *Service) ClusterOf(name string) *Cluster {
 		return c
 	}
 	return DefaultClusterSettings()
+}
+
+// LifeAt returns the life of the instance at an index.
+func (s *Service) LifeAt(n int) Life {
+	if s.Lives == nil {
+		return Life{}
+	}
+	return s.Lives[n]
 }
 
 // Effective returns the instances with overrides and verdicts applied, in the order of Instances. The
@@ -190,10 +208,18 @@ func (s *Service) effective(i *Instance) *Instance {
 		i = o.Apply(i)
 	}
 	v := s.Verdicts[i.Key()]
-	if v == nil || i.Ephemeral || v.Healthy == i.Healthy || v.Operator != (s.ClusterOf(i.Cluster).Checker.Type == CheckNone) {
+	if v == nil || v.Healthy == i.Healthy || !v.decides(i, s.ClusterOf(i.Cluster)) {
 		return i
 	}
 	return i.With(func(c *Instance) { c.Healthy = v.Healthy })
+}
+
+// decides reports whether a verdict sets the health of an instance. A passed check does not make up for missing heartbeats.
+func (v *Verdict) decides(i *Instance, c *Cluster) bool {
+	if i.Ephemeral {
+		return v.Process != "" && !v.Healthy && c.Checks(true)
+	}
+	return v.Process == "" && v.Operator != c.Checks(false)
 }
 
 // Find returns the effective instance with a key, or nil.

@@ -14,6 +14,7 @@ contents:
   - {src: rollcall, dst: /usr/bin/rollcall, file_info: {mode: 0755}}
   - {src: packaging/rollcall.service, dst: /usr/lib/systemd/system/rollcall.service}
   - {src: packaging/rollcall-link@.service, dst: /usr/lib/systemd/system/rollcall-link@.service}
+  - {src: packaging/rollcall-render@.service, dst: /usr/lib/systemd/system/rollcall-render@.service}
   - {dst: /etc/rollcall, type: dir}
   - {src: packaging/rollcall.yaml, dst: /etc/rollcall/rollcall.yaml, type: config|noreplace}
   - {src: packaging/rollcall.logrotate, dst: /etc/logrotate.d/rollcall, type: config|noreplace}

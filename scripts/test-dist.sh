@@ -184,6 +184,18 @@ EOF
   prints '' systemctl enable --now rollcall-link@site
   eventually curl -fsS http://127.0.0.1:9850/readyz
 
+  step 'deb: a renderer'
+  prints '^$' systemd-analyze verify rollcall-render@shop.service
+  prints '' rollcall appconfig set shop.txt /tmp/password
+  install -m 600 /dev/stdin /etc/rollcall/render-shop.env <<EOF
+RENDER_ARGS=--data-id shop.txt /etc/shop.txt
+RENDER_RELOAD=test -z "\$ROLLCALL_TOKEN" && cp /etc/shop.txt /etc/shop.loaded
+ROLLCALL_SERVER=127.0.0.1:8858
+ROLLCALL_TOKEN=$(rollcall token add shop --role reader)
+EOF
+  prints '' systemctl enable --now rollcall-render@shop
+  eventually cmp /tmp/password /etc/shop.loaded
+
   step 'deb: upgrade'
   prints 'systemctl restart rollcall' dpkg -i /dist/second.deb
   prints "^$pid\$" unit MainPID
@@ -196,6 +208,7 @@ EOF
   prints '/var/lib/rollcall and the user rollcall are kept' dpkg -r rollcall
   refuses '' pgrep -u rollcall
   refuses '' systemctl is-active rollcall-link@site
+  refuses '' systemctl is-active rollcall-render@shop
   refuses '' ls /etc/systemd/system/*.wants/rollcall-link*
   prints '' systemctl stop other
   [[ -e $config && ! -L /etc/systemd/system/multi-user.target.wants/rollcall.service ]] || fail 'a removal must keep the settings and disable the unit'
@@ -322,7 +335,7 @@ main() {
   prints '/etc/rollcall/rollcall.yaml cn' "${query[@]}" --qf '[%{FILENAMES} %{FILEFLAGS:fflags}\n]'
   prints '/etc/logrotate.d/rollcall cn' "${query[@]}" --qf '[%{FILENAMES} %{FILEFLAGS:fflags}\n]'
   prints 'LICENSE.*deploy/alerts.yaml.*docs/README.md.*examples/provider' "${query[@]}" --list
-  prints 'rollcall-link@.service.*rollcall.service.*completions/rollcall.*rollcall.fish.*site-functions/_rollcall' "${query[@]}" --list
+  prints 'rollcall-link@.service.*rollcall-render@.service.*rollcall.service.*completions/rollcall.*rollcall.fish.*site-functions/_rollcall' "${query[@]}" --list
   prints 'postinstall.*useradd.*preuninstall.*systemctl stop.*postuninstall.*are kept' "${query[@]}" --scripts
 
   step 'source archive of the next commit, without git'

@@ -108,7 +108,7 @@ type Config struct {
 	LeaveOnStop         bool          `koanf:"leave-on-stop" doc:"leave the cluster permanently on shutdown"`
 	MoveRate            int           `koanf:"move-rate" doc:"maximum number of gRPC clients per second that this node asks to reconnect elsewhere when it rebalances; 0: no rebalancing"`
 
-	CheckRate     int    `koanf:"check-rate" doc:"maximum number of health checks of persistent instances that this node makes in a second; more instances are checked less often"`
+	CheckRate     int    `koanf:"check-rate" doc:"maximum number of health checks that this node makes in a second; more instances are checked less often"`
 	CheckInFlight int    `koanf:"check-in-flight" doc:"maximum number of health checks that this node makes at once, and never more than half of the files that it may open"`
 	CheckAllow    string `koanf:"check-allow" kind:"list" doc:"networks whose addresses are checked, separated by commas; empty: all but those that are never checked, such as 169.254.0.0/16"`
 	CheckDeny     string `koanf:"check-deny" kind:"list" doc:"networks whose addresses are not checked, separated by commas"`

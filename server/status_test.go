@@ -46,6 +46,8 @@ func TestOverview_OutageIsTheSameAtAllNodes_AndSurvivesARollingRestart(t *testin
 		require.Regexp(t, `^orders: 1 caller has had no instance in traffic since \S+; the last instance was removed: \w+ request$`, want[0].Text)
 		_, metrics := request(t, nodes[1], "GET", "/metrics", nil)
 		require.Contains(t, metrics, "\nrollcall_services_without_instances 1\n")
+		require.Contains(t, metrics, "\nrollcall_service_problems"+
+			`{code="no-instances",group="DEFAULT_GROUP",namespace="public",service="orders",severity="warning"} 1`)
 
 		for k := range nodes {
 			require.NoError(t, nodes[k].Close())

@@ -60,7 +60,8 @@ func (n *Node) newUseCases(s *stores) (_ *useCases, err error) {
 	u.vault = credentials.New(n.router, n.guard, n.persistent.NeedsPlainCredentials, n.log)
 	n.registry = registry.New(n.cfg.registry(), n.router, n.presence, u.timers, &n.drain, u.push, cluster, u.vault, n.log, n.metrics)
 
-	u.checker = checks.New(n.cfg.checks(s.members), s.persistent, u.vault, probing, u.timers, n.registry.Switches, n.guard.Last, n.log, n.metrics)
+	u.checker = checks.New(n.cfg.checks(s.members), s.persistent, s.ephemeral, u.vault, probing, u.timers,
+		n.registry.Switches, n.guard.Last, n.log, n.metrics)
 
 	u.events = events.New(filepath.Join(n.cfg.DataDir, "events"), n.router, n.presence, s.fanout, n.log)
 	u.events.NodeStarted(n.cfg.Node, s.boot)

@@ -206,6 +206,9 @@ func (w *walk) compareObject(at place, want map[string]any, got any) {
 		if key == "instanceId" && isInstance(want) {
 			continue // real servers leave it out of what v2 and v3 registered; here every instance has one
 		}
+		if key == "__meta_namespace" || key == "__meta_group" || key == "__meta_service" {
+			continue // real servers do not tell Prometheus the service of a target
+		}
 		if below := at.member(key); !known[key] && !w.twinKeys[below.general] {
 			w.differ(below, absent, show(object[key]))
 		}

@@ -114,7 +114,7 @@ func (c *Client) Probe(ctx context.Context, f api.InstanceFilter) (api.List[api.
 	return callBulk[api.List[api.Probe]](ctx, c, http.MethodPost, "checks/probe", f, nil)
 }
 
-// Checks returns the state of the health checks of persistent instances. An empty name
+// Checks returns the state of the health checks. An empty name
 // selects all services of a namespace, an empty key all. Only Rollcall supports it.
 func (c *Client) Checks(ctx context.Context, svc naming.ServiceKey) (api.Checks, error) {
 	q := url.Values{}

@@ -48,4 +48,20 @@
       <artifactId>spring-cloud-starter-alibaba-nacos-config</artifactId>
     </dependency>
   </dependencies>
+  <profiles>
+    <profile>
+      <id>actuator</id>
+      <activation>
+        <property>
+          <name>env.ACTUATOR</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-starter-actuator</artifactId>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

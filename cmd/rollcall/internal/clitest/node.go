@@ -2,6 +2,8 @@ package clitest
 
 import (
 	"encoding/json"
+	"fmt"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -86,6 +88,20 @@ func StoppedServer() string {
 	s := httptest.NewServer(http.NotFoundHandler())
 	s.Close()
 	return s.Listener.Addr().String()
+}
+
+// WithSDKPorts is an edit for [Start] that puts the gRPC port where an SDK expects it, 1000 above the main port.
+func WithSDKPorts(t *testing.T) func(*server.Config) {
+	t.Helper()
+	isFree := func(port int) bool {
+		l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", fmt.Sprint("127.0.0.1:", port))
+		return err == nil && l.Close() == nil
+	}
+	return func(cfg *server.Config) {
+		for cfg.Port == 0 || !isFree(cfg.Port) || !isFree(cfg.Port+1000) {
+			cfg.Port = 11000 + rand.IntN(8000) // below the ports that the system assigns
+		}
+	}
 }
 
 // WithProviders is an edit for [Start] that adds identity providers, with the settings of package providertest.

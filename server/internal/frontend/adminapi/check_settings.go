@@ -18,7 +18,7 @@ func checkRoutes() []route {
 	return []route{
 		call("GET", "checks/settings", access.ReadService, "The check settings of the clusters of a service, without credentials", getCheckSettings),
 		call("PATCH", "checks/settings", access.WriteService, "Change the check settings of a cluster", changeCheckSettings),
-		call("POST", "checks/probe", access.WriteService, "Have each node probe persistent instances once, without a change of their health", probeNow),
+		call("POST", "checks/probe", access.WriteService, "Have each node probe instances once, without a change of their health", probeNow),
 	}
 }
 
@@ -66,10 +66,8 @@ func changeCheckSettings(q *request, name api.ClusterName, change api.CheckChang
 		return out, err
 	}
 	reg, cluster := q.Backend.Registry, cmp.Or(name.Cluster, naming.DefaultCluster)
-	if reg.Kind(svc) == naming.KindEphemeral {
-		return out, notChecked("service " + svc.Grouped())
-	}
-	if err := reg.EditCluster(q.Context(), svc, cluster, func(c *naming.Cluster) error { return checks.Apply(c, change) }); err != nil {
+	apply := func(c *naming.Cluster) error { return checks.Apply(c, reg.Kind(svc), change) }
+	if err := reg.EditCluster(q.Context(), svc, cluster, apply); err != nil {
 		return out, err
 	}
 	if !q.showsService(svc) {
@@ -78,13 +76,6 @@ func changeCheckSettings(q *request, name api.ClusterName, change api.CheckChang
 	s, _ := reg.Service(svc)
 	all := q.describeClusters(&s, cluster)
 	return all[slices.IndexFunc(all, func(c api.ServiceCluster) bool { return c.Name == cluster })].Check, nil
-}
-
-func notChecked(what string) error {
-	return &api.Error{
-		Code: api.CodeConflict, Text: what + " is ephemeral, and only persistent instances are checked",
-		Hint: "heartbeats or a connection decide on its health; rollcall instance list shows it",
-	}
 }
 
 // probeNow probes all instances of the service unless the filter names some.
@@ -103,10 +94,8 @@ func probeNow(q *request, filter api.InstanceFilter, _ none) (out api.List[api.P
 		}
 	}
 	first := found[0]
-	found = slices.DeleteFunc(found, func(i api.Instance) bool { return i.Ephemeral || i.Health.Check == naming.CheckNone })
+	found = slices.DeleteFunc(found, func(i api.Instance) bool { return i.Health.Check == "" || i.Health.Check == naming.CheckNone })
 	switch {
-	case len(found) == 0 && first.Ephemeral:
-		return out, notChecked(first.Address)
 	case len(found) == 0:
 		return out, &api.Error{Code: api.CodeConflict, Text: "the checks of cluster " + first.Cluster + " are off", Hint: "choose a type with rollcall checks set"}
 	case len(found) > maxProbed:

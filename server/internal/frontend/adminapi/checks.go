@@ -12,7 +12,7 @@ import (
 
 func checkStateRoutes() []route {
 	return []route{
-		formStyle(inQuery, "GET", prefix+"checks", access.ReadService, "Health checks of persistent instances", listChecks),
+		formStyle(inQuery, "GET", prefix+"checks", access.ReadService, "The states of health checks", listChecks),
 	}
 }
 

@@ -148,7 +148,8 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	transit := confirm.NewTransit(confirm.Undisturbed("n1"))
 	n.backend = &Backend{Registry: reg, Configs: configs, Listeners: delivery.New(fanout.New("n1", nil), configs, router, transit), Accounts: guard, Operator: o, Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: "1.2.3", Log: log}
 	n.backend.Proposals = proposal.New(router, configs, n.backend.Listeners, guard, log)
-	checker := checks.New(checks.Config{Node: "n1", Rate: 100, InFlight: 10, Loopback: true}, n.persistent, vault, checks.Alone{}, wheel, reg.Switches, guard.Last, log, metrics)
+	checker := checks.New(checks.Config{Node: "n1", Rate: 100, InFlight: 10, Loopback: true}, n.persistent, ephemeral, vault,
+		checks.Alone{}, wheel, reg.Switches, guard.Last, log, metrics)
 	runtest.Start(t, checker.Run)
 	n.backend.Instances = instances.New(reg, router, tracker, checker, nil, fanout.New("n1", nil))
 	past := history.New("", router, nil, fanout.New("n1", nil), log)

@@ -71,10 +71,10 @@ func (q *request) describeService(svc naming.ServiceKey) (api.Service, error) {
 
 // describeClusters returns the clusters that have instances or settings, and some more, sorted.
 func (q *request) describeClusters(s *naming.Service, more ...string) (out []api.ServiceCluster) {
-	clusters := make(map[string]*api.ServiceCluster)
+	clusters, reg := make(map[string]*api.ServiceCluster), q.Backend.Registry
 	cluster := func(name string) *api.ServiceCluster {
 		if clusters[name] == nil {
-			c := &api.ServiceCluster{Name: name, Metadata: s.ClusterOf(name).Metadata, Check: checks.Describe(s.ClusterOf(name), q.Backend.Registry.Switches())}
+			c := &api.ServiceCluster{Name: name, Metadata: s.ClusterOf(name).Metadata, Check: checks.Describe(s.ClusterOf(name), reg.Kind(s.Key), reg.Switches())}
 			c.Check.Cluster, c.Check.Configured = name, s.Clusters[name] != nil
 			clusters[name] = c
 		}
@@ -88,9 +88,7 @@ func (q *request) describeClusters(s *naming.Service, more ...string) (out []api
 		if c.Instances++; i.Healthy {
 			c.Healthy++
 		}
-		if !i.Ephemeral {
-			c.Check.Instances++
-		}
+		c.Check.Instances++
 	}
 	for _, name := range slices.Sorted(maps.Keys(clusters)) {
 		out = append(out, *clusters[name])

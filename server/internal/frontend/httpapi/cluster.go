@@ -183,7 +183,7 @@ func (q *request) checker() (c naming.Checker, tls naming.TLSChoice, err error) 
 	case tls.Verify != nil && *tls.Verify && !c.TLS:
 		return bad("verify is true without tls, so there is no certificate to verify; set tls to true, or omit verify")
 	case given.Ephemeral.Value:
-		return bad("ephemeral is not supported, only persistent instances are checked; omit it")
+		return bad("ephemeral is not supported here; omit it, and check ephemeral instances with rollcall checks set")
 	case given.RemoveAfter != "":
 		return bad("removeAfter is not supported, checks never deregister an instance; omit it")
 	}

@@ -21,19 +21,23 @@ func (s *Server) targets(q *request) (any, error) {
 		}
 	}
 	name := q.params["serviceName"]
-	var instances []*naming.Instance
+	var targets []raw
 	for _, k := range q.registry.Search(search) {
 		if name == "" || k.Name == name {
 			in, _ := q.registry.Service(k)
-			instances = append(instances, in.Effective()...)
+			for _, i := range in.Effective() {
+				targets = append(targets, target(k, i))
+			}
 		}
 	}
-	return answer{http.StatusOK, jsonType + ";charset=UTF-8", array(instances, target)}, nil
+	return answer{http.StatusOK, jsonType + ";charset=UTF-8", array(targets, func(t raw) raw { return t })}, nil
 }
 
-func target(i *naming.Instance) raw {
+// target describes an instance. Nacos has no labels for its service.
+func target(k naming.ServiceKey, i *naming.Instance) raw {
 	address := net.JoinHostPort(naming.WithoutBrackets(i.IP), strconv.Itoa(i.Port))
-	return object("targets", []string{address}, "labels", object(append([]any{"__meta_clusterName", i.Cluster}, metadataLabels(i.Metadata)...)...))
+	labels := []any{"__meta_clusterName", i.Cluster, "__meta_namespace", k.Namespace, "__meta_group", k.Group, "__meta_service", k.Name}
+	return object("targets", []string{address}, "labels", object(append(labels, metadataLabels(i.Metadata)...)...))
 }
 
 // metadataLabels returns the name and the value of a label for each key. Of the keys with one name, the

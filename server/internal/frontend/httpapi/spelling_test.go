@@ -86,13 +86,14 @@ func TestAnswers_ForbidSniffing(t *testing.T) {
 
 func TestTarget_KeepsEveryKeyAndPassesNoReservedOne(t *testing.T) {
 	for _, ip := range []string{"::1", "[::1]"} {
-		got := target(host(ip, func(i *naming.Instance) {
+		got := target(naming.ServiceKey{Namespace: "shop", Group: "g", Name: "s"}, host(ip, func(i *naming.Instance) {
 			i.Metadata = map[string]string{
 				"app": "gateway", "gateway": "east", "a-b": "1", "a.b": "2", "a_b_2": "3", "__address__": "4", "__meta_clusterName": "5", "区域": "6", "区": "7", "": "8",
 			}
 		}))
 		require.True(t, json.Valid(got))
-		require.JSONEq(t, `{"targets":["[::1]:80"],"labels":{"__meta_clusterName":"DEFAULT","app":"gateway","gateway":"east","a_b":"1","a_b_3":"2","a_b_2":"3",
+		require.JSONEq(t, `{"targets":["[::1]:80"],"labels":{"__meta_clusterName":"DEFAULT",
+			"__meta_namespace":"shop","__meta_group":"g","__meta_service":"s","app":"gateway","gateway":"east","a_b":"1","a_b_3":"2","a_b_2":"3",
 			"metadata__address__":"4","metadata__meta_clusterName":"5","metadata__":"6","metadata_":"7","_":"8"}}`, string(got))
 	}
 }

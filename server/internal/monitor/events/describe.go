@@ -142,7 +142,10 @@ func describeOverride(e *api.Event, c *consistency.Change, published *naming.Ins
 
 func describeVerdict(e *api.Event, c *consistency.Change) {
 	before, after := consistency.ReadVerdict(c.Old), consistency.ReadVerdict(c.New)
-	first := c.Old == nil && len(c.New) > 0 // it differs from the registered health, or an operator has set it
+	first := c.Old == nil && len(c.New) > 0                     // it differs from the registered health, or an operator has set it
+	if after.Process != "" && after.Process != before.Process { // the first result for an ephemeral instance
+		before, first = &naming.Verdict{Healthy: true}, false
+	}
 	if c.Cause == consistency.CauseInstanceGone || before.Healthy == after.Healthy && !first {
 		return
 	}

@@ -64,7 +64,7 @@ func (x *Explainer) localView(_ context.Context, q viewQuestion) (nodeView, erro
 	probed := false
 	for _, i := range s.Effective() {
 		if key, ok := keyOf(i.Cluster, i.IP, i.Port); ok {
-			view.Instances[key], probed = viewOf(i), probed || !i.Ephemeral
+			view.Instances[key], probed = viewOf(i), probed || s.ClusterOf(i.Cluster).Checks(i.Ephemeral)
 		}
 	}
 	if !probed {

@@ -55,7 +55,7 @@ func (f *facts) unhealthy() api.Finding {
 func healthDoubt(f *facts) (reason string, text *api.Message) {
 	i, c := f.instance, f.check
 	switch {
-	case !f.switches.HealthCheckEnabled && i.Connection == "":
+	case !f.switches.HealthCheckEnabled && (i.Connection == "" || i.Health.Check != ""):
 		return api.ReasonChecksOff, message.New("health.switch-off")
 	case i.Health.Check == naming.CheckNone:
 		return api.ReasonChecksOff, message.New("health.manual")

@@ -7,8 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"rollcall/api"
 	"rollcall/internal/problem"
 	"rollcall/naming"
@@ -21,7 +19,7 @@ const gatherInterval = 10 * time.Second
 type Latest struct {
 	reporter *Reporter
 	log      *slog.Logger
-	gauge    *prometheus.Desc
+	gauges   gauges
 
 	mu       sync.Mutex
 	findings []finding
@@ -30,9 +28,7 @@ type Latest struct {
 }
 
 func newLatest(r *Reporter, log *slog.Logger) *Latest {
-	const help = "Problems of the whole cluster as rollcall status shows them, gathered every 10 seconds."
-	gauge := prometheus.NewDesc("rollcall_problems", help, []string{"code", "severity"}, nil)
-	return &Latest{reporter: r, log: log, gauge: gauge}
+	return &Latest{reporter: r, log: log, gauges: newGauges()}
 }
 
 // Run gathers the problems periodically until the context ends.
@@ -111,21 +107,4 @@ func byService(all []finding) map[naming.ServiceKey][]api.ServiceProblem {
 		})
 	}
 	return services
-}
-
-// Describe implements [prometheus.Collector].
-func (l *Latest) Describe(out chan<- *prometheus.Desc) { out <- l.gauge }
-
-// Collect implements [prometheus.Collector]. A code without a problem has the value 0.
-func (l *Latest) Collect(out chan<- prometheus.Metric) {
-	counts := make(map[group]int)
-	for _, c := range problem.Codes() {
-		counts[group{api.ProblemCode(c.Name), api.Severity(c.Severity)}] = 0
-	}
-	for _, f := range l.load() {
-		counts[f.group] += max(f.unnamed, 1)
-	}
-	for g, n := range counts {
-		out <- prometheus.MustNewConstMetric(l.gauge, prometheus.GaugeValue, float64(n), string(g.code), string(g.severity))
-	}
 }

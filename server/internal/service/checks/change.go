@@ -19,9 +19,13 @@ func WithDefaults(c naming.Checker, s naming.Switches) naming.Checker {
 	return c
 }
 
-// Describe returns the settings of a cluster for operators, without credentials.
-func Describe(cluster *naming.Cluster, s naming.Switches) api.CheckSettings {
-	c := WithDefaults(cluster.Checker, s).Masked()
+// Describe returns the settings of a cluster for operators, without credentials. kind is that of its service.
+func Describe(cluster *naming.Cluster, kind naming.Kind, s naming.Switches) api.CheckSettings {
+	c := cluster.Checker
+	if kind == naming.KindEphemeral && !cluster.Ephemeral {
+		c = naming.Checker{Type: naming.CheckNone}
+	}
+	c = WithDefaults(c, s).Masked()
 	out := api.CheckSettings{
 		Type: c.Type, IntervalMs: c.Interval.Milliseconds(), TimeoutMs: c.Timeout.Milliseconds(), Rise: c.Rise, Fall: c.Fall, Strict: c.Strict,
 		TLS: c.TLS, ServerName: c.ServerName, Verify: c.Verify, Path: c.Path, Headers: c.Headers, ExpectedCode: c.ExpectedCode,
@@ -33,14 +37,18 @@ func Describe(cluster *naming.Cluster, s naming.Switches) api.CheckSettings {
 	return out
 }
 
-// Apply changes the settings of a cluster. The error is a [*naming.InvalidError].
-func Apply(cluster *naming.Cluster, change api.CheckChange) (err error) {
+// Apply changes the settings of a cluster. kind is that of its service. The error is a [*naming.InvalidError].
+func Apply(cluster *naming.Cluster, kind naming.Kind, change api.CheckChange) (err error) {
+	if kind == naming.KindEphemeral && change == (api.CheckChange{Reset: true}) {
+		change.Type = new(naming.CheckNone) // the default of ephemeral instances
+	}
 	stored := cluster.Checker
 	if change.Reset {
 		metadata := cluster.Metadata
 		*cluster = *naming.DefaultClusterSettings()
 		cluster.Metadata = metadata
 	}
+	cluster.Ephemeral = kind != naming.KindPersistent
 	c := &cluster.Checker
 	if change.Type != nil && *change.Type != c.Type {
 		c.Type, c.Path, c.Headers, c.ExpectedCode, c.Service, c.User, c.Password, c.Command = *change.Type, "", "", 0, "", "", "", ""

@@ -30,7 +30,7 @@ type Config struct {
 	NodePort    func(netip.AddrPort) bool
 }
 
-// Store has the instances and the verdicts.
+// Store has the persistent instances, the settings and the verdicts.
 type Store interface {
 	Ready() error
 	Services(namespace string) []naming.ServiceKey
@@ -73,15 +73,16 @@ type Timers interface {
 
 // Checker probes instances. Safe for concurrent use.
 type Checker struct {
-	cfg      Config
-	store    Store
-	vault    *credentials.Vault
-	cluster  Cluster
-	timers   Timers
-	switches func() naming.Switches
-	remote   func() time.Time // last request of a client on another machine
-	log      *problem.Reporter
-	prober   interface {
+	cfg       Config
+	store     Store
+	ephemeral Ephemeral
+	vault     *credentials.Vault
+	cluster   Cluster
+	timers    Timers
+	switches  func() naming.Switches
+	remote    func() time.Time // last request of a client on another machine
+	log       *problem.Reporter
+	prober    interface {
 		Probe(e probe.Endpoint) Result
 		Close()
 	}
@@ -95,6 +96,7 @@ type Checker struct {
 	writeCh  chan struct{} // has a token for each write in progress
 
 	listeners []func(Notice) // set before Start
+	followed  sync.Map       // the services with a check of ephemeral instances, by key
 	pacer     pacer
 	spacer    spacer
 	reviews   reviews
@@ -112,15 +114,15 @@ type Checker struct {
 	contacts [2]contact // the latest, of two different hosts
 }
 
-// New returns a checker that is not started. Register Changed with the persistent store before that
-// starts. remote returns when a client on another machine last made a request.
-func New(cfg Config, store Store, vault *credentials.Vault, cluster Cluster, timers Timers, switches func() naming.Switches,
-	remote func() time.Time, log *problem.Reporter, reg prometheus.Registerer,
+// New returns a checker that is not started. Register Changed and EphemeralChanged with the stores before those
+// start. remote returns when a client on another machine last made a request.
+func New(cfg Config, store Store, ephemeral Ephemeral, vault *credentials.Vault, cluster Cluster, timers Timers,
+	switches func() naming.Switches, remote func() time.Time, log *problem.Reporter, reg prometheus.Registerer,
 ) *Checker {
 	_, alone := cluster.(Alone)
 	g := &probe.Guard{Allow: cfg.Allow, Deny: cfg.Deny, Loopback: cfg.Loopback, Alone: alone, NodePort: cfg.NodePort}
 	c := &Checker{
-		cfg: cfg, store: store, vault: vault, cluster: cluster, timers: timers, switches: switches, remote: remote,
+		cfg: cfg, store: store, ephemeral: ephemeral, vault: vault, cluster: cluster, timers: timers, switches: switches, remote: remote,
 		log:    log.With("component", "checks"),
 		prober: probe.New(g.Permit, min(maxIdle, cfg.InFlight/2)), seed: maphash.MakeSeed(), flightCh: make(chan struct{}, cfg.InFlight),
 		notices: rate.NewLimiter(rate.Every(time.Minute), noticeBurst), writeCh: make(chan struct{}, maxWrites),

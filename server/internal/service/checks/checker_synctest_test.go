@@ -61,7 +61,7 @@ func withChecker(t *testing.T, cfg Config, test func(*testing.T, *fixture)) {
 		cfg.Node, cfg.Rate, cfg.InFlight = "n1", cmp.Or(cfg.Rate, 5000), cmp.Or(cfg.InFlight, 4096)
 		log, status := problemtest.Part()
 		log, f.status = log.Table.Reporter(slog.NewTextHandler(f, nil)), status
-		f.checker = New(cfg, f, nil, f, f, naming.DefaultSwitches, f.Restarted, log, nil)
+		f.checker = New(cfg, f, storetest.NewFake(), nil, f, f, naming.DefaultSwitches, f.Restarted, log, nil)
 		f.checker.prober = ownProbes{f}
 		f.Listen(f.checker.Changed)
 		runtest.Start(t, f.checker.Run)

@@ -1,5 +1,6 @@
-// Package checks probes persistent instances, which send no heartbeats, and stores a verdict about
-// each: clients see its health instead of the registered one.
+// Package checks probes instances, and stores a verdict about each. Persistent instances send no heartbeats, so they
+// are checked by default, and clients see the verdict instead of the registered health. Ephemeral instances are checked
+// only if an operator sets a check, and are healthy while both their client and the verdict say so.
 //
 // A working instance that is shown as unhealthy is worse than a dead one that is shown for some
 // seconds longer. So one bad result is never enough, and a result that this node may have caused
@@ -34,6 +35,9 @@
 // A verdict is a persistent record. So it outlives restarts, and a repeated registration does not
 // change it. The FSM treats it like any other record: a verdict without an instance has no effect,
 // and the deregistration or the owner deletes it.
+//
+// The verdict about an ephemeral instance names its process. Each node ignores it for any other process at the address,
+// so a new process inherits nothing, also while no quorum can delete the record. Without a quorum no verdict changes.
 //
 // # Outages
 //

@@ -28,7 +28,7 @@ func newMetrics(c *Checker, reg prometheus.Registerer) *metrics {
 	m := &metrics{
 		checker: c,
 		probes: prometheus.NewDesc("rollcall_check_probes_total",
-			"Probes of persistent instances, by check type and class of result: passed, failed, degraded (no valid "+
+			"Probes of health checks, by check type and class of result: passed, failed, degraded (no valid "+
 				"response), no-answer, no-route, misconfigured, inconclusive.", []string{"type", "class"}, nil),
 		verdicts: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "rollcall_check_verdicts_total", Help: "Times that probes made an instance healthy or unhealthy.",

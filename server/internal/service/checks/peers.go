@@ -2,11 +2,9 @@ package checks
 
 import (
 	"context"
-	"encoding/json"
 	"sync"
 	"time"
 
-	"rollcall/consistency"
 	"rollcall/naming"
 	"rollcall/server/internal/request/panics"
 	"rollcall/server/internal/service/probe"
@@ -108,8 +106,9 @@ func (c *Checker) Probe(ctx context.Context, instances []Instance) []Result {
 	results := make([]Result, len(instances))
 	var probes panics.WaitGroup
 	for n, i := range instances {
-		instance, cluster := c.find(i), c.clusterOf(i)
-		if instance == nil || cluster.Checker.Type == naming.CheckNone {
+		instance, _ := c.find(i)
+		cluster := c.clusterOf(i)
+		if instance == nil || !cluster.Checks(instance.Ephemeral) {
 			results[n].Text = "this node does not know the instance"
 			continue
 		}
@@ -120,23 +119,4 @@ func (c *Checker) Probe(ctx context.Context, instances []Instance) []Result {
 	}
 	probes.Wait()
 	return results
-}
-
-// find returns a registered instance, or nil. Reading its service would sort all instances.
-func (c *Checker) find(i Instance) *naming.Instance {
-	for _, instance := range c.store.Published(i.Service, i.Address()) {
-		if instance.Key() == i.InstanceKey {
-			return instance
-		}
-	}
-	return nil
-}
-
-// clusterOf returns the settings of an instance's cluster, like [naming.Service.ClusterOf].
-func (c *Checker) clusterOf(i Instance) *naming.Cluster {
-	r := c.store.Record(consistency.ClusterKey(i.Service, i.Cluster))
-	if cluster := new(naming.Cluster); r.Version != 0 && json.Unmarshal(r.Value, cluster) == nil {
-		return cluster
-	}
-	return naming.DefaultClusterSettings()
 }

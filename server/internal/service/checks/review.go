@@ -94,7 +94,11 @@ func (c *Checker) reviewServices(services map[naming.ServiceKey]bool) {
 		}
 	}
 	for svc := range services {
-		s, _ := c.store.Service(svc)
+		s, complete := c.readService(svc)
+		if !complete { // the verdicts of the missing instances would look obsolete
+			c.planReview(svc)
+			continue
+		}
 		c.assign(&s)
 		c.deleteObsolete(&s)
 	}

@@ -11,7 +11,6 @@ import (
 
 	"github.com/google/btree"
 
-	"rollcall/consistency"
 	"rollcall/internal/problem"
 	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
@@ -141,14 +140,22 @@ func (t *target) contradicting(want health) (uses []use) {
 type use struct {
 	service    unique.Handle[naming.ServiceKey]
 	instance   *naming.Instance
-	registered uint32 // changes with naming.Verdict.RegisteredMs
+	born       naming.Stamp // of an ephemeral instance
+	registered uint32       // changes with naming.Verdict.RegisteredMs
 	shown      health
 }
 
 func (u use) name() Instance { return Instance{u.service.Value(), u.instance.Key()} }
 
+func (u use) process() string { return naming.Life{Born: u.born}.Process(u.instance) }
+
 // same reports whether two uses are of the same instance.
 func (u use) same(o use) bool { return u.service == o.service && u.instance.Key() == o.instance.Key() }
+
+// useOf returns the use of an instance that the target has.
+func (t *target) useOf(service unique.Handle[naming.ServiceKey], i *naming.Instance) use {
+	return t.uses[slices.IndexFunc(t.uses, use{service: service, instance: i}.same)]
+}
 
 // check is an instance of a service with its target.
 type check struct {
@@ -166,10 +173,15 @@ func (c *Checker) assign(s *naming.Service) {
 		old[x.instance.Key()] = x
 	}
 	current, clusters := make([]check, 0, len(old)), make(map[string]unique.Handle[probe.Settings])
-	for _, i := range s.Instances {
+	for n, i := range s.Instances {
 		k, cluster := i.Key(), s.ClusterOf(i.Cluster)
-		if i.Ephemeral || cluster.Checker.Type == naming.CheckNone || !c.cluster.Probes(i.IP) {
+		if !cluster.Checks(i.Ephemeral) || !c.cluster.Probes(i.IP) {
 			continue
+		}
+		u := c.withVerdictLocked(use{service: service, instance: i, born: s.LifeAt(n).Born})
+		if x, known := old[k]; known && x.target.useOf(service, i).process() != u.process() { // its results end with it
+			c.leaveLocked(x.target, u)
+			delete(old, k)
 		}
 		if _, ok := clusters[i.Cluster]; !ok {
 			clusters[i.Cluster] = probe.SettingsOf(c.vault.Decrypt(s.Key, i.Cluster, cluster.Checker))
@@ -178,7 +190,7 @@ func (c *Checker) assign(s *naming.Service) {
 		if t == nil || t.endpoint() != e {
 			t = c.targets.at(e)
 		}
-		c.joinLocked(t, c.useOfLocked(service, i), old[k].target, now)
+		c.joinLocked(t, u, old[k].target, now)
 		if current = append(current, check{i, t}); t == old[k].target {
 			delete(old, k)
 		}
@@ -198,17 +210,17 @@ func (c *Checker) refresh(i Instance) bool {
 	all := c.services[i.Service]
 	n, found := slices.BinarySearchFunc(all, i.InstanceKey, func(x check, k naming.InstanceKey) int { return x.instance.Key().Compare(k) })
 	if found {
-		c.joinLocked(all[n].target, c.useOfLocked(unique.Make(i.Service), all[n].instance), all[n].target, present())
+		t := all[n].target
+		c.joinLocked(t, c.withVerdictLocked(t.useOf(unique.Make(i.Service), all[n].instance)), t, present())
 	}
 	return found
 }
 
-// useOfLocked returns an instance with its stored verdict. The lock keeps an older verdict from
+// withVerdictLocked returns a use with its stored verdict. The lock keeps an older verdict from
 // replacing a newer one in the target.
-func (c *Checker) useOfLocked(service unique.Handle[naming.ServiceKey], i *naming.Instance) use {
-	u := use{service: service, instance: i}
-	if r := c.store.Record(consistency.VerdictKey(service.Value(), i.Key())); r.Version != 0 {
-		v := consistency.ReadVerdict(r.Value)
+func (c *Checker) withVerdictLocked(u use) use {
+	u.registered, u.shown = 0, unknown
+	if v := u.verdictIn(c.store.Record(u.verdictKey())); v != nil {
 		u.registered, u.shown = uint32(v.RegisteredMs), healthOf(v)
 	}
 	return u

@@ -33,6 +33,18 @@ func healthOf(v *naming.Verdict) health {
 	return unhealthy
 }
 
+func (u use) verdictKey() consistency.RecordKey {
+	return consistency.VerdictKey(u.service.Value(), u.instance.Key())
+}
+
+// verdictIn returns the verdict of a record; nil if there is none, or if it is about another process.
+func (u use) verdictIn(r consistency.Record) *naming.Verdict {
+	if v := consistency.ReadVerdict(r.Value); r.Version != 0 && v.Process == u.process() {
+		return v
+	}
+	return nil
+}
+
 // verdict returns the verdict of a round, with the nodes that agree with it.
 func (r *round) verdict(out outcome) naming.Verdict {
 	v := naming.Verdict{Healthy: out.want == healthy, SinceMs: time.Now().UnixMilli()}
@@ -69,20 +81,23 @@ func (c *Checker) write(uses []use, v naming.Verdict) {
 // writeOne stores a verdict unless an equal one is stored. It fails if another node has written in
 // the meantime, so a delayed write cannot replace a newer verdict.
 func (c *Checker) writeOne(u use, v naming.Verdict) error {
-	key := consistency.VerdictKey(u.service.Value(), u.instance.Key())
-	stored, want := c.store.Record(key), healthOf(&v)
-	if stored.Version != 0 && healthOf(consistency.ReadVerdict(stored.Value)) == want {
+	key := u.verdictKey()
+	stored := c.store.Record(key)
+	previous := u.verdictIn(stored)
+	if previous != nil && healthOf(previous) == healthOf(&v) {
 		return nil
 	}
-	if i := u.name(); c.find(i) == nil || c.clusterOf(i).Checker.Type == naming.CheckNone {
-		return errors.New("the instance is no longer checked")
+	v.Process = u.process()
+	instance, process := c.find(u.name())
+	if instance == nil || process != v.Process || !c.clusterOf(u.name()).Checks(instance.Ephemeral) {
+		return nil // the next review removes the use
 	}
 	value, err := json.Marshal(v)
 	if err != nil {
 		return err
 	}
-	visible := stored.Version != 0 || !v.Healthy || !u.instance.Healthy
-	if !visible {
+	visible := previous != nil || !v.Healthy || !u.instance.Healthy && !u.instance.Ephemeral
+	if !visible && !u.instance.Ephemeral {
 		value = []byte{} // see consistency.ReadVerdict
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, writeTimeout)
@@ -111,10 +126,11 @@ func (c *Checker) logChange(i Instance, healthy bool, cause consistency.Cause, d
 	c.log.Info("health changed", append(args, details...)...)
 }
 
-// isObsolete reports whether a verdict is about an instance that is gone (nil), or is the result of
-// checks that are turned off.
-func isObsolete(verdict consistency.Record, i *naming.Instance, cluster *naming.Cluster) bool {
-	return i == nil || cluster.Checker.Type == naming.CheckNone && !consistency.ReadVerdict(verdict.Value).Operator
+// isObsolete reports whether a verdict is about an instance that is gone (nil) or an earlier process, or is the result
+// of checks that are turned off.
+func isObsolete(verdict consistency.Record, i *naming.Instance, process string, cluster *naming.Cluster) bool {
+	v := consistency.ReadVerdict(verdict.Value)
+	return i == nil || v.Process != process || !cluster.Checks(i.Ephemeral) && !v.Operator
 }
 
 // deleteObsolete starts to delete the obsolete verdicts of a service.
@@ -123,7 +139,10 @@ func (c *Checker) deleteObsolete(s *naming.Service) {
 	var obsolete []Instance
 	for _, r := range c.store.Records(svc, consistency.CollectionVerdicts) {
 		k, err := naming.ParseInstanceKey(r.Name)
-		if err == nil && isObsolete(r, s.Find(k), s.ClusterOf(k.Cluster)) && c.cluster.Probes(k.IP) {
+		if err != nil || !c.cluster.Probes(k.IP) {
+			continue
+		}
+		if i, process := instanceIn(s, k); isObsolete(r, i, process, s.ClusterOf(k.Cluster)) {
 			obsolete = append(obsolete, Instance{svc, k})
 		}
 	}
@@ -166,21 +185,21 @@ func (c *Checker) deleteAll(instances []Instance) error {
 // registered again, or an operator may have set its health.
 func (c *Checker) deleteOne(ctx context.Context, i Instance) error {
 	r := c.store.Record(consistency.VerdictKey(i.Service, i.InstanceKey))
-	instance := c.find(i)
-	if r.Version == 0 || !isObsolete(r, instance, c.clusterOf(i)) {
+	instance, process := c.find(i)
+	if r.Version == 0 || !isObsolete(r, instance, process, c.clusterOf(i)) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
-	cause := consistency.CauseChecksOff
-	if instance == nil {
+	v, cause := consistency.ReadVerdict(r.Value), consistency.CauseChecksOff
+	if instance == nil || v.Process != process {
 		cause = consistency.CauseInstanceGone
 	}
 	err := c.store.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Delete: true, IfVersion: &r.Version, Untracked: true, Cause: cause})
 	if errors.Is(err, consistency.ErrConflict) {
 		return nil
 	}
-	if err == nil && instance != nil && instance.Healthy != consistency.ReadVerdict(r.Value).Healthy {
+	if err == nil && cause == consistency.CauseChecksOff && instance.Healthy != v.Healthy {
 		c.logChange(i, instance.Healthy, cause)
 	}
 	return err

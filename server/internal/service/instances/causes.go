@@ -24,10 +24,11 @@ func (d *Directory) Causes(svc naming.ServiceKey) (causes []*api.Message) {
 			continue
 		}
 		i := describe(&s, s.Instances[n], effective, false)
+		var process string
 		if i.Ephemeral {
-			d.addPublisher(svc, &i)
+			process = d.addPublisher(svc, &i)
 		}
-		cause := d.explain(svc, &i, time.Now())
+		cause := d.explain(svc, &i, process, time.Now())
 		if !slices.Contains(texts, i.Health.Text) {
 			texts, causes = append(texts, i.Health.Text), append(causes, cause)
 		}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/consistency"
 	"rollcall/internal/problem/message"
 	"rollcall/internal/protocol/traffic"
 	"rollcall/internal/text/selection"
@@ -25,8 +24,8 @@ func describe(s *naming.Service, published, effective *naming.Instance, protecte
 	if published.Unreachable {
 		i.Health.Cause = api.HealthCheckFailed
 	}
-	if !i.Ephemeral {
-		i.Health.Check = s.ClusterOf(i.Cluster).Checker.Type
+	if c := s.ClusterOf(i.Cluster); !i.Ephemeral || c.Checks(true) {
+		i.Health.Check = c.Checker.Type
 	}
 	switch {
 	case i.Override != nil && i.Override.Drain != nil:
@@ -100,13 +99,12 @@ func explainEphemeral(i *api.Instance, now time.Time) (text *api.Message) {
 	return text
 }
 
-// explainPersistent sets the cause of the health of an instance from the record of its verdict, and returns
-// its message.
-func explainPersistent(i *api.Instance, record consistency.Record) (text *api.Message) {
-	h, v := &i.Health, consistency.ReadVerdict(record.Value)
+// explainVerdict sets the cause of the health of an instance from its verdict, which may be nil. It returns its message.
+func explainVerdict(i *api.Instance, v *naming.Verdict) (text *api.Message) {
+	h := &i.Health
 	manual := h.Check == naming.CheckNone
 	switch {
-	case record.Version == 0 || v.Operator != manual || v.Healthy != h.Healthy:
+	case v == nil || v.Operator != manual || v.Healthy != h.Healthy:
 		h.Cause, text = api.HealthRegistered, message.New("health.no-result", "health", naming.HealthWord(h.Healthy))
 		if manual {
 			text = message.New("health.no-check", "health", naming.HealthWord(h.Healthy))

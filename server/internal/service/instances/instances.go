@@ -116,10 +116,11 @@ func (d *Directory) CompleteAll(ctx context.Context, list []api.Instance) []stri
 func (d *Directory) CompleteWithHealth(
 	ctx context.Context, svc naming.ServiceKey, list []api.Instance,
 ) (health []*api.Message, missing []string) {
-	question := heartbeatQuestion{Service: svc}
+	question, processes := heartbeatQuestion{Service: svc}, make([]string, len(list))
 	for n := range list {
 		if i := &list[n]; i.Ephemeral {
-			if d.addPublisher(svc, i); i.Connection == "" {
+			processes[n] = d.addPublisher(svc, i)
+			if i.Connection == "" {
 				question.Publishers = append(question.Publishers, Key(i).Address())
 			}
 			if i.Copy && i.Connection != "" {
@@ -140,7 +141,7 @@ func (d *Directory) CompleteWithHealth(
 				i.LastHeartbeat = at
 			}
 		}
-		health = append(health, d.explain(svc, i, now))
+		health = append(health, d.explain(svc, i, processes[n], now))
 	}
 	return health, missing
 }
@@ -151,19 +152,32 @@ func (d *Directory) Registered(svc naming.ServiceKey, published *naming.Instance
 	s, _ := d.router.ServiceAt(svc, published.Key())
 	s.Key, s.Instances = svc, []*naming.Instance{published}
 	i := describe(&s, published, s.Effective()[0], false)
-	d.explain(svc, &i, time.Now())
+	d.explain(svc, &i, "", time.Now())
 	return i
 }
 
-func (d *Directory) explain(svc naming.ServiceKey, i *api.Instance, now time.Time) (health *api.Message) {
-	if i.Ephemeral {
+func (d *Directory) explain(svc naming.ServiceKey, i *api.Instance, process string, now time.Time) (health *api.Message) {
+	v := d.verdictOf(svc, i, process)
+	if checkDecides := v != nil && v.Healthy == i.Health.Healthy; i.Ephemeral && !checkDecides {
 		health = explainEphemeral(i, now)
 	} else {
-		health = explainPersistent(i, d.router.Record(consistency.VerdictKey(svc, Key(i))))
+		health = explainVerdict(i, v)
 	}
 	i.Health.Text = message.Text(health)
 	i.Reason = reason(i)
 	return health
+}
+
+// verdictOf returns the verdict about the process of an instance, or nil.
+func (d *Directory) verdictOf(svc naming.ServiceKey, i *api.Instance, process string) *naming.Verdict {
+	if i.Health.Check == "" {
+		return nil
+	}
+	record := d.router.Record(consistency.VerdictKey(svc, Key(i)))
+	if v := consistency.ReadVerdict(record.Value); record.Version != 0 && v.Process == process {
+		return v
+	}
+	return nil
 }
 
 // publications returns the ephemeral publications of an instance, the one that is shown first.
@@ -173,7 +187,8 @@ func (d *Directory) publications(svc naming.ServiceKey, k naming.InstanceKey) []
 	return all
 }
 
-func (d *Directory) addPublisher(svc naming.ServiceKey, i *api.Instance) {
+// addPublisher completes an ephemeral instance, and returns its process; see [naming.Life.Process].
+func (d *Directory) addPublisher(svc naming.ServiceKey, i *api.Instance) (process string) {
 	for n, p := range d.publications(svc, Key(i)) {
 		if n > 0 {
 			i.OtherPublishers = append(i.OtherPublishers, p.Publisher)
@@ -183,7 +198,9 @@ func (d *Directory) addPublisher(svc naming.ServiceKey, i *api.Instance) {
 		if p.Publisher != Key(i).Address() {
 			i.Connection = p.Publisher
 		}
+		process = p.Life.Process(p.Instance)
 	}
+	return process
 }
 
 // heartbeatQuestion asks how long ago HTTP clients sent their last heartbeats. Durations do not depend on

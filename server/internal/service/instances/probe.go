@@ -12,7 +12,7 @@ import (
 	"rollcall/server/internal/service/checks"
 )
 
-// Probe has every node probe persistent instances once, and returns the results by instance and node. A node
+// Probe has every node probe instances once, and returns the results by instance and node. A node
 // probes only what its own store has, with the stored settings and through its address guard.
 func (d *Directory) Probe(ctx context.Context, svc naming.ServiceKey, list []api.Instance) api.List[api.Probe] {
 	s, _ := d.registry.Service(svc)

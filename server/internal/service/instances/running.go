@@ -17,11 +17,15 @@ const longestHeartbeatTimeout = time.Minute
 const answerTime = 2 * fanout.Timeout
 
 // Runs reports whether the process of an instance has shown since a time that it is alive: by an answer on its connection,
-// by a heartbeat, or to a health check. An instance that has none of those counts as running.
+// or by a heartbeat, and to its health check. An instance that has none of those counts as running.
 func (d *Directory) Runs(ctx context.Context, svc naming.ServiceKey, i api.Instance, since time.Time) bool {
 	list := []api.Instance{i}
+	checked := i.Health.Check != "" && i.Health.Check != naming.CheckNone
+	if checked && !passes(d.Probe(ctx, svc, list).Items) {
+		return false
+	}
 	if !i.Ephemeral {
-		return i.Health.Check == naming.CheckNone || passes(d.Probe(ctx, svc, list).Items)
+		return true
 	}
 	for _, p := range d.publications(svc, Key(&i)) {
 		if p.Publisher != Key(&i).Address() {

@@ -211,12 +211,13 @@ func (r *Registry) watchOverrides(c consistency.Change) {
 
 // recoveredDuring reports whether the change of a health check's result shows an instance that became unhealthy during
 // a drain and is healthy again. A persistent instance need not register after a restart, so this counts as one.
+// The restart of an ephemeral instance shows in its life.
 func recoveredDuring(d *naming.Drained, c consistency.Change) bool {
 	if c.Source != consistency.SourceLive || c.Old == nil || c.New == nil || c.Cause == consistency.CauseChecksOff {
 		return false
 	}
 	before := consistency.ReadVerdict(c.Old)
-	failedDuringDrain := !before.Healthy && before.SinceMs >= d.Since.UnixMilli()
+	failedDuringDrain := before.Process == "" && !before.Healthy && before.SinceMs >= d.Since.UnixMilli()
 	return failedDuringDrain && consistency.ReadVerdict(c.New).Healthy
 }
 

@@ -207,6 +207,7 @@ func writeSubscribers(w io.Writer, r api.DrainResult) {
 func pendingTable() cli.Table[api.Subscriber] {
 	return cli.Table[api.Subscriber]{
 		{Header: "PENDING", Cell: func(s api.Subscriber) any { return s.IP }},
+		{Header: "APP", Cell: func(s api.Subscriber) any { return cmp.Or(s.App, "-") }},
 		{Header: "SERVICE", Cell: func(s api.Subscriber) any { return hint.ServiceText(s.ServiceKey()) }},
 		{Header: "CLIENT", Cell: func(s api.Subscriber) any { return s.Client }},
 		{Header: "NODE", Cell: func(s api.Subscriber) any { return s.Node }},

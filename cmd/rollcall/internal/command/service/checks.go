@@ -23,10 +23,11 @@ func Checks(env *cli.Env) *cobra.Command {
 		Name:  "checks",
 		Lists: true,
 		Args:  []cli.Arg{t.ServiceArg().Optional()},
-		Short: "Show, configure and try the health checks of persistent instances",
+		Short: "Show, configure and try the health checks of instances",
 		Reads: true,
-		Long: `Show what the nodes find when they check persistent instances, of one service or of the whole
-namespace. An instance whose state is neither up nor down keeps the health that it had.
+		Long: `Show what the nodes find when they check instances, of one service or of the whole namespace.
+Persistent instances have a check by default, and ephemeral ones after "checks set".
+An instance whose state is neither up nor down keeps the health that it had.
 Name a service that is called get, set or probe with its group: DEFAULT_GROUP@@get.`,
 		Example: `  rollcall checks db
   rollcall checks set db --type http --path /health`,
@@ -48,7 +49,7 @@ Name a service that is called get, set or probe with its group: DEFAULT_GROUP@@g
 				return err
 			}
 			if len(all.Silent) == 0 {
-				what := append([]string{"persistent instance with a health check"}, args...)
+				what := append([]string{"instance with a health check"}, args...)
 				t.NoteEmpty(c, len(all.Checks), strings.Join(what, " in the service "))
 			}
 			err = t.Print(c.OutOrStdout(), all, func(w io.Writer) {

@@ -20,7 +20,7 @@ func newChecksProbe(t *cli.Tool) *cobra.Command {
 		Name:  "probe",
 		Args:  []cli.Arg{t.ServiceArg(), t.AddressArg().Repeated().Optional()},
 		Short: "Have each node probe instances now",
-		Long: `Have each node probe the persistent instances of a service once, with the stored settings. This
+		Long: `Have each node probe the instances of a service once, with the stored settings. This
 changes no health. The command exits with 1 unless every probe has passed.`,
 		Example: `  rollcall checks probe db
   rollcall checks probe db 127.0.0.1:5432 -o json`,

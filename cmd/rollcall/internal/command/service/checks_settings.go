@@ -48,7 +48,9 @@ func newChecksSet(t *cli.Tool) *cobra.Command {
 		Args:  []cli.Arg{t.ServiceArg()},
 		Short: "Change the check settings of a cluster",
 		Long: `Change the check settings of a cluster. Other settings stay, except those of a previous type.
-An empty value or 0 selects the default.`,
+An empty value or 0 selects the default.
+
+Ephemeral instances have no check until you set one. A failing check makes them unhealthy, and never removes them.`,
 		Example: `  rollcall checks set web --type http --path /health --interval 5s
   rollcall checks set db --type mysql --user monitor --password-file ./password`,
 		Check: func(c *cobra.Command, args []string) (err error) {
@@ -64,7 +66,7 @@ An empty value or 0 selects the default.`,
 				return cli.InvalidAsUsage(err)
 			}
 			if s.Instances == 0 && s.Type != "" {
-				cli.Printf(c.ErrOrStderr(), "warning: cluster %s has no persistent instance yet; "+
+				cli.Printf(c.ErrOrStderr(), "warning: cluster %s has no instance yet; "+
 					"rollcall checks get shows all clusters\n", s.Cluster)
 			}
 			return checkSettingsTable().Print(t, c, s, []api.CheckSettings{s}, clusterName)
@@ -88,7 +90,7 @@ An empty value or 0 selects the default.`,
 	f.String("user", "", "mysql: the user")
 	cli.StringFlag(f, input.Path, new(string), "password-file", "", "mysql: file with the password; -: standard input")
 	f.String("command", "", "mysql: the statement")
-	f.Bool("reset", false, "begin with the defaults: TCP on the port of each instance")
+	f.Bool("reset", false, "begin with the defaults: TCP on the port of each instance; alone, no check for ephemeral instances")
 	f.StringVar(&cluster, "cluster", "DEFAULT", "cluster of the service")
 	types := []string{"tcp", "http", "grpc", "mysql", "none"}
 	cli.CompleteFlag(c, "type", cli.Words(types...))

@@ -45,6 +45,9 @@ func TestChecksCommands_SetAndProbe(t *testing.T) {
 	sh.Expect("checks probe web", 1, "are off")
 
 	sh.Expect("instance register app 127.0.0.1:1"+lasting, 0, "")
-	sh.Expect("checks probe app", 1, "only persistent instances are checked")
-	sh.Expect("checks set app --type tcp", 1, "only persistent instances are checked")
+	sh.Expect("checks probe app", 1, "are off")
+	sh.Expect("checks get app", 0, "NONE")
+	sh.Expect("checks set app --interval 500ms", 0, "TCP")
+	sh.Expect("checks probe app", 1, "refused")
+	sh.Expect("checks set app --reset", 0, "NONE")
 }

@@ -85,7 +85,7 @@ function Details({ of: i }: { of: Instance }) {
         />
         <Pairs of={Object.fromEntries(withoutStart(metadata))} />
       </div>
-      {!i.ephemeral && i.health.check !== 'NONE' && <Check of={i} />}
+      {i.health.check && i.health.check !== 'NONE' && <Check of={i} />}
     </>
   )
 }

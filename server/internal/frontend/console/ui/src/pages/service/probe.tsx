@@ -26,7 +26,7 @@ const results = messages({
   inconclusive: ['Inconclusive', '无法判定'],
 })
 
-/** The health check of a persistent instance. */
+/** The health check of an instance. */
 export function Check({ of: i }: { of: Instance }) {
   const read = async (signal: AbortSignal) => {
     const { checks } = await call(

@@ -36,16 +36,15 @@ export function Settings({ of }: { of: Service }) {
           ]}
         />
       </Card>
-      {of.kind !== 'ephemeral' &&
-        of.clusters?.map(({ name, check }) => (
-          <Card
-            key={name}
-            title={<Text>{`${words.check} · ${name}`}</Text>}
-            actions={opener(t.edit, <CheckDialog service={service} of={check} />)}
-          >
-            <CheckFacts of={check} />
-          </Card>
-        ))}
+      {of.clusters?.map(({ name, check }) => (
+        <Card
+          key={name}
+          title={<Text>{`${words.check} · ${name}`}</Text>}
+          actions={opener(t.edit, <CheckDialog service={service} of={check} />)}
+        >
+          <CheckFacts of={check} />
+        </Card>
+      ))}
       {writer && (
         <Card>
           <div class="row spread">

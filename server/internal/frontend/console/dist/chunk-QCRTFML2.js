@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-V724VAUM.js";import"./chunk-ZR4EYLMZ.js";import"./chunk-V7RWMVC3.js";import"./chunk-SUAGKAE7.js";import"./chunk-BWVEXA62.js";import"./chunk-JVGNNQXG.js";import"./chunk-IOY757BB.js";import"./chunk-E3Y76FDT.js";import"./chunk-HEOQWMKD.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

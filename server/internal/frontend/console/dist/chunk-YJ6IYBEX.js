@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-UL3M5U5P.js";import"./chunk-W7XMAYVQ.js";import"./chunk-G3R3D6I4.js";import"./chunk-FSTC5S4N.js";import"./chunk-KPCOE4UM.js";import"./chunk-JVGNNQXG.js";import"./chunk-IOY757BB.js";import"./chunk-E3Y76FDT.js";import"./chunk-2Y4ZGWZR.js";import"./chunk-HEOQWMKD.js";import"./app.js";export{o as Replace};
