@@ -127,7 +127,7 @@ func writeCertificate(t *testing.T) string {
 }
 
 // use causes the events without which some metrics have no series: pushes that are acknowledged
-// and others that are not, a reached limit, a persistent write, and a request without permission.
+// and others that are not, a reached limit, an unhealthy instance, a persistent write, and a request without permission.
 func use(t *testing.T, n *server.Node) {
 	t.Helper()
 	cfg := client.DefaultConfig()
@@ -151,6 +151,7 @@ func use(t *testing.T, n *server.Node) {
 		return strings.Contains(get(t, n, "/metrics"), `rollcall_push_acked_total{transport="grpc"} 1`)
 	}, time.Minute, 20*time.Millisecond)
 	require.NoError(t, c.Register(t.Context(), orders, naming.NewInstance("127.0.0.1", 8080)))
+	call(t, n, http.MethodPost, "/nacos/v1/ns/instance?serviceName=orders&ip=127.0.0.1&port=8081&healthy=false")
 	call(t, n, http.MethodPost, "/nacos/v1/cs/configs?dataId=a&group=b&content=c")
 	get(t, n, "/rollcall/v1/users")
 }

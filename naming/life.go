@@ -40,12 +40,16 @@ type Life struct {
 	Restarted Stamp
 }
 
+// Began returns a stamp that rises with each new process. Born alone does not, if a deregistration has left an entry of
+// a lost node in place.
+func (l Life) Began() Stamp { return max(l.Born, l.Left, l.Restarted) }
+
 // Process identifies the process of an ephemeral instance with this life. It is empty for a persistent instance.
 func (l Life) Process(i *Instance) string {
 	if !i.Ephemeral {
 		return ""
 	}
-	return strconv.FormatUint(uint64(l.Born), 36) + "/" + i.Metadata[MetaStart]
+	return strconv.FormatUint(uint64(l.Began()), 36) + "/" + i.Metadata[MetaStart]
 }
 
 // For returns the part of an override that applies to an instance: o itself, a part of it, or nil. Values end when the

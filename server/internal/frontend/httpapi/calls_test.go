@@ -163,7 +163,7 @@ func TestCalls(t *testing.T) {
 			{"POST /nacos/v3/client/ns/instance?serviceName=s&ip=10.0.0.1&port=80&heartBeat=true", v2ok},
 			{`PUT /nacos/v3/admin/ns/instance/partial?serviceName=s&ip=10.0.0.1&port=80&weight=2&metadata={"a.b":"first","a_b":"second"}`, v2ok},
 			{"GET /nacos/v3/client/ns/instance/list?serviceName=s", `{"code":0,"message":"success","data":[{"instanceId":"10.0.0.1#80#DEFAULT#DEFAULT_GROUP@@s","ip":"10.0.0.1","port":80,"weight":2.0,"healthy":true,"enabled":true,"ephemeral":true,"clusterName":"DEFAULT","serviceName":"DEFAULT_GROUP@@s","metadata":{"a.b":"first","a_b":"second"},"instanceHeartBeatInterval":5000,"instanceHeartBeatTimeOut":15000,"ipDeleteTimeout":30000}]}`},
-			{"GET /nacos/prometheus/namespaceId/public/service/s", `[{"targets":["10.0.0.1:80"],"labels":{"__meta_clusterName":"DEFAULT","__meta_namespace":"public","__meta_group":"g","__meta_service":"s","a_b":"first","a_b_2":"second"}}]`},
+			{"GET /nacos/prometheus/namespaceId/public/service/s", `[{"targets":["10.0.0.1:80"],"labels":{"__meta_clusterName":"DEFAULT","__meta_namespace":"public","__meta_group":"DEFAULT_GROUP","__meta_service":"s","a_b":"first","a_b_2":"second"}}]`},
 			{"DELETE /nacos/v3/client/ns/instance?serviceName=s&ip=10.0.0.1&port=80", v2ok},
 			{"GET /nacos/v3/client/ns/instance/list?serviceName=s", `{"code":0,"message":"success","data":[]}`},
 			{"GET /nacos/prometheus", "[]"},

@@ -67,7 +67,7 @@ func (w *week) startNode(t *testing.T, receiver http.RoundTripper) {
 	guard := access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", w.log), w.log, nil)
 	w.configs = appconfig.New(router, guard, appconfig.DefaultLimits(), w.log, nil)
 	records.Listen(w.configs.Changed)
-	checker := checks.New(checks.Config{Rate: 1, InFlight: 1}, records, ephemeral, nil, checks.Alone{}, wheel, services.Switches, guard.Last,
+	checker := checks.New(checks.Config{Rate: 1, InFlight: 1}, records, w.store, nil, checks.Alone{}, wheel, services.Switches, guard.Last,
 		w.log, metrics)
 
 	w.readers = recipients.NewLog("")

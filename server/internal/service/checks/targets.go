@@ -140,14 +140,14 @@ func (t *target) contradicting(want health) (uses []use) {
 type use struct {
 	service    unique.Handle[naming.ServiceKey]
 	instance   *naming.Instance
-	born       naming.Stamp // of an ephemeral instance
+	began      naming.Stamp // of the life of an ephemeral instance
 	registered uint32       // changes with naming.Verdict.RegisteredMs
 	shown      health
 }
 
 func (u use) name() Instance { return Instance{u.service.Value(), u.instance.Key()} }
 
-func (u use) process() string { return naming.Life{Born: u.born}.Process(u.instance) }
+func (u use) process() string { return naming.Life{Born: u.began}.Process(u.instance) }
 
 // same reports whether two uses are of the same instance.
 func (u use) same(o use) bool { return u.service == o.service && u.instance.Key() == o.instance.Key() }
@@ -178,7 +178,7 @@ func (c *Checker) assign(s *naming.Service) {
 		if !cluster.Checks(i.Ephemeral) || !c.cluster.Probes(i.IP) {
 			continue
 		}
-		u := c.withVerdictLocked(use{service: service, instance: i, born: s.LifeAt(n).Born})
+		u := c.withVerdictLocked(use{service: service, instance: i, began: s.LifeAt(n).Began()})
 		if x, known := old[k]; known && x.target.useOf(service, i).process() != u.process() { // its results end with it
 			c.leaveLocked(x.target, u)
 			delete(old, k)

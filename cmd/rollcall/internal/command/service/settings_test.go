@@ -23,7 +23,7 @@ func TestServiceCommands_ChangeSingleSettings(t *testing.T) {
 	sh.Expect("service set db --create --kind persistent --metadata a=1,b=2", 0, "off")
 	sh.Expect("service set db --create --kind ephemeral", 1, "other kind")
 	sh.Expect("service set db --protect-threshold 50%", 2, "from 0 to 1")
-	sh.Expect("checks set db --type none", 0, "has no persistent instance yet")
+	sh.Expect("checks set db --type none", 0, "has no instance yet")
 	sh.Expect("instance register db 127.0.0.1:1 --ephemeral=false --metadata old=1,k=v", 0, "")
 	sh.Expect("instance set db 127.0.0.1:1 --healthy=false --metadata old-", 0, "unhealthy, weight 1, metadata k=v\n")
 
