@@ -179,7 +179,8 @@ func (in inspection) progress(x *subscription) Progress {
 	}
 	awaitsNewest := !p.Current
 	if since, lacks := x.evidence.usage.lacks(newest); s.deferred && lacks {
-		p.Current, p.Behind = false, now-max(since, s.created.Sub(in.engine.started))
+		since = max(since, s.created.Sub(in.engine.started))
+		p.Current, p.Behind = false, max(0, now-since) // a fan-out may have replaced the list after now was read
 	}
 	if in.match == nil || x.delivery.state == canceled {
 		s.mu.Unlock()

@@ -67,6 +67,12 @@ const revokedFix = "restore its permission, restart it with valid credentials, o
 
 // The other faults of clients.
 var (
+	RenderFailed = define(Kind{
+		Name: "render-failed", Code: "render-failed", Delay: time.Minute, // a pipeline may roll a refused content back
+		Log:  "a renderer cannot keep its file current",
+		Text: "{subject} keeps failing, so its program uses an outdated file, and drains wait for it",
+		Fix:  "find the cause in the output of `rollcall render` on that host",
+	})
 	TimeIgnored = define(Kind{
 		Name: "time-ignored", Code: "client-mistake", Log: "a time in the metadata is ignored",
 		Text: "a time in the metadata of {instance} is ignored: {detail}",

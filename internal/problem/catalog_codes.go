@@ -239,6 +239,11 @@ var codes = []Code{
 		"restore its permission, restart it with valid credentials and the current CA, or stop it",
 	},
 	{
+		"render-failed", warning,
+		"a [renderer](render.md) has been unable to write its file or to reload its program for a minute",
+		"find the cause in the output of `rollcall render` on the host that the problem names",
+	},
+	{
 		"incomplete", warning,
 		"a node sent no report; its subscribers, health checks or Raft connections are unknown",
 		"run `status` again; then check the load, the peer port and the version of that node",

@@ -26,5 +26,5 @@
 // # Goroutines
 //
 // [Run] makes all rounds. The callbacks of the client only store what they receive. Host names are looked up
-// concurrently within a round.
+// concurrently within a round. One goroutine reads the output of each reload command, and of any daemon that it starts.
 package render

@@ -24,11 +24,11 @@ type inputs struct {
 	log     *slog.Logger
 	changed chan struct{} // capacity 1
 
-	client     *client.Client // nil until an input is needed
-	hooks      clienthook.Client
-	services   map[naming.ServiceKey]*service
-	configs    map[naming.ServiceKey]*config
-	unresolved bool // the last round has left out a host name, which may appear in DNS at any time
+	client   *client.Client // nil until an input is needed
+	hooks    clienthook.Client
+	services map[naming.ServiceKey]*service
+	configs  map[naming.ServiceKey]*config
+	failing  bool // the node may know of a failure
 }
 
 // latest has the newest value of an input.
@@ -131,7 +131,9 @@ func (in *inputs) connect(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	hooks := &clienthook.Hooks{Deferred: true, GraceForUnseenOnly: true, NewToken: in.newToken}
+	hooks := &clienthook.Hooks{
+		Abilities: map[string]bool{clienthook.RenderRequest: true}, Deferred: true, GraceForUnseenOnly: true, NewToken: in.newToken,
+	}
 	in.client, err = client.New(clienthook.With(context.WithoutCancel(ctx), hooks), cfg)
 	if err != nil {
 		return permanentError{err}
@@ -163,6 +165,15 @@ func (in *inputs) newToken(ctx context.Context) (string, error) {
 		err = errors.New("there is no token")
 	}
 	return token, err
+}
+
+// report tells the node of a failed round, and of the next successful one. The next round repeats a lost report.
+func (in *inputs) report(ctx context.Context, failed bool) {
+	if in.client == nil || !failed && !in.failing {
+		return
+	}
+	err := in.hooks.Call(ctx, clienthook.RenderRequest, clienthook.RenderRequest, clienthook.RenderResult{Failed: failed}, nil)
+	in.failing = failed || err != nil
 }
 
 // unsubscribe ends all subscriptions at the server, so that no wait expects this process to return.

@@ -91,9 +91,9 @@ func withValidAddress(instances []*naming.Instance, warn func(string)) []*naming
 	})
 }
 
-// withoutUnknownHosts drops the instances whose host names do not exist, and reports whether there were any. A proxy
-// refuses a whole file with one such name. Other failures of DNS drop nothing, or an outage would empty the list.
-func withoutUnknownHosts(ctx context.Context, instances []*naming.Instance, warn func(string)) (known []*naming.Instance, dropped bool) {
+// withoutUnknownHosts drops the instances whose host names do not exist. A proxy refuses a whole file with one such
+// name. Other failures of DNS drop nothing, or an outage would empty the list.
+func withoutUnknownHosts(ctx context.Context, instances []*naming.Instance, warn func(string)) (known []*naming.Instance) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	unknown := make([]bool, len(instances))
@@ -118,5 +118,5 @@ func withoutUnknownHosts(ctx context.Context, instances []*naming.Instance, warn
 		}
 		known = append(known, i)
 	}
-	return known, len(known) < len(instances)
+	return known
 }

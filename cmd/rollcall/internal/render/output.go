@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"strings"
 	"sync"
 	"time"
 
@@ -83,12 +84,12 @@ func (o *output) Handle(_ context.Context, r slog.Record) error {
 		return nil
 	}
 	o.logged[r.Message], o.offline = r.Time, true
-	text := r.Message
+	parts := []string{r.Message}
 	for a := range r.Attrs {
 		if a.Key == "service" || a.Key == "err" {
-			text += ": " + a.Value.String()
+			parts = append(parts, a.Value.String())
 		}
 	}
-	o.warn(text)
+	o.warn(strings.Join(parts, ": "))
 	return nil
 }

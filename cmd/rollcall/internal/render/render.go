@@ -15,8 +15,9 @@ import (
 const (
 	// settleTime follows each reload. nginx -s reload returns about 100 ms before the new file is in effect.
 	settleTime = time.Second
-	// retryInterval is the time from the start of a failed round to the next one, unless an input changes.
-	retryInterval = 10 * time.Second
+	// roundInterval is the longest time between two rounds. Rounds without a change repeat what has failed, repair a
+	// file that something else has overwritten, and look up host names again.
+	roundInterval = 10 * time.Second
 	// answerTimeout limits the wait for a server.
 	answerTimeout = 30 * time.Second
 )
@@ -78,20 +79,18 @@ func Run(ctx context.Context, cfg Config) error {
 // follow makes a round after each change.
 func (r *renderer) follow(ctx context.Context) error {
 	for {
-		retry := time.After(retryInterval)
+		due := time.After(roundInterval)
 		err := r.round(ctx)
-		_, hopeless := errors.AsType[permanentError](err)
-		switch {
-		case hopeless:
+		if _, hopeless := errors.AsType[permanentError](err); hopeless {
 			return err
-		case err == nil && !r.inputs.unresolved:
-			retry = nil
-		case err != nil && !errors.Is(err, context.Canceled):
+		}
+		if err != nil && !errors.Is(err, context.Canceled) {
 			r.out.fail(err)
 		}
+		r.inputs.report(ctx, err != nil)
 		select {
 		case <-r.inputs.changed:
-		case <-retry:
+		case <-due:
 		case <-ctx.Done():
 		}
 		if ctx.Err() != nil {
@@ -114,7 +113,7 @@ func (r *renderer) round(ctx context.Context) error {
 	r.out.warnOfNew(v.warnings)
 	if err != nil {
 		v.discard()
-		return fmt.Errorf("%s was not written: %w", r.name(), err)
+		return fmt.Errorf("%s was not written: %w%s", r.name(), err, adviceFor(err))
 	}
 	previous, err := r.target.read()
 	if err != nil {
@@ -137,6 +136,15 @@ func (r *renderer) round(ctx context.Context) error {
 	err = r.reload(ctx, v, unchanged)
 	r.loaded = err == nil
 	return err
+}
+
+// adviceFor returns the next step after a refusal of the server, as a further line; otherwise nothing.
+func adviceFor(err error) string {
+	const forbidden = 403
+	if refusal, ok := errors.AsType[*client.ServerError](err); ok && refusal.Code == forbidden {
+		return "\nSet ROLLCALL_TOKEN to a token that may read it, such as one of `rollcall token add NAME --role reader`"
+	}
+	return ""
 }
 
 // reload makes the program read the file. It returns when the next reload may begin.

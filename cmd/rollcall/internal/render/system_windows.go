@@ -15,5 +15,5 @@ func shell(ctx context.Context, command string) *exec.Cmd {
 	return cmd
 }
 
-// copyOwner does nothing: a new file inherits the permissions of its directory.
-func copyOwner(*os.File, fs.FileInfo) error { return nil }
+// copyPermissions does nothing: a new file inherits the permissions of its directory.
+func copyPermissions(*os.File, string, fs.FileInfo) error { return nil }

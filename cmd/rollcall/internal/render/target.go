@@ -83,7 +83,7 @@ func (t *target) read() (version, error) {
 	return version{content, info}, err
 }
 
-// replace writes a new content with the mode and owner of the previous version. If it is tentative, the previous
+// replace writes a new content with the permissions of the previous version. If it is tentative, the previous
 // version is kept until commit or restore.
 func (t *target) replace(previous version, content []byte, tentative bool) (err error) {
 	switch {
@@ -114,7 +114,7 @@ func (t *target) write(path string, v version) error {
 	}
 	_, err = staged.Write(v.content)
 	if err == nil && v.info != nil {
-		err = errors.Join(copyOwner(staged, v.info), staged.Chmod(v.info.Mode().Perm()))
+		err = copyPermissions(staged, t.path, v.info)
 	}
 	err = errors.Join(err, staged.Sync(), staged.Close())
 	if err == nil {

@@ -44,6 +44,7 @@ func (t *Template) execute(ctx context.Context, v *view) ([]byte, error) {
 	}
 	var content bytes.Buffer
 	if err := t.parsed.Funcs(f.table()).Execute(&content, struct{}{}); err != nil {
+		t.subscribeToAll(f)
 		return nil, err
 	}
 	if len(v.used) == 0 { // with swapped arguments, the file would overwrite its template
@@ -51,6 +52,21 @@ func (t *Template) execute(ctx context.Context, v *view) ([]byte, error) {
 			t.parsed.Name())}
 	}
 	return content.Bytes(), nil
+}
+
+// subscribeToAll calls the functions that have constant arguments. An error ends a template early, but waits must know
+// of the inputs after that point too: the file may be from a previous run.
+func (t *Template) subscribeToAll(f functions) {
+	for _, part := range t.parsed.Templates() {
+		visitConstantCalls(part.Root, func(function string, args []string) {
+			switch function { // the round has an error already
+			case "instances":
+				_, _ = f.instances(args[0], args[1:]...)
+			case "config":
+				_, _ = f.config(args[0], args[1:]...)
+			}
+		})
+	}
 }
 
 // functions implements the functions of a template for one round.

@@ -32,7 +32,6 @@ type list struct {
 
 // view begins a round.
 func (in *inputs) view() *view {
-	in.unresolved = false
 	return &view{inputs: in, lists: make(map[naming.ServiceKey]*list), contents: make(map[naming.ServiceKey]client.AppConfig)}
 }
 
@@ -55,9 +54,7 @@ func (v *view) instances(ctx context.Context, key naming.ServiceKey) ([]Instance
 	v.lists[key] = l
 	name := v.nameOf(key)
 	warn := func(text string) { v.warnings = append(v.warnings, name+": "+text) }
-	callable, unresolved := withoutUnknownHosts(ctx, withValidAddress(l.inTraffic, warn), warn)
-	v.inputs.unresolved = v.inputs.unresolved || unresolved
-	l.shown = describe(callable, warn)
+	l.shown = describe(withoutUnknownHosts(ctx, withValidAddress(l.inTraffic, warn), warn), warn)
 	switch len(l.shown) {
 	case 0:
 		warn("no instance is in traffic in the namespace " + key.Namespace)

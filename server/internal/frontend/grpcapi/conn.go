@@ -276,6 +276,7 @@ func (c *conn) cleanUp() {
 		configs.Close()
 	}
 	c.endRefusalsIfClosed()
+	c.endRenderFailure()
 	c.server.forget(c, admitted)
 	c.server.log.Debug("connection ended", "conn", c.id, "services", len(services))
 	c.server.clients.ConnectionLost(c.id, services, c.disconnect())
@@ -505,7 +506,9 @@ func (c *conn) handleSetup(p *wire.Payload) {
 	c.register(&setup, push.Client{ID: c.id, IP: ip, Agent: string(setup.ClientVersion), App: string(setup.Labels["AppName"])})
 	if setup.AbilityTable != nil {
 		var further []string
-		for _, name := range []string{naming.MetaStart, applied.Name, copies.ReportAbility, clienthook.TokenRequest, copies.Ability} {
+		for _, name := range []string{
+			naming.MetaStart, applied.Name, copies.ReportAbility, clienthook.TokenRequest, clienthook.RenderRequest, copies.Ability,
+		} {
 			if setup.AbilityTable[name].Value {
 				further = append(further, name)
 			}

@@ -139,6 +139,7 @@ func (l *listenersCommand) table() cli.Table[api.ConfigListener] {
 		{Header: "MD5", Cell: func(x api.ConfigListener) any { return cmp.Or(x.MD5[:min(len(x.MD5), digits)], "-") }},
 		{Header: "STATE", Cell: func(x api.ConfigListener) any { return x.State }},
 		{Header: "WANTED", Wide: true, Cell: func(x api.ConfigListener) any { return numberCell(x.WantedNumber) }},
+		{Header: "APP", Wide: true, Cell: func(x api.ConfigListener) any { return cmp.Or(x.App, "-") }},
 		{Header: "CLIENT", Wide: true, Cell: func(x api.ConfigListener) any { return cmp.Or(x.Client, "-") }},
 	}
 }

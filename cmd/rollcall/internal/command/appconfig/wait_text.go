@@ -110,8 +110,8 @@ func pendingLines(items ...api.ConfigDelivery) string {
 		}
 		shown := item.Listeners[:min(len(item.Listeners), namedListeners-named)]
 		for _, l := range shown {
-			cli.Printf(&text, "\n  %s%s at node %s (%s), %s: %s",
-				prefix, l.Address, l.Node, strings.TrimSpace(l.Transport+" "+l.Agent), l.State, reasons[l.State])
+			client := strings.Join(strings.Fields(l.Transport+" "+l.Agent+" "+l.App), " ")
+			cli.Printf(&text, "\n  %s%s at node %s (%s), %s: %s", prefix, l.Address, l.Node, client, l.State, reasons[l.State])
 		}
 		if item.Pending > len(shown) {
 			cut = item.ConfigKey()

@@ -2,6 +2,7 @@
 package render
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"rollcall/cmd/rollcall/internal/render"
 	"rollcall/cmd/rollcall/internal/settings"
 	"rollcall/internal/text/address"
+	"rollcall/naming"
 )
 
 const help = `Keep a file current for a program without an SDK, such as nginx, HAProxy or a PHP application.
@@ -77,6 +79,9 @@ func (o *command) check(c *cobra.Command, args []string) (err error) {
 		return cli.Usagef("FILE is -, but render writes only files: name one, and add --once to try a template")
 	case !copies && sameFile(args[0], args[1]):
 		return cli.Usagef("%s is both the template and the file to write: name another file", args[0])
+	}
+	if err := cmp.Or(naming.CheckNamespace(o.tool.Namespace), naming.CheckGroup(o.tool.Group)); err != nil {
+		return cli.Usage(err)
 	}
 	o.cfg.Client = client.DefaultConfig()
 	o.cfg.Client.Labels, err = parseLabels(o.labels)

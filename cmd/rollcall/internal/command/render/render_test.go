@@ -125,6 +125,27 @@ func TestRender_DrainWaitsForTheReload(t *testing.T) {
 	require.Equal(t, "127.0.0.1:3 ", f.read("loaded"))
 }
 
+func TestRender_DrainWaitsForARendererWhoseTemplateFailsEarlier(t *testing.T) {
+	f := start(t)
+	f.register(at(1), at(2))
+	p := f.follow(f.write("template", `{{config "shop.txt"}}{{define "list"}}{{if true}}`+addresses+`{{end}}{{end}}{{template "list"}}`))
+	f.awaitNote(p, "does not exist")
+	f.Expect("instance drain orders 127.0.0.1:1 --wait=1s --settle 0s", 1, "render:file")
+	f.publish("servers ")
+	f.Expect("instance drain orders 127.0.0.1:1 --wait --settle 0s", 0, "safe to stop")
+	require.Equal(t, "servers 127.0.0.1:2 ", f.read("loaded"))
+}
+
+func TestRender_RepairsAnOverwrittenFile_AndLetsADaemonWrite(t *testing.T) {
+	f := start(t)
+	f.publish("good")
+	daemon := fmt.Sprintf(`cd %q; (sleep 0.5; echo output; echo >survived) &`, f.dir)
+	f.Start("render", "--data-id", "shop.txt", f.path("file"), "--reload", daemon)
+	f.await("survived", "\n")
+	f.write("file", "outdated")
+	f.await("file", "good")
+}
+
 func TestRender_UndrainWaitsForTheReload(t *testing.T) {
 	f := start(t)
 	f.register(at(1), at(2))
@@ -132,7 +153,10 @@ func TestRender_UndrainWaitsForTheReload(t *testing.T) {
 	f.follow(f.write("template", addresses))
 	f.await("loaded", "127.0.0.1:2 ")
 	f.write("hold", "")
-	f.Expect("instance undrain orders 127.0.0.1:1 --wait=2s", 1, "subscriber")
+	for range 10 { // the first round of the wait races with the push
+		f.OK("instance", "drain", "orders", "127.0.0.1:1")
+		f.Expect("instance undrain orders 127.0.0.1:1 --wait=300ms", 1, "")
+	}
 	require.NoError(t, os.Remove(f.path("hold")))
 	f.Expect("instance undrain orders 127.0.0.1:1 --wait", 0, "")
 	require.Equal(t, "127.0.0.1:1 127.0.0.1:2 ", f.read("loaded"))
@@ -146,7 +170,7 @@ func TestRender_RefusedContentIsWithdrawn_AndFailsTheWait(t *testing.T) {
 	f.Input("better").Expect("appconfig set shop.txt --wait", 0, "")
 	require.Equal(t, "better", f.read("loaded"))
 
-	f.Input("bad").Expect("appconfig set shop.txt --wait=2s", 1, "127.0.0.1")
+	f.Input("bad").Expect("appconfig set shop.txt --wait=2s", 1, "render:file")
 	f.awaitNote(p, "the new file was withdrawn, because the reload command failed (exit status 3):\n  unknown directive\n")
 	f.await("file", "better")
 	require.NotContains(t, f.Expect("appconfig listeners shop.txt -o json", 0, "render:file"), `"state": "current"`)
@@ -223,7 +247,7 @@ func TestRender_RevokedTokenLeavesTheFile(t *testing.T) {
 	f.register(at(2))
 	f.awaitNote(p, "403")
 	require.NoError(t, p.Stop().Err)
-	f.Expect("render --once "+template+" "+f.path("file"), 1, "403")
+	f.Expect("render --once "+template+" "+f.path("file"), 1, "Set ROLLCALL_TOKEN")
 	require.Equal(t, "127.0.0.1:1 ", f.read("file"))
 }
 
@@ -249,8 +273,8 @@ func TestRender_TemplateSeesOnlyWhatAProxyAccepts(t *testing.T) {
 	f.register(with("127.0.0.1", 1, 0.01, ""), with("127.0.0.1", 2, 5000, ""), with("[::1]", 1, 10_000, "a;b"))
 	content, _ = f.once(template)
 	require.Equal(t, "127.0.0.1:1 1 ,127.0.0.1:2 128 ,[::1]:1 256 ,", content)
-	content, _ = f.once(`{{json (index (instances "DEFAULT_GROUP@@orders") 2)}}{{json (instances "orders" "other")}}`)
-	require.Equal(t, `{"address":"[::1]:1","ip":"::1","port":1,"weight":256,"cluster":"DEFAULT"}[]`, content)
+	content, _ = f.once(`[{{json (index (instances "DEFAULT_GROUP@@orders") 2)}},{{json (instances "orders" "other")}}]`)
+	require.JSONEq(t, `[{"address":"[::1]:1","ip":"::1","port":1,"weight":256,"cluster":"DEFAULT"},[]]`, content)
 	require.Empty(t, f.subscribers(), "a wait would expect the renderer back")
 }
 
@@ -299,6 +323,7 @@ func TestRender_RefusesMistakes(t *testing.T) {
 		{"--data-id= " + file, 2, "--data-id is empty"},
 		{"--data-id a --reload= " + file, 2, "--reload is empty"},
 		{"--data-id a --label zone " + file, 2, "KEY=VALUE"},
+		{"--data-id a --namespace= " + file, 2, "namespace"},
 		{"--data-id a -", 2, "only files"},
 		{template + " " + template, 2, "both the template and the file"},
 		{file + " " + template, 1, "name the template first"},

@@ -12,6 +12,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
 
@@ -51,6 +52,9 @@ Name a service that is called get, set or probe with its group: DEFAULT_GROUP@@g
 			if len(all.Silent) == 0 {
 				what := append([]string{"instance with a health check"}, args...)
 				t.NoteEmpty(c, len(all.Checks), strings.Join(what, " in the service "))
+				if len(all.Checks) == 0 && len(args) == 1 && !t.Structured() {
+					cli.Printf(c.ErrOrStderr(), "note: ephemeral instances have no check until you run %s\n", hint.Service("checks set", svc))
+				}
 			}
 			err = t.Print(c.OutOrStdout(), all, func(w io.Writer) {
 				checkTable(t).Write(w, t.Wide(), all.Checks)

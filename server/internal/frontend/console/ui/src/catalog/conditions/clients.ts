@@ -19,6 +19,8 @@ export const clients: Record<string, string> = {
   'fix.condition.subscriber-refused': '恢复其权限、使用有效凭据重启，或将其停止；参见 docs/operate/revocation.md',
   'condition.requests-refused': '客户端 {client}[（{agent}）]仍保持连接，但其请求被拒绝：{detail:detail}',
   'fix.condition.requests-refused': '在其日志中查找无法登录的原因；轮换 CA 之后，请为其提供新的 CA 并重启',
+  'condition.render-failed': '{subject} 持续失败，其程序仍在使用过期的文件，摘流会一直等待它',
+  'fix.condition.render-failed': '在该主机上 `rollcall render` 的输出中查找原因',
   'condition.publisher-revoked': '{instance} 仍处于注册状态，但其发布者[ {user} ]已失去访问权限：{detail:detail}',
   'fix.condition.publisher-revoked': '恢复该应用的访问权限，或使用 `{command}` 移除该实例',
 

@@ -59,6 +59,7 @@ export const titles = messages({
   'link-incomplete': ['A link leaves something out', '同步不完整'],
   'registration-refused': ['Registrations are refused', '注册被拒绝'],
   'access-lost': ['A client has lost access', '客户端已失去访问权限'],
+  'render-failed': ['A file cannot be rendered', '文件无法渲染'],
   'list-too-large': ['A list is too large for its subscribers', '实例列表对订阅者过大'],
   overloaded: ['A node is overloaded', '节点过载'],
   'check-credentials-lost': ['A health check has lost its credentials', '健康检查的凭据已丢失'],

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-NDDNO2QN.js";import"./chunk-5RSZPSTB.js";import"./chunk-FPHNCXNR.js";import"./chunk-ZPJ57KGS.js";import"./chunk-F3UP6FGL.js";import"./chunk-GPTAZ7SS.js";import"./chunk-FJPIBT2S.js";import"./chunk-3F7552ZL.js";import"./chunk-6TPCDW2B.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-SPWAAVMK.js";import"./chunk-32DNJDFN.js";import"./chunk-L6WY7Q2P.js";import"./chunk-FVXVRVMN.js";import"./chunk-B5ET7YYX.js";import"./chunk-GPTAZ7SS.js";import"./chunk-FJPIBT2S.js";import"./chunk-3F7552ZL.js";import"./chunk-24ZCFOCX.js";import"./chunk-6TPCDW2B.js";import"./app.js";export{o as Replace};
