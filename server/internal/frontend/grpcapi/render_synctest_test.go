@@ -25,7 +25,7 @@ func TestRenderFailure_IsAProblemUntilASuccessOrTheEndOfTheConnection(t *testing
 		} {
 			c.accepted(t, secret, clienthook.RenderRequest, `{"failed":true}`)
 			time.Sleep(time.Minute)
-			require.Contains(t, problemtest.Await(t, n.status, "render-failed").Text, "at 10.0.0.7 keeps failing")
+			require.Contains(t, problemtest.Await(t, n.status, "render-failed").Text, "shop at 10.0.0.9 keeps failing")
 			end()
 			problemtest.AwaitEnd(t, n.status, "render-failed")
 		}

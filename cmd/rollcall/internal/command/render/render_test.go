@@ -154,7 +154,7 @@ func TestRender_UndrainWaitsForTheReload(t *testing.T) {
 	f.await("loaded", "127.0.0.1:2 ")
 	f.write("hold", "")
 	for range 10 { // the first round of the wait races with the push
-		f.OK("instance", "drain", "orders", "127.0.0.1:1")
+		f.OK("instance", "drain", "orders", "127.0.0.1:1", "--wait=0")
 		f.Expect("instance undrain orders 127.0.0.1:1 --wait=300ms", 1, "")
 	}
 	require.NoError(t, os.Remove(f.path("hold")))
