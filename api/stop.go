@@ -22,6 +22,7 @@ type Obstacle struct {
 const (
 	ObstacleLastInstance = "stop.last-instance" // see [DrainResult].Last
 	ObstacleInFlight     = "stop.in-flight"     // only the short pause for calls under way is left
+	ObstaclePending      = "stop.pending"       // subscribers have not acknowledged
 	ObstacleQuorum       = "stop.quorum"        // the other nodes cannot go on without the node
 )
 

@@ -21,13 +21,13 @@ type usage struct {
 // program tracks how far the program behind a deferred client, such as a proxy, has followed the lists.
 type program struct {
 	appliedMs int64
-	lists     []*content // the applied list or an older one, and some of its successors; at most window
+	lists     []*content // the applied list or an older one, and some of its successors; at most maxUnconfirmed
 }
 
 // follow records a report. latest is the newest list of the client, or nil.
 func (p *program) follow(appliedMs int64, latest *content) {
 	p.appliedMs = appliedMs
-	if latest != nil && len(p.lists) < window {
+	if latest != nil && len(p.lists) < maxUnconfirmed {
 		p.lists = withContent(p.lists, latest)
 	}
 	for len(p.lists) > 1 && p.lists[1].ms() <= appliedMs {

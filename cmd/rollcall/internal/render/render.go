@@ -42,11 +42,12 @@ type Config struct {
 }
 
 type renderer struct {
-	cfg    Config
-	out    *output
-	target *target
-	inputs *inputs
-	loaded bool // the program uses the file as it is
+	cfg     Config
+	out     *output
+	target  *target
+	inputs  *inputs
+	loaded  bool   // the last reload has succeeded
+	content []byte // of that reload
 }
 
 // Run keeps the file current until ctx ends, and then returns nil. It reports failed rounds and goes on, unless no
@@ -108,6 +109,9 @@ func (e permanentError) Unwrap() error { return e.error }
 func (r *renderer) round(ctx context.Context) error {
 	answered, cancel := context.WithTimeoutCause(ctx, answerTimeout, fmt.Errorf("no server has answered within %v", answerTimeout))
 	defer cancel()
+	if !r.loaded && !r.cfg.Once {
+		r.inputs.subscribeTo(answered, r.target.readSources())
+	}
 	v := r.inputs.view()
 	content, err := r.cfg.Template.execute(answered, v)
 	r.out.warnOfNew(v.warnings)
@@ -121,9 +125,12 @@ func (r *renderer) round(ctx context.Context) error {
 		return err
 	}
 	unchanged := previous.has(content)
+	if r.loaded && !previous.has(r.content) {
+		r.out.warn("something else has changed or removed " + r.name())
+		r.loaded = false
+	}
 	if unchanged && r.loaded {
-		v.confirm()
-		return nil
+		return r.confirm(v)
 	}
 	v.announce()
 	if !unchanged {
@@ -134,7 +141,7 @@ func (r *renderer) round(ctx context.Context) error {
 		return err
 	}
 	err = r.reload(ctx, v, unchanged)
-	r.loaded = err == nil
+	r.loaded, r.content = err == nil, content
 	return err
 }
 
@@ -155,8 +162,7 @@ func (r *renderer) reload(ctx context.Context, v *view, unchanged bool) error {
 	}
 	if r.cfg.Reload == "" {
 		r.out.print(result)
-		v.confirm()
-		return nil
+		return r.confirm(v)
 	}
 	if err := runCommand(ctx, r.cfg.Reload, r.cfg.Environment); err != nil {
 		restored, restoreErr := r.target.restore()
@@ -171,13 +177,25 @@ func (r *renderer) reload(ctx context.Context, v *view, unchanged bool) error {
 		return err
 	}
 	r.out.print(result + "; reloaded")
-	if r.settle(ctx) {
-		v.confirm()
+	if !r.settle(ctx) {
+		return r.storeSources(v)
 	}
-	return nil
+	return r.confirm(v)
 }
 
 // settle waits until a reload is in effect. It returns false if the process ends first.
 func (r *renderer) settle(ctx context.Context) bool { return !r.cfg.Once && pause.For(ctx, settleTime) }
+
+func (r *renderer) confirm(v *view) error {
+	v.confirm()
+	return r.storeSources(v)
+}
+
+func (r *renderer) storeSources(v *view) error {
+	if r.cfg.Template.isCopy() { // its one input is always subscribed
+		return nil
+	}
+	return r.target.writeSources(v.sources())
+}
 
 func (r *renderer) name() string { return filepath.Base(r.cfg.Target) }

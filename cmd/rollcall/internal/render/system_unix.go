@@ -29,24 +29,38 @@ const aclAttribute = "system.posix_acl_access"
 // maxAttribute is the limit of Linux for the value of an extended attribute, and for the list of their names.
 const maxAttribute = 64 << 10
 
-// copyPermissions gives a new file the owner, the mode and the extended attributes of another one. With an access
-// control list, the group bits of the mode are only a mask, so the mode alone could open the file to its group.
-func copyPermissions(to *os.File, from string, info fs.FileInfo) error {
-	owner, fd := info.Sys().(*syscall.Stat_t), int(to.Fd())
-	if err := to.Chown(int(owner.Uid), int(owner.Gid)); err != nil {
+// permissions decide who may read a file. With an access control list, the group bits of the mode are only a mask, so
+// the mode alone could open the file to its group.
+type permissions struct {
+	user, group int
+	mode        fs.FileMode
+	attributes  map[string]string
+}
+
+func permissionsOf(path string, info fs.FileInfo) *permissions {
+	owner, buffer := info.Sys().(*syscall.Stat_t), make([]byte, maxAttribute)
+	p := &permissions{user: int(owner.Uid), group: int(owner.Gid), mode: info.Mode(), attributes: make(map[string]string)}
+	size, _ := unix.Listxattr(path, buffer) // a file system without attributes returns an error
+	for name := range strings.SplitSeq(string(buffer[:max(size, 0)]), "\x00") {
+		if size, err := unix.Getxattr(path, name, buffer); err == nil {
+			p.attributes[name] = string(buffer[:size])
+		}
+	}
+	return p
+}
+
+// apply gives the permissions to a new file.
+func (p *permissions) apply(to *os.File) error {
+	if err := to.Chown(p.user, p.group); err != nil {
 		return err
 	}
+	fd := int(to.Fd())
 	_ = unix.Fremovexattr(fd, aclAttribute) // it may have inherited one from its directory
-	buffer := make([]byte, maxAttribute)
-	size, _ := unix.Listxattr(from, buffer) // a file system without attributes returns an error
-	for name := range strings.SplitSeq(string(buffer[:max(size, 0)]), "\x00") {
-		size, err := unix.Getxattr(from, name, buffer)
-		if err == nil {
-			err = unix.Fsetxattr(fd, name, buffer[:size], 0)
-		}
+	for name, value := range p.attributes {
+		err := unix.Fsetxattr(fd, name, []byte(value), 0)
 		if err != nil && name == aclAttribute { // only root may set some of the others
 			return fmt.Errorf("copy the access control list: %w", err)
 		}
 	}
-	return to.Chmod(info.Mode())
+	return to.Chmod(p.mode)
 }

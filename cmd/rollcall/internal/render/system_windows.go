@@ -15,5 +15,9 @@ func shell(ctx context.Context, command string) *exec.Cmd {
 	return cmd
 }
 
-// copyPermissions does nothing: a new file inherits the permissions of its directory.
-func copyPermissions(*os.File, string, fs.FileInfo) error { return nil }
+// permissions is empty, because a new file inherits the permissions of its directory.
+type permissions struct{}
+
+func permissionsOf(string, fs.FileInfo) *permissions { return new(permissions) }
+
+func (*permissions) apply(*os.File) error { return nil }

@@ -20,6 +20,7 @@ const (
 	stagedSuffix   = ".staged"   // a version that is being written
 	previousSuffix = ".previous" // the version to put back if the reload does not succeed
 	createdSuffix  = ".created"  // takes the place of that version if there was none
+	sourcesSuffix  = ".sources"  // see [sources]; the only one that outlasts the process
 )
 
 // newFileMode keeps a new file private, because configurations often have passwords.
@@ -29,15 +30,18 @@ const newFileMode = 0o600
 type target struct {
 	path string // without symbolic links
 	lock *flock.Flock
+	// permissions are those that the file had last, so a deleted file gets them back; nil: it has not existed.
+	permissions *permissions
 }
 
-// version is a content of the target. The zero value stands for a missing file.
+// version is a content of the target.
 type version struct {
-	content []byte
-	info    fs.FileInfo
+	content     []byte
+	permissions *permissions // nil: those of a new file
+	exists      bool
 }
 
-func (v version) has(content []byte) bool { return v.info != nil && bytes.Equal(v.content, content) }
+func (v version) has(content []byte) bool { return v.exists && bytes.Equal(v.content, content) }
 
 func openTarget(path string) (*target, error) {
 	t := &target{path: path}
@@ -79,21 +83,22 @@ func (t *target) read() (version, error) {
 	if err != nil {
 		return version{}, err
 	}
+	t.permissions = permissionsOf(t.path, info)
 	content, err := os.ReadFile(t.path)
-	return version{content, info}, err
+	return version{content: content, permissions: t.permissions, exists: true}, err
 }
 
-// replace writes a new content with the permissions of the previous version. If it is tentative, the previous
+// replace writes a new content with the permissions that the file has. If it is tentative, the previous
 // version is kept until commit or restore.
 func (t *target) replace(previous version, content []byte, tentative bool) (err error) {
 	switch {
-	case tentative && previous.info == nil:
+	case tentative && !previous.exists:
 		err = t.write(t.beside(createdSuffix), version{})
 	case tentative:
 		err = t.write(t.beside(previousSuffix), previous)
 	}
 	if err == nil {
-		err = t.write(t.path, version{content, previous.info})
+		err = t.write(t.path, version{content: content, permissions: t.permissions})
 	}
 	if err == nil {
 		return nil
@@ -113,8 +118,8 @@ func (t *target) write(path string, v version) error {
 		return err
 	}
 	_, err = staged.Write(v.content)
-	if err == nil && v.info != nil {
-		err = copyPermissions(staged, t.path, v.info)
+	if err == nil && v.permissions != nil {
+		err = v.permissions.apply(staged)
 	}
 	err = errors.Join(err, staged.Sync(), staged.Close())
 	if err == nil {

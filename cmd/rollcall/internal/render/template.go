@@ -2,9 +2,9 @@ package render
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"text/template"
@@ -28,23 +28,25 @@ func Parse(path string) (*Template, error) {
 	if err != nil {
 		return nil, err
 	}
-	parsed, err := template.New(filepath.Base(path)).Option("missingkey=error").Funcs(functions{}.table()).Parse(text)
+	parsed, err := template.New(filepath.Base(path)).Option("missingkey=error").Funcs(new(functions).table()).Parse(text)
 	if err != nil {
 		return nil, fmt.Errorf("%w\nA template has the syntax of Go's text/template, and the functions instances, config and json", err)
 	}
 	return &Template{parsed: parsed}, nil
 }
 
+func (t *Template) isCopy() bool { return t.parsed == nil }
+
 // execute returns the content. It waits for the server's answer to each new input.
 func (t *Template) execute(ctx context.Context, v *view) ([]byte, error) {
-	f := functions{ctx, v}
-	if t.parsed == nil {
-		content, err := f.config(t.dataID)
-		return []byte(content), err
+	f := &functions{ctx: ctx, view: v}
+	if t.isCopy() {
+		content := f.config(t.dataID)
+		return []byte(content), f.failure
 	}
 	var content bytes.Buffer
-	if err := t.parsed.Funcs(f.table()).Execute(&content, struct{}{}); err != nil {
-		t.subscribeToAll(f)
+	err := t.parsed.Funcs(f.table()).Execute(&content, struct{}{})
+	if err := cmp.Or(f.failure, err); err != nil {
 		return nil, err
 	}
 	if len(v.used) == 0 { // with swapped arguments, the file would overwrite its template
@@ -54,55 +56,44 @@ func (t *Template) execute(ctx context.Context, v *view) ([]byte, error) {
 	return content.Bytes(), nil
 }
 
-// subscribeToAll calls the functions that have constant arguments. An error ends a template early, but waits must know
-// of the inputs after that point too: the file may be from a previous run.
-func (t *Template) subscribeToAll(f functions) {
-	for _, part := range t.parsed.Templates() {
-		visitConstantCalls(part.Root, func(function string, args []string) {
-			switch function { // the round has an error already
-			case "instances":
-				_, _ = f.instances(args[0], args[1:]...)
-			case "config":
-				_, _ = f.config(args[0], args[1:]...)
-			}
-		})
-	}
-}
-
-// functions implements the functions of a template for one round.
+// functions implements the functions of a template for one round. An input that fails is empty and does not end the
+// template, so that waits know of the inputs that follow it.
 type functions struct {
-	ctx  context.Context
-	view *view
+	ctx     context.Context
+	view    *view
+	failure error // of the first such input
 }
 
-func (f functions) table() template.FuncMap {
+func (f *functions) table() template.FuncMap {
 	return template.FuncMap{"instances": f.instances, "config": f.config, "json": toJSON}
 }
 
-func (f functions) instances(name string, group ...string) ([]Instance, error) {
+func (f *functions) instances(name string, group ...string) (list []Instance) {
 	if prefix, plain, ok := naming.SplitGrouped(name); ok {
 		name, group = plain, append(group, prefix)
 	}
 	key, err := f.key(name, group)
-	if err != nil {
-		return nil, err
+	if err == nil {
+		list, err = f.view.instances(f.ctx, key)
 	}
-	return f.view.instances(f.ctx, key)
+	f.failure = cmp.Or(f.failure, err)
+	return list
 }
 
-func (f functions) config(dataID string, group ...string) (string, error) {
+func (f *functions) config(dataID string, group ...string) (content string) {
 	key, err := f.key(dataID, group)
-	if err != nil {
-		return "", err
+	if err == nil {
+		content, err = f.view.content(f.ctx, key)
 	}
-	return f.view.content(f.ctx, key)
+	f.failure = cmp.Or(f.failure, err)
+	return content
 }
 
-func (f functions) key(name string, group []string) (naming.ServiceKey, error) {
+func (f *functions) key(name string, group []string) (naming.ServiceKey, error) {
 	cfg := &f.view.inputs.cfg
 	key := naming.ServiceKey{Namespace: cfg.Client.Namespace, Group: cfg.Group, Name: name}
 	if len(group) > 1 {
-		return key, errors.New("it takes a name and at most one group")
+		return key, fmt.Errorf("the template gives %s the groups %q: name at most one", name, group)
 	}
 	if len(group) == 1 && group[0] != "" {
 		key.Group = group[0]

@@ -127,10 +127,10 @@ func waits(h api.Holders) bool {
 
 // undrain ends drains, and waits until the instances are in traffic.
 func (w *waiter) undrain(target api.DrainTarget) (r api.UndrainResult, err error) {
-	for {
+	for longest := waitStep; ; {
 		change := r.DrainChange
 		err = w.send(func(ctx context.Context, cl *admin.Client) (err error) {
-			step := max(min(w.left(), waitStep), time.Millisecond)
+			step := max(min(w.left(), longest, api.MaxDrainWait), time.Millisecond)
 			r, err = cl.UndrainInstances(ctx, api.UndrainQuery{DrainTarget: target, Wait: step.String()})
 			return err
 		})
@@ -139,5 +139,10 @@ func (w *waiter) undrain(target api.DrainTarget) (r api.UndrainResult, err error
 			return r, err
 		}
 		w.show(r.Obstacles)
+		// While a service keeps changing, a slow subscriber never has the newest list. It passes once a request has lasted for
+		// longer than the subscriber is behind.
+		if slices.ContainsFunc(r.Obstacles, func(o api.Obstacle) bool { return o.Code == api.ObstaclePending }) {
+			longest *= 2
+		}
 	}
 }

@@ -58,6 +58,12 @@ func (f *fixture) read(name string) string {
 	return string(content)
 }
 
+func (f *fixture) mode(name string) os.FileMode {
+	info, err := os.Lstat(f.path(name))
+	require.NoError(f.t, err)
+	return info.Mode()
+}
+
 func (f *fixture) await(name, content string) {
 	f.t.Helper()
 	clitest.Eventually(f.t, func() bool { return f.read(name) == content }, "%s lacks %q", name, content)
@@ -128,22 +134,31 @@ func TestRender_DrainWaitsForTheReload(t *testing.T) {
 func TestRender_DrainWaitsForARendererWhoseTemplateFailsEarlier(t *testing.T) {
 	f := start(t)
 	f.register(at(1), at(2))
-	p := f.follow(f.write("template", `{{config "shop.txt"}}{{define "list"}}{{if true}}`+addresses+`{{end}}{{end}}{{template "list"}}`))
+	p := f.follow(f.write("template", `{{config "shop.txt"}}{{$name := "orders"}}{{range instances $name}}{{.Address}} {{end}}`))
 	f.awaitNote(p, "does not exist")
 	f.Expect("instance drain orders 127.0.0.1:1 --wait=1s --settle 0s", 1, "render:file")
 	f.publish("servers ")
 	f.Expect("instance drain orders 127.0.0.1:1 --wait --settle 0s", 0, "safe to stop")
 	require.Equal(t, "servers 127.0.0.1:2 ", f.read("loaded"))
+
+	// Only the previous run shows that the file has instances of orders.
+	require.NoError(t, p.Stop().Err)
+	clitest.Eventually(t, func() bool { return len(f.subscribers()) == 0 })
+	f.awaitNote(f.follow(f.write("template", "{{.Mistake}}"+addresses)), "Mistake")
+	f.Expect("instance drain orders 127.0.0.1:2 --force --wait=1s --settle 0s", 1, "render:file")
 }
 
-func TestRender_RepairsAnOverwrittenFile_AndLetsADaemonWrite(t *testing.T) {
+func TestRender_RepairsADeletedFile_AndLetsADaemonWrite(t *testing.T) {
 	f := start(t)
 	f.publish("good")
 	daemon := fmt.Sprintf(`cd %q; (sleep 0.5; echo output; echo >survived) &`, f.dir)
-	f.Start("render", "--data-id", "shop.txt", f.path("file"), "--reload", daemon)
+	require.NoError(t, os.Chmod(f.write("file", ""), 0o644))
+	p := f.Start("render", "--data-id", "shop.txt", f.path("file"), "--reload", daemon)
 	f.await("survived", "\n")
-	f.write("file", "outdated")
+	require.NoError(t, os.Remove(f.path("file")))
 	f.await("file", "good")
+	require.Contains(t, p.Notes(), "warning: something else has changed or removed file")
+	require.Equal(t, os.FileMode(0o644), f.mode("file"))
 }
 
 func TestRender_UndrainWaitsForTheReload(t *testing.T) {
@@ -160,6 +175,20 @@ func TestRender_UndrainWaitsForTheReload(t *testing.T) {
 	require.NoError(t, os.Remove(f.path("hold")))
 	f.Expect("instance undrain orders 127.0.0.1:1 --wait", 0, "")
 	require.Equal(t, "127.0.0.1:1 127.0.0.1:2 ", f.read("loaded"))
+}
+
+func TestRender_UndrainCompletesWhileASlowProgramFollowsOtherChanges(t *testing.T) {
+	f := start(t)
+	f.register(at(1), at(2))
+	p := f.Start("render", f.write("template", addresses), f.path("file"), "--reload", "sleep 1.2")
+	clitest.Eventually(t, func() bool { return len(f.subscribers()) == 1 })
+	f.OK("instance", "drain", "orders", "127.0.0.1:1", "--wait=0")
+	undrain := f.Start("instance", "undrain", "orders", "127.0.0.1:1", "--wait")
+	for port, tick := 3, time.Tick(300*time.Millisecond); undrain.Out() == "" && !strings.Contains(undrain.Notes(), "rollcall:"); port++ {
+		f.register(at(1), at(port))
+		<-tick
+	}
+	require.NoError(t, undrain.Wait().Err, p.Out())
 }
 
 func TestRender_RefusedContentIsWithdrawn_AndFailsTheWait(t *testing.T) {
@@ -282,22 +311,17 @@ func TestRender_CopyKeepsBytesModeAndLinks(t *testing.T) {
 	f := start(t)
 	const content = "\uFEFFa: {{b}}\r\nc"
 	f.publish(content)
-	mode := func(name string) os.FileMode {
-		info, err := os.Lstat(f.path(name))
-		require.NoError(t, err)
-		return info.Mode()
-	}
 	f.Expect("render --once --data-id shop.txt "+f.path("new"), 0, "wrote new (shop.txt: 14 bytes)")
 	require.Equal(t, content, f.read("new"))
-	require.Equal(t, os.FileMode(0o600), mode("new"))
+	require.Equal(t, os.FileMode(0o600), f.mode("new"))
 
 	require.NoError(t, os.Chmod(f.write("file", ""), 0o664))
 	require.NoError(t, os.Symlink("file", f.path("link")))
 	f.Input("canary").OK("appconfig", "gray", "set", "shop.txt", "--label", "zone=east")
 	f.Expect("render --once --data-id shop.txt --label zone=east "+f.path("link"), 0, "")
 	require.Equal(t, "canary", f.read("file"))
-	require.Equal(t, os.FileMode(0o664), mode("file"))
-	require.NotZero(t, mode("link")&os.ModeSymlink)
+	require.Equal(t, os.FileMode(0o664), f.mode("file"))
+	require.NotZero(t, f.mode("link")&os.ModeSymlink)
 }
 
 func TestRender_Once_FailedReloadLeavesNoFile_AndGetsNoCredentials(t *testing.T) {
