@@ -152,6 +152,21 @@ func TestService_SettingsAndChecks(t *testing.T) {
 	b.sees("No services yet")
 }
 
+func TestService_EphemeralServiceGetsACheck(t *testing.T) {
+	t.Parallel()
+	n := integration.StartNode(t)
+	register(t, n, "orders", 1, nil)
+	b := open(t, n, "service?name=orders&tab=settings")
+	b.sees("No checks")
+	b.click("css=.service-settings .card:nth-child(2) button")
+	b.choose("Kind", "HTTP")
+	b.click("Save")
+	b.lacks("No checks")
+	b.visit("service?name=orders&address=127.0.0.1:1")
+	b.sees("HTTP check failed", "Probe now")
+	b.check("service-ephemeral-check")
+}
+
 func TestService_ReaderChangesNothing(t *testing.T) {
 	t.Parallel()
 	n := integration.StartNode(t)

@@ -53,6 +53,9 @@ func (c *Caller) rights() *rights {
 // an empty part stands for any, and * for everything that it matches.
 func (c *Caller) May(p Permission, k naming.ServiceKey) bool { return c.rights().allow(p, k) }
 
+// MayRead reports whether the caller may read any service or configuration.
+func (c *Caller) MayRead() bool { return len(c.rights().rules) > 0 }
+
 // refused returns a caller without rights.
 func (g *Guard) refused(why *RefusedError) *Caller {
 	return &Caller{changes: &g.changes, find: func() rights { return rights{why: why} }}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"log/slog"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency/peernet"
+	"rollcall/internal/protocol/clienthook"
 	"rollcall/internal/protocol/copies"
 	"rollcall/internal/wire"
 	"rollcall/naming"
@@ -63,8 +65,9 @@ func TestCalls_NeedPermission(t *testing.T) {
 			wire.TypeServiceQuery: "}", wire.TypeSubscribeService: `,"subscribe":true}`, wire.TypeServiceList: `,"pageNo":1,"pageSize":10}`,
 			wire.TypeConfigQuery: config, wire.TypeConfigPublish: config, wire.TypeConfigRemove: config, wire.TypeConfigListen: config,
 			wire.TypeFuzzyWatch: `,"groupKeyPattern":"public>>g>>*","watchType":"WATCH"}`, copies.ReportRequest: "}",
-			copies.CoverageRequest: "}", copies.ArrivalsRequest: `,"instances":[]}`,
+			copies.CoverageRequest: "}", copies.ArrivalsRequest: `,"instances":[]}`, clienthook.RenderRequest: "}",
 		}
+		withoutService := []string{wire.TypeServiceList, copies.ReportRequest, copies.CoverageRequest, clienthook.RenderRequest}
 		for typ, request := range n.requests {
 			if request.permission == access.Open {
 				continue
@@ -78,7 +81,7 @@ func TestCalls_NeedPermission(t *testing.T) {
 				code, _ = c.with(t, reader, typ, named("s")+requests[typ])
 				require.Equal(t, 403, code, typ)
 			}
-			if typ != wire.TypeServiceList && typ != copies.ReportRequest && typ != copies.CoverageRequest { // they name no service
+			if !slices.Contains(withoutService, typ) {
 				code, text = c.with(t, login, typ, named("other")+requests[typ])
 				require.Equal(t, []any{403, "authorization failed!"}, []any{code, text}, typ)
 			}

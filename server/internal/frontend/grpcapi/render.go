@@ -7,13 +7,14 @@ import (
 	"rollcall/internal/protocol/clienthook"
 	"rollcall/internal/wire"
 	"rollcall/naming"
-	"rollcall/server/internal/access"
 )
 
 // renderResult keeps a condition for as long as a connected renderer fails.
 func (s *Server) renderResult(_ context.Context, c *call, body []byte) *wire.Payload {
-	if err := c.pass.Require(access.LoggedIn, naming.ServiceKey{}); err != nil {
-		return c.denied(err)
+	if !c.pass.Caller().MayRead() { // the request names no input, so any permission will do
+		if err := c.pass.Allow(naming.ServiceKey{}); err != nil {
+			return c.denied(err)
+		}
 	}
 	var result clienthook.RenderResult
 	if answer := s.decode(c, body, &result); answer != nil {

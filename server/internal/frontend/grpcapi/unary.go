@@ -77,7 +77,7 @@ func (s *Server) requestTypes() map[string]requestType {
 		wire.TypeServerCheck:        {permission: access.Open, serve: s.serverCheck, anytime: true},
 		wire.TypeHealthCheck:        {permission: access.Open, serve: s.healthCheck},
 		clienthook.TokenRequest:     {permission: access.Open, serve: s.token, answer: clienthook.TokenAnswer},
-		clienthook.RenderRequest:    {permission: access.LoggedIn, serve: s.renderResult, answer: clienthook.RenderAnswer},
+		clienthook.RenderRequest:    {permission: access.ReadService, serve: s.renderResult, answer: clienthook.RenderAnswer},
 		wire.TypeInstance:           {permission: access.Publish, serve: s.instance, answer: wire.TypeInstanceAnswer},
 		wire.TypePersistentInstance: {permission: access.Publish, serve: s.persistentInstance, answer: wire.TypeInstanceAnswer},
 		wire.TypeBatchInstance:      {permission: access.Publish, serve: s.batchInstance, answer: wire.TypeBatchAnswer},

@@ -293,11 +293,13 @@ func TestRender_TemplateSeesOnlyWhatAProxyAccepts(t *testing.T) {
 	require.Contains(t, notes, "warning: orders: no instance is in traffic")
 
 	f.register(with("127.0.0.1", 1, 3, "east-1"), with("127.0.0.1", 2, 256, "a;\nb"), with("127.0.0.1", 3, 0, ""),
-		with("127.0.0.1", 0, 1, ""), with("::1", 1, 1, "$x"), with("fe80::1%lo", 1, 1, ""))
+		with("127.0.0.1", 0, 1, ""), with("::1", 1, 1, "$x"), with("fe80::1%lo", 1, 1, ""),
+		with(strings.Repeat("a", 64), 1, 1, "")) // too long to exist, which the resolver knows without a query
 	content, notes = f.once(template)
 	require.Equal(t, "127.0.0.1:1 3 east-1,127.0.0.1:2 256 ,[::1]:1 1 ,", content)
 	require.Contains(t, notes, "the metadata zone of 127.0.0.1:2 counts as absent")
 	require.Contains(t, notes, `"127.0.0.1:0" is left out`)
+	require.Contains(t, notes, "aaa:1 is left out: its host name does not exist in DNS")
 
 	f.register(with("127.0.0.1", 1, 0.01, ""), with("127.0.0.1", 2, 5000, ""), with("[::1]", 1, 10_000, "a;b"))
 	content, _ = f.once(template)
