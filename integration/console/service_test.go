@@ -163,7 +163,7 @@ func TestService_EphemeralServiceGetsACheck(t *testing.T) {
 	b.click("Save")
 	b.lacks("No checks")
 	b.visit("service?name=orders&address=127.0.0.1:1")
-	b.sees("HTTP check failed", "Probe now")
+	b.sees("check failed · connection refused", "Probe now")
 	b.check("service-ephemeral-check")
 }
 
