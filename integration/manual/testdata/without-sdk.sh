@@ -4,7 +4,7 @@ surroundings() {
   mkdir -p .root/etc/{nginx/conf.d,haproxy} .root/var/{log,lib}/nginx .root/bin && cp /etc/{passwd,group,hosts} .root/etc || return
   cp -R /etc/alternatives .root/etc || return
   # Only root exists in the user namespace.
-  echo "user root; pid $PWD/nginx.pid; events {} http { include /etc/nginx/conf.d/*; }" >.root/etc/nginx/nginx.conf
+  echo "user root; pid $PWD/nginx.pid; error_log $PWD/nginx.log; events {} http { include /etc/nginx/conf.d/*; }" >.root/etc/nginx/nginx.conf
   mount --bind .root/etc /etc && mount --bind .root/var /var || return
   # This does what `systemctl reload haproxy` does with Debian's unit.
   cat >.root/bin/systemctl <<EOF
