@@ -4,6 +4,7 @@ package integration
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
@@ -190,6 +191,14 @@ func TestRender_FileSurvivesKillsAFullDiskAndStoppedNodes(t *testing.T) {
 	e.await(upstreams, ":8080 ")
 	c.StopAll(t)
 	renderer.awaitOutput(t, "connection")
+	const byHand = "upstream orders { server 127.0.0.1:9090; }"
+	e.write(upstreams, byHand)
+	always(t, 11*time.Second, func() error { // longer than the interval of repairs
+		if e.read(upstreams) != byHand {
+			return errors.New("the last list has replaced a repair by hand")
+		}
+		return nil
+	})
 	c.StartAll(t)
 	ordersProvider(t, c.Nodes, naming.NewInstance("127.0.0.1", 8081))
 	e.await(upstreams, ":8081 ")

@@ -179,7 +179,7 @@ administer() {
   install -m 600 /dev/stdin /etc/rollcall/link-site.env <<EOF
 LINK_ARGS=127.0.0.1:8868 --server 127.0.0.1:8858 --service '*' --listen 127.0.0.1:9850
 LINK_USERNAME=link
-ROLLCALL_TOKEN=$(rollcall token add anna)
+ROLLCALL_TOKEN=$(rollcall token add link --role admin)
 EOF
   prints '' systemctl enable --now rollcall-link@site
   eventually curl -fsS http://127.0.0.1:9850/readyz

@@ -167,6 +167,9 @@ func (in *inputs) newToken(ctx context.Context) (string, error) {
 	return token, err
 }
 
+// offline reports whether the inputs are from a connection that has ended.
+func (in *inputs) offline() bool { return in.hooks.Outdated() != nil }
+
 // report tells the node of a failed round, and of the next successful one. The next round repeats a lost report.
 func (in *inputs) report(ctx context.Context, failed bool) {
 	if in.client == nil || !failed && !in.failing {

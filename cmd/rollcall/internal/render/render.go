@@ -124,11 +124,15 @@ func (r *renderer) round(ctx context.Context) error {
 		v.discard()
 		return err
 	}
-	unchanged := previous.has(content)
 	if r.loaded && !previous.has(r.content) {
+		if r.inputs.offline() { // an operator may have a better list than the last one of the server
+			v.discard()
+			return nil
+		}
 		r.out.warn("something else has changed or removed " + r.name())
 		r.loaded = false
 	}
+	unchanged := previous.has(content)
 	if unchanged && r.loaded {
 		return r.confirm(v)
 	}
