@@ -67,13 +67,8 @@ func (r *Router) Service(k naming.ServiceKey) (s naming.Service, ok bool) {
 
 // dropEnded reduces the overrides and verdicts of a service to what applies to the instances of the ephemeral store.
 func dropEnded(s, ephemeral *naming.Service) {
-	find := func(k naming.InstanceKey) (int, bool) {
-		return slices.BinarySearchFunc(ephemeral.Instances, k, func(i *naming.Instance, k naming.InstanceKey) int {
-			return i.Key().Compare(k)
-		})
-	}
 	for k, o := range s.Overrides {
-		n, listed := find(k)
+		n, listed := ephemeral.Index(k)
 		if !listed {
 			continue
 		}
@@ -83,7 +78,7 @@ func dropEnded(s, ephemeral *naming.Service) {
 		}
 	}
 	maps.DeleteFunc(s.Verdicts, func(k naming.InstanceKey, v *naming.Verdict) bool {
-		n, listed := find(k)
+		n, listed := ephemeral.Index(k)
 		return listed && v.Process != "" && v.Process != ephemeral.LifeAt(n).Process(ephemeral.Instances[n])
 	})
 }

@@ -222,9 +222,14 @@ func (v *Verdict) decides(i *Instance, c *Cluster) bool {
 	return v.Process == "" && v.Operator != c.Checks(false)
 }
 
+// Index returns the position of the instance with a key, and whether there is one.
+func (s *Service) Index(k InstanceKey) (n int, found bool) {
+	return slices.BinarySearchFunc(s.Instances, k, func(i *Instance, k InstanceKey) int { return i.Key().Compare(k) })
+}
+
 // Find returns the effective instance with a key, or nil.
 func (s *Service) Find(k InstanceKey) *Instance {
-	n, ok := slices.BinarySearchFunc(s.Instances, k, func(i *Instance, k InstanceKey) int { return i.Key().Compare(k) })
+	n, ok := s.Index(k)
 	if !ok {
 		return nil
 	}

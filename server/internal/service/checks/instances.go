@@ -51,7 +51,7 @@ func (c *Checker) find(i Instance) (_ *naming.Instance, process string) {
 
 // instanceIn is like [Checker.find] for a service that has been read.
 func instanceIn(s *naming.Service, k naming.InstanceKey) (_ *naming.Instance, process string) {
-	n, found := slices.BinarySearchFunc(s.Instances, k, func(i *naming.Instance, k naming.InstanceKey) int { return i.Key().Compare(k) })
+	n, found := s.Index(k)
 	if !found {
 		return nil, ""
 	}

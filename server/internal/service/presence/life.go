@@ -28,14 +28,11 @@ func (t *Tracker) Registered(svc naming.ServiceKey, connection string) []*naming
 // Holder returns the ephemeral instance that clients see at an address, and its life. If there is none, it returns an
 // empty instance with the life that a client would continue there. Do not call it from a watcher of the stores.
 func (t *Tracker) Holder(svc naming.ServiceKey, k naming.InstanceKey) (*naming.Instance, naming.Life) {
-	switch s, _ := t.store.ServiceAt(svc, k); {
-	case len(s.Instances) == 0:
+	s, _ := t.store.ServiceAt(svc, k)
+	if len(s.Instances) == 0 {
 		return new(naming.Instance), t.store.Life(svc, k)
-	case s.Lives == nil:
-		return s.Instances[0], naming.Life{}
-	default:
-		return s.Instances[0], s.Lives[0]
 	}
+	return s.Instances[0], s.LifeAt(0)
 }
 
 // HasLegacyPeer is [consistency.Ephemeral.HasLegacyPeer].
