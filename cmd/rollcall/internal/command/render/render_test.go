@@ -180,7 +180,8 @@ func TestRender_UndrainWaitsForTheReload(t *testing.T) {
 func TestRender_UndrainCompletesWhileASlowProgramFollowsOtherChanges(t *testing.T) {
 	f := start(t)
 	f.register(at(1), at(2))
-	p := f.Start("render", f.write("template", addresses), f.path("file"), "--reload", "sleep 1.2")
+	// The renderer is always further behind than the first request of the wait lasts.
+	p := f.Start("render", f.write("template", addresses), f.path("file"), "--reload", "sleep 1.6")
 	clitest.Eventually(t, func() bool { return len(f.subscribers()) == 1 })
 	f.OK("instance", "drain", "orders", "127.0.0.1:1", "--wait=0")
 	undrain := f.Start("instance", "undrain", "orders", "127.0.0.1:1", "--wait")
