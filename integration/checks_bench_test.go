@@ -88,7 +88,7 @@ func ranInOwnNetwork(b *testing.B) bool {
 	return true
 }
 
-// BenchmarkChecks_Ephemeral measures what HTTP checks of 10,000 ephemeral instances add to the processor time of a node.
+// BenchmarkChecks_Ephemeral measures what HTTP checks of 10,000 ephemeral instances add to the CPU time of a node.
 func BenchmarkChecks_Ephemeral(b *testing.B) {
 	if ranInOwnNetwork(b) {
 		return

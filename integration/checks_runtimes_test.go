@@ -17,9 +17,9 @@ import (
 func TestRuntimes_SpringHealthCheck(t *testing.T) {
 	onlyAtFullSize(t)
 	t.Setenv("ACTUATOR", "1")
-	folder, err := filepath.Abs("clients/spring")
+	dir, err := filepath.Abs("clients/spring")
 	require.NoError(t, err)
-	member := configProgram{filepath.Join(folder, "member"), installClient(t, folder, "2025.1.0.0")}
+	member := configProgram{filepath.Join(dir, "member"), installClient(t, dir, "2025.1.0.0")}
 	c, orders := StartCluster(t, 3), Service{Name: "orders"}
 	var address, disk string
 	for range 3 {

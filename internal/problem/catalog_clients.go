@@ -68,7 +68,7 @@ const revokedFix = "restore its permission, restart it with valid credentials, o
 // The other faults of clients.
 var (
 	RenderFailed = define(Kind{
-		Name: "render-failed", Code: "render-failed", Delay: time.Minute, // a pipeline may roll a refused content back
+		Name: "render-failed", Code: "render-failed", Delay: time.Minute, // a pipeline may roll back refused content
 		Log:  "a renderer cannot keep its file current",
 		Text: "{subject} keeps failing, so its program uses an outdated file, and drains wait for it",
 		Fix:  "find the cause in the output of `rollcall render` on that host",

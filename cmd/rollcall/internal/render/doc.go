@@ -11,9 +11,9 @@
 //     one, at the next start if the process is killed.
 //   - The nodes know every instance that the program may have, so a drain waits for the reload. Until the first
 //     reload, the program may have any.
-//   - The client listens with the checksum of the content that the program has accepted, and with none during the reload
-//     of another content.
-//   - Whoever may register controls addresses and metadata, and root often reads the file. So a template gets no
+//   - The client listens with the checksum of the content that the program has accepted, and with none while new
+//     content is being loaded.
+//   - Addresses and metadata are untrusted input, and root often reads the file. So a template gets no
 //     character from an instance that could end a directive, and no instance that would make a proxy refuse the file.
 //
 // # Decisions

@@ -34,7 +34,7 @@ type target struct {
 	permissions *permissions
 }
 
-// version is a content of the target.
+// version is the target at one point in time.
 type version struct {
 	content     []byte
 	permissions *permissions // nil: those of a new file
@@ -88,7 +88,7 @@ func (t *target) read() (version, error) {
 	return version{content: content, permissions: t.permissions, exists: true}, err
 }
 
-// replace writes a new content with the permissions that the file has. If it is tentative, the previous
+// replace writes new content with the permissions that the file has. If the write is tentative, the previous
 // version is kept until commit or restore.
 func (t *target) replace(previous version, content []byte, tentative bool) (err error) {
 	switch {
@@ -132,12 +132,12 @@ func (t *target) write(path string, v version) error {
 	return t.sync()
 }
 
-// commit makes a tentative content final.
+// commit makes a tentative write final.
 func (t *target) commit() error {
 	return errors.Join(removeIfExists(t.beside(previousSuffix)), removeIfExists(t.beside(createdSuffix)), t.sync())
 }
 
-// restore withdraws a tentative content, and reports whether there was one. It needs no free space.
+// restore undoes a tentative write, and reports whether there was one. It needs no free space.
 func (t *target) restore() (restored bool, err error) {
 	if _, missing := os.Stat(t.beside(createdSuffix)); missing == nil {
 		err = removeIfExists(t.path)
