@@ -58,7 +58,7 @@ func TestInstanceDrain_InACluster(t *testing.T) {
 	drain := []string{"instance", "drain", svc.Name, backends[4].instance.Key().Address(), "--wait", "300ms"}
 	out, stderr, code := leader.Tool(t, drain...)
 	require.Equal(t, 1, code)
-	require.Regexp(t, `127\.0\.0\.77 +orders +\S+ +`+c.Nodes[2].name, out)
+	require.Regexp(t, `127\.0\.0\.77 +integration +orders +\S+ +`+c.Nodes[2].name, out)
 	require.Contains(t, stderr, "subscribers have not acknowledged")
 	frozen.Close()
 

@@ -120,11 +120,10 @@ func startDriftLink(t *testing.T, sides [2]*driftSide) *driftLink {
 	t.Helper()
 	l := &driftLink{sides: sides}
 	for n, s := range sides {
-		l.users[n], l.lines[n] = s.addUser(t), startMoveBalancer(t, s.nodes)
+		l.lines[n] = startMoveBalancer(t, s.nodes)
 	}
-	var made struct{ Secret string }
-	sides[0].nodes[0].Do(t, "POST", "/rollcall/v1/secrets", Params{"username": l.users[0]}).JSON(t, &made)
-	l.token = made.Secret
+	l.users = [2]string{fmt.Sprint("link-", serial.Add(1)), sides[1].addUser(t)}
+	l.token = sides[0].nodes[0].AddApplication(t, l.users[0], sides[0].namespace)
 	l.start(t)
 	return l
 }
