@@ -168,7 +168,7 @@ func TestExpel_ClosesClientsThatIgnoreTheRequest(t *testing.T) {
 
 func TestMove_SendsEachSDKAwayInItsOwnWay(t *testing.T) {
 	for sdk, want := range map[string]string{
-		javaSDK: "target", "Rollcall-Go-Client:v1.0.0": "target", "Nacos-Java-Client:v3.9.0": "request",
+		javaSDK: "target", "Rollcall-Go-Client:v1.0.0": "target", "Nacos-Java-Client:v4.0.0": "request",
 		csharpSDK: "request", goSDK: "closed", pythonSDK: "closed", rustSDK: "closed",
 	} {
 		for _, byID := range []bool{false, true} {
@@ -199,7 +199,7 @@ func TestMove_SendsEachSDKAwayInItsOwnWay(t *testing.T) {
 
 func TestMoveTested_MovesOnlyQuietClientsThatLoseNothing(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
-		for _, sdk := range []string{goSDK, pythonSDK, rustSDK, csharpSDK, "Nacos-Java-Client:v3.9.0"} {
+		for _, sdk := range []string{goSDK, pythonSDK, rustSDK, csharpSDK, "Nacos-Java-Client:v4.0.0"} {
 			n.joinWith(t, sdk, "naming")
 		}
 		c := n.joinWith(t, javaSDK, "naming")

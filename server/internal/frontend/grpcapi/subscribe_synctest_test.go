@@ -151,7 +151,7 @@ func TestSubscribe_WithoutPushesTheAnswerHasTheList(t *testing.T) {
 }
 
 func TestSubscribe_OtherClientsGetTheAnswerBeforeThePush(t *testing.T) {
-	for _, agent := range []string{rustAgent, unknownAgent, "Rollcall-Go-Client:v0.5.0", "Nacos-Java-Client:v3.99.0"} {
+	for _, agent := range []string{rustAgent, unknownAgent, "Rollcall-Go-Client:v0.5.0", "Nacos-Java-Client:v4.0.0"} {
 		bubble(t, func(t *testing.T, n *node) {
 			c := n.connectAs(t, agent)
 			require.Equal(t, "s", (<-c.subscribe(t)).Get("name").Str, agent)

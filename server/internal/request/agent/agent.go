@@ -83,7 +83,8 @@ func IsSDK(agent string) bool {
 	return strings.HasSuffix(name, "-Client")
 }
 
-// Of returns the behavior of an agent, such as Nacos-Java-Client:v2.5.1. An unknown one gets cautious values.
+// Of returns the behavior of an agent, such as Nacos-Java-Client:v2.5.1. A version above the tested ones gets the
+// values of the newest tested one with the same major version. Any other agent gets cautious values.
 func Of(agent string) SDK {
 	const s, mib = time.Second, 1 << 20
 	name, text, _ := strings.Cut(agent, ":")
@@ -94,8 +95,7 @@ func Of(agent string) SDK {
 			Tested: v.in(version{1}, version{4}), ReportsChecksum: true, KeepsNotices: true, MaxMessageBytes: 10 * mib,
 			NeedsDismissal: true, ConnectsWithin: 5 * s, SubscribesWithin: 5 * s, ListensWithin: 5 * s,
 		}
-		// These values rely on details of the SDK, so they end with the newest tested minor versions.
-		if v.in(version{2, 0, 4}, version{2, 6}) || v.in(version{3}, version{3, 3}) {
+		if v.in(version{2, 0, 4}, version{4}) {
 			sdk.FirstList, sdk.Move, sdk.Rebalanced = NamelessResponse, ByTargetedRequest, true
 			sdk.NeedsSubscription = v.before(version{2, 5})
 		}
@@ -120,7 +120,7 @@ func Of(agent string) SDK {
 		return sdk
 	case "Nacos-Rust-Client":
 		return SDK{
-			Tested: v.in(version{0, 8}, version{0, 9}), MaxMessageBytes: 4 * mib, Move: ByClosing, RenewsListeners: true,
+			Tested: v.in(version{0, 8}, version{1}), MaxMessageBytes: 4 * mib, Move: ByClosing, RenewsListeners: true,
 			PushSpacing: 50 * time.Millisecond, ConnectsWithin: 25 * s, SubscribesWithin: 25 * s, ListensWithin: 70 * s,
 			NoticesCloseWithin: 15 * s,
 		}

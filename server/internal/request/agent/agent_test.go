@@ -23,10 +23,26 @@ func TestOf_TestedNeedsTheNameAndTheVersion(t *testing.T) {
 	}
 }
 
+func TestOf_ANewerVersionIsLikeTheNewestTestedOneOfItsMajorVersion(t *testing.T) {
+	for tested, newer := range map[string]string{
+		"Nacos-Java-Client:v1.4.7":    "Nacos-Java-Client:v1.5.0",
+		"Nacos-Java-Client:v2.5.1":    "Nacos-Java-Client:v2.10.0",
+		"Nacos-Java-Client:v3.2.1":    "Nacos-Java-Client:v3.3.0",
+		"Nacos-Java-Client:v3.1.1":    "Nacos-Java-Client:v3.40.0-BETA",
+		"Nacos-Go-Client:v2.3.3":      "Nacos-Go-Client:v2.9.0",
+		"Nacos-Python-Client:v0.1.17": "Nacos-Python-Client:v0.2.0",
+		"Nacos-Python-Client:v2.0.0":  "Nacos-Python-Client:v2.1.0",
+		"Nacos-Python-Client:v3.2.0":  "Nacos-Python-Client:v3.9.0",
+		"Nacos-Rust-Client:0.8.3":     "Nacos-Rust-Client:0.12.0",
+	} {
+		require.Equal(t, Of(tested), Of(newer), newer)
+	}
+}
+
 func TestOf_UntestedJavaVersionsKeepOnlyTheTimers(t *testing.T) {
 	for version, tested := range map[string]bool{
-		"v2.0.3": false, "v2.0.4": true, "v2.2.0.1": true, "v2.5.9-SNAPSHOT": true, "v2.6.0": false, "v2.10.0": false,
-		"v3.2.7": true, "v3.3.0": false, "v4.0.0": false, "": false, "v99999999999999999999": false,
+		"v2.0.3": false, "v2.0.4": true, "v2.2.0.1": true, "v2.5.9-SNAPSHOT": true,
+		"v3.2.7": true, "v4.0.0": false, "": false, "v99999999999999999999": false,
 	} {
 		sdk := Of("Nacos-Java-Client:" + version)
 		require.Equal(t, tested, sdk.Move == ByTargetedRequest, version)
