@@ -18,8 +18,8 @@
 //     and one turn never counts for more than 50 ms.
 //   - On a busy node, turns share the CPUs with the requests of clients; see [Engine.Pace].
 //
-// [Engine.Watch] reports which services exist, for Nacos's fuzzy watch, consoles and other
-// lists of all services.
+// [Engine.Watch] reports which services exist, for Nacos's fuzzy watch. The store of configurations has its own
+// table of [Watches] for the same purpose.
 //
 // # Delivery
 //

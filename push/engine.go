@@ -47,10 +47,10 @@ type Engine struct {
 	seed    maphash.Seed
 	polls   [pollShards]pollShard
 	drops   dropLog
+	watches Watches
 
-	mu          sync.RWMutex // guards topics with their views and subscriptions, watches, and byTransport
+	mu          sync.RWMutex // guards topics with their views and subscriptions, and byTransport
 	topics      map[naming.ServiceKey]*topic
-	watches     map[Pattern]map[*Watch]struct{}
 	byTransport map[string]int // number of subscriptions
 
 	failures []func(Failure) // set before Start
@@ -99,7 +99,7 @@ func New(cfg Config, log *problem.Reporter, reg prometheus.Registerer) (*Engine,
 		log:   log.With("component", "push"), warn: rate.Sometimes{Interval: time.Minute},
 		pace: runtime.Gosched,
 		cfg:  cfg, started: time.Now(), seed: maphash.MakeSeed(),
-		topics: make(map[naming.ServiceKey]*topic), watches: make(map[Pattern]map[*Watch]struct{}), byTransport: make(map[string]int),
+		topics: make(map[naming.ServiceKey]*topic), byTransport: make(map[string]int),
 	}
 	e.schedule.signal, e.schedule.timeouts = make(chan struct{}, 1), make(map[time.Duration]*fifo)
 	// The sequence must continue above that of an earlier process, and below 2^53, since
@@ -140,13 +140,13 @@ func (e *Engine) UDPLease(cache time.Duration) time.Duration { return max(e.cfg.
 // Notify tells the engine that a service may have changed. It does not block.
 func (e *Engine) Notify(svc naming.ServiceKey) {
 	e.mu.RLock()
-	t, watched := e.topics[svc], len(e.watches) > 0
+	t := e.topics[svc]
 	e.mu.RUnlock()
 	if t != nil {
 		e.schedule.changed(t, time.Now())
 		t.signalProgress()
 	}
-	if watched {
+	if !e.watches.empty() {
 		e.schedule.check(svc)
 	}
 }

@@ -142,7 +142,7 @@ func (e *Engine) Run(ctx context.Context) {
 		w := e.schedule.take(now)
 		running = append(running, w.fanOuts...)
 		for svc := range w.checks {
-			e.checkWatches(svc)
+			e.watches.Check(svc, e.source.Populated)
 		}
 		for _, t := range w.timeouts {
 			t.expire()

@@ -1,6 +1,7 @@
 package push
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -9,159 +10,201 @@ import (
 	"rollcall/naming"
 )
 
-// Pattern selects services of one namespace. In Group and Name, * stands for any text.
+// Pattern selects services or configurations of one namespace. In Group and Name, * stands for any text.
 type Pattern struct{ Namespace, Group, Name string }
 
-// Matches reports whether the pattern selects the service.
-func (p Pattern) Matches(svc naming.ServiceKey) bool {
-	return p.Namespace == svc.Namespace && naming.Matches(p.Group, svc.Group) && naming.Matches(p.Name, svc.Name)
+// Matches reports whether the pattern selects a name.
+func (p Pattern) Matches(k naming.ServiceKey) bool {
+	return p.Namespace == k.Namespace && naming.Matches(p.Group, k.Group) && naming.Matches(p.Name, k.Name)
 }
 
-// Change says that a service appeared or disappeared. A service exists while it has an
-// instance.
+// Change says that a name appeared or disappeared.
 type Change struct {
-	Service naming.ServiceKey
-	Exists  bool
+	Key    naming.ServiceKey
+	Exists bool
 }
 
-// Watch reports which services match a pattern. Its methods are safe for concurrent use.
+// WatchRequest describes a new [Watch].
+type WatchRequest struct {
+	Pattern Pattern
+	Known   []naming.ServiceKey // the first call of [Watch.Next] returns the difference to these
+	// Wake is called when there are further changes. It must not block, and may be called from any goroutine.
+	Wake        func()
+	MaxMatches  int // names that are reported as existing at a time; 0: no limit
+	MaxPatterns int // different patterns of all watches in the table
+}
+
+// ErrTooManyPatterns refuses a watch whose pattern would exceed [WatchRequest.MaxPatterns].
+var ErrTooManyPatterns = errors.New("too many patterns are watched")
+
+// Watches is the table of the watches over one kind of names. The zero value is empty. Safe for concurrent use.
+type Watches struct {
+	mu        sync.RWMutex
+	byPattern map[Pattern]map[*Watch]struct{}
+}
+
+// Add starts a watch. list returns the existing names of the pattern's namespace. It is called after the watch is in
+// the table, so no change is lost.
+func (t *Watches) Add(q WatchRequest, list func() []naming.ServiceKey) (*Watch, error) {
+	w := &Watch{table: t, pattern: q.Pattern, limit: q.MaxMatches, wake: q.Wake, changed: map[naming.ServiceKey]bool{}}
+	if err := t.insert(w, q.MaxPatterns); err != nil {
+		return nil, err
+	}
+	w.begin(list(), q.Known)
+	return w, nil
+}
+
+func (t *Watches) insert(w *Watch, maxPatterns int) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.byPattern == nil {
+		t.byPattern = make(map[Pattern]map[*Watch]struct{})
+	}
+	if t.byPattern[w.pattern] == nil {
+		if len(t.byPattern) >= maxPatterns {
+			return ErrTooManyPatterns
+		}
+		t.byPattern[w.pattern] = make(map[*Watch]struct{})
+	}
+	t.byPattern[w.pattern][w] = struct{}{}
+	return nil
+}
+
+func (t *Watches) remove(w *Watch) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.byPattern[w.pattern], w)
+	if len(t.byPattern[w.pattern]) == 0 {
+		delete(t.byPattern, w.pattern)
+	}
+}
+
+func (t *Watches) empty() bool {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	return len(t.byPattern) == 0
+}
+
+// Check reads a name that may have appeared or disappeared, if a watch selects it. Calls must not overlap, or an old
+// state could replace a newer one.
+func (t *Watches) Check(k naming.ServiceKey, exists func(naming.ServiceKey) bool) {
+	var selecting []*Watch
+	t.mu.RLock()
+	for p, watches := range t.byPattern {
+		if p.Matches(k) {
+			selecting = slices.AppendSeq(selecting, maps.Keys(watches))
+		}
+	}
+	t.mu.RUnlock()
+	if len(selecting) == 0 {
+		return
+	}
+	state := exists(k)
+	for _, w := range selecting {
+		w.set(k, state)
+	}
+}
+
+// Watch watches the services that match a pattern. A service exists while it has an instance.
+func (e *Engine) Watch(q WatchRequest) (*Watch, error) {
+	return e.watches.Add(q, func() []naming.ServiceKey {
+		return e.source.Search(naming.Search{Namespace: q.Pattern.Namespace, NotEmpty: true})
+	})
+}
+
+// Watch reports which names match a pattern. Its methods are safe for concurrent use.
 type Watch struct {
-	engine  *Engine
+	table   *Watches
 	pattern Pattern
 	limit   int
 	wake    func()
+	found   int
 
 	mu       sync.Mutex
-	reported map[naming.ServiceKey]struct{} // services that exist according to Next; nil while Engine.Watch reads
-	changed  map[naming.ServiceKey]bool     // services that may differ from reported, and whether they exist
+	reported map[naming.ServiceKey]struct{} // names that exist according to Next; nil before begin
+	changed  map[naming.ServiceKey]bool     // names that may differ from reported, and whether they exist
 }
 
-// Watch watches all services that match a pattern. The first call of [Watch.Next] returns
-// how they differ from the known ones, which may be nil. wake is called when there are
-// further changes: it must not block, and may be called from any goroutine. At most limit
-// services are reported as existing at a time; 0 means no limit. found is the number of
-// services that match now.
-func (e *Engine) Watch(p Pattern, known []naming.ServiceKey, limit int, wake func()) (w *Watch, found int) {
-	w = &Watch{engine: e, pattern: p, limit: limit, wake: wake, changed: make(map[naming.ServiceKey]bool)}
-	e.mu.Lock()
-	if e.watches[p] == nil {
-		e.watches[p] = make(map[*Watch]struct{})
-	}
-	e.watches[p][w] = struct{}{}
-	e.mu.Unlock()
-
-	services := e.source.Search(naming.Search{Namespace: p.Namespace, NotEmpty: true})
+// begin records how the existing names differ from the known ones.
+func (w *Watch) begin(existing, known []naming.ServiceKey) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.reported = make(map[naming.ServiceKey]struct{}, len(known))
-	add := func(svc naming.ServiceKey, exists bool) {
-		if _, ok := w.changed[svc]; !ok { // else the dispatcher has read it meanwhile
-			w.changed[svc] = exists
+	add := func(k naming.ServiceKey, exists bool) {
+		if _, ok := w.changed[k]; !ok { // else Check has read it meanwhile
+			w.changed[k] = exists
 		}
 	}
-	for _, svc := range services {
-		if p.Matches(svc) {
-			found++
-			add(svc, true)
+	for _, k := range existing {
+		if w.pattern.Matches(k) {
+			w.found++
+			add(k, true)
 		}
 	}
-	for _, svc := range known {
-		if p.Matches(svc) {
-			w.reported[svc] = struct{}{}
-			add(svc, false)
+	for _, k := range known {
+		if w.pattern.Matches(k) {
+			w.reported[k] = struct{}{}
+			add(k, false)
 		}
 	}
-	return w, found
 }
 
-// Next returns what changed since the last call: the services that appeared, then those
+// Found returns the number of names that matched when the watch began.
+func (w *Watch) Found() int { return w.found }
+
+// Next returns what changed since the last call: the names that appeared, then those
 // that disappeared, both sorted. It does not block.
 func (w *Watch) Next() []Change {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var appeared, disappeared []Change
-	for svc, exists := range w.changed {
-		switch _, reported := w.reported[svc]; {
+	for k, exists := range w.changed {
+		switch _, reported := w.reported[k]; {
 		case reported == exists:
 		case exists:
-			appeared = append(appeared, Change{svc, true})
+			appeared = append(appeared, Change{k, true})
 		default:
-			disappeared = append(disappeared, Change{svc, false})
-			compactmap.Delete(&w.reported, svc)
+			disappeared = append(disappeared, Change{k, false})
+			compactmap.Delete(&w.reported, k)
 		}
 	}
 	clear(w.changed)
-	byService := func(a, b Change) int { return a.Service.Compare(b.Service) }
-	slices.SortFunc(appeared, byService)
-	slices.SortFunc(disappeared, byService)
+	byKey := func(a, b Change) int { return a.Key.Compare(b.Key) }
+	slices.SortFunc(appeared, byKey)
+	slices.SortFunc(disappeared, byKey)
 	if w.limit > 0 {
 		appeared = appeared[:min(len(appeared), max(0, w.limit-len(w.reported)))]
 	}
 	for _, c := range appeared {
-		w.reported[c.Service] = struct{}{}
+		w.reported[c.Key] = struct{}{}
 	}
 	return append(appeared, disappeared...)
 }
 
-// Reported reports whether the service exists according to the last change that Next
+// Reported reports whether a name exists according to the last change that Next
 // returned for it.
-func (w *Watch) Reported(svc naming.ServiceKey) bool {
+func (w *Watch) Reported(k naming.ServiceKey) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	_, ok := w.reported[svc]
+	_, ok := w.reported[k]
 	return ok
 }
 
 // Close ends the watch.
-func (w *Watch) Close() {
-	e := w.engine
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	delete(e.watches[w.pattern], w)
-	if len(e.watches[w.pattern]) == 0 {
-		delete(e.watches, w.pattern)
-	}
-}
+func (w *Watch) Close() { w.table.remove(w) }
 
-// set records the state of a service that matches the pattern.
-func (w *Watch) set(svc naming.ServiceKey, exists bool) {
+// set records the state of a name that matches the pattern.
+func (w *Watch) set(k naming.ServiceKey, exists bool) {
 	w.mu.Lock()
-	_, reported := w.reported[svc]
+	_, reported := w.reported[k]
 	differs := reported != exists || w.reported == nil
 	if differs {
-		w.changed[svc] = exists
+		w.changed[k] = exists
 	} else {
-		delete(w.changed, svc)
+		delete(w.changed, k)
 	}
 	w.mu.Unlock()
 	if differs {
 		w.wake()
-	}
-}
-
-// Patterns returns the number of different patterns that are watched.
-func (e *Engine) Patterns() int {
-	e.mu.RLock()
-	defer e.mu.RUnlock()
-	return len(e.watches)
-}
-
-// checkWatches reads a service that changed, for the watches that select it. Only the
-// dispatcher calls it, so an old state never replaces a newer one.
-func (e *Engine) checkWatches(svc naming.ServiceKey) {
-	var selecting []*Watch
-	e.mu.RLock()
-	for p, watches := range e.watches {
-		if p.Matches(svc) {
-			selecting = slices.AppendSeq(selecting, maps.Keys(watches))
-		}
-	}
-	e.mu.RUnlock()
-	if len(selecting) == 0 {
-		return
-	}
-	exists := e.source.Populated(svc)
-	for _, w := range selecting {
-		w.set(svc, exists)
 	}
 }

@@ -41,9 +41,12 @@ func TestPattern_Matches(t *testing.T) {
 func watch(t *testing.T, e *Engine, limit int, known ...naming.ServiceKey) (w *Watch, found int, woken *atomic.Int32) {
 	t.Helper()
 	woken = new(atomic.Int32)
-	w, found = e.Watch(Pattern{"public", "g", "*"}, known, limit, func() { woken.Add(1) })
+	w, err := e.Watch(WatchRequest{
+		Pattern: Pattern{"public", "g", "*"}, Known: known, MaxMatches: limit, MaxPatterns: 1, Wake: func() { woken.Add(1) },
+	})
+	require.NoError(t, err)
 	t.Cleanup(w.Close)
-	return w, found, woken
+	return w, w.Found(), woken
 }
 
 // change makes services appear or disappear and tells the engine.
@@ -138,18 +141,22 @@ func TestWatch_ChangesWhileItBeginsAreNotLost(t *testing.T) {
 	})
 }
 
-func TestEngine_Patterns(t *testing.T) {
-	bubble(t, func(t *testing.T, e *Engine, _ *registry, _ *prometheus.Registry) {
-		a, _ := e.Watch(Pattern{"public", "*", "a"}, nil, 0, func() {})
-		again, _ := e.Watch(Pattern{"public", "*", "a"}, nil, 0, func() {})
-		b, _ := e.Watch(Pattern{"public", "*", "b"}, nil, 0, func() {})
-		require.Equal(t, 2, e.Patterns())
-		a.Close()
-		require.Equal(t, 2, e.Patterns())
-		again.Close()
-		b.Close()
-		require.Zero(t, e.Patterns())
-	})
+func TestWatches_LimitsTheDifferentPatterns(t *testing.T) {
+	var table Watches
+	add := func(name string) (*Watch, error) {
+		q := WatchRequest{Pattern: Pattern{"public", "*", name}, MaxPatterns: 1}
+		return table.Add(q, func() []naming.ServiceKey { return nil })
+	}
+	first, err := add("a")
+	require.NoError(t, err)
+	again, err := add("a")
+	require.NoError(t, err)
+	first.Close()
+	_, err = add("b")
+	require.ErrorIs(t, err, ErrTooManyPatterns)
+	again.Close()
+	_, err = add("b")
+	require.NoError(t, err)
 }
 
 // A web page, or anything else that lists all services, needs no more than this.
@@ -163,16 +170,16 @@ func ExampleEngine_Watch() {
 	go engine.Run(ctx)
 
 	wakeCh := make(chan struct{}, 1)
-	w, _ := engine.Watch(Pattern{Namespace: "public", Group: "*", Name: "*"}, nil, 0, func() {
+	w, _ := engine.Watch(WatchRequest{Pattern: Pattern{Namespace: "public", Group: "*", Name: "*"}, MaxPatterns: 1, Wake: func() {
 		select {
 		case wakeCh <- struct{}{}:
 		default:
 		}
-	})
+	}})
 	defer w.Close()
 	show := func() {
 		for _, c := range w.Next() {
-			fmt.Println(c.Service.Name, c.Exists)
+			fmt.Println(c.Key.Name, c.Exists)
 		}
 	}
 	show()

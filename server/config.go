@@ -102,8 +102,8 @@ type Config struct {
 	MetadataLimit       int           `koanf:"metadata-limit" doc:"maximum length of all keys and values in an instance's metadata, in characters"`
 	MaxConnections      int           `koanf:"max-connections" doc:"maximum number of gRPC clients on this node; 0: unlimited"`
 	MaxConnectionsPerIP int           `koanf:"max-connections-per-ip" doc:"maximum number of gRPC clients with the same IP address; 0: unlimited"`
-	FuzzyPatterns       int           `koanf:"fuzzy-patterns" doc:"maximum number of different fuzzy watch patterns on this node"`
-	FuzzyMatches        int           `koanf:"fuzzy-matches" doc:"maximum number of services that one fuzzy watch reports"`
+	FuzzyPatterns       int           `koanf:"fuzzy-patterns" doc:"maximum number of different fuzzy watch patterns on this node, for services and for configurations each"`
+	FuzzyMatches        int           `koanf:"fuzzy-matches" doc:"maximum number of services or configurations that one fuzzy watch reports"`
 	ShutdownTimeout     time.Duration `koanf:"shutdown-timeout" doc:"time limit for a graceful shutdown, including the move of clients to other nodes"`
 	LeaveOnStop         bool          `koanf:"leave-on-stop" doc:"leave the cluster permanently on shutdown"`
 	MoveRate            int           `koanf:"move-rate" doc:"maximum number of gRPC clients per second that this node asks to reconnect elsewhere when it rebalances; 0: no rebalancing"`

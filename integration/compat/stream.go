@@ -109,6 +109,9 @@ func (p *Player) acknowledge(step Step, got answer) error {
 		return nil
 	}
 	kind, _ := ack["type"].(string)
+	if got.typ == "SetupAckRequest" && step.Type != got.typ { // it was skipped, and has no id
+		return nil
+	}
 	if object, ok := got.json.(map[string]any); ok {
 		if id, ok := object["requestId"].(string); ok {
 			p.names.Bind("requestId", id)

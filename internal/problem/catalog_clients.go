@@ -96,6 +96,13 @@ var (
 		Text: "a client uses its cached copy of this configuration, which the cluster has never stored",
 		Fix:  "publish it, or import it with `rollcall appconfig import`",
 	})
+	APIUnserved = define(Kind{
+		Name: "api-unserved", Code: "api-unserved", Log: "a client uses an API that Rollcall does not serve",
+		Text: "Rollcall does not serve {api}, which {count} client{count:s} tried to use; " +
+			"client {client}[ ({agent})][: {request}]",
+		Fix: "the application may be running unregistered: give it a Nacos client for services and configurations, or " +
+			"another server. The log lists the clients. This ends 15 minutes after the last attempt",
+	})
 	ProxySeparates = define(Kind{
 		Name: "proxy-separates", Code: "callers-refused",
 		Log:  "a proxy separates the calls of gRPC clients from their streams",

@@ -388,6 +388,11 @@ var codes = []Code{
 		"correct the application as the message advises, or publish the configuration that it lacks",
 	},
 	{
+		"api-unserved", notice,
+		"a client calls the API of Eureka or Consul, the AI registry or the locks of Nacos, or sends an unknown gRPC request",
+		"give the application a Nacos client for services and configurations, or keep its previous server",
+	},
+	{
 		"repeated-warning", notice,
 		"a warning has been logged in three successive periods of five minutes",
 		"find its cause in the node's log",

@@ -28,23 +28,29 @@ type FuzzyWatchRequest struct {
 	Pattern      Str   `json:"groupKeyPattern"`
 	WatchType    Str   `json:"watchType"`
 	Initializing Bool  `json:"initializing"`
-	Received     []Str `json:"receivedGroupKeys"` // services that the client knows
+	Received     []Str `json:"receivedGroupKeys"` // names that the client knows
 }
 
-// FuzzyContext reports whether a service that matches a pattern exists.
+// FuzzyContext reports whether a name that matches a pattern exists.
 type FuzzyContext struct {
-	Service naming.ServiceKey
-	Exists  bool
+	Key    naming.ServiceKey
+	Exists bool
 }
 
-// FuzzyAnswer confirms the start or end of a watch.
-func FuzzyAnswer() *Payload {
-	return answer(TypeFuzzyAnswer, []byte(`{"resultCode":200,"errorCode":0,"success":true}`))
+// FuzzyBatch is a part of the names that match a pattern, or of the difference to those that the client knows.
+type FuzzyBatch struct {
+	Sync           string // FuzzyInit, FuzzyDiff, or FuzzyFinish without contexts
+	Pattern        string
+	Contexts       []FuzzyContext
+	Total, Current int // number of batches, and which one this is, from 1
 }
 
-// FuzzyRefused reports that a limit is reached.
-func FuzzyRefused(code int) *Payload {
-	return answer(TypeFuzzyAnswer, failure(500, code, CodeMessage(code), nil))
+// FuzzyAnswer confirms the start or end of a watch in a response type.
+func FuzzyAnswer(typ string) *Payload { return ConfigDone(typ) }
+
+// FuzzyRefused reports in a response type that a limit is reached.
+func FuzzyRefused(typ string, code int) *Payload {
+	return answer(typ, failure(500, code, CodeMessage(code), nil))
 }
 
 // ParseServiceKey reads "namespace@@group@@name".
@@ -56,8 +62,8 @@ func ParseServiceKey(s string) (k naming.ServiceKey, ok bool) {
 	return naming.ServiceKey{Namespace: parts[0], Group: parts[1], Name: parts[2]}, true
 }
 
-func appendFuzzyContext(b []byte, c FuzzyContext) []byte {
-	b = AppendString(append(b, `"serviceKey":`...), c.Service.Namespace+naming.Separator+c.Service.Grouped())
+func appendServiceContext(b []byte, c FuzzyContext) []byte {
+	b = AppendString(append(b, `"serviceKey":`...), c.Key.Namespace+naming.Separator+c.Key.Grouped())
 	change := FuzzyDeleted
 	if c.Exists {
 		change = "ADD_SERVICE"
@@ -65,28 +71,39 @@ func appendFuzzyContext(b []byte, c FuzzyContext) []byte {
 	return AppendString(append(b, `,"changedType":`...), change)
 }
 
-// FuzzySync is a batch of services that match a pattern. The acknowledgement repeats seq.
-func FuzzySync(serverIP string, seq uint64, sync, pattern string, contexts []FuzzyContext, total, current int) *Payload {
-	b := strconv.AppendUint([]byte(`{"headers":{},"requestId":"`), seq, 10)
-	b = AppendString(append(b, `","syncType":`...), sync)
-	b = AppendString(append(b, `,"groupKeyPattern":`...), pattern)
-	b = append(b, `,"contexts":[`...)
-	for n, c := range contexts {
-		if n > 0 {
-			b = append(b, ',')
-		}
-		b = append(appendFuzzyContext(append(b, '{'), c), '}')
-	}
-	b = strconv.AppendInt(append(b, `],"totalBatch":`...), int64(total), 10)
-	b = strconv.AppendInt(append(b, `,"currentBatch":`...), int64(current), 10)
+// FuzzySync sends a batch of services. The acknowledgement repeats seq.
+func FuzzySync(serverIP string, seq uint64, batch FuzzyBatch) *Payload {
+	b := batch.appendFields(beginFuzzy(seq), appendServiceContext)
 	return &Payload{Type: TypeFuzzySync, ClientIP: serverIP, Body: [][]byte{append(b, `,"module":"naming"}`...)}}
 }
 
 // FuzzyChange tells a client that a service appeared or disappeared. The acknowledgement
 // repeats seq.
 func FuzzyChange(serverIP string, seq uint64, c FuzzyContext) *Payload {
-	b := strconv.AppendUint([]byte(`{"headers":{},"requestId":"`), seq, 10)
-	b = AppendString(append(b, `","syncType":`...), fuzzyChanged)
-	b = appendFuzzyContext(append(b, ','), c)
+	b := AppendString(append(beginFuzzy(seq), `"syncType":`...), fuzzyChanged)
+	b = appendServiceContext(append(b, ','), c)
 	return &Payload{Type: TypeFuzzyChange, ClientIP: serverIP, Body: [][]byte{append(b, `,"module":"naming"}`...)}}
+}
+
+// beginFuzzy returns the beginning of a message, up to the comma before its own fields.
+func beginFuzzy(seq uint64) []byte {
+	return append(strconv.AppendUint([]byte(`{"headers":{},"requestId":"`), seq, 10), `",`...)
+}
+
+// appendFields omits the contexts if appendContext is nil.
+func (f FuzzyBatch) appendFields(b []byte, appendContext func([]byte, FuzzyContext) []byte) []byte {
+	b = AppendString(append(b, `"syncType":`...), f.Sync)
+	b = AppendString(append(b, `,"groupKeyPattern":`...), f.Pattern)
+	if appendContext != nil {
+		b = append(b, `,"contexts":[`...)
+		for n, c := range f.Contexts {
+			if n > 0 {
+				b = append(b, ',')
+			}
+			b = append(appendContext(append(b, '{'), c), '}')
+		}
+		b = append(b, ']')
+	}
+	b = strconv.AppendInt(append(b, `,"totalBatch":`...), int64(f.Total), 10)
+	return strconv.AppendInt(append(b, `,"currentBatch":`...), int64(f.Current), 10)
 }

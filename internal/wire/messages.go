@@ -216,6 +216,11 @@ func Denied(typ, message string) *Payload {
 	return answer(typ, failure(500, 403, message, extra))
 }
 
+// NotImplemented returns an answer of a given type to a request that the server knows, but does not serve.
+func NotImplemented(typ, message string) *Payload {
+	return answer(typ, failure(500, 501, message, nil))
+}
+
 func failure(resultCode, errorCode int, message string, extra []byte) []byte {
 	b := strconv.AppendInt([]byte(`{"resultCode":`), int64(resultCode), 10)
 	b = strconv.AppendInt(append(b, `,"errorCode":`...), int64(errorCode), 10)
@@ -319,15 +324,15 @@ func NotifySubscriber(serverIP string, seq uint64, info *naming.ServiceInfo) *Pa
 	return p
 }
 
-// SetupAck reports the server's abilities. fuzzyWatch is only for clients that support it, and so are
-// further abilities, whose names must need no escaping.
-func SetupAck(serverIP string, fuzzyWatch bool, further ...string) *Payload {
+// SetupAck reports the abilities that the server has besides persistent instances, and those that it lacks. Their
+// names must need no escaping.
+func SetupAck(serverIP string, present, lacking []string) *Payload {
 	b := []byte(`{"headers":{},"abilityTable":{"supportPersistentInstanceByGrpc":true`)
-	if fuzzyWatch {
-		b = append(b, `,"fuzzyWatch":true`...)
-	}
-	for _, name := range further {
+	for _, name := range present {
 		b = append(b, `,"`+name+`":true`...)
+	}
+	for _, name := range lacking {
+		b = append(b, `,"`+name+`":false`...)
 	}
 	return &Payload{Type: TypeSetupAck, ClientIP: serverIP, Body: [][]byte{append(b, `},"module":"internal"}`...)}}
 }

@@ -179,7 +179,7 @@ func TestPayload_BytesOfTheProtocol(t *testing.T) {
 			`{"resultCode":200,"errorCode":0,"connectionId":"1700000000000_10.0.0.7_51234","supportAbilityNegotiation":true,"success":true}`,
 		},
 		"3 SetupAckRequest": {
-			wire.SetupAck("10.0.0.1", false),
+			wire.SetupAck("10.0.0.1", nil, nil),
 			"121b1a0f" + hex.EncodeToString([]byte("SetupAckRequest")) + "4208" + hex.EncodeToString([]byte("10.0.0.1")) + "1a5c125a",
 			`{"headers":{},"abilityTable":{"supportPersistentInstanceByGrpc":true},"module":"internal"}`,
 		},

@@ -174,6 +174,7 @@ func (s *Store) noteLocked(name string) {
 	}
 	s.mu.Unlock()
 	s.notices.Changed(keyOf(name))
+	s.names.Check(keyOf(name), s.exists)
 	if !errors.Is(err, errOtherKey) { // without the key, no record is readable
 		err = nil
 	}

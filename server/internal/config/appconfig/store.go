@@ -17,6 +17,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/problem"
 	"rollcall/naming"
+	"rollcall/push"
 	"rollcall/server/internal/cluster/datakey"
 	"rollcall/server/internal/config/gray"
 	"rollcall/server/internal/config/parsing"
@@ -69,6 +70,7 @@ type Store struct {
 	log      *problem.Reporter
 	broken   prometheus.Counter
 	notices  *watch.Table
+	names    push.Watches
 	warnings *rate.Limiter
 	ring     atomic.Pointer[keyring]
 

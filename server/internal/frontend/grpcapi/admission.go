@@ -30,9 +30,17 @@ func (s *Server) answerInTurn(ctx context.Context, c *call) *wire.Payload {
 	ephemeral := c.payload.Type == wire.TypeInstance || c.payload.Type == wire.TypeBatchInstance
 	abandoned := writes && !ephemeral && socket.HungUp(c.raw) // it could undo a later write at another node
 	admitted := ctx.Err() == nil && !abandoned && s.cfg.Admission.Request(ctx, c.from)
-	if ephemeral {
+	switch {
+	case ephemeral:
 		defer c.line.Leave() // the next change must not overtake this one
-	} else {
+	case admitted && (c.permission == access.WriteConfig || c.payload.Type == wire.TypePersistentInstance):
+		turn := c.writes.join(subjectOf(c.payload))
+		defer turn.leave()
+		c.line.Leave() // other requests must not wait for Raft
+		if !turn.await(ctx) {
+			return c.refuseOvertaking(ctx)
+		}
+	default:
 		c.line.Leave()
 	}
 	if !admitted {

@@ -254,9 +254,7 @@ func (c *conn) writeConfigNotices(ss grpc.ServerStream) error {
 		if !ok {
 			return nil
 		}
-		reader := c.reader.Load().Renewed()
-		if !reader.May(access.ReadConfig, k.Key) &&
-			c.server.guard.Refuse(reader, c.attempt(access.ReadConfig, k.Key)) != nil {
+		if !c.authorizePush(access.ReadConfig, k.Key) {
 			w.Withhold(k.Key)
 			continue
 		}

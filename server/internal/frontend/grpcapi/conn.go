@@ -18,10 +18,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"rollcall/internal/protocol/applied"
-	"rollcall/internal/protocol/clienthook"
 	"rollcall/internal/protocol/copies"
 	"rollcall/internal/system/socket"
-	"rollcall/internal/text/entries"
 	"rollcall/internal/wire"
 	"rollcall/naming"
 	"rollcall/push"
@@ -52,6 +50,7 @@ type conn struct {
 	ready     chan struct{} // closed after the setup
 	stranger  stranger
 	line      admission.Line
+	writes    writeOrder
 	grants
 
 	question atomic.Pointer[question] // see [Server.Ask]
@@ -362,7 +361,7 @@ func (c *conn) writePushes(ss grpc.ServerStream, subscriber *push.Subscriber) er
 		if !ok {
 			return nil
 		}
-		if !c.authorizePush(p.Service) {
+		if !c.authorizePush(access.ReadService, p.Service) {
 			subscriber.Deny(p.Seq)
 			if err := c.writeWithheld(ss, p.Service); err != nil {
 				return err
@@ -388,11 +387,11 @@ func (c *conn) pushMessage(ss grpc.ServerStream, p push.Push) (any, error) {
 	return c.server.pushes.message(ss, c.server.cfg.IP, p)
 }
 
-// authorizePush reports whether the client may still read a service, or a pattern with *. It records a
-// missing permission with the guard, which allows the push all the same if it only observes.
-func (c *conn) authorizePush(svc naming.ServiceKey) bool {
+// authorizePush reports whether the client may still read a service, a configuration, or a pattern with *. It records
+// a missing permission with the guard, which allows the push all the same if it only observes.
+func (c *conn) authorizePush(p access.Permission, k naming.ServiceKey) bool {
 	reader := c.reader.Load().Renewed()
-	return reader.May(access.ReadService, svc) || c.server.guard.Refuse(reader, c.attempt(access.ReadService, svc)) == nil
+	return reader.May(p, k) || c.server.guard.Refuse(reader, c.attempt(p, k)) == nil
 }
 
 // writeNotices sends the messages of fuzzy watches.
@@ -480,44 +479,6 @@ func (c *conn) handleAck(seq uint64, ok bool) {
 	}
 	if !handled && subscriber != nil {
 		subscriber.Ack(seq, ok)
-	}
-}
-
-func (c *conn) handleSetup(p *wire.Payload) {
-	var setup wire.ConnectionSetupRequest
-	err := entries.Check(p.JSON())
-	if err == nil {
-		err = json.Unmarshal(p.JSON(), &setup)
-	}
-	if err != nil {
-		c.server.log.Debug("unreadable connection setup", "conn", c.id, "err", err)
-		return
-	}
-	c.mu.Lock()
-	c.reportedIP = p.ClientIP
-	c.mu.Unlock()
-	ip := p.ClientIP
-	if ip == "" {
-		ip, _, _ = net.SplitHostPort(c.from)
-	}
-	if !c.server.admit(c, &setup, ip) {
-		return
-	}
-	c.register(&setup, push.Client{ID: c.id, IP: ip, Agent: string(setup.ClientVersion), App: string(setup.Labels["AppName"])})
-	if setup.AbilityTable != nil {
-		var further []string
-		for _, name := range []string{
-			naming.MetaStart, applied.Name, copies.ReportAbility, clienthook.TokenRequest, clienthook.RenderRequest, copies.Ability,
-		} {
-			if setup.AbilityTable[name].Value {
-				further = append(further, name)
-			}
-		}
-		c.mu.Lock()
-		_, fuzzyWatch := setup.AbilityTable["fuzzyWatch"]
-		fuzzyWatch = fuzzyWatch && c.naming && c.tested.Load() // configurations and Nacos 2.5.1 have none
-		c.sendLocked(wire.SetupAck(c.server.cfg.IP, fuzzyWatch, further...))
-		c.mu.Unlock()
 	}
 }
 

@@ -124,7 +124,9 @@ func TestConn_StreamHeadersNeedNoMessage(t *testing.T) {
 }
 
 func TestConn_SetupAckOnlyForClientsWithAbilities(t *testing.T) {
-	const persistent, fuzzy = `{"supportPersistentInstanceByGrpc":true}`, `{"supportPersistentInstanceByGrpc":true,"fuzzyWatch":true}`
+	const persistent = `{"supportPersistentInstanceByGrpc":true}`
+	const fuzzy = `{"supportPersistentInstanceByGrpc":true,"fuzzyWatch":true,"lock":false,"mcp":false,` +
+		`"mcpDraftRelease":false,"agent":false,"agentCardV1":false,"radV1":false,"radWatchV1":false}`
 	for setup, want := range map[string]string{ // the server's abilities; empty: none are told
 		`{"labels":{"module":"naming"},"abilityTable":{"fuzzyWatch":true,"lock":true}}`: persistent,
 		`{"clientVersion":"Nacos-Go-Client:v2.3.5","abilityTable":{"fuzzyWatch":true}}`: fuzzy,

@@ -19,10 +19,11 @@ type told struct {
 	SyncType  string
 	Pattern   string `json:"groupKeyPattern"`
 	Contexts  []struct {
-		ServiceKey, ChangedType string
+		ServiceKey, GroupKey, ChangedType string
 	}
 	TotalBatch, CurrentBatch int
 	ServiceKey, ChangedType  string
+	GroupKey, ChangeType     string
 }
 
 // notices returns the messages of fuzzy watches since its last call, and acknowledges them
@@ -44,16 +45,18 @@ func (c *client) notices(t *testing.T, ack bool) []told {
 
 // words abbreviates notices: "init 1/2 a+ b+", "finish 1/1", "a-".
 func words(notices []told) (out []string) {
-	sign := map[string]string{"ADD_SERVICE": "+", "DELETE_SERVICE": "-"}
+	sign := map[string]string{
+		"ADD_SERVICE": "+", "DELETE_SERVICE": "-", "ADD_CONFIG": " +", "CONFIG_CHANGED": " +", "DELETE_CONFIG": " -",
+	}
 	kinds := map[string]string{wire.FuzzyInit: "init", wire.FuzzyDiff: "diff", wire.FuzzyFinish: "finish"}
 	for _, n := range notices {
-		if n.typ == wire.TypeFuzzyChange {
-			out = append(out, n.ServiceKey+sign[n.ChangedType])
+		if n.typ == wire.TypeFuzzyChange || n.typ == wire.TypeConfigFuzzyChange {
+			out = append(out, n.ServiceKey+n.GroupKey+sign[n.ChangedType+n.ChangeType])
 			continue
 		}
 		w := fmt.Sprintf("%s %d/%d", kinds[n.SyncType], n.CurrentBatch, n.TotalBatch)
 		for _, c := range n.Contexts {
-			w += " " + c.ServiceKey + sign[c.ChangedType]
+			w += " " + c.ServiceKey + c.GroupKey + sign[c.ChangedType]
 		}
 		out = append(out, w)
 	}
@@ -173,6 +176,31 @@ func TestFuzzy_ReconnectedClientGetsTheDifference(t *testing.T) {
 		pass(time.Minute)
 		require.Empty(t, c.notices(t, true))
 	}, limits(20, 500))
+}
+
+func TestFuzzy_InterruptedFirstRoundEndsWithoutWhatHasGone(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		n.change(t, true, service("a"), service("b"))
+		c := n.join(t)
+		c.fuzzy(t, "WATCH", "public>>g>>*", `,"initializing":true,"receivedGroupKeys":["public@@g@@a","public@@g@@gone"]`)
+		pass(first)
+		require.Equal(t, []string{"init 1/1 public@@g@@b+ public@@g@@gone-"}, words(c.notices(t, true)))
+		require.Equal(t, []string{"finish 1/1"}, words(c.notices(t, true)))
+	}, limits(20, 500))
+}
+
+func TestFuzzy_ChangesNameAPatternThatClientsCannotMatch(t *testing.T) {
+	for _, pattern := range []string{"public>>g>>a*z", "public>>g>>.*"} {
+		bubble(t, func(t *testing.T, n *node) {
+			c := n.join(t)
+			c.fuzzy(t, "WATCH", pattern, "")
+			pass(first)
+			n.change(t, true, service("abz"))
+			got := c.notices(t, true)
+			require.Equal(t, []string{"diff 1/1 public@@g@@abz+"}, words(got))
+			require.Equal(t, pattern, got[0].Pattern)
+		}, limits(20, 500))
+	}
 }
 
 func TestFuzzy_Limits(t *testing.T) {

@@ -48,7 +48,7 @@ func (c *call) noteRefusal(err error) {
 		c.expired.Add(1)
 	}
 	switch c.payload.Type {
-	case wire.TypeSubscribeService, wire.TypeFuzzyWatch, wire.TypeConfigListen:
+	case wire.TypeSubscribeService, wire.TypeFuzzyWatch, wire.TypeConfigListen, wire.TypeConfigFuzzyWatch:
 		c.refusal.Store(why)
 	}
 }

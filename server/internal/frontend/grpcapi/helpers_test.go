@@ -49,8 +49,8 @@ type node struct {
 	listener   *listener // nil over TCP
 }
 
-// interrupted is a registry whose registrations by connections can be delayed or refused. Once
-// begun, they do not end with the request.
+// interrupted is a registry whose registrations can be delayed or refused. Once
+// begun, ephemeral ones do not end with the request.
 type interrupted struct {
 	*registry.Registry
 	before atomic.Pointer[func() error] // runs before each registration; nil: nothing
@@ -65,6 +65,15 @@ func (r *interrupted) Register(ctx context.Context, svc naming.ServiceKey, conne
 		}
 	}
 	return r.Registry.Register(context.WithoutCancel(ctx), svc, connection, i)
+}
+
+func (r *interrupted) RegisterAddress(ctx context.Context, svc naming.ServiceKey, i *naming.Instance) error {
+	if before := r.before.Load(); before != nil {
+		if err := (*before)(); err != nil {
+			return err
+		}
+	}
+	return r.Registry.RegisterAddress(ctx, svc, i)
 }
 
 // set makes these the only instances of a service.

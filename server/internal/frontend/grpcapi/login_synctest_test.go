@@ -65,7 +65,8 @@ func TestCalls_NeedPermission(t *testing.T) {
 			wire.TypeServiceQuery: "}", wire.TypeSubscribeService: `,"subscribe":true}`, wire.TypeServiceList: `,"pageNo":1,"pageSize":10}`,
 			wire.TypeConfigQuery: config, wire.TypeConfigPublish: config, wire.TypeConfigRemove: config, wire.TypeConfigListen: config,
 			wire.TypeFuzzyWatch: `,"groupKeyPattern":"public>>g>>*","watchType":"WATCH"}`, copies.ReportRequest: "}",
-			copies.CoverageRequest: "}", copies.ArrivalsRequest: `,"instances":[]}`, clienthook.RenderRequest: "}",
+			wire.TypeConfigFuzzyWatch: `,"groupKeyPattern":"public>>g>>*","watchType":"WATCH"}`,
+			copies.CoverageRequest:    "}", copies.ArrivalsRequest: `,"instances":[]}`, clienthook.RenderRequest: "}",
 		}
 		withoutService := []string{wire.TypeServiceList, copies.ReportRequest, copies.CoverageRequest, clienthook.RenderRequest}
 		for typ, request := range n.requests {

@@ -97,7 +97,7 @@ func (c *conn) mayRebalanceLocked() bool {
 // noteRequest records the time of a request that the client would have to repeat on another connection.
 func (c *conn) noteRequest(typ string) {
 	subscribes := typ == wire.TypeSubscribeService || typ == wire.TypeConfigListen
-	if subscribes || typ == wire.TypeFuzzyWatch || changesInstances(typ) {
+	if subscribes || typ == wire.TypeFuzzyWatch || typ == wire.TypeConfigFuzzyWatch || changesInstances(typ) {
 		c.changed.Store(c.active.Load())
 	}
 }

@@ -121,18 +121,21 @@ func (c *conn) lostSubscription(reader *access.Caller) (about problem.Subject, l
 	c.mu.Lock()
 	subscriber, fuzzy, watcher := c.subscriber, c.fuzzy, c.configs
 	c.mu.Unlock()
-	var keys []naming.ServiceKey
+	var services, configs []naming.ServiceKey
 	if subscriber != nil {
-		keys = subscriber.Services()
+		services = subscriber.Services()
+	}
+	if watcher != nil {
+		configs = watcher.Allowed()
 	}
 	if fuzzy != nil {
-		keys = append(keys, fuzzy.patterns()...)
+		services = append(services, fuzzy.patterns(access.ReadService)...)
+		configs = append(configs, fuzzy.patterns(access.ReadConfig)...)
 	}
-	keys = slices.DeleteFunc(keys, func(k naming.ServiceKey) bool { return reader.May(access.ReadService, k) })
-	if len(keys) == 0 && watcher != nil {
+	keys := slices.DeleteFunc(services, func(k naming.ServiceKey) bool { return reader.May(access.ReadService, k) })
+	if len(keys) == 0 {
 		about.Config = true
-		keys = watcher.Allowed()
-		keys = slices.DeleteFunc(keys, func(k naming.ServiceKey) bool { return reader.May(access.ReadConfig, k) })
+		keys = slices.DeleteFunc(configs, func(k naming.ServiceKey) bool { return reader.May(access.ReadConfig, k) })
 	}
 	if len(keys) == 0 {
 		return about, false

@@ -83,8 +83,8 @@ type Config struct {
 
 	MaxConnections      int // 0: no limit
 	MaxConnectionsPerIP int // 0: no limit
-	FuzzyPatterns       int // different patterns of fuzzy watches on this node
-	FuzzyMatches        int // services that a fuzzy watch reports
+	FuzzyPatterns       int // different patterns of fuzzy watches on this node, for services and for configurations each
+	FuzzyMatches        int // names that a fuzzy watch reports
 }
 
 // maxMessage is the largest request, in bytes (grpc.md 1.4).

@@ -84,11 +84,12 @@ func (s *Server) requestTypes() map[string]requestType {
 		wire.TypeServiceQuery:       {permission: access.ReadService, serve: s.serviceQuery, answer: wire.TypeQueryAnswer},
 		wire.TypeServiceList:        {permission: access.ReadService, serve: s.serviceList, answer: wire.TypeListAnswer},
 		wire.TypeSubscribeService:   {permission: access.ReadService, serve: s.subscribeService, answer: wire.TypeSubscribeAnswer},
-		wire.TypeFuzzyWatch:         {permission: access.ReadService, serve: s.fuzzyWatch, answer: wire.TypeFuzzyAnswer},
+		wire.TypeFuzzyWatch:         {permission: access.ReadService, serve: s.watchServices, answer: wire.TypeFuzzyAnswer},
 		wire.TypeConfigQuery:        {permission: access.ReadConfig, serve: s.configQuery, answer: wire.TypeConfigQueryAnswer},
 		wire.TypeConfigPublish:      {permission: access.WriteConfig, serve: s.configPublish, answer: wire.TypeConfigPublishAnswer},
 		wire.TypeConfigRemove:       {permission: access.WriteConfig, serve: s.configRemove, answer: wire.TypeConfigRemoveAnswer},
 		wire.TypeConfigListen:       {permission: access.ReadConfig, serve: s.configListen, answer: wire.TypeConfigListenAnswer},
+		wire.TypeConfigFuzzyWatch:   {permission: access.ReadConfig, serve: s.watchConfigs, answer: wire.TypeConfigFuzzyAnswer},
 		copies.ReportRequest:        {permission: access.Publish, serve: s.linkReport, answer: copies.ReportAnswer},
 		copies.CoverageRequest:      {permission: access.Publish, serve: s.linkCoverage, answer: copies.CoverageAnswer},
 		copies.ArrivalsRequest:      {permission: access.Publish, serve: s.linkArrivals, answer: copies.ArrivalsAnswer},
@@ -147,7 +148,7 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 	}
 	typ, ok := s.requests[p.Type]
 	if !ok {
-		return wire.ErrorAnswer(500, 302, "RequestHandler Not Found"), nil
+		return c.refuseUnknown(p.Type), nil
 	}
 	served := typ.anytime || c.awaitSetup(ctx)
 	if !typ.anytime && !c.streaming.Load() {
@@ -295,6 +296,7 @@ func (s *Server) healthCheck(_ context.Context, c *call, body []byte) *wire.Payl
 	if answer := s.decode(c, body, &request); answer != nil {
 		return answer
 	}
+	c.reportUnservedModule()
 	return wire.HealthCheckAnswer()
 }
 

@@ -17,9 +17,6 @@ func absent(path string) (part string, ok bool) {
 		{"/v3/client/cs/", configuration},
 		{"/v3/admin/cs/", configuration},
 		{"/v3/console/cs/", configuration},
-		{"/v3/client/ai/", registries},
-		{"/v3/admin/ai/", registries},
-		{"/v3/console/ai/", registries},
 		{"/v3/admin/core/plugin", plugins},
 		{"/v3/console/plugin", plugins},
 	} {
@@ -32,7 +29,6 @@ func absent(path string) (part string, ok bool) {
 
 const (
 	configuration = "Rollcall has no such call for configurations: it has no quotas, no metrics of clients and no database to maintain. See /openapi.yaml"
-	registries    = "Rollcall has no registry of AI services: it registers services of any kind by the naming API"
 	plugins       = "Rollcall has no plugins"
 )
 

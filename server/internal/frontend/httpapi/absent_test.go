@@ -16,8 +16,6 @@ func TestAbsent(t *testing.T) {
 		"/nacos/v1/cs/capacity?group=g":    configuration,
 		"/nacos/v2/cs/config/unknown":      configuration,
 		"/nacos/v3/admin/cs/capacity":      configuration,
-		"/nacos/v3/client/ai/mcp":          registries,
-		"/nacos/v3/admin/ai/agent/list":    registries,
 		"/nacos/v3/admin/core/plugin/list": plugins,
 	} {
 		for method, status := range map[string]int{"GET": 404, "HEAD": 404, "POST": 410, "PUT": 410, "DELETE": 410} {

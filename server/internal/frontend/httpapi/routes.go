@@ -66,7 +66,7 @@ type entry struct {
 
 // FrontEnd returns the routes of the table, and the answers to other requests for paths of Nacos.
 func (s *Server) FrontEnd() web.FrontEnd {
-	f := web.FrontEnd{Intercept: s.intercept, Unrouted: unrouted}
+	f := web.FrontEnd{Intercept: s.intercept, Unrouted: s.unrouted}
 	for _, g := range s.table() {
 		for prefix := range strings.FieldsSeq(g.prefixes) {
 			for _, r := range g.routes {
@@ -103,7 +103,10 @@ func (s *Server) intercept(w http.ResponseWriter, r *http.Request) bool {
 }
 
 // unrouted answers unknown paths and methods as the version of Nacos does that the path belongs to.
-func unrouted(w http.ResponseWriter, r *http.Request, methods []string) bool {
+func (s *Server) unrouted(w http.ResponseWriter, r *http.Request, methods []string) bool {
+	if len(methods) == 0 && s.refuseUnserved(w, r) {
+		return true
+	}
 	path := r.URL.Path
 	allow := web.Allow(methods)
 	if isV3(path) {

@@ -26,6 +26,13 @@ export const words = {
  * and a test fails if the server no longer has one.
  */
 export const phrases: Record<string, string> = {
+  // The APIs that Rollcall does not serve.
+  'the AI registry of Nacos': 'Nacos 的 AI 注册中心',
+  'the locks of Nacos': 'Nacos 的分布式锁',
+  'the Eureka API': 'Eureka API',
+  'the Consul API': 'Consul API',
+  'an unknown gRPC request': '未知的 gRPC 请求',
+
   // Results of probes.
   '%s (seen by %s)': '{1:detail}（由 {2} 判定）',
   '%s reaches it; %s: %s': '{1} 能探测到；{2}：{3:detail}',

@@ -68,6 +68,7 @@ export const titles = messages({
   setting: ['A setting needs a review', '设置需要检查'],
   'callers-refused': ['Callers are refused', '调用方被拒绝'],
   'client-mistake': ['A client makes a mistake', '客户端用法有误'],
+  'api-unserved': ['A client uses a missing API', '客户端使用了未提供的 API'],
   'repeated-warning': ['A warning repeats in the log', '日志中反复出现警告'],
   certificate: ['A certificate needs renewal', '证书需要更换'],
   'audit-log': ['Audit entries are lost', '审计日志写入失败'],

@@ -1,0 +1,110 @@
+//go:build linux && !race
+
+package integration
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// installNacos3 installs the newest tested Java SDK, or the version in ROLLCALL_TEST_JAVA.
+func installNacos3(t *testing.T) configProgram {
+	t.Helper()
+	folder, err := filepath.Abs(filepath.Join("clients", "nacos3"))
+	require.NoError(t, err)
+	version := cmp.Or(os.Getenv("ROLLCALL_TEST_JAVA"), "3.2.1")
+	return configProgram{filepath.Join(folder, "run"), installClient(t, folder, version)}
+}
+
+// result sends a command once, and returns its result.
+func (p *configProcess) result(t *testing.T, command string) string {
+	t.Helper()
+	_, err := fmt.Fprintln(p.commands, command)
+	require.NoError(t, err)
+	return nextLine(t, p.results)
+}
+
+// requireEvents requires the next events of the watchers, in any order.
+func (p *configProcess) requireEvents(t *testing.T, want ...string) {
+	t.Helper()
+	var got []string
+	for range want {
+		got = append(got, nextLine(t, p.changes))
+	}
+	require.ElementsMatch(t, want, got)
+}
+
+// nodeWithClient returns the node that has the only gRPC client.
+func (c *Cluster) nodeWithClient(t *testing.T) *Node {
+	t.Helper()
+	var nodes []*Node
+	eventually(t, secs(30), func() error {
+		nodes = slices.DeleteFunc(c.Running(), func(n *Node) bool { return n.metric(t, "rollcall_connections") == 0 })
+		if len(nodes) != 1 {
+			return fmt.Errorf("%d nodes have connections", len(nodes))
+		}
+		return nil
+	})
+	return nodes[0]
+}
+
+func TestRuntimes_Nacos3FuzzyWatchOfConfigurations(t *testing.T) {
+	program, c := installNacos3(t), StartCluster(t, 3)
+	change := func(method, id string) {
+		t.Helper()
+		eventually(t, secs(30), func() error { // an election may be running
+			a := c.Running()[0].Do(t, method, "/nacos/v1/cs/configs", Params{"group": "G", "dataId": id, "content": "x"})
+			if a.Status != 200 {
+				return fmt.Errorf("%s %s: %s", method, id, a.Body)
+			}
+			return nil
+		})
+	}
+	for _, id := range []string{"route-0", "secret-0"} {
+		change("POST", id)
+	}
+	c.Nodes[0].RequireTool(t, "role", "allow", "routes", "r", "public:*:config/route-*")
+	password := c.Nodes[0].AddApplication(t, "gateway", "routes")
+	p := program.start(t, c, t.TempDir(), "LOGIN_USER=gateway", "LOGIN_PASSWORD="+password)
+	require.Equal(t, "[route-0+G+public]", p.result(t, "watch route-*"))
+	p.requireEvents(t, "ADD_CONFIG route-0")
+	require.Contains(t, p.result(t, "watch *"), "TimeoutException", "the pattern is wider than the permission")
+
+	round := 0
+	replace := func() []string {
+		round++
+		change("POST", fmt.Sprint("secret-", round))
+		change("POST", fmt.Sprint("route-", round))
+		change("DELETE", fmt.Sprint("route-", round-1))
+		return []string{fmt.Sprint("ADD_CONFIG route-", round), fmt.Sprint("DELETE_CONFIG route-", round-1)}
+	}
+	p.requireEvents(t, replace()...)
+	for _, stop := range []func(*Node){func(n *Node) { n.Stop(t) }, func(n *Node) { n.Kill(t) }} {
+		used := c.nodeWithClient(t)
+		stop(used)
+		p.requireEvents(t, replace()...)
+		require.NoError(t, used.Start())
+		p.requireEvents(t, replace()...)
+	}
+
+	// The SDK cannot match a * inside a name by itself.
+	require.Equal(t, "[]", p.result(t, "watch route-*.json"))
+	change("POST", "route-a.json")
+	p.requireEvents(t, "ADD_CONFIG route-a.json", "ADD_CONFIG route-a.json")
+	require.Empty(t, p.changes)
+}
+
+func TestRuntimes_Nacos3LearnsThatTheAIRegistryIsMissing(t *testing.T) {
+	program, n := installNacos3(t), StartNode(t)
+	p := program.start(t, &Cluster{Nodes: []*Node{n}}, t.TempDir())
+	for _, command := range []string{"prompt", "mcp", "agent", "prompt"} {
+		require.Regexp(t, "does not (support|serve)", p.result(t, command+" weather"), command)
+	}
+	require.Regexp(t, `does not serve the AI registry.* client 127\.0\.0\.1 \(Nacos-Java-Client`, n.RequireTool(t, "status"))
+}

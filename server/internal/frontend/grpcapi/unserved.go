@@ -1,0 +1,57 @@
+package grpcapi
+
+import (
+	"strings"
+
+	"rollcall/internal/wire"
+	"rollcall/server/internal/request/unserved"
+)
+
+// refuseUnknown answers a request whose type is not in the table, and tells the operator.
+//
+// A known request of a missing feature is refused in its own response type. After an ErrorResponse, SDKs repeat the
+// request, take the connection for broken, and blame the network in the following calls.
+func (c *conn) refuseUnknown(typ string) *wire.Payload {
+	api, answer := unservedType(typ)
+	api.Report(c.server.log, unserved.Call{From: c.from, Agent: c.agent(), Request: typ})
+	if api == unserved.UnknownRequest {
+		return wire.ErrorAnswer(500, 302, "RequestHandler Not Found")
+	}
+	return wire.NotImplemented(answer, api.Refusal())
+}
+
+// unservedType returns the feature that a request type belongs to, and the type of its response.
+func unservedType(typ string) (api unserved.API, answer string) {
+	switch name, _ := strings.CutSuffix(typ, "Request"); name {
+	case typ:
+	case "LockOperation":
+		return unserved.Locks, name + "Response"
+	case "QueryMcpServer", "ReleaseMcpServer", "McpServerEndpoint", "QueryAgentCard", "ReleaseAgentCard", "AgentEndpoint",
+		"QueryPrompt":
+		return unserved.AIRegistry, name + "Response"
+	case "BatchAgentEndpoint":
+		return unserved.AIRegistry, "AgentEndpointResponse"
+	}
+	return unserved.UnknownRequest, ""
+}
+
+// reportUnservedModule tells the operator about a connection for a missing feature. Its SDK sends no request, because
+// it has learned in the setup that the feature is missing. Its health checks repeat the report while it is connected.
+func (c *conn) reportUnservedModule() {
+	c.mu.Lock()
+	setup := c.setup
+	c.mu.Unlock()
+	if setup == nil {
+		return
+	}
+	var api unserved.API
+	switch setup.Labels["module"] {
+	case "ai":
+		api = unserved.AIRegistry
+	case "lock":
+		api = unserved.Locks
+	default:
+		return
+	}
+	api.Report(c.server.log, unserved.Call{From: c.from, Agent: c.agent()})
+}
