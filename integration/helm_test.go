@@ -186,7 +186,7 @@ func TestHelm_Examples(t *testing.T) {
 			"Service/nacos-cs spec.clusterIP": "", "Service/nacos-cs spec.ports.#.port": "[8848,9848]", "Service/nacos spec.type": "ClusterIP",
 		},
 		"dns": {
-			"Service/rollcall-dns spec.ports.#.targetPort": `["dns","dns-udp"]`, "Service/rollcall spec.ports.#.port": "[8848,9848]",
+			"Service/rollcall-dns spec.ports.#.targetPort": `[8600,"dns-udp"]`, "Service/rollcall spec.ports.#.port": "[8848,9848]",
 			set + containerPath + `ports.#(name=="dns-udp")`:                     `{"containerPort":8600,"name":"dns-udp","protocol":"UDP"}`,
 			set + containerPath + `env.#(name=="ROLLCALL_DNS_NAMESPACES").value`: "public,shop",
 		},

@@ -51,7 +51,8 @@ spec:
   clusterIP: {{ quote . }}
   {{- end }}
   selector: {{- include "rollcall.selector" . | nindent 4 }}
+  {{- /* A strategic merge patch applies any change of port 53 to the first entry, so the second must stay constant. */}}
   ports:
-    - {name: dns, port: 53, targetPort: dns}
+    - {name: dns, port: 53, targetPort: {{ .Values.dns.port }}}
     - {name: dns-udp, port: 53, targetPort: dns-udp, protocol: UDP}
 {{- end }}

@@ -103,7 +103,9 @@ spec:
             - {name: gossip, containerPort: 7847}
             - {name: gossip-udp, containerPort: 7847, protocol: UDP}
             {{- if .Values.dns.enabled }}
-            - {name: dns, containerPort: {{ .Values.dns.port }}}
+            {{- /* A strategic merge patch joins the entries that it adds for one number. The first has no name, so that
+            the result is the second. It must stay: a patch that removes it removes both. */}}
+            - {containerPort: {{ .Values.dns.port }}}
             - {name: dns-udp, containerPort: {{ .Values.dns.port }}, protocol: UDP}
             {{- end }}
           {{- $live := "httpGet: {path: /livez, port: http}" }}
