@@ -141,11 +141,10 @@ func (r chartRelease) must(t *testing.T, method, path, patch string) (answer gjs
 	return answer
 }
 
-// setReady dates the condition back, so that minReadySeconds has passed.
 func (r chartRelease) setReady(t *testing.T, k int, status string) {
 	t.Helper()
 	r.must(t, http.MethodPatch, r.pod(k)+"/status",
-		`{"status":{"phase":"Running","conditions":[{"type":"Ready","status":"`+status+`","lastTransitionTime":"2020-01-01T00:00:00Z"}]}}`)
+		`{"status":{"phase":"Running","conditions":[{"type":"Ready","status":"`+status+`"}]}}`)
 }
 
 // versions returns the resource version of each pod, which changes with anything in it.

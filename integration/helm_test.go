@@ -223,7 +223,7 @@ func TestHelm_DefaultsAreThoseOfThePlainManifest(t *testing.T) {
 	for key, object := range plain {
 		require.Contains(t, chart, key)
 		for _, path := range []string{
-			"spec.[ports,clusterIP,publishNotReadyAddresses,maxUnavailable,serviceName,replicas,podManagementPolicy,minReadySeconds]",
+			"spec.[ports,clusterIP,publishNotReadyAddresses,maxUnavailable,serviceName,replicas,podManagementPolicy]",
 			"spec.volumeClaimTemplates.0.spec", podPath + "[enableServiceLinks,terminationGracePeriodSeconds,securityContext]",
 			containerPath + "[image,resources,ports,startupProbe,livenessProbe,readinessProbe,securityContext]",
 			containerPath + `env.#(name!="ROLLCALL_BOOTSTRAP_EXPECT")#`,

@@ -63,6 +63,7 @@ func TestStatus_BlockedPortsAreNotSafe(t *testing.T) {
 	require.Eventually(t, func() bool { return !follower.Running() }, secs(60), 20*time.Millisecond)
 	block(follower, peerPort)
 	require.NoError(t, follower.Launch())
+	require.Eventually(t, follower.Ready, 3*time.Minute, 100*time.Millisecond, "it waits a minute for its vote")
 	problemtest.Await(t, follower.status(t), api.ProblemNodeNoVote)
 	problemtest.Await(t, leader.status(t), api.ProblemNodeDown)
 	network.Heal(t)

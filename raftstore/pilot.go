@@ -196,11 +196,12 @@ func (p *pilot) remove(server *autopilot.Server) {
 	}
 }
 
-// Electorate reports on the votes after this node was started without data. awaitsVote
-// is true if the node will get a vote but has none yet. deadVoter is true if a voter is
-// not alive, for example the one that this node replaces.
+// Electorate reports on the votes after the start of this node. awaitsVote is true if the
+// node will get a vote but has none yet: it is new, or has lost its vote while it was down.
+// deadVoter is true if the node was started without data and a voter is not alive, for example
+// the one that it replaces. Both are false while the store is [Store.Stale]: only a leader changes votes.
 func (s *Store) Electorate() (awaitsVote, deadVoter bool) {
-	if !s.blank {
+	if s.Stale() {
 		return false, false
 	}
 	view, alive, votes := s.view(), 0, false
@@ -212,7 +213,7 @@ func (s *Store) Electorate() (awaitsVote, deadVoter bool) {
 			deadVoter = true
 		}
 	}
-	return !votes && alive < maxVoters, deadVoter
+	return !votes && alive < maxVoters, deadVoter && s.blank
 }
 
 // GetServerExt implements autopilot.Promoter.

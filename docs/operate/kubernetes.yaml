@@ -46,7 +46,6 @@ spec:
   serviceName: rollcall-peers
   replicas: 3
   podManagementPolicy: Parallel
-  minReadySeconds: 10
   selector:
     matchLabels: {app: rollcall}
   template:

@@ -10,8 +10,6 @@ spec:
   replicas: {{ .Values.replicas }}
   # A node is ready only when it has reached a majority.
   podManagementPolicy: Parallel
-  # A node that joins gets its vote 5 seconds after it has caught up.
-  minReadySeconds: 10
   selector:
     matchLabels: {{- include "rollcall.selector" . | nindent 6 }}
   template:

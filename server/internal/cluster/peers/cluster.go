@@ -155,8 +155,8 @@ func (c *Cluster) Ready() error {
 // it replaces a node that failed.
 const votingTimeout = time.Minute
 
-// Voting implements registry.Cluster. It concerns nodes that started with an empty disk: when
-// machines are replaced one after the other, the next one has to wait for it. It also returns
+// Voting implements registry.Cluster. It concerns nodes that started without a vote: when nodes
+// are restarted or replaced one after the other, the next one has to wait for it. It also returns
 // an error for a node that does not belong to the nodes that it was told to join.
 func (c *Cluster) Voting() error {
 	if err := c.members.Ready(); err != nil {
