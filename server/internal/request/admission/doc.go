@@ -3,10 +3,15 @@
 //
 // # Rounds
 //
-// A [Queue] admits about two milliseconds of work for each CPU, and then waits until the process has caught up: until a
+// A [Queue] admits a few milliseconds of work, and then waits until the process has caught up: until a
 // byte that it sends to itself has come through the network poller. That is one round. Raft, gossip, health checks,
 // heartbeats and acknowledgements do not pass the queue, so they wait for one round instead of all clients. On a node
 // with an idle CPU, a round takes microseconds.
+//
+// GOMAXPROCS only limits the size of a round, because a container without a CPU limit may get a fraction of one CPU on a
+// large host. A backlog begins with two milliseconds of work for one CPU. The size doubles while rounds are short, up to
+// that work for each CPU, and shrinks when a round takes more than 20 ms. A round ends as soon as a CPU is idle, so a
+// small size leaves no CPU unused.
 //
 // # Order
 //

@@ -14,11 +14,13 @@ type lag struct {
 
 func (l *lag) begin(now time.Time) { l.began = now }
 
-func (l *lag) end(now time.Time) {
-	if took := now.Sub(l.began); took > l.faded(now) {
+func (l *lag) end(now time.Time) (took time.Duration) {
+	took = now.Sub(l.began)
+	if took > l.faded(now) {
 		l.peak, l.peakAt = took, now
 	}
 	l.began = time.Time{}
+	return took
 }
 
 func (l *lag) faded(now time.Time) time.Duration {

@@ -3,7 +3,6 @@ package admission
 import (
 	"container/list"
 	"context"
-	"runtime"
 	"sync"
 	"time"
 )
@@ -13,8 +12,6 @@ const (
 	requestCost    = 1
 	connectionCost = 4
 	pushesCost     = 16
-	// roundCost is the work that a round admits for each CPU: about two milliseconds.
-	roundCost = 16
 )
 
 const (
@@ -35,6 +32,7 @@ type Queue struct {
 
 	mu                            sync.Mutex
 	requests, connections, pushes lane
+	size                          int // the work of this round
 	budget                        int // that is left in this round; positive only if nothing waits
 	turns                         int
 	overload                      overload
@@ -67,7 +65,7 @@ func New() (*Queue, error) {
 // NewPaced returns a queue whose rounds end when a function returns.
 func NewPaced(awaitRound func()) *Queue {
 	return &Queue{
-		awaitRound: awaitRound, close: func() error { return nil }, budget: roundCost,
+		awaitRound: awaitRound, close: func() error { return nil }, size: roundCost, budget: roundCost,
 		requests: lane{cost: requestCost}, connections: lane{cost: connectionCost}, pushes: lane{cost: pushesCost},
 	}
 }
@@ -128,14 +126,15 @@ func (q *Queue) dispatch() {
 func (q *Queue) beginRound(now time.Time) (spent bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.lag.end(now)
+	q.size = nextRoundSize(q.size, q.lag.end(now))
 	q.overload.observe(now, max(q.requests.longestWait(now), q.connections.longestWait(now)))
 	for held := &q.connections; held.Len() > 0 && held.Front().Value.(*waiter).gone(); {
 		held.release(held.Front(), false)
 	}
-	for q.budget += roundCost * runtime.GOMAXPROCS(0); q.budget > 0; q.turns++ {
+	for q.budget += q.size; q.budget > 0; q.turns++ {
 		l, place := q.nextLocked(now)
-		if place == nil {
+		if place == nil { // the next rounds are short for lack of work, which says nothing about the CPUs
+			q.size, q.budget = roundCost, min(q.budget, roundCost)
 			return false
 		}
 		q.budget -= l.cost

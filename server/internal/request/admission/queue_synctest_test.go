@@ -2,7 +2,6 @@ package admission
 
 import (
 	"context"
-	"runtime"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -27,7 +26,7 @@ func underLoad(t *testing.T, wait time.Duration, oneConnection bool, test func(t
 		ctx, cancel := context.WithCancel(t.Context())
 		var clients sync.WaitGroup
 		shared := NewLine()
-		for range int(wait/round) * roundCost * runtime.GOMAXPROCS(0) {
+		for range int(wait/round) * roundCost {
 			line := shared
 			if !oneConnection {
 				line = NewLine()
@@ -76,7 +75,7 @@ func TestQueue_EveryWaitEnds(t *testing.T) {
 
 func TestQueue_HoldsConnections_AndAdmitsTheNewestFirst(t *testing.T) {
 	underLoad(t, 2*time.Second, false, func(t *testing.T, q *Queue, _ func()) {
-		count := 20 * runtime.GOMAXPROCS(0)
+		const count = 20
 		admitted := make(chan int, count)
 		for k := range count {
 			go func() {
