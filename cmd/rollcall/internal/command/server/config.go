@@ -1,6 +1,7 @@
 package server
 
 import (
+	"errors"
 	"slices"
 	"text/tabwriter"
 
@@ -45,7 +46,7 @@ stored data are left alone, so the node may be running.`,
 				c.PrintErrln("warning:", text)
 			}
 			if err == nil {
-				err = cfg.Preflight()
+				err = errors.Join(checkMemoryShare(), cfg.Preflight())
 			}
 			if err != nil {
 				return err

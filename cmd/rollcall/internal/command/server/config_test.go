@@ -86,6 +86,20 @@ func TestConfigValidate_WarnsOfMemorySettings(t *testing.T) {
 	sh.Expect("config validate --bind 127.0.0.1 --data-dir "+t.TempDir(), 0, `warning: GOGC is "50%"`)
 }
 
+func TestServer_RefusesAnInvalidShareOfMemory(t *testing.T) {
+	sh, flags := clitest.New(t), " --bind 127.0.0.1 --data-dir "+t.TempDir()
+	for _, value := range []string{"90%", "90", "0", "-1", "NaN", "OFF"} {
+		t.Setenv("AUTOMEMLIMIT", value)
+		for _, command := range []string{"settings validate", "server"} {
+			sh.Expect(command+flags, 1, `AUTOMEMLIMIT is "`+value+`": it must be off, or`)
+		}
+	}
+	for _, value := range []string{"", "off", "0.8", "1"} {
+		t.Setenv("AUTOMEMLIMIT", value)
+		sh.Expect("settings validate"+flags, 0, "ok")
+	}
+}
+
 func TestConfigValidate_WarnsOfNacosVariables(t *testing.T) {
 	t.Parallel()
 	sh := clitest.New(t)

@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"math"
 	"os"
 	"runtime"
@@ -11,23 +10,7 @@ import (
 	"runtime/metrics"
 	"strconv"
 	"time"
-
-	"github.com/KimMachineGun/automemlimit/memlimit"
 )
-
-// limitMemory sets the memory limit of the garbage collector to 90 % of the container's
-// limit, unless GOMEMLIMIT is set. A growing node then collects more often before the kernel
-// kills it.
-func limitMemory(log *slog.Logger) {
-	switch limit, err := memlimit.Set(); {
-	case err != nil:
-		log.Debug("unknown memory limit, set GOMEMLIMIT", "err", err)
-	case limit < math.MaxInt64:
-		log.Info("memory limit", "bytes", limit)
-	}
-}
-
-func memoryLimit() int64 { return debug.SetMemoryLimit(-1) } // only reads
 
 // leastMemoryLimit is about what an idle node takes.
 const leastMemoryLimit = 32 << 20

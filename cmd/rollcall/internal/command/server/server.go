@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/spf13/cobra"
 
 	"rollcall/cmd/rollcall/internal/cli"
@@ -55,7 +56,11 @@ func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings []string,
 		return err
 	}
 	log := problem.NewReporter(logger)
-	limitMemory(log.Logger)
+	ctx, stopWatching := context.WithCancel(c.Context())
+	defer stopWatching()
+	if err := limitMemory(ctx, memlimit.FromCgroup, log.Logger); err != nil {
+		return err
+	}
 	reportSettings(log, cfg, warnings, env.Variables.Get)
 	limitGarbage()
 	node, err := server.New(cfg, env.Version, log)
@@ -71,8 +76,6 @@ func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings []string,
 	if err := notifySystemd(c.Context()); err != nil {
 		problem.Passing(log, "systemd was not told of the start", "err", err)
 	}
-	ctx, stopWatching := context.WithCancel(c.Context())
-	defer stopWatching()
 	path := cmp.Or(c.Flag("config").Value.String(), env.Variables[settings.EnvPrefix+"CONFIG"])
 	go watchSettings(ctx, log, path, cfg, func() (server.Config, error) {
 		next, _, err := loadSettings(env, c)
