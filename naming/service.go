@@ -102,9 +102,9 @@ type Checker struct {
 
 	Service string `json:"service,omitempty"` // of GRPC, which the server is asked for
 
-	TLS        bool   `json:"tls,omitempty"` // of all types, like the following
-	ServerName string `json:"serverName,omitempty"`
-	Verify     bool   `json:"verify,omitempty"` // the certificate
+	TLS        bool   `json:"tls,omitempty"`        // of all types, like the following
+	ServerName string `json:"serverName,omitempty"` // for TLS, and the authority of HTTP and GRPC
+	Verify     bool   `json:"verify,omitempty"`     // the certificate
 
 	// Zero values mean the defaults, which the switches of Nacos change.
 	Interval time.Duration `json:"interval,omitempty"`

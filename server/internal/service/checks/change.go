@@ -150,6 +150,9 @@ func checkRequest(c naming.Checker) error {
 	if !probe.ValidPath(c.Path) {
 		return refuse("path", "is not valid in a URL: write %% as %%25, and escape control characters")
 	}
+	if !probe.ValidServerName(c.ServerName) {
+		return refuse("serverName", "is %q: it must be a host name, such as shop.example.com", naming.Clip(c.ServerName))
+	}
 	if n := probe.InvalidHeader(c.Headers); n > 0 {
 		return refuse("headers", "has an invalid entry at position %d: each must be name:value, such as Accept:text/plain", n)
 	}

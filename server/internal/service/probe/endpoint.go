@@ -9,6 +9,7 @@ import (
 	"time"
 	"unique"
 
+	"golang.org/x/net/http/httpguts"
 	"golang.org/x/net/idna"
 
 	"rollcall/naming"
@@ -20,12 +21,13 @@ const DefaultInterval = 2 * time.Second
 // Settings are those of a cluster, with their defaults and the values derived from them. Comparable.
 type Settings struct {
 	naming.Checker
-	request httpRequest
+	request   httpRequest
+	authority string // of HTTP and gRPC requests; empty: the address of the instance
 }
 
 // SettingsOf returns the shared settings for a checker.
 func SettingsOf(c naming.Checker) unique.Handle[Settings] {
-	s, timeout := Settings{Checker: c}, 2*time.Second
+	s, timeout := Settings{Checker: c, authority: authorityOf(c.ServerName)}, 2*time.Second
 	switch c.Type {
 	case naming.CheckTCP:
 		timeout = time.Second
@@ -46,6 +48,27 @@ type Endpoint struct {
 
 // Address returns host:port.
 func (e Endpoint) Address() string { return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))) }
+
+// authority returns the host that an HTTP or gRPC request names, by which proxies route it.
+func (e Endpoint) authority() string {
+	if name := e.Settings.Value().authority; name != "" {
+		return name
+	}
+	return e.withoutZone().Address()
+}
+
+// authorityOf returns a server name as a header carries it; empty: there is none, or no header can carry it.
+// It adds no port, because that of an instance is not the one under which a proxy knows the name.
+func authorityOf(serverName string) string {
+	host := HostOf(serverName)
+	if address, err := netip.ParseAddr(host); err == nil && address.Is6() {
+		host = "[" + address.WithZone("").String() + "]"
+	}
+	if !httpguts.ValidHostHeader(host) {
+		return ""
+	}
+	return host
+}
 
 // withoutZone returns the endpoint as its target knows it: the zone of an IPv6 address names an
 // interface of this node.

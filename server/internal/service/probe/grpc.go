@@ -70,7 +70,7 @@ func newGRPCClient(e Endpoint) (*grpcClient, error) {
 	for _, h := range [...][2]string{
 		{":method", "POST"},
 		{":scheme", scheme},
-		{":authority", e.withoutZone().Address()},
+		{":authority", e.authority()},
 		{":path", grpc_health_v1.Health_Check_FullMethodName},
 		{"content-type", "application/grpc"},
 		{"te", "trailers"},

@@ -25,7 +25,7 @@ var errNoHTTP = errors.New("no valid HTTP response")
 // httpRequest is an encoded GET request that all instances of a cluster share.
 type httpRequest struct {
 	head string // ends before the value of the last header, Host; empty if the path is invalid
-	host string // empty: the address of the instance
+	host string // of an explicit Host header
 }
 
 func newHTTPRequest(c naming.Checker) httpRequest {
@@ -60,7 +60,7 @@ func (p *Prober) http(a attempt) Result {
 // idle connection, and reset a connection with unread data.
 func exchangeHTTP(e Endpoint, c *connection, b *buffer) (r Result, reuse bool, err error) {
 	s := e.Settings.Value()
-	if _, err := io.WriteString(c, s.request.head+cmp.Or(s.request.host, e.withoutZone().Address())+"\r\n\r\n"); err != nil {
+	if _, err := io.WriteString(c, s.request.head+cmp.Or(s.request.host, e.authority())+"\r\n\r\n"); err != nil {
 		return Result{}, false, err
 	}
 	response := new(http.Response)

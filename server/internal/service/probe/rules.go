@@ -26,6 +26,9 @@ func ValidPath(path string) bool {
 	return err == nil && !strings.ContainsAny(path, "\r\n")
 }
 
+// ValidServerName reports whether a probe can send a server name, which may be empty.
+func ValidServerName(name string) bool { return name == "" || authorityOf(name) != "" }
+
 // InvalidHeader returns the position, from 1, of the first entry of "name:value|name:value" that a probe
 // cannot send; 0 if there is none. An entry that is one word passes, as in Nacos.
 func InvalidHeader(headers string) int {

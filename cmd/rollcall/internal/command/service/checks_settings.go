@@ -81,7 +81,7 @@ Ephemeral instances have no check until you set one. A failing check makes them 
 	f.Int("fall", 0, "failed probes in a row that make it unhealthy")
 	f.Bool("strict", false, "an instance that was never reached becomes unhealthy too")
 	f.Bool("tls", false, "connect with TLS")
-	f.String("server-name", "", "name in the TLS handshake")
+	f.String("server-name", "", "host name for the TLS handshake, and for HTTP and gRPC requests")
 	f.Bool("verify", false, "verify the certificate; on by default if the check sends credentials")
 	f.String("path", "", "http: path and query")
 	f.StringArray("header", nil, "http: name:value; can be repeated, and replaces all previous headers")

@@ -28,6 +28,7 @@ func TestChecksCommands_SetAndProbe(t *testing.T) {
 	sh.Expect("checks set web --path /health", 2, "belongs to the type HTTP")
 	sh.Expect("checks set web --interval 1ms", 2, "from 500 to 600000 ms")
 	sh.Expect("checks set web --verify", 2, "without tls")
+	sh.Expect("checks set web --server-name https://shop.example/", 2, "it must be a host name")
 	sh.Expect("checks set web --type udp", 2, "one of TCP")
 	sh.Expect("checks set web --type http --header X-Token:hidden-word --fall 1 --interval 500ms", 0, "X-Token:******")
 	sh.Expect("checks probe web", 1, "418")

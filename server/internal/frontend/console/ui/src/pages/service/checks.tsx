@@ -23,7 +23,7 @@ const labels = messages({
   user: ['User', '用户名'],
   password: ['Password', '密码'],
   command: ['Statement', 'SQL 语句'],
-  serverName: ['TLS server name', 'TLS 服务器名称'],
+  serverName: ['Server name', '服务器名称'],
   tls: ['TLS', 'TLS'],
   verify: ['Verify the certificate', '校验证书'],
   strict: ['Unhealthy if never reached', '从未连通即视为不健康'],
@@ -44,8 +44,9 @@ const ofType: Record<string, Key[]> = {
 /** Returns the settings that apply. */
 function keysOf({ type, tls }: CheckSettings): Key[] {
   const own = ofType[type]
-  const secure: Key[] = tls ? ['verify', 'serverName'] : []
-  return own ? [...own, 'intervalMs', 'timeoutMs', 'rise', 'fall', 'strict', 'tls', ...secure] : []
+  const secure: Key[] = tls ? ['verify'] : []
+  const named: Key[] = tls || type === 'HTTP' || type === 'GRPC' ? ['serverName'] : []
+  return own ? [...own, 'intervalMs', 'timeoutMs', 'rise', 'fall', 'strict', 'tls', ...secure, ...named] : []
 }
 
 export function CheckFacts({ of }: { of: CheckSettings }) {
