@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-BPT7GZQB.js";import"./chunk-43PRZJ7W.js";import"./chunk-ZFLK2V7E.js";import"./chunk-GE4GDOAK.js";import"./chunk-2JZT36X2.js";import"./chunk-7R7PUEGB.js";import"./chunk-VPNK7BH3.js";import"./chunk-5SNXHCGX.js";import"./chunk-MFWB26HL.js";import"./chunk-QLSCAACY.js";import"./app.js";export{o as Replace};

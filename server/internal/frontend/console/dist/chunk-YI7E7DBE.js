@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-VJX7XHRI.js";import"./chunk-5QKWRQHF.js";import"./chunk-L6MNRQF3.js";import"./chunk-4MF6ZKJV.js";import"./chunk-YNHYIH4U.js";import"./chunk-7R7PUEGB.js";import"./chunk-VPNK7BH3.js";import"./chunk-5SNXHCGX.js";import"./chunk-QLSCAACY.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
