@@ -131,7 +131,7 @@ func TestDNS_Dig_500Instances(t *testing.T) {
 	Connect(t, n.GRPCAddr()).Batch(t, Service{Group: "DEFAULT_GROUP", Name: "big"}, instances...).OK(t)
 	digShows(t, n, "big.svc.rollcall", ips...) // dig changes to TCP
 	require.Contains(t, dig(t, n, "+tcp big.svc.rollcall SRV"), "flags: qr aa rd; QUERY: 1, ANSWER: 500, AUTHORITY: 0, ADDITIONAL: 501")
-	for option, limit := range map[string]int{"+noedns": 512, "+bufsize=1232": 1232, "+bufsize=4096": 4096, "+bufsize=16000": 4096} {
+	for option, limit := range map[string]int{"+noedns": 512, "+bufsize=1000": 1000, "+bufsize=1232": 1232, "+bufsize=4096": 1232} {
 		for _, kind := range []string{"A", "SRV"} {
 			out := dig(t, n, "+ignore +notcp "+option+" big.svc.rollcall "+kind)
 			require.Contains(t, out, "flags: qr aa tc rd;")

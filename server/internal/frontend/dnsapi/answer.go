@@ -1,19 +1,24 @@
 package dnsapi
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
 	"strings"
 
 	"github.com/miekg/dns"
+	"golang.org/x/net/dns/dnsmessage"
 
 	"rollcall/naming"
 	"rollcall/server/internal/request/panics"
 )
 
 const (
-	headerSize  = 12
-	maxDatagram = 4096 // of answers, whatever a client offers, and of all questions
+	headerSize = 12
+	maxRequest = 4096 // bytes that are read of a request, over UDP and TCP
+	// maxDatagram limits answers over UDP, whatever a client offers. It fits the smallest MTU of IPv6, because many
+	// networks drop fragments (RFC 9715).
+	maxDatagram = 1232
 )
 
 // respond returns the answer to a packet; nil if it gets none.
@@ -45,13 +50,13 @@ func (s *Server) reply(packet []byte, overTCP bool) *dns.Msg {
 	malformed := request.Unpack(packet) != nil || binary.BigEndian.Uint16(packet[4:]) != 1 || len(request.Question) != 1 ||
 		request.Question[0].Qclass == 0 // Unpack accepts a question that ends early
 	if malformed {
-		request.Question, request.Extra = nil, nil
+		request.Question = nil
 	}
 	m := new(dns.Msg).SetReply(&request)
-	size, offer := dns.MinMsgSize, request.IsEdns0()
-	if offer != nil {
-		size = min(max(size, int(offer.UDPSize())), maxDatagram)
-		m.SetEdns0(maxDatagram, offer.Do())
+	size, offers := dns.MinMsgSize, offersOf(packet)
+	if len(offers) > 0 {
+		size = min(max(size, int(offers[0].UDPSize())), maxDatagram)
+		m.SetEdns0(maxDatagram, offers[0].Do())
 	}
 	if overTCP {
 		size = dns.MaxMsgSize
@@ -59,9 +64,9 @@ func (s *Server) reply(packet []byte, overTCP bool) *dns.Msg {
 	switch {
 	case request.Opcode != dns.OpcodeQuery:
 		m.Rcode = dns.RcodeNotImplemented
-	case malformed || len(options(&request)) > 1:
+	case malformed || len(offers) > 1:
 		m.Rcode = dns.RcodeFormatError
-	case offer != nil && offer.Version() != 0:
+	case len(offers) > 0 && offers[0].Version() != 0:
 		m.Rcode = dns.RcodeBadVers
 	default:
 		s.answer(m, size)
@@ -71,6 +76,24 @@ func (s *Server) reply(packet []byte, overTCP bool) *dns.Msg {
 	m.Truncated = len(m.Answer)+len(m.Ns) < records // missing additional records do not count (RFC 2181 9)
 	m.Compress = true
 	return m
+}
+
+// offersOf returns the OPT records of a request, without their options. It also finds them in a packet that
+// [dns.Msg.Unpack] refuses, because an error without OPT tells the client that the server has no EDNS (RFC 6891 7).
+func offersOf(packet []byte) (offers []dns.OPT) {
+	var p dnsmessage.Parser
+	_, err := p.Start(packet)
+	err = cmp.Or(err, p.SkipAllQuestions(), p.SkipAllAnswers(), p.SkipAllAuthorities())
+	for ; err == nil; err = p.SkipAdditional() {
+		h, err := p.AdditionalHeader()
+		if err != nil {
+			break
+		}
+		if h.Type == dnsmessage.TypeOPT {
+			offers = append(offers, dns.OPT{Hdr: dns.RR_Header{Class: uint16(h.Class), Ttl: h.TTL}})
+		}
+	}
+	return offers
 }
 
 // answer fills in the answer to a well-formed question.

@@ -222,17 +222,43 @@ func TestRequests_Unusual(t *testing.T) {
 		"two questions": {func(m *dns.Msg) { m.Question = append(m.Question, m.Question[0]) }, dns.RcodeFormatError},
 		"two offers":    {func(m *dns.Msg) { m.SetEdns0(512, false).SetEdns0(512, false) }, dns.RcodeFormatError},
 		"EDNS version":  {func(m *dns.Msg) { m.SetEdns0(512, false).IsEdns0().SetVersion(1) }, dns.RcodeBadVers},
+		"EDNS version without a question": {func(m *dns.Msg) {
+			m.Question = nil
+			m.SetEdns0(512, false).IsEdns0().SetVersion(1)
+		}, dns.RcodeFormatError},
+		"bad option": {func(m *dns.Msg) {
+			m.SetEdns0(512, false).IsEdns0().Option = []dns.EDNS0{&dns.EDNS0_LOCAL{Code: dns.EDNS0SUBNET, Data: []byte{1}}}
+		}, dns.RcodeFormatError},
 	} {
-		request := question("rollcall", dns.TypeSOA)
-		c.change(request)
-		m, _ := f.send(t, request, false)
-		require.Equal(t, c.code, m.Rcode, name)
-		require.Empty(t, m.Answer, name)
+		for _, edns := range []bool{false, true} {
+			request := question("rollcall", dns.TypeSOA)
+			c.change(request)
+			if edns && request.IsEdns0() == nil {
+				request.SetEdns0(4096, false)
+			}
+			m, _ := f.send(t, request, false)
+			require.Equal(t, c.code, m.Rcode, name)
+			require.Empty(t, m.Answer, name)
+			if request.IsEdns0() == nil {
+				require.Empty(t, m.Extra, name)
+				continue
+			}
+			require.Len(t, m.Extra, 1, name)
+			require.EqualValues(t, 1232, m.IsEdns0().UDPSize(), name)
+		}
 	}
 	packet, err := question("rollcall", dns.TypeSOA).Pack()
 	require.NoError(t, err)
 	require.Nil(t, f.respond(f.respond(packet, false), false), "a response")
 	require.Nil(t, f.respond(packet[:headerSize-1], false))
+}
+
+func TestAnswers_RepeatTheDNSSECBit(t *testing.T) {
+	f := newFixture(t)
+	for _, do := range []bool{false, true} {
+		m, _ := f.send(t, question("rollcall", dns.TypeSOA).SetEdns0(512, do), false)
+		require.Equal(t, do, m.IsEdns0().Do())
+	}
 }
 
 func many(n int) (out []*naming.Instance) {
@@ -246,7 +272,7 @@ func TestAnswers_RespectTheSize(t *testing.T) {
 	f := newFixture(t)
 	f.set(plain("a"), many(500)...)
 	for _, kind := range []uint16{dns.TypeA, dns.TypeSRV} {
-		for offer, limit := range map[uint16]int{0: 512, 100: 512, 1232: 1232, 65535: 4096} {
+		for offer, limit := range map[uint16]int{0: 512, 100: 512, 1000: 1000, 1232: 1232, 65535: 1232} {
 			request := question("a.svc.rollcall", kind)
 			if offer > 0 {
 				request.SetEdns0(offer, false)
@@ -300,8 +326,8 @@ func FuzzRespond(f *testing.F) {
 		require.NoError(t, new(dns.Msg).Unpack(answer), "a panic leaves no answer")
 		require.Equal(t, packet[:2], answer[:2])
 		limit := dns.MinMsgSize
-		if request := new(dns.Msg); request.Unpack(packet) == nil && request.IsEdns0() != nil {
-			limit = min(max(limit, int(request.IsEdns0().UDPSize())), maxDatagram)
+		if offers := offersOf(packet); len(offers) > 0 {
+			limit = min(max(limit, int(offers[0].UDPSize())), maxDatagram)
 		}
 		require.LessOrEqual(t, len(answer), limit)
 	})

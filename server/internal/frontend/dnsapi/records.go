@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/netip"
-	"slices"
 
 	"github.com/miekg/dns"
 
@@ -125,9 +124,4 @@ func (s *Server) soa() dns.RR {
 
 func header(name string, kind uint16, ttl uint32) dns.RR_Header {
 	return dns.RR_Header{Name: name, Rrtype: kind, Class: dns.ClassINET, Ttl: ttl}
-}
-
-// options returns the EDNS records of a message.
-func options(m *dns.Msg) []dns.RR {
-	return slices.DeleteFunc(slices.Clone(m.Extra), func(r dns.RR) bool { return r.Header().Rrtype != dns.TypeOPT })
 }

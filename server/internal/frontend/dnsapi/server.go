@@ -157,7 +157,7 @@ func (s *Server) serveUDP() {
 }
 
 func (s *Server) serveDatagrams(udp *net.UDPConn) {
-	packet := make([]byte, maxDatagram)
+	packet := make([]byte, maxRequest)
 	for s.ctx.Err() == nil {
 		n, session, err := dns.ReadFromSessionUDP(udp, packet)
 		if err != nil {
@@ -197,7 +197,7 @@ func (s *Server) accept() {
 
 func (s *Server) serveConnection(conn *dns.Conn) {
 	defer context.AfterFunc(s.ctx, func() { _ = conn.SetReadDeadline(time.Now()) })()
-	packet := make([]byte, maxDatagram)
+	packet := make([]byte, maxRequest)
 	// The context is checked second: the new deadline may have replaced that of Close.
 	for conn.SetReadDeadline(time.Now().Add(idleTimeout)) == nil && s.ctx.Err() == nil {
 		n, err := conn.Read(packet)
