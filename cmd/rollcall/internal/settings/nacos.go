@@ -14,78 +14,80 @@ import (
 	"rollcall/server"
 )
 
-// NacosEnvironment reads variables, as os.Getenv does.
-type NacosEnvironment func(name string) string
-
-// get returns the value of a variable; empty: it is unset, or Kubernetes has set it for a service with a name
-// such as nacos-server or mysql.
-func (env NacosEnvironment) get(name string) string {
-	isLink := func(name string) bool {
-		return strings.HasPrefix(env(name), "tcp://") || strings.HasPrefix(env(name), "udp://")
-	}
-	if isLink(name) || (name == "MYSQL_SERVICE_HOST" || name == "MYSQL_SERVICE_PORT") && isLink("MYSQL_PORT") {
-		return ""
-	}
-	return strings.TrimSpace(env(name))
-}
-
-// set returns those of the names, separated by blanks, that have a value.
-func (env NacosEnvironment) set(names string) []string {
-	return slices.DeleteFunc(strings.Fields(names), func(name string) bool { return env.get(name) == "" })
-}
-
-// meantForNacos reports whether a variable is set that only Nacos's image reads.
+// meantForNacos reports whether the environment has a setting that only Nacos reads.
 func (env NacosEnvironment) meantForNacos() bool {
-	return slices.ContainsFunc(nacosSettings(), func(s nacosSetting) bool { return len(env.set(s.variables)) > 0 })
+	return slices.ContainsFunc(env.settings(), func(s *givenSetting) bool { return len(s.specific) > 0 })
 }
 
-// Advice returns a warning for each setting of Nacos's image that the environment has.
+// Advice returns a warning for each setting of Nacos that the environment has.
 func (env NacosEnvironment) Advice(cfg server.Config) (warnings []string) {
 	if !env.meantForNacos() {
 		return nil
 	}
-	for _, s := range nacosSettings() {
-		names := env.set(s.variables + " " + s.generic)
-		if len(names) == 0 {
+	for _, s := range env.settings() {
+		values := s.values()
+		if len(values) == 0 {
 			continue
+		}
+		var names []string
+		for _, v := range values {
+			names = append(names, v.name)
 		}
 		text := names[0] + " has no effect"
 		if len(names) > 1 {
 			text = strings.Join(names, ", ") + " have no effect"
 		}
 		if s.translate != nil {
-			text += replacement(cfg, s.translate(env.get(names[0]), env))
+			text += replacement(cfg, s.translate(values[0].text, env))
 		}
 		warnings = append(warnings, text+"; "+strings.ReplaceAll(s.advice, "`", ""))
 	}
 	return warnings
 }
 
+// mode returns the value of MODE or nacos.standalone that is one of the words.
+func (env NacosEnvironment) mode(words ...string) (nacosValue, bool) {
+	for _, v := range env.of("MODE") {
+		if slices.Contains(words, strings.ToLower(v.text)) {
+			return v, true
+		}
+	}
+	return nacosValue{}, false
+}
+
+// standalone reports whether MODE or the property nacos.standalone asks for a single node.
+func (env NacosEnvironment) standalone() bool {
+	_, found := env.mode("standalone", "true")
+	return found
+}
+
+// askedCluster returns the value that asks Nacos for a cluster.
+func (env NacosEnvironment) askedCluster() (nacosValue, bool) {
+	for _, v := range env.of("NACOS_SERVERS") {
+		if len(nacosMembers(v.text)) > 1 {
+			return v, true
+		}
+	}
+	for _, v := range env.of("NACOS_REPLICAS") {
+		if replicas, _ := strconv.Atoi(v.text); replicas > 1 {
+			return v, true
+		}
+	}
+	return env.mode("cluster", "false")
+}
+
 // LostCluster returns a warning if the variables ask Nacos for a cluster, and the node is standalone.
 func (env NacosEnvironment) LostCluster(cfg server.Config) string {
-	if cfg.Join != "" || cfg.BootstrapExpect > 1 || !env.meantForNacos() || strings.EqualFold(env.get("MODE"), "standalone") {
-		return ""
-	}
-	replicas, _ := strconv.Atoi(env.get("NACOS_REPLICAS"))
-	var name string
-	switch {
-	case len(nacosMembers(env.get("NACOS_SERVERS"))) > 1:
-		name = "NACOS_SERVERS"
-	case len(nacosMembers(env.get("MEMBER_LIST"))) > 1:
-		name = "MEMBER_LIST"
-	case replicas > 1:
-		name = "NACOS_REPLICAS"
-	case strings.EqualFold(env.get("MODE"), "cluster"):
-		name = "MODE"
-	default:
+	asked, found := env.askedCluster()
+	if !found || cfg.Join != "" || cfg.BootstrapExpect > 1 || !env.meantForNacos() || env.standalone() {
 		return ""
 	}
 	flags := "--join, --bootstrap-expect"
-	if members := translateMembers(env.get(name), env); len(members) > 0 && replacement(cfg, members) != "" {
+	if members := translateMembers(asked.text, env); len(members) > 0 && replacement(cfg, members) != "" {
 		flags = flagsText(members)
 	}
 	return fmt.Sprintf("THIS NODE IS STANDALONE, although %s asks for a cluster: it shares no instances, configurations or users with other nodes, "+
-		"so clients get different answers from each. Start every node with %s and --secret-file; for a standalone node, remove %[1]s", name, flags)
+		"so clients get different answers from each. Start every node with %s and --secret-file; for a standalone node, remove %[1]s", asked.name, flags)
 }
 
 // flagValue is a setting with a value as people write it.
@@ -143,8 +145,8 @@ func translateMembers(list string, env NacosEnvironment) []flagValue {
 	var joins []string
 	for _, member := range nacosMembers(list) {
 		member, _, _ = strings.Cut(member, "?")
-		if own := env.set("NACOS_APPLICATION_PORT NACOS_SERVER_PORT"); len(own) > 0 && !strings.Contains(member, ":") {
-			member += ":" + env.get(own[0])
+		if own := env.of("NACOS_SERVER_PORT"); len(own) > 0 && !strings.Contains(member, ":") {
+			member += ":" + own[0].text
 		}
 		at, err := address.Parse(member)
 		if err != nil {
@@ -154,7 +156,7 @@ func translateMembers(list string, env NacosEnvironment) []flagValue {
 			joins = append(joins, join)
 		}
 	}
-	if len(joins) < 2 || strings.EqualFold(env.get("MODE"), "standalone") {
+	if len(joins) < 2 || env.standalone() {
 		return nil
 	}
 	return []flagValue{{"join", strings.Join(joins, ",")}, {"bootstrap-expect", strconv.Itoa(len(joins))}}

@@ -19,7 +19,7 @@ func environmentOf(entries string) NacosEnvironment {
 		name, value, _ := strings.Cut(entry, "=")
 		values[name] = value
 	}
-	return func(name string) string { return values[name] }
+	return values
 }
 
 func TestNacosVariables_AreTranslated(t *testing.T) {
@@ -48,11 +48,44 @@ func TestNacosVariables_AreTranslated(t *testing.T) {
 	}
 }
 
+func TestNacosProperties_AreRecognizedInEachSpelling(t *testing.T) {
+	separators := strings.NewReplacer(".", "_", "-", "_")
+	for _, s := range nacosSettings() {
+		for property := range strings.FieldsSeq(strings.TrimPrefix(s.properties, memberFile)) {
+			property = strings.Replace(property, "*", "enable", 1)
+			for _, entry := range []string{
+				property,
+				strings.ToUpper(separators.Replace(property)),
+				strings.ToUpper(separators.Replace(strings.ReplaceAll(property, "-", ""))),
+				"JAVA_OPT=-Xmx1g -D" + property,
+				"JAVA_OPT_EXT=--" + property,
+			} {
+				advice := environmentOf("NACOS_DEBUG=n;" + entry + "=x").Advice(server.DefaultConfig())
+				require.Len(t, advice, 2, entry)
+				require.Contains(t, strings.Join(advice, "\n"), strings.ReplaceAll(s.advice, "`", ""), entry)
+			}
+		}
+	}
+}
+
+func TestNacosProperties_AreTranslated(t *testing.T) {
+	for entries, want := range map[string]string{
+		"NACOS_CORE_AUTH_ENABLED=true":                            "NACOS_CORE_AUTH_ENABLED has no effect: use --anonymous none;",
+		"JAVA_OPT=-Dnacos.server.main.port='9000'":                "-Dnacos.server.main.port in JAVA_OPT has no effect: use --port 9000;",
+		"NACOS_MEMBER_LIST=n1,n2;SERVER_PORT=9000":                ": use --join n1:7999,n2:7999 --bootstrap-expect 2;",
+		"NACOS_SERVER_MAIN_PORT=9000;SERVER_PORT=80":              "NACOS_SERVER_MAIN_PORT, SERVER_PORT have no effect: use --port 9000;",
+		"NACOS_DEBUG=n;DB_URL_0=a;db.user[0]=b;DB_SERVICE_HOST=c": "DB_URL_0, db.user[0] have no effect;",
+	} {
+		require.Contains(t, strings.Join(environmentOf(entries).Advice(server.DefaultConfig()), "\n"), want, entries)
+	}
+}
+
 func TestNacosVariables_ThoseOfOthersAreIgnored(t *testing.T) {
 	for _, entries := range []string{
 		"MODE=cluster;JVM_XMS=1g;MEMBER_LIST=a,b;MYSQL_SERVICE_HOST=db;NACOS_SERVERS= ",
 		"NACOS_PORT=tcp://127.0.0.2:8848;NACOS_SERVICE_HOST=127.0.0.2;NACOS_SERVER_PORT=tcp://127.0.0.2:8848;NACOS_CONSOLE_PORT=tcp://127.0.0.2:8080",
 		"NACOS_SERVER_ADDR=n1:8848;NACOS_NAMESPACE=shop;NACOS_USERNAME=a;NACOS_PASSWORD=b;NACOS_AUTH_USERNAME=a",
+		"SERVER_PORT=8080;DB_URL=a;DB_PASSWORD=b;JAVA_OPTS=-Xmx1g -Dserver.port=8080 -- -D",
 	} {
 		require.Empty(t, environmentOf(entries).Advice(server.DefaultConfig()), entries)
 		require.Empty(t, environmentOf(entries).LostCluster(server.DefaultConfig()), entries)
@@ -61,7 +94,13 @@ func TestNacosVariables_ThoseOfOthersAreIgnored(t *testing.T) {
 }
 
 func TestNacosVariables_SecretsAreNotPrinted(t *testing.T) {
-	env := NacosEnvironment(func(string) string { return "anna:hunter2@db n2" })
+	env := make(NacosEnvironment)
+	for _, s := range nacosSettings() {
+		for name := range strings.FieldsSeq(s.variables + " " + s.generic + " " + s.properties) {
+			env[name] = "anna:hunter2@db n2"
+			env["JAVA_OPT"] += " -D" + name + "=anna:hunter2@db"
+		}
+	}
 	text := strings.Join(env.Advice(server.DefaultConfig()), "\n") + env.LostCluster(server.DefaultConfig())
 	require.NotContains(t, text, "hunter2")
 	for _, s := range nacosSettings() {

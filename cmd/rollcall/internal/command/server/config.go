@@ -37,7 +37,7 @@ stored data are left alone, so the node may be running.`,
   rollcall settings validate --port 18848 --bind 127.0.0.1`,
 		Run: func(c *cobra.Command, _ []string) error {
 			cfg, found, err := loadSettings(env, c)
-			nacos := settings.NacosEnvironment(env.Variables.Get)
+			nacos := settings.NacosEnvironment(env.Variables)
 			warnings := slices.Concat(found, nacos.Advice(cfg), memoryWarnings(memoryLimit()))
 			if text := nacos.LostCluster(cfg); text != "" && err == nil {
 				warnings = append(warnings, text)

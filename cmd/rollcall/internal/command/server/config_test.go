@@ -100,6 +100,14 @@ func TestServer_RefusesAnInvalidShareOfMemory(t *testing.T) {
 	}
 }
 
+func TestConfigValidate_WarnsOfNacosPropertiesInVariables(t *testing.T) {
+	t.Parallel()
+	sh := clitest.New(t).With("MODE", "standalone").With("NACOS_AUTH_ENABLE", "false")
+	sh = sh.With("NACOS_CORE_AUTH_ADMIN_ENABLED", "false")
+	text := sh.Expect("settings validate --bind 127.0.0.1 --data-dir "+t.TempDir(), 0, "NACOS_AUTH_ENABLE has no effect")
+	require.Regexp(t, "warning: NACOS_CORE_AUTH_ADMIN_ENABLED has no effect; .*--auth is observe", text)
+}
+
 func TestConfigValidate_WarnsOfNacosVariables(t *testing.T) {
 	t.Parallel()
 	sh := clitest.New(t)

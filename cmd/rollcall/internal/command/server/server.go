@@ -61,7 +61,7 @@ func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings []string,
 	if err := limitMemory(ctx, memlimit.FromCgroup, log.Logger); err != nil {
 		return err
 	}
-	reportSettings(log, cfg, warnings, env.Variables.Get)
+	reportSettings(log, cfg, warnings, settings.NacosEnvironment(env.Variables))
 	limitGarbage()
 	node, err := server.New(cfg, env.Version, log)
 	if err != nil {

@@ -42,7 +42,7 @@ func environmentOf(entries string) settings.NacosEnvironment {
 		name, value, _ := strings.Cut(entry, "=")
 		values[name] = value
 	}
-	return func(name string) string { return values[name] }
+	return values
 }
 
 func TestNacosVariables_LostCluster(t *testing.T) {
@@ -51,13 +51,18 @@ func TestNacosVariables_LostCluster(t *testing.T) {
 	for entries, want := range map[string]string{
 		"NACOS_SERVERS=n1 n2 n3":           "with --join n1:7847,n2:7847,n3:7847 --bootstrap-expect 3 and --secret-file",
 		"NACOS_SERVERS=n1:x n2":            "although NACOS_SERVERS asks",
+		"NACOS_MEMBER_LIST=n1,n2":          "although NACOS_MEMBER_LIST asks",
+		"nacos.standalone=false":           "although nacos.standalone asks",
 		"NACOS_REPLICAS=3":                 "although NACOS_REPLICAS asks",
 		"MODE=cluster;PREFER_HOST_MODE=ip": "although MODE asks",
 	} {
 		require.Contains(t, environmentOf(entries).LostCluster(alone), want)
 		require.Empty(t, environmentOf(entries).LostCluster(joined))
 	}
-	for _, entries := range []string{"NACOS_SERVERS=n1", "NACOS_REPLICAS=1", "NACOS_SERVERS=n1 n2;MODE=standalone"} {
+	for _, entries := range []string{
+		"NACOS_SERVERS=n1", "NACOS_REPLICAS=1", "NACOS_SERVERS=n1 n2;MODE=standalone",
+		"NACOS_SERVERS=n1 n2;JAVA_OPT=-Dnacos.standalone=true",
+	} {
 		require.Empty(t, environmentOf(entries).LostCluster(alone), entries)
 	}
 }
