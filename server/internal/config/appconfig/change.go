@@ -26,7 +26,7 @@ type draft struct {
 // excludes other writers, so the syntax check of a large content does not delay them.
 func (s *Store) change(ctx context.Context, k naming.ServiceKey, w Write, next nextVersion) (Result, error) {
 	err := cmp.Or(CheckKey(k), CheckRule(w.Rule),
-		checkText("author", w.User, maxAuthor), checkText("note", w.Note, maxChangeNote))
+		checkText("author", w.User, maxAuthor), checkText("note", w.Note, MaxNote))
 	if err != nil {
 		return Result{}, err
 	}

@@ -49,14 +49,16 @@ var ErrChanged = errors.New("the configuration has changed since it was read: re
 // ErrMissing means that a configuration does not exist.
 var ErrMissing = errors.New("the configuration does not exist")
 
+// MaxNote is the limit of [Write.Note], in characters.
+const MaxNote = 256
+
 const (
-	maxID         = 256
-	maxGroup      = 128
-	maxTags       = 5
-	maxTag        = 64
-	maxDataKey    = 4 << 10 // it has to fit into the headers that proxies and clients accept
-	maxChangeNote = 256
-	maxAuthor     = 256 // a client without a login names it itself
+	maxID      = 256
+	maxGroup   = 128
+	maxTags    = 5
+	maxTag     = 64
+	maxDataKey = 4 << 10 // it has to fit into the headers that proxies and clients accept
+	maxAuthor  = 256     // a client without a login names it itself
 )
 
 func invalid(field, format string, args ...any) error {

@@ -55,13 +55,13 @@ func (s *Server) catalogInstances(q *request) (any, error) {
 	return object("list", raw(wire.AppendInstances(nil, paged(list, no, size), svc)), "count", len(list)), err
 }
 
-// instancesOfCluster returns the instances of the cluster that a request names, as operators
-// see them.
+// instancesOfCluster returns the instances of the cluster that a request names, or else of all
+// clusters, as operators see them.
 func (s *Server) instancesOfCluster(q *request) (svc naming.ServiceKey, list []*naming.Instance, err error) {
 	if svc, err = q.service(); err != nil {
 		return svc, nil, err
 	}
-	cluster := q.Text("clusterName", naming.DefaultCluster)
+	cluster := q.Text("clusterName", "")
 	if err = naming.CheckClusters(cluster); err != nil {
 		return svc, nil, err
 	}
@@ -70,11 +70,11 @@ func (s *Server) instancesOfCluster(q *request) (svc naming.ServiceKey, list []*
 		return svc, nil, err
 	}
 	for _, i := range in.Effective() {
-		if i.Cluster == cluster {
+		if cluster == "" || i.Cluster == cluster {
 			list = append(list, i)
 		}
 	}
-	if len(list) == 0 && in.Clusters[cluster] == nil {
+	if cluster != "" && len(list) == 0 && in.Clusters[cluster] == nil {
 		err = catalogUnknown("clusterName", "cluster "+cluster)
 	}
 	return svc, list, err
@@ -113,7 +113,7 @@ func (s *Server) catalogInstancesV2(q *request) (any, error) {
 	return object("count", len(list)), nil
 }
 
-// clusterInstances lists the instances of a cluster in v3.
+// clusterInstances lists the instances of a service or of one cluster in v3.
 func (s *Server) clusterInstances(q *request) (any, error) {
 	svc, list, err := s.instancesV3(q)
 	return raw(wire.AppendInstances(nil, list, svc)), err

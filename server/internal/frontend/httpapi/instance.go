@@ -436,7 +436,7 @@ func (s *Server) listFor(q *request, svc naming.ServiceKey, f naming.Filter, sub
 	return list, nil
 }
 
-// hosts returns the instances alone. Without a cluster, it lists those of the default one.
+// hosts returns the instances alone. Without a cluster, it lists those of all clusters.
 func (s *Server) hosts(q *request) (any, error) {
 	svc, err := q.service()
 	if err != nil {
@@ -447,7 +447,7 @@ func (s *Server) hosts(q *request) (any, error) {
 		return nil, err
 	}
 	if strings.TrimSpace(f.Clusters) == "" {
-		f.Clusters = naming.DefaultCluster
+		f.Clusters = ""
 	}
 	list, err := s.listFor(q, svc, f, nil)
 	if err != nil {

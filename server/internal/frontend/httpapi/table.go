@@ -156,7 +156,7 @@ func (s *Server) table() []group {
 		{formV2, "/nacos/v3/admin/ns/", []route{
 			{"GET", "instance", read, s.instance, "One instance", address},
 			{"PUT", "instance/partial", write, s.patch, "Change single settings of an instance's override", address + " weight enabled metadata"},
-			{"GET", "instance/list", read, s.clusterInstances, "Instances of a cluster, including disabled ones", service + " clusterName healthyOnly"},
+			{"GET", "instance/list", read, s.clusterInstances, "Instances of a service or a cluster, including disabled ones", service + " clusterName healthyOnly"},
 			{"GET", "service", read, s.service, "Settings of a service", service},
 			{"PUT", "cluster", write, s.updateCluster, "Write the settings of a cluster", cluster},
 			{"GET", "health/checkers", access.LoggedIn, succeed(raw(checkers)), "Types of health checkers", ""},
@@ -181,8 +181,8 @@ func (s *Server) table() []group {
 			{"GET", "ns/service", read, s.consoleService, "Settings of a service", service},
 			{"PUT", "ns/service/cluster", write, s.updateCluster, "Write the settings of a cluster", cluster},
 			{"PUT", "ns/instance", write, s.update, "Override the settings of an instance", instance},
-			{"GET", "ns/instance/list", read, s.clusterInstancesPage, "Instances of a cluster, including disabled ones", service + " clusterName healthyOnly pageNo pageSize"},
-			{"POST", "ns/instance/list", read, s.clusterInstancesPage, "Instances of a cluster, including disabled ones", service + " clusterName healthyOnly pageNo pageSize"},
+			{"GET", "ns/instance/list", read, s.clusterInstancesPage, "Instances of a service or a cluster, including disabled ones", service + " clusterName healthyOnly pageNo pageSize"},
+			{"POST", "ns/instance/list", read, s.clusterInstancesPage, "Instances of a service or a cluster, including disabled ones", service + " clusterName healthyOnly pageNo pageSize"},
 		}},
 		{restV1, "/nacos/v1/ns/", []route{
 			{"GET", "service/selector/types", access.LoggedIn, succeed(selectorTypes), "Types of selectors", ""},
