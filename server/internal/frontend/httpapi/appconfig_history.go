@@ -22,9 +22,6 @@ const (
 	rowNumberBits = 24
 )
 
-// rowCreatedMs is the createTime of every row in v3, a default of Nacos's database.
-const rowCreatedMs = 1273017600000
-
 // historyRow is a change as Nacos shows it: with its own author and time, but with the content that it replaced.
 type historyRow struct {
 	key            naming.ServiceKey
@@ -165,20 +162,37 @@ func (q *request) readContents(k naming.ServiceKey, versions ...*appconfig.Versi
 
 // encodeRow encodes a row for a list, or with all fields if its content has been read.
 func (q *request) encodeRow(r historyRow) raw {
-	k, v, id, operation := r.key, r.shown(), strconv.FormatInt(r.id(), 10), fmt.Sprintf("%-10s", r.operation())
-	var md5 string
-	var dataKey any
+	if q.isV3() {
+		return r.encodeV3()
+	}
+	v := r.shown()
+	var md5, dataKey any
 	if v.Content != "" {
 		md5, dataKey = v.MD5(), v.DataKey
 	}
-	fields := []any{"srcIp", r.change.From, "srcUser", nullable(r.change.User), "opType", operation, "publishType", r.publishType()}
-	if !q.isV3() || v.Content != "" {
-		fields = append(fields, "content", nullable(v.Content), "encryptedDataKey", dataKey, "grayName", v.Rule.Name(), "extInfo", extInfo(v))
+	return object(slices.Concat(r.fieldsV1(strconv.FormatInt(r.id(), 10)), []any{"md5", md5}, r.changeFields(), []any{
+		"content", nullable(v.Content), "encryptedDataKey", dataKey, "grayName", v.Rule.Name(), "extInfo", extInfo(v),
+	})...)
+}
+
+// encodeV3 is [request.encodeRow] for v3.
+func (r historyRow) encodeV3() raw {
+	v := *r.shown()
+	v.CreatedMs, v.ModifiedMs = r.change.ModifiedMs, r.change.ModifiedMs // the times of the row
+	fields := append(basicV3(strconv.FormatInt(r.id(), 10), r.key, &v), r.changeFields()...)
+	if v.Content == "" {
+		return object(fields...)
 	}
-	if q.isV3() {
-		return object(basicV3{id: id, md5: md5, app: v.App, createdMs: rowCreatedMs, modifiedMs: r.change.ModifiedMs}.fields(k, fields...)...)
+	return object(append(fields, "content", v.Content, "encryptedDataKey", v.DataKey, "grayName", v.Rule.Name(),
+		"extInfo", extInfo(&v), "schema", nullable(v.Schema), "changeMessage", nullable(r.change.Note))...)
+}
+
+// changeFields returns the author and the kind of the change.
+func (r historyRow) changeFields() []any {
+	return []any{
+		"srcIp", r.change.From, "srcUser", nullable(r.change.User),
+		"opType", fmt.Sprintf("%-10s", r.operation()), "publishType", r.publishType(),
 	}
-	return object(slices.Concat(r.fieldsV1(id), []any{"md5", nullable(md5)}, fields)...)
 }
 
 // fieldsV1 returns the fields with which v1 and v2 begin a row.

@@ -137,21 +137,3 @@ func (q *request) missingV3(sentence string) answer {
 	}
 	return answer{http.StatusNotFound, jsonType, codeResult(wire.CodeNotFound, sentence)}
 }
-
-// basicV3 holds the fields with which v3 begins a configuration and a row of its history. Empty ones are null.
-type basicV3 struct {
-	id, md5, typ, app     string
-	createdMs, modifiedMs int64
-}
-
-func (b basicV3) fields(k naming.ServiceKey, more ...any) []any {
-	return append([]any{
-		"id", b.id, "namespaceId", k.Namespace, "groupName", k.Group, "dataId", k.Name, "md5", nullable(b.md5), "type", nullable(b.typ),
-		"appName", b.app, "createTime", b.createdMs, "modifyTime", b.modifiedMs,
-	}, more...)
-}
-
-func detailV3(k naming.ServiceKey, c *appconfig.Version) []any {
-	return basicV3{configID(k), c.MD5(), c.Type, c.App, c.CreatedMs, c.ModifiedMs}.fields(k, "content", c.Content, "desc", nullable(c.Description),
-		"encryptedDataKey", c.DataKey, "createUser", nullable(c.User), "createIp", c.From, "configTags", nullable(c.Tags))
-}

@@ -131,7 +131,7 @@ func (q *request) searchWithContents(contentType string, patterns bool, content 
 	return out.end(nil)
 }
 
-// searchConfigsV3 returns a page without contents. Nacos leaves the times at 0.
+// searchConfigsV3 returns a page without contents.
 func (s *Server) searchConfigsV3(q *request) (any, error) {
 	search, searchErr := q.Choice("search", "accurate", "blur")
 	no, size, err := q.pageV3()
@@ -143,9 +143,7 @@ func (s *Server) searchConfigsV3(q *request) (any, error) {
 		return nil, q.configFault(err)
 	}
 	page, count, err := q.configPage(filter, no, size)
-	return encodePageV3(array(page, func(c appconfig.Listed) raw {
-		return object(basicV3{id: configID(c.ServiceKey), md5: c.MD5(), typ: c.Type, app: c.App}.fields(c.ServiceKey)...)
-	}), count, no, size), err
+	return encodePageV3(array(page, listedV3), count, no, size), err
 }
 
 // configNames writes all configurations of a namespace that the caller may read, without their contents.
@@ -168,7 +166,7 @@ func (s *Server) configNames(q *request) (any, error) {
 func (q *request) configName(c appconfig.Listed) raw {
 	k := c.ServiceKey
 	if q.isV3() {
-		return object(basicV3{id: configID(k), typ: c.Type, app: c.App, modifiedMs: c.ModifiedMs}.fields(k)...)
+		return listedV3(c)
 	}
 	return object("id", configID(k), "dataId", k.Name, "group", k.Group, "content", nil, "md5", nil, "encryptedDataKey", nil,
 		"tenant", tenantOf(k), "appName", c.App, "type", c.Type, "lastModified", c.ModifiedMs)

@@ -33,6 +33,7 @@ func (s *Server) publishConfig(q *request) (any, error) {
 	if w.Rule, err = q.grayRule(); err != nil {
 		return nil, q.configFault(err)
 	}
+	w.Note = q.changeMessage()
 	if err := contents.CheckSize(q.params["content"]); err != nil {
 		return nil, web.NewError(http.StatusRequestEntityTooLarge, err.Error())
 	}
@@ -54,12 +55,25 @@ func (s *Server) publishConfig(q *request) (any, error) {
 		return nil, q.publicationFault(err)
 	}
 	if fault := result.Warning; fault != nil {
-		q.w.Header().Set(web.WarningHeader, "content is not valid "+fault.Place())
+		q.w.Header().Add(web.WarningHeader, "content is not valid "+fault.Place())
 	}
 	if member := gray.Unmatchable(w.Rule); member != "" {
 		q.w.Header().Add(web.WarningHeader, fmt.Sprintf("betaIps has %+q, which is no address or network such as 10.0.0.0/24", naming.Clip(member)))
 	}
 	return configDone(q), nil
+}
+
+// changeMessage reads the note of a publication in v3. Nacos allows a longer one, which must not fail a deployment.
+func (q *request) changeMessage() string {
+	if !q.isV3() {
+		return ""
+	}
+	note := []rune(q.Text("changeMessage", ""))
+	if len(note) > appconfig.MaxNote {
+		q.w.Header().Add(web.WarningHeader,
+			fmt.Sprintf("changeMessage has %d characters: the history keeps the first %d", len(note), appconfig.MaxNote))
+	}
+	return string(note[:min(len(note), appconfig.MaxNote)])
 }
 
 // configTags reads the list of tags under both of its names. That of the request's version wins.

@@ -162,7 +162,7 @@ func (s *Server) catalogServices(q *request) (any, error) {
 	}
 	keys, count := q.registry.SearchPage(search, no, size)
 	if withInstances {
-		return array(keys, func(k naming.ServiceKey) raw { return q.serviceWithInstances(k, false) }), nil
+		return array(keys, q.serviceWithInstancesV1), nil
 	}
 	return object("count", count, "serviceList", array(keys, q.summary)), nil
 }
@@ -179,7 +179,7 @@ func (s *Server) catalogPage(q *request) (any, error) {
 	}
 	element := q.summary
 	if withInstances {
-		element = func(k naming.ServiceKey) raw { return q.serviceWithInstances(k, true) }
+		element = q.serviceWithInstances
 	}
 	keys, count := q.registry.SearchPage(search, no, size)
 	return encodePageV3(array(keys, element), int64(count), no, size), nil
@@ -203,8 +203,19 @@ func (q *request) summary(k naming.ServiceKey) raw {
 		"healthyInstanceCount", healthy, "triggerFlag", strconv.FormatBool(protected))
 }
 
-// serviceWithInstances encodes a service with its instances. Nacos leaves many fields null.
-func (q *request) serviceWithInstances(k naming.ServiceKey, v3 bool) raw {
+// serviceWithInstances encodes a service of v3 with its settings and its instances.
+func (q *request) serviceWithInstances(k naming.ServiceKey) raw {
+	in, _ := q.registry.Service(k)
+	in.Key = k // it may have been removed meanwhile
+	hosts := make(map[string][]*naming.Instance)
+	for _, i := range in.Effective() {
+		hosts[i.Cluster] = append(hosts[i.Cluster], i)
+	}
+	return serviceJSON(&in, true, hosts)
+}
+
+// serviceWithInstancesV1 encodes a service with its instances. Nacos leaves many fields null.
+func (q *request) serviceWithInstancesV1(k naming.ServiceKey) raw {
 	in, _ := q.registry.Service(k)
 	var clusters []any
 	for rest := in.Effective(); len(rest) > 0; {
@@ -212,27 +223,17 @@ func (q *request) serviceWithInstances(k naming.ServiceKey, v3 bool) raw {
 		if n < 0 {
 			n = len(rest)
 		}
-		fields := []any{"clusterName", nil, "healthChecker", nil}
 		hosts := array(rest[:n], func(i *naming.Instance) raw {
 			return object("valid", i.Healthy, "metadata", i.Metadata, "port", i.Port, "ip", i.IP, "weight", i.Weight, "enabled", i.Enabled)
 		})
-		if v3 {
-			c := in.ClusterOf(rest[0].Cluster)
-			fields = append(fields, "healthyCheckPort", c.CheckPort, "useInstancePortForCheck", c.UseInstancePort)
-			hosts = wire.AppendInstances(nil, rest[:n], k)
-		}
-		clusters = append(clusters, rest[0].Cluster, object(append(fields, "metadata", nil, "hosts", hosts)...))
+		clusters = append(clusters, rest[0].Cluster, object("clusterName", nil, "healthChecker", nil, "metadata", nil, "hosts", hosts))
 		rest = rest[n:]
 	}
 	own := in.Settings
 	if own == nil {
 		own = new(naming.Settings)
 	}
-	namespace := "namespace"
-	if v3 {
-		namespace = "namespaceId"
-	}
-	return object(namespace, nil, "serviceName", k.Name, "groupName", k.Group, "clusterMap", object(clusters...),
+	return object("namespace", nil, "serviceName", k.Name, "groupName", k.Group, "clusterMap", object(clusters...),
 		"metadata", own.Metadata, "protectThreshold", own.ProtectThreshold, "selector", nil, "ephemeral", nil)
 }
 

@@ -187,7 +187,7 @@ func (s *Server) service(q *request) (any, error) {
 			return object("name", name, "healthChecker", checkerJSON(c.Checker), "metadata", c.Metadata)
 		}))...), nil
 	}
-	return serviceJSON(&in, q.isV3()), nil
+	return serviceJSON(&in, q.isV3(), nil), nil
 }
 
 // consoleService is service with the console's error for an unknown service.
@@ -197,11 +197,12 @@ func (s *Server) consoleService(q *request) (any, error) {
 		return nil, err
 	}
 	in, err := q.findInCatalog(svc)
-	return serviceJSON(&in, true), err
+	return serviceJSON(&in, true, nil), err
 }
 
-// serviceJSON encodes the settings of a service and its clusters for v2 or v3.
-func serviceJSON(in *naming.Service, v3 bool) raw {
+// serviceJSON encodes the settings of a service and its clusters for v2 or v3. With hosts, which are
+// by cluster, it has the instances too.
+func serviceJSON(in *naming.Service, v3 bool, hosts map[string][]*naming.Instance) raw {
 	var clusters []any
 	for _, name := range clusterNames(*in) {
 		c := in.ClusterOf(name)
@@ -209,7 +210,11 @@ func serviceJSON(in *naming.Service, v3 bool) raw {
 		if v3 {
 			fields = append(fields, "healthyCheckPort", c.CheckPort, "useInstancePortForCheck", c.UseInstancePort)
 		}
-		clusters = append(clusters, name, object(append(fields, "metadata", c.Metadata, "hosts", nil)...))
+		var list any
+		if hosts != nil {
+			list = raw(wire.AppendInstances(nil, hosts[name], in.Key))
+		}
+		clusters = append(clusters, name, object(append(fields, "metadata", c.Metadata, "hosts", list)...))
 	}
 	namespace := "namespace"
 	if v3 {

@@ -219,7 +219,7 @@ func (s *Server) table() []group {
 		}},
 		{formV2, "/nacos/v3/admin/cs/ /nacos/v3/console/cs/ /v3/console/cs/", []route{
 			{"GET", "config", access.ReadConfig, s.configDetailV3, "A configuration with its attributes", configV3},
-			{"POST", "config", access.WriteConfig, s.publishConfig, "Publish a configuration", "dataId= groupName= content! namespaceId type desc appName configTags encryptedDataKey casMd5 tag"},
+			{"POST", "config", access.WriteConfig, s.publishConfig, "Publish a configuration", "dataId= groupName= content! namespaceId type desc appName configTags encryptedDataKey casMd5 tag schema changeMessage"},
 			{"DELETE", "config", access.WriteConfig, s.removeConfig, "Remove a configuration, or the gray release of a tag", configV3 + " tag"},
 			{"GET", "config/list", access.ReadConfig, s.searchConfigsV3, "Search for configurations", searchV3},
 			{"GET", "config/listener", access.ReadConfig, s.configListeners, "Checksums that the listeners of a configuration have, by address", configV3},
