@@ -70,6 +70,8 @@ func guardedWrites() []guardedWrite {
 		{"POST /v3/config?content=live", "", isEqual},
 		{"DELETE /v3/config", "", isRefused},
 		{"DELETE /v3/config/beta", "", stopsRelease},
+		{"POST /v3/config/gray?content=new&grayName=east&grayRuleExp=zone=east&grayVersion=1.0.0", "", isRefused},
+		{"DELETE /v3/config/gray?grayName=tag_blue", "", stopsRelease},
 		{"DELETE /v3/config/batch?ids=ID", "", isRefused},
 		{"DELETE /v3/config/batchDelete?ids=ID", "", isRefused},
 		{"PUT /v3/config/metadata?desc=new", "", isRefused},

@@ -35,6 +35,9 @@ func badEndpointsConfig() (out []badEndpoint) {
 	add("/nacos/v3/admin/cs/", badV2, append([][3]string{
 		{"DELETE", "config/batch", "ids=1"},
 		{"GET", "config/export", badConfig},
+		{"POST", "config/gray", publish + "&grayName=east&grayRuleExp=zone=east&grayVersion=1.0.0"},
+		{"GET", "config/gray", badConfig + "&grayName=east"},
+		{"DELETE", "config/gray", badConfig + "&grayName=east"},
 		{"PUT", "config/metadata", badConfig + "&desc=d"},
 		{"GET", "listener", "ip=127.0.0.1"},
 	}, v3...)...)

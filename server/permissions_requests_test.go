@@ -75,7 +75,7 @@ const plainValues = `namespace=NS&namespaceId=NS&tenant=NS&customNamespaceId=NS&
 	`ip=127.0.0.7&port=80&address=127.0.0.7:80&clusterName=DEFAULT&weight=9&enabled=true&metadata=` + lasting + `&pageNo=1&pageSize=100&` +
 	`protectThreshold=0&healthChecker={"type":"NONE"}&useInstancePort4Check=true&wait=20s&settle=0s&force=true&username=bert&password=&` +
 	`content=new&text=content&rule={"tag":"new"}&body.position=1&body.configs=[{"namespace":"NS","group":"GROUP","dataId":"NAME"}]&` +
-	`with=copy&field=group&` +
+	`with=copy&field=group&grayName=east&grayRuleExp=zone=east&grayVersion=1.0.0&` +
 	"Listening-Configs=NAME\x02GROUP\x02\x02NS\x01"
 
 // guesses change the plain values, one line at a time, for each endpoint that has all the names of the line. An empty

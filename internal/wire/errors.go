@@ -10,6 +10,8 @@ const (
 	CodeNotFound         = 20004
 	CodeConflict         = 20005
 	CodeTooManyReleases  = 20010
+	CodeGrayRule         = 20011
+	CodeGrayVersion      = 20012
 	CodeWeight           = 21001
 	CodeMetadata         = 21002
 	CodeInstanceUnknown  = 21003
@@ -39,6 +41,8 @@ var codeMessages = map[int]string{ //nolint:gochecknoglobals // a constant table
 	CodeNotFound:         "resource not found",
 	CodeConflict:         "resource conflict",
 	CodeTooManyReleases:  "config gray version version over max count",
+	CodeGrayRule:         "config gray rule format invalid",
+	CodeGrayVersion:      "config gray rule version invalid",
 	CodeWeight:           "weight error",
 	CodeMetadata:         "instance metadata error",
 	CodeInstanceUnknown:  "instance not found",

@@ -21,6 +21,8 @@ type Write struct {
 	Note       string
 	// Rule makes a publication a gray release. It replaces the release with the same [gray.Rule.Name].
 	Rule Rule
+	// Alias is the name that a client of Nacos gives to a release for labels in [Store.Edit]. It replaces the note.
+	Alias string
 	// IfMD5 makes the change fail with [ErrChanged] if there is a content with another checksum.
 	IfMD5 string
 	// IfNumber does the same unless the live version has this number, or is absent if it is 0.
@@ -119,6 +121,7 @@ func (c Config) over(stored *Config, clears []attribute.Attribute) Config {
 func (s *Store) Edit(ctx context.Context, k naming.ServiceKey, w Write, edit func(*Config) error) (Result, error) {
 	var warning *syntax.Error
 	w.checked = cmp.Or(w.checked, new(check))
+	w.noteAlias()
 	result, err := s.change(ctx, k, w, func(c *snapshot, present *Version) (_ *Version, err error) {
 		v, before := &Version{Action: Created, Rule: w.Rule}, new(Version)
 		warning = nil // of an earlier attempt
@@ -132,7 +135,7 @@ func (s *Store) Edit(ctx context.Context, k naming.ServiceKey, w Write, edit fun
 		if err := edit(&v.Config); err != nil {
 			return nil, err
 		}
-		if err := cmp.Or(c.checkChange(&v.Config), c.fitRelease(v)); err != nil {
+		if err := cmp.Or(c.checkChange(&v.Config), c.checkAlias(w), c.fitRelease(v)); err != nil {
 			return nil, err
 		}
 		if before.same(&v.Config) && before.Rule == v.Rule {

@@ -54,6 +54,19 @@ func (r Rule) Compare(o Rule) int {
 		cmp.Compare(r.Name(), o.Name()))
 }
 
+// SharesClients reports whether a client can match two rules for labels: no key has different values in them.
+func (r Rule) SharesClients(o Rule) bool {
+	values := make(map[string]string)
+	for pair := range strings.SplitSeq(r.Labels+","+o.Labels, ",") {
+		key, value, _ := strings.Cut(pair, "=")
+		if first, ok := values[key]; ok && first != value {
+			return false
+		}
+		values[key] = value
+	}
+	return true
+}
+
 // Named returns some rule that has a name.
 func Named(name string) Rule {
 	if tag, ok := strings.CutPrefix(name, "tag_"); ok {

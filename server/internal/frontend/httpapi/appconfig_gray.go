@@ -3,7 +3,6 @@ package httpapi
 import (
 	"cmp"
 	"errors"
-	"math"
 	"net/http"
 	"strings"
 
@@ -32,21 +31,6 @@ func (q *request) grayRule() (appconfig.Rule, error) {
 	return appconfig.Rule{Tag: tag}, nil
 }
 
-// describeRule returns the type, the expression and the priority of a rule in the terms of Nacos, which has
-// no rules for labels.
-func describeRule(r appconfig.Rule) (typ, expr string, priority int) {
-	switch {
-	case r.Addresses != "":
-		return "beta", r.Addresses, math.MaxInt32
-	case r.Tag != "":
-		return "tag", r.Tag, math.MaxInt32 - 1
-	}
-	return "label", r.Labels, math.MaxInt32 - 2
-}
-
-// ruleVersion is the version of Nacos's rules.
-const ruleVersion = "1.0.0"
-
 func (q *request) betaV1(k naming.ServiceKey) (any, error) {
 	c, err := q.configs.Release(q.Context(), k, gray.BetaName)
 	var data any
@@ -69,9 +53,14 @@ func (s *Server) betaV3(q *request) (any, error) {
 	case c == nil:
 		return q.missingV3("Config is not in beta."), nil
 	}
-	typ, expr, priority := describeRule(c.Rule)
-	rule := object("type", typ, "version", ruleVersion, "expr", expr, "priority", priority)
-	return object(append(detailV3(k, c), "grayName", gray.BetaName, "grayRule", string(rule))...), nil
+	return releaseV3(k, c, gray.BetaName), nil
+}
+
+// releaseV3 encodes a gray release with its content.
+func releaseV3(k naming.ServiceKey, c *appconfig.Version, name string) raw {
+	r := describeRule(c.Rule, true)
+	rule := object("type", r.typ, "version", r.version, "expr", r.expr, "priority", r.priority)
+	return object(append(detailV3(k, c), "grayName", name, "grayRule", string(rule))...)
 }
 
 // stopBeta ends the release for addresses. Only v3 tells whether there was one.

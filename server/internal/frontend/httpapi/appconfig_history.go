@@ -26,6 +26,7 @@ const (
 type historyRow struct {
 	key            naming.ServiceKey
 	change, former *appconfig.Version // former is nil if the change created the content
+	alias          string             // of a gray release; see [appconfig.AliasOf]
 }
 
 func (r historyRow) id() int64 {
@@ -69,7 +70,7 @@ func (q *request) historyRows() (k naming.ServiceKey, rows []historyRow, err err
 	}
 	for _, v := range versions {
 		if former := byNumber[v.Replaces]; former != nil || v.Replaces == 0 && v.HasContent() && v.Action != appconfig.Changed {
-			rows = append(rows, historyRow{k, v, former})
+			rows = append(rows, historyRow{k, v, former, appconfig.AliasOf(v, versions)})
 		}
 	}
 	return k, rows, err
@@ -171,7 +172,7 @@ func (q *request) encodeRow(r historyRow) raw {
 		md5, dataKey = v.MD5(), v.DataKey
 	}
 	return object(slices.Concat(r.fieldsV1(strconv.FormatInt(r.id(), 10)), []any{"md5", md5}, r.changeFields(), []any{
-		"content", nullable(v.Content), "encryptedDataKey", dataKey, "grayName", v.Rule.Name(), "extInfo", extInfo(v),
+		"content", nullable(v.Content), "encryptedDataKey", dataKey, "grayName", v.Rule.Name(), "extInfo", extInfoV1(v),
 	})...)
 }
 
@@ -183,8 +184,10 @@ func (r historyRow) encodeV3() raw {
 	if v.Content == "" {
 		return object(fields...)
 	}
-	return object(append(fields, "content", v.Content, "encryptedDataKey", v.DataKey, "grayName", v.Rule.Name(),
-		"extInfo", extInfo(&v), "schema", nullable(v.Schema), "changeMessage", nullable(r.change.Note))...)
+	name := cmp.Or(r.alias, v.Rule.Name())
+	return object(append(fields, "content", v.Content, "encryptedDataKey", v.DataKey, "grayName", name,
+		"extInfo", extInfo(&v, name, describeRule(v.Rule, true)),
+		"schema", nullable(v.Schema), "changeMessage", nullable(r.change.AuthorsNote()))...)
 }
 
 // changeFields returns the author and the kind of the change.
@@ -217,7 +220,7 @@ func (s *Server) historyDetail(q *request) (any, error) {
 		if v == nil || !v.HasContent() {
 			return [...]any{missing, missing, missing, missing}
 		}
-		return [...]any{v.MD5(), v.Content, v.DataKey, extInfo(v)}
+		return [...]any{v.MD5(), v.Content, v.DataKey, extInfoV1(v)}
 	}
 	before, after := side(r.former, ""), side(r.change, nil)
 	return object(append(r.fieldsV1(r.id()),
@@ -226,14 +229,18 @@ func (s *Server) historyDetail(q *request) (any, error) {
 		"updatedMd5", after[0], "updatedContent", after[1], "updatedEncryptedDataKey", after[2], "updateExtInfo", after[3])...), nil
 }
 
+func extInfoV1(v *appconfig.Version) string {
+	return extInfo(v, v.Rule.Name(), describeRule(v.Rule, false))
+}
+
 // extInfo returns the attributes of a version that are not blank, as JSON. Consoles publish them again in a rollback.
-func extInfo(v *appconfig.Version) string {
+// A gray release has a name and a rule instead.
+func extInfo(v *appconfig.Version, name string, r ruleOfNacos) string {
 	attributes := [][2]string{
 		{"type", v.Type}, {"config_tags", v.Tags}, {"src_user", v.User}, {"c_desc", v.Description}, {"c_use", v.Use}, {"effect", v.Effect}, {"c_schema", v.Schema},
 	}
-	if name := v.Rule.Name(); name != "" {
-		typ, expr, priority := describeRule(v.Rule)
-		rule := object("type", typ, "expr", expr, "version", ruleVersion, "priority", strconv.Itoa(priority))
+	if name != "" {
+		rule := object("type", r.typ, "expr", r.expr, "version", r.version, "priority", strconv.Itoa(r.priority))
 		attributes = [][2]string{{"gray_name", name}, {"src_user", v.User}, {"gray_rule", string(rule)}}
 	}
 	var fields []any

@@ -34,6 +34,11 @@ func (s *Server) publishConfig(q *request) (any, error) {
 		return nil, q.configFault(err)
 	}
 	w.Note = q.changeMessage()
+	return q.publish(k, w)
+}
+
+// publish publishes the content of a request with its attributes and its condition.
+func (q *request) publish(k naming.ServiceKey, w appconfig.Write) (_ any, err error) {
 	if err := contents.CheckSize(q.params["content"]); err != nil {
 		return nil, web.NewError(http.StatusRequestEntityTooLarge, err.Error())
 	}
@@ -107,7 +112,17 @@ func (s *Server) removeConfig(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := nacos.Remove(q.Context(), q.configs, k, q.Text("tag", ""), q.configWrite()); err != nil {
+	tag := q.Text("tag", "")
+	if tag != "" && q.isV3() { // Nacos takes it for the name of a release
+		found, _, err := q.findRelease(k, tag)
+		if err != nil {
+			return nil, err
+		}
+		if gray.Named(found).Labels != "" {
+			return true, q.stopRelease(k, found)
+		}
+	}
+	if err := nacos.Remove(q.Context(), q.configs, k, tag, q.configWrite()); err != nil {
 		return nil, q.configFault(err)
 	}
 	return configDone(q), nil

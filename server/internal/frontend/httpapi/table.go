@@ -39,6 +39,8 @@ const (
 	cluster    = service + " clusterName! checkPort! useInstancePort4Check! healthChecker! metadata"
 	config     = "dataId= group= content= namespaceId type desc appName config_tags encryptedDataKey tag"
 	configV3   = "dataId= groupName= namespaceId"
+	grayV3     = configV3 + " grayName!"
+	labelRule  = "grayRuleExp grayMatchRuleExp grayVersion! grayType grayPriority"
 	searchV3   = "dataId groupName namespaceId search pageNo pageSize appName configTags type configDetail"
 	catalog    = "namespaceId serviceNameParam groupNameParam withInstances pageNo pageSize"
 )
@@ -234,6 +236,11 @@ func (s *Server) table() []group {
 			{"GET", "listener", access.ReadConfig, s.listenedConfigs, "Configurations that an address listens to", "ip= all namespaceId"},
 			{"DELETE", "config/batch", access.WriteConfig, s.removeConfigs, "Remove several configurations", "ids="},
 			{"PUT", "config/metadata", access.WriteConfig, s.describeConfig, "Change the description and the tags of a configuration", configV3 + " desc configTags"},
+		}},
+		{formV2, "/nacos/v3/admin/cs/", []route{
+			{"POST", "config/gray", access.WriteConfig, s.publishGray, "Publish a gray release for labels", grayV3 + " content! " + labelRule + " type appName encryptedDataKey casMd5"},
+			{"GET", "config/gray", access.ReadConfig, s.readGray, "A gray release", grayV3},
+			{"DELETE", "config/gray", access.WriteConfig, s.stopGray, "Stop a gray release", grayV3},
 		}},
 		{singleV2, consoles, []route{
 			{"GET", "cs/config/listener/ip", access.ReadConfig, s.listenedConfigs, "Configurations that an address listens to", "ip= all namespaceId"},

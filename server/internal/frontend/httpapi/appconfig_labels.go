@@ -1,0 +1,118 @@
+package httpapi
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+
+	"rollcall/internal/wire"
+	"rollcall/naming"
+	"rollcall/server/internal/config/appconfig"
+	"rollcall/server/internal/config/gray"
+	"rollcall/server/internal/frontend/nacos"
+)
+
+// grayPath serves the gray releases that have a name of their author's choice; see [appconfig.AliasOf].
+const grayPath = "/nacos/v3/admin/cs/config/gray"
+
+var aliasPattern = regexp.MustCompile(`^[\pL\p{Nd}_.:-]{1,128}$`)
+
+// publishGray publishes a gray release for labels.
+func (s *Server) publishGray(q *request) (any, error) {
+	k, err := q.configKey()
+	if err != nil {
+		return nil, err
+	}
+	w := q.configWrite()
+	if w.Rule, err = q.labelRule(); err != nil {
+		return nil, err
+	}
+	switch w.Alias = q.Word("grayName"); {
+	case gray.Canonical(w.Alias) == w.Rule.Name():
+	case w.Alias == gray.BetaName || gray.Named(w.Alias).Tag != "":
+		return nil, ruleError(wire.CodeParameterInvalid, "grayName", w.Alias,
+			"beta and tag_TAG are the releases for addresses and tags. Choose another name")
+	case !aliasPattern.MatchString(w.Alias) || w.Alias == "." || w.Alias == "..":
+		return nil, ruleError(wire.CodeParameterInvalid, "grayName", w.Alias,
+			"a name has up to 128 letters, digits and signs _ - . : and is not . or .. Choose another name")
+	}
+	return q.publish(k, w)
+}
+
+// readGray returns a gray release of any kind by its name.
+func (s *Server) readGray(q *request) (any, error) {
+	k, err := q.configKey()
+	if err != nil {
+		return nil, err
+	}
+	name := q.Word("grayName")
+	found, all, err := q.findRelease(k, name)
+	if err != nil {
+		return nil, err
+	}
+	c, err := q.configs.Release(q.Context(), k, found)
+	switch {
+	case err != nil:
+		return nil, err
+	case c == nil:
+		return nil, unknownRelease(name, all)
+	}
+	return releaseV3(k, c, name), nil
+}
+
+// stopGray ends a gray release of any kind. An unknown name is a success, unless a release for labels has no
+// alias: that one may have lost the name with its history.
+func (s *Server) stopGray(q *request) (any, error) {
+	k, err := q.configKey()
+	if err != nil {
+		return nil, err
+	}
+	if err := q.registry.AwaitConsistent(q.Context()); err != nil { // the name may be unknown to this node only
+		return nil, err
+	}
+	name := q.Word("grayName")
+	found, all, err := q.findRelease(k, name)
+	if err != nil {
+		return nil, err
+	}
+	nameless := func(a appconfig.Aliased) bool { return a.Rule.Labels != "" && a.Alias == "" }
+	if found == "" && slices.ContainsFunc(all, nameless) {
+		return nil, unknownRelease(name, all)
+	}
+	return true, q.stopRelease(k, found)
+}
+
+// stopRelease ends a gray release, if there is one with the name.
+func (q *request) stopRelease(k naming.ServiceKey, name string) error {
+	if _, err := q.configs.Stop(q.Context(), k, name, q.configWrite()); !errors.Is(err, appconfig.ErrNoRelease) {
+		return err
+	}
+	return nil
+}
+
+// findRelease returns the name under which the store has the release with a name or an alias; empty if there is none.
+func (q *request) findRelease(k naming.ServiceKey, name string) (found string, all []appconfig.Aliased, err error) {
+	all, err = q.configs.Aliases(q.Context(), k)
+	if n := slices.IndexFunc(all, func(a appconfig.Aliased) bool { return a.Is(name) }); n >= 0 {
+		found = all[n].Rule.Name()
+	}
+	return found, all, err
+}
+
+func unknownRelease(name string, all []appconfig.Aliased) error {
+	var names []string
+	for _, a := range all {
+		names = append(names, a.Name())
+	}
+	step := "The configuration has no gray releases"
+	if len(names) > 0 {
+		step = "Use one of these names: " + strings.Join(names, " ")
+	}
+	return nacos.Answer{
+		Status: http.StatusNotFound, Code: wire.CodeNotFound,
+		Text: fmt.Sprintf("grayName is %q: no gray release has that name. %s", naming.Clip(name), step),
+	}
+}
