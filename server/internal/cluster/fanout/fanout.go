@@ -90,6 +90,12 @@ type Answer[A any] struct {
 	Value A
 }
 
+// Alone returns the question as a standalone node would ask it: only this node answers.
+func (q Question[Q, A]) Alone() Question[Q, A] {
+	q.nodes = New(q.nodes.self, nil)
+	return q
+}
+
 // Ask asks one node, which may be this one. The error is for users, and names the node.
 func (q Question[Q, A]) Ask(ctx context.Context, timeout time.Duration, node string, question Q) (A, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)

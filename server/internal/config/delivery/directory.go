@@ -44,6 +44,14 @@ func New(nodes *fanout.Nodes, store *appconfig.Store, log Log, transit *confirm.
 	return d
 }
 
+// Alone returns a directory that has only the listeners of this node.
+func (d *Directory) Alone() *Directory {
+	alone := *d
+	alone.listeners, alone.listened = d.listeners.Alone(), d.listened.Alone()
+	alone.match, alone.addresses = d.match.Alone(), d.addresses.Alone()
+	return &alone
+}
+
 // Selection selects listeners, and one page of them.
 type Selection struct {
 	Address string        // empty: all

@@ -42,7 +42,8 @@ func accountPage[T any](q *request, list []T, element func(T) raw) (any, error) 
 // selects reports whether a value is one that a list is searched for.
 func (q *request) selects(name, value string) bool {
 	want := q.Text(name, "")
-	return want == "" || want == value || q.Word("search") == "blur" && naming.Matches(want, value)
+	blur := q.Word("search") == "blur" || q.isV3() && strings.EqualFold(q.Word("search"), "blur")
+	return want == "" || want == value || blur && naming.Matches(want, value)
 }
 
 func (s *Server) createAdmin(q *request) (any, error) {

@@ -25,10 +25,24 @@ func (q *request) grayRule() (appconfig.Rule, error) {
 	switch {
 	case addresses != "":
 		return appconfig.Rule{Addresses: addresses}, nil
+	case tag == "" && q.isV3():
+		return appconfig.Rule{}, q.checkMainContent()
 	case tag == "" && q.Word("grayName") != "":
 		return appconfig.Rule{}, web.BadValue("grayName", q.Word("grayName"), "left out: select the clients with the header betaIps or the parameter tag")
 	}
 	return appconfig.Rule{Tag: tag}, nil
+}
+
+// checkMainContent refuses a write of the main content that has a parameter of a gray release by label. Nacos
+// ignores the parameter, and changes the configuration for all clients.
+func (q *request) checkMainContent() error {
+	for _, name := range [...]string{"grayName", "grayRuleExp", "grayMatchRuleExp"} {
+		if value := q.Word(name); value != "" {
+			return ruleError(wire.CodeParameterInvalid, name, value, "this call would change the configuration for all clients. "+
+				"Send it to "+grayPath+", or select the clients of a publication with the header betaIps or the parameter tag")
+		}
+	}
+	return nil
 }
 
 func (q *request) betaV1(k naming.ServiceKey) (any, error) {

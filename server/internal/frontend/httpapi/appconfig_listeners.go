@@ -17,6 +17,19 @@ import (
 // listenersAtOnce is the size of the pages from which an answer without pages is put together.
 const listenersAtOnce = 20_000
 
+// listeners returns the listeners of all nodes, or in v3 with aggregation=false those of this node.
+func (q *request) listeners() (*delivery.Directory, error) {
+	all := q.pass.Backend.Listeners
+	if !q.isV3() {
+		return all, nil
+	}
+	everywhere, err := q.Boolean("aggregation", true)
+	if everywhere {
+		return all, nil
+	}
+	return all.Alone(), err
+}
+
 // configListeners answers with the checksum that each address has of a configuration. Of several clients at
 // one address it shows one that is not current.
 func (s *Server) configListeners(q *request) (any, error) {
@@ -24,9 +37,13 @@ func (s *Server) configListeners(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	listeners, err := q.listeners()
+	if err != nil {
+		return nil, err
+	}
 	sums := make(map[string]string)
 	for sel := (delivery.Selection{Present: true, Size: listenersAtOnce}); ; {
-		found := q.pass.Backend.Listeners.Find(q.Context(), []naming.ServiceKey{k}, sel)
+		found := listeners.Find(q.Context(), []naming.ServiceKey{k}, sel)
 		for _, l := range found.Items {
 			if _, seen := sums[l.Address]; !seen || l.State != api.ListenerCurrent {
 				sums[l.Address] = l.MD5
@@ -64,8 +81,12 @@ func (s *Server) listenedConfigs(q *request) (any, error) {
 	if err := q.pass.RequireIdentifies(access.WriteConfig, naming.ServiceKey{Namespace: namespace}); err != nil {
 		return nil, err
 	}
+	listeners, err := q.listeners()
+	if err != nil {
+		return nil, err
+	}
 	shown := q.pass.Identified(access.WriteConfig, q.guard.ListedConfigs(q.pass.Caller(), namespace))
-	found, missing := q.pass.Backend.Listeners.ListenedBy(q.Context(), q.params["ip"], namespace, shown)
+	found, missing := listeners.ListenedBy(q.Context(), q.params["ip"], namespace, shown)
 	sums := make(map[string]string)
 	for _, l := range found {
 		name := l.Key.Name + "+" + l.Key.Group

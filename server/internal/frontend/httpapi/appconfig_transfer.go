@@ -48,12 +48,13 @@ func (s *Server) transfersV1() []route {
 	}
 }
 
-// transfersV3 returns the routes of the admin API or of the console, which differ in two names.
-func (s *Server) transfersV3(export, cloneTarget string) []route {
+// transfersV3 returns the routes of the admin API or of the console, which differ in the name of the export, and in
+// the parameters for the target and the source of a clone.
+func (s *Server) transfersV3(export, cloneNamespaces string) []route {
 	return []route{
 		{"GET", "config/" + export, access.ReadConfig, s.exportConfigs, "Export configurations as a zip", exportParameters + " namespaceId groupName"},
 		{"POST", "config/import", access.WriteConfig, s.importConfigs, "Import the zip in the part named file of a multipart form", "policy namespaceId"},
-		{"POST", "config/clone", access.WriteConfig, s.cloneConfigs, "Copy the configurations that a JSON array names into a namespace", "policy " + cloneTarget + "="},
+		{"POST", "config/clone", access.WriteConfig, s.cloneConfigs, "Copy the configurations that a JSON array names into a namespace", "policy " + cloneNamespaces},
 	}
 }
 

@@ -113,6 +113,11 @@ func (s *Server) removeConfig(q *request) (any, error) {
 		return nil, err
 	}
 	tag := q.Text("tag", "")
+	if tag == "" && q.isV3() {
+		if err := q.checkMainContent(); err != nil {
+			return nil, err
+		}
+	}
 	if tag != "" && q.isV3() { // Nacos takes it for the name of a release
 		found, _, err := q.findRelease(k, tag)
 		if err != nil {

@@ -224,7 +224,7 @@ func (s *Server) table() []group {
 			{"POST", "config", access.WriteConfig, s.publishConfig, "Publish a configuration", "dataId= groupName= content! namespaceId type desc appName configTags encryptedDataKey casMd5 tag schema changeMessage"},
 			{"DELETE", "config", access.WriteConfig, s.removeConfig, "Remove a configuration, or the gray release of a tag", configV3 + " tag"},
 			{"GET", "config/list", access.ReadConfig, s.searchConfigsV3, "Search for configurations", searchV3},
-			{"GET", "config/listener", access.ReadConfig, s.configListeners, "Checksums that the listeners of a configuration have, by address", configV3},
+			{"GET", "config/listener", access.ReadConfig, s.configListeners, "Checksums that the listeners of a configuration have, by address", configV3 + " aggregation"},
 			{"GET", "config/beta", access.ReadConfig, s.betaV3, "The gray release for addresses", configV3},
 			{"DELETE", "config/beta", access.WriteConfig, s.stopBeta, "Stop the gray release for addresses", configV3},
 			{"GET", "history/list", access.ReadConfig, s.historyPage, "Changes of a configuration", configV3 + " pageNo pageSize"},
@@ -233,8 +233,8 @@ func (s *Server) table() []group {
 			{"GET", "history/configs", access.ReadConfig, s.configNames, "All configurations of a namespace", "namespaceId"},
 		}},
 		{singleV2, "/nacos/v3/admin/cs/", []route{
-			{"GET", "listener", access.ReadConfig, s.listenedConfigs, "Configurations that an address listens to", "ip= all namespaceId"},
-			{"DELETE", "config/batch", access.WriteConfig, s.removeConfigs, "Remove several configurations", "ids="},
+			{"GET", "listener", access.ReadConfig, s.listenedConfigs, "Configurations that an address listens to", "ip= all namespaceId aggregation"},
+			{"DELETE", "config/batch", access.WriteConfig, s.removeConfigs, "Remove several configurations", "ids= namespaceId"},
 			{"PUT", "config/metadata", access.WriteConfig, s.describeConfig, "Change the description and the tags of a configuration", configV3 + " desc configTags"},
 		}},
 		{formV2, "/nacos/v3/admin/cs/", []route{
@@ -243,14 +243,14 @@ func (s *Server) table() []group {
 			{"DELETE", "config/gray", access.WriteConfig, s.stopGray, "Stop a gray release", grayV3},
 		}},
 		{singleV2, consoles, []route{
-			{"GET", "cs/config/listener/ip", access.ReadConfig, s.listenedConfigs, "Configurations that an address listens to", "ip= all namespaceId"},
-			{"DELETE", "cs/config/batchDelete", access.WriteConfig, s.removeConfigs, "Remove several configurations", "ids="},
+			{"GET", "cs/config/listener/ip", access.ReadConfig, s.listenedConfigs, "Configurations that an address listens to", "ip= all namespaceId aggregation"},
+			{"DELETE", "cs/config/batchDelete", access.WriteConfig, s.removeConfigs, "Remove several configurations", "ids= namespaceId"},
 			{"GET", "cs/config/searchDetail", access.ReadConfig, s.searchConfigsV3, "Search for configurations", searchV3},
 		}},
 
 		// Export, import and clone; for those of v1 see transfersV1.
-		{singleV2, "/nacos/v3/admin/cs/", s.transfersV3("export", "namespaceId")},
-		{singleV2, "/nacos/v3/console/cs/ /v3/console/cs/", s.transfersV3("export2", "targetNamespaceId")},
+		{singleV2, "/nacos/v3/admin/cs/", s.transfersV3("export", "namespaceId= sourceNamespaceId")},
+		{singleV2, "/nacos/v3/console/cs/ /v3/console/cs/", s.transfersV3("export2", "targetNamespaceId= namespaceId")},
 
 		// Users, roles and permissions.
 		{v1, "/nacos/v1/auth/", []route{
