@@ -36,6 +36,7 @@ func badEndpointsConsole() (list []badEndpoint) {
 			badEndpoint{"PUT", v3 + "ns/service/cluster", badV2, lacksForm, badOf + badCluster, service + " clusterName!:written checkPort!:port healthChecker!:checker"},
 			badEndpoint{"GET", v3 + "ns/instance/list", badV2, lacksForm, badOf, service + " clusterName healthyOnly" + page},
 			badEndpoint{"POST", v3 + "ns/instance/list", badV2, lacksForm, badOf, service + " clusterName healthyOnly" + page},
+			badEndpoint{"DELETE", v3 + "ns/instance", badV2, lacksForm, "namespaceId=fixtures&serviceName=persistent&ip=127.0.0.1&port=80", service + " ip! port! clusterName"},
 			badEndpoint{"PUT", v3 + "ns/instance", badV2, lacksForm, badAimed + "&weight=3", service + " ip! port! clusterName weight:weightV2"},
 			badEndpoint{"GET", v3 + "core/namespace/list", badV2, "", "", ""},
 			badEndpoint{"GET", v3 + "core/namespace", badV2, "", "namespaceId=public", ""},

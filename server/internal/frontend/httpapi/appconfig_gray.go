@@ -77,20 +77,25 @@ func releaseV3(k naming.ServiceKey, c *appconfig.Version, name string) raw {
 	return object(append(detailV3(k, c), "grayName", name, "grayRule", string(rule))...)
 }
 
-// stopBeta ends the release for addresses. Only v3 tells whether there was one.
+// stopBeta ends the release for addresses. It is a success if there is none.
 func (s *Server) stopBeta(q *request) (any, error) {
 	k, err := q.configKey()
 	if err != nil {
 		return nil, err
 	}
-	_, err = q.configs.Stop(q.Context(), k, gray.BetaName, q.configWrite())
-	switch missing := errors.Is(err, appconfig.ErrNoRelease); {
-	case err != nil && !missing:
+	if err := q.stopRelease(k, gray.BetaName); err != nil {
 		return nil, q.configFault(err)
-	case q.version == 1:
+	}
+	if q.version == 1 {
 		return answer{http.StatusOK, jsonText, object("code", http.StatusOK, "message", "stop beta ok", "data", true)}, nil
-	case missing:
-		return jsonBody(object("code", wire.CodeServerError, "message", "remove beta data error", "data", false)), nil
 	}
 	return true, nil
+}
+
+// stopRelease ends a gray release, if there is one with the name.
+func (q *request) stopRelease(k naming.ServiceKey, name string) error {
+	if _, err := q.configs.Stop(q.Context(), k, name, q.configWrite()); !errors.Is(err, appconfig.ErrNoRelease) {
+		return err
+	}
+	return nil
 }

@@ -51,7 +51,7 @@ func TestGray_BetaReachesOnlyItsAddresses(t *testing.T) {
 
 		require.Contains(t, n.ok(t, "DELETE "+beta).body, `"data":true`)
 		require.Equal(t, "main", n.ok(t, read).body)
-		require.Contains(t, n.ok(t, "DELETE /nacos/v3/admin/cs/config/beta"+keyA).body, `"data":false`)
+		require.Contains(t, n.ok(t, "DELETE /nacos/v3/admin/cs/config/beta"+keyA).body, `"data":true`, "a stop can be repeated")
 	}
 }
 

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"errors"
 	"fmt"
 	"net/http"
 	"regexp"
@@ -83,14 +82,6 @@ func (s *Server) stopGray(q *request) (any, error) {
 		return nil, unknownRelease(name, all)
 	}
 	return true, q.stopRelease(k, found)
-}
-
-// stopRelease ends a gray release, if there is one with the name.
-func (q *request) stopRelease(k naming.ServiceKey, name string) error {
-	if _, err := q.configs.Stop(q.Context(), k, name, q.configWrite()); !errors.Is(err, appconfig.ErrNoRelease) {
-		return err
-	}
-	return nil
 }
 
 // findRelease returns the name under which the store has the release with a name or an alias; empty if there is none.

@@ -241,15 +241,20 @@ func (s *Server) deregister(q *request) (any, error) {
 	if !i.Ephemeral {
 		q.pass.Audit()
 	}
-	k := i.Key()
-	if q.Word("clusterName") == "" && q.Word("cluster") == "" {
-		k.Cluster = "" // any
-	}
-	if err := q.registry.DeregisterAddress(q.Context(), svc, i.Ephemeral, k); err != nil {
+	if err := q.registry.DeregisterAddress(q.Context(), svc, i.Ephemeral, q.deregisteredKey(i)); err != nil {
 		return nil, err
 	}
 	s.endRefusal(q, svc, i)
 	return "ok", nil
+}
+
+// deregisteredKey returns the key of an instance, which is in any cluster unless the request names one.
+func (q *request) deregisteredKey(i *naming.Instance) naming.InstanceKey {
+	k := i.Key()
+	if q.Word("clusterName") == "" && q.Word("cluster") == "" {
+		k.Cluster = ""
+	}
+	return k
 }
 
 // update replaces the whole override of an instance.

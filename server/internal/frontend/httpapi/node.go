@@ -157,8 +157,8 @@ func refuseRaft(q *request) (any, error) {
 func refuseLookup(q *request) (any, error) {
 	typ := q.Text("type", "")
 	why := "The addressing mode exists : " + naming.Clip(typ) + ", just support : [[file, address-server]]"
-	if typ == "file" || typ == "address-server" {
-		why = "The addressing mode " + typ + " is not supported: nodes find each other by gossip, see --join"
+	if typ == "file" || typ == "address-server" || q.isV3() {
+		why = "The addressing mode " + naming.Clip(typ) + " is not supported: nodes find each other by gossip, see --join"
 	}
 	if q.version == 1 {
 		return jsonBody(object("code", 500, "message", why, "data", nil)), nil

@@ -76,6 +76,9 @@ func (s *Server) switches(q *request) (any, error) {
 // changeSwitch changes a switch on all nodes; with debug on this node only.
 func (s *Server) changeSwitch(q *request) (any, error) {
 	entry, value := q.Text("entry", ""), q.Word("value")
+	if entry == "healthCheckEnabled" && q.isV3() { // the name that the list of switches has
+		entry = "check"
+	}
 	here, err := q.Boolean("debug", false)
 	if err == nil && entry == "limitedUrlMap" {
 		value, err = q.List("value") // not trimmed: a blank value is invalid

@@ -183,6 +183,7 @@ func (s *Server) table() []group {
 			{"GET", "ns/service", read, s.consoleService, "Settings of a service", service},
 			{"PUT", "ns/service/cluster", write, s.updateCluster, "Write the settings of a cluster", cluster},
 			{"PUT", "ns/instance", write, s.update, "Override the settings of an instance", instance},
+			{"DELETE", "ns/instance", write, s.removePersistent, "Deregister a persistent instance", address + " ephemeral"},
 			{"GET", "ns/instance/list", read, s.clusterInstancesPage, "Instances of a service or a cluster, including disabled ones", service + " clusterName healthyOnly pageNo pageSize"},
 			{"POST", "ns/instance/list", read, s.clusterInstancesPage, "Instances of a service or a cluster, including disabled ones", service + " clusterName healthyOnly pageNo pageSize"},
 		}},
