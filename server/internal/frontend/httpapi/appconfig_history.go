@@ -26,7 +26,7 @@ const (
 type historyRow struct {
 	key            naming.ServiceKey
 	change, former *appconfig.Version // former is nil if the change created the content
-	alias          string             // of a gray release; see [appconfig.AliasOf]
+	history        []*appconfig.Version
 }
 
 func (r historyRow) id() int64 {
@@ -70,7 +70,7 @@ func (q *request) historyRows() (k naming.ServiceKey, rows []historyRow, err err
 	}
 	for _, v := range versions {
 		if former := byNumber[v.Replaces]; former != nil || v.Replaces == 0 && v.HasContent() && v.Action != appconfig.Changed {
-			rows = append(rows, historyRow{k, v, former, appconfig.AliasOf(v, versions)})
+			rows = append(rows, historyRow{k, v, former, versions})
 		}
 	}
 	return k, rows, err
@@ -184,7 +184,7 @@ func (r historyRow) encodeV3() raw {
 	if v.Content == "" {
 		return object(fields...)
 	}
-	name := cmp.Or(r.alias, v.Rule.Name())
+	name := cmp.Or(appconfig.AliasOf(r.change, r.history), v.Rule.Name())
 	return object(append(fields, "content", v.Content, "encryptedDataKey", v.DataKey, "grayName", name,
 		"extInfo", extInfo(&v, name, describeRule(v.Rule, true)),
 		"schema", nullable(v.Schema), "changeMessage", nullable(r.change.AuthorsNote()))...)

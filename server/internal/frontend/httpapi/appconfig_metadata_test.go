@@ -15,7 +15,7 @@ func TestConfigMetadata_ChangesOnlyWhatItNames(t *testing.T) {
 
 	n.ok(t, "POST"+config+"&content=main&type=html&appName=shop&desc=first&configTags=x")
 	require.Contains(t, n.ok(t, put+"&desc=second").body, `"data":true`)
-	require.Regexp(t, `"type":"html","appName":"shop".*"content":"main","desc":"second".*"configTags":"x"`, n.ok(t, "GET"+config).body)
+	require.Regexp(t, `"type":"html","appName":"shop".*"desc":"second","configTags":"x","content":"main"`, n.ok(t, "GET"+config).body)
 	n.ok(t, put+"&configTags=")
 	require.Regexp(t, `"desc":"second".*"configTags":null`, n.ok(t, "GET"+config).body)
 	require.Equal(t, http.StatusBadRequest, n.do(t, put+"&desc="+strings.Repeat("d", 129), nil, nil).status)
