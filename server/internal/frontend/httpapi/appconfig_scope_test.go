@@ -50,3 +50,16 @@ func TestPublishConfig_KeepsTheAttributesThatItDoesNotSend(t *testing.T) {
 		require.Equal(t, []string{step.desc, step.app}, []string{got.Desc, got.AppName}, step.sent)
 	}
 }
+
+func TestPublishConfig_EmptyTags_ClearThemOnlyInV3(t *testing.T) {
+	n := start(t)
+	for path, want := range map[string]string{
+		"/nacos/v1/cs/configs": "web", "/nacos/v2/cs/config": "web", "/nacos/v3/admin/cs/config": "", "/v3/console/cs/config": "",
+	} {
+		n.ok(t, "POST "+path+keyA+"&content=1&configTags=web")
+		n.ok(t, "POST "+path+keyA+"&content=2")
+		require.Equal(t, "web", n.storedConfig(t, "public/g/a").Tags, path)
+		n.ok(t, "POST "+path+keyA+"&content=2&configTags=")
+		require.Equal(t, want, n.storedConfig(t, "public/g/a").Tags, path)
+	}
+}

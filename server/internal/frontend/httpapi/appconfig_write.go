@@ -48,7 +48,11 @@ func (q *request) publish(k naming.ServiceKey, w appconfig.Write) (_ any, err er
 	}
 	w.Clears = slices.DeleteFunc(attribute.All(), func(a attribute.Attribute) bool {
 		_, sent := q.params[a.Param]
-		return !sent || a.Name == "tags" // Nacos ignores empty tags
+		if a.Name == "tags" { // before v3, SDKs send empty tags for none
+			_, later := q.params["configTags"]
+			sent = q.isV3() && (sent || later)
+		}
+		return !sent
 	})
 	config := appconfig.Config{Content: q.params["content"]}
 	attribute.FromParams(q.params).Apply(&config)
