@@ -81,7 +81,8 @@ func (s *Server) configV3(q *request) (any, error) {
 	return raw(append(b, `,"success":true}`...)), nil
 }
 
-// configDetailV1 returns the main content with all its fields.
+// configDetailV1 returns the main content with all its fields. Its namespace is spelled as in the request: the
+// Terraform providers take another spelling for a change, and replace the configuration.
 func (q *request) configDetailV1(k naming.ServiceKey) (any, error) {
 	c, err := q.configs.Get(q.Context(), k)
 	if c == nil {
@@ -89,7 +90,7 @@ func (q *request) configDetailV1(k naming.ServiceKey) (any, error) {
 	}
 	fields := []any{
 		"id", configID(k), "dataId", k.Name, "group", k.Group, "content", c.Content, "md5", c.MD5(),
-		"encryptedDataKey", c.DataKey, "tenant", tenantOf(k), "appName", c.App,
+		"encryptedDataKey", c.DataKey, "tenant", q.sentNamespace(), "appName", c.App,
 	}
 	return answer{http.StatusOK, jsonText, object(append(fields, attributesV1(c)...)...)}, nil
 }

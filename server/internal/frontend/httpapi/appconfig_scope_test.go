@@ -63,3 +63,12 @@ func TestPublishConfig_EmptyTags_ClearThemOnlyInV3(t *testing.T) {
 		require.Equal(t, want, n.storedConfig(t, "public/g/a").Tags, path)
 	}
 }
+
+func TestConfigDetailV1_HasTheDefaultNamespaceAsItWasSent(t *testing.T) {
+	n := start(t)
+	n.publishConfigs(t, "a")
+	for _, tenant := range []string{"", "public"} {
+		detail := n.ok(t, "GET /nacos/v1/cs/configs"+keyA+"&show=all&tenant="+tenant)
+		require.Contains(t, detail.body, `"tenant":"`+tenant+`"`)
+	}
+}
