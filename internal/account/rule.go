@@ -37,7 +37,8 @@ func ParseRule(resource, action string) (Rule, error) {
 	}
 	var whole bool
 	if r.group, whole = strings.CutSuffix(rest, ":*"); !whole || r.group == "" {
-		return r, invalid("resource", "resource is '"+naming.Clip(resource)+"': it must be NAMESPACE:GROUP:naming/SERVICE with * for any text, such as shop:*:* or public:DEFAULT_GROUP:naming/orders")
+		return r, invalid("resource", "resource is '"+naming.Clip(resource)+"': it must be NAMESPACE:GROUP:naming/SERVICE or "+
+			"NAMESPACE:GROUP:config/DATAID with * for any text, such as shop:*:* or public:DEFAULT_GROUP:naming/orders")
 	}
 	r.kind, r.name = "*", "*"
 	return r, nil
