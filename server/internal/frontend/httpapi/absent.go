@@ -44,10 +44,12 @@ const (
 	quotas        = "Rollcall has no quotas for groups and namespaces. Limit the size of all configurations with --appconfig-limit"
 	clientMetrics = "Rollcall does not ask clients for their caches. See which content they have with rollcall appconfig listeners"
 	database      = "Rollcall has no SQL database. Save and restore its data with rollcall snapshot"
-	localCache    = "Rollcall has no cache to reload: every node answers from its own copy of the data. Check the nodes with rollcall status"
-	configLogs    = "Rollcall has no separate logs for configurations. Set the level of a log with PUT /nacos/v3/admin/ns/ops/log"
-	consoleGray   = "The console API has no gray releases by label. Send the request to " + grayPath
-	visibility    = "Rollcall has no AI resources whose visibility could be granted. Give access to services and configurations with /nacos/v3/auth/permission"
+	localCache    = "Rollcall has no cache to reload: every node answers from its own copy of the data. " +
+		"Check the nodes with rollcall status"
+	configLogs  = "Rollcall has no separate logs for configurations. Set the level of a log with PUT /nacos/v3/admin/ns/ops/log"
+	consoleGray = "The console API has no gray releases by label. Send the request to " + grayPath
+	visibility  = "Rollcall has no AI resources whose visibility could be granted. " +
+		"Give access to services and configurations with /nacos/v3/auth/permission"
 	configuration = "Rollcall has no endpoint with this path. Look up the endpoints for configurations in /openapi.yaml"
 	plugins       = "Rollcall has no plugins: its features are built in. See their settings with rollcall server --help"
 )

@@ -36,7 +36,7 @@ func (s *Server) publishGray(q *request) (any, error) {
 			"beta and tag_TAG are the releases for addresses and tags. Choose another name")
 	case !aliasPattern.MatchString(w.Alias) || w.Alias == "." || w.Alias == "..":
 		return nil, ruleError(wire.CodeParameterInvalid, "grayName", w.Alias,
-			"a name has up to 128 letters, digits and signs _ - . : and is not . or .. Choose another name")
+			`a name has up to 128 letters, digits and the signs "_-.:", and is not "." or "..". Choose another name`)
 	}
 	return q.publish(k, w)
 }

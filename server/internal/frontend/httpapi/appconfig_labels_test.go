@@ -67,7 +67,7 @@ func TestGrayByLabel_IsPublishedReadAndStoppedByItsName(t *testing.T) {
 func TestGrayByLabel_Conjunction_NeedsAllLabels(t *testing.T) {
 	n := start(t)
 	n.publishConfigs(t, "a")
-	n.ok(t, publishLabeled("both", "ignored", "2")+"&grayMatchRuleExp="+url.QueryEscape(" zone = east && tier=web"))
+	n.ok(t, publishLabeled("both", "", "2")+"&grayMatchRuleExp="+url.QueryEscape(" zone = east && tier=web"))
 	require.Equal(t, "1", n.contentFor(t, map[string]string{"zone": "east"}))
 	require.Equal(t, "2", n.contentFor(t, map[string]string{"zone": "east", "tier": "web"}))
 	require.JSONEq(t, `{"type":"tagv2","version":"1.1.0","expr":"tier=web&&zone=east","priority":0}`,

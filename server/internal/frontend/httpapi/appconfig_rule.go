@@ -43,7 +43,8 @@ func describeRule(r appconfig.Rule, v3 bool) ruleOfNacos {
 
 // ruleError refuses a parameter of a gray release. why has the rule and the next step.
 func ruleError(code int, field, value, why string) error {
-	return nacos.Answer{Status: http.StatusBadRequest, Code: code, Text: fmt.Sprintf("%s is %q: %s.", field, naming.Clip(value), why)}
+	text := fmt.Sprintf("%s is %q: %s.", field, naming.Clip(value), why)
+	return nacos.Answer{Status: http.StatusBadRequest, Code: code, Text: text}
 }
 
 // labelRule reads the rule of a gray release by label. It refuses what a rule of Rollcall cannot express exactly.
@@ -51,9 +52,6 @@ func (q *request) labelRule() (appconfig.Rule, error) {
 	field := "grayMatchRuleExp"
 	if q.Word(field) == "" {
 		field = "grayRuleExp"
-	}
-	if err := q.require(field + "!"); err != nil {
-		return appconfig.Rule{}, err
 	}
 	if err := q.checkRuleKind(); err != nil {
 		return appconfig.Rule{}, err
@@ -97,15 +95,18 @@ var labelTerm = regexp.MustCompile(`^\s*([\w.:-]+)\s*=\s*([\w.:-]+)\s*$`)
 func parseLabels(expr string) (labels map[string]string, why string) {
 	switch {
 	case strings.Contains(expr, "||"):
-		return nil, "a client must match all labels of a release, so || is not supported. Publish one release for each alternative"
+		return nil, "a client must match all labels of a release, so || is not supported. " +
+			"Publish one release for each alternative"
 	case strings.Contains(expr, ","):
-		return nil, "a label of a release has one value. Publish one release for each value, and join different labels with &&"
+		return nil, "a label of a release has one value. " +
+			"Publish one release for each value, and join different labels with &&"
 	}
 	labels = make(map[string]string)
 	for term := range strings.SplitSeq(expr, "&&") {
 		match := labelTerm.FindStringSubmatch(term)
 		if match == nil {
-			return nil, "a key and a value consist of ASCII letters, digits and the signs _ - . : Write KEY=VALUE, or several joined with &&"
+			return nil, `a key and a value consist of ASCII letters, digits and the signs "_-.:". ` +
+				"Write KEY=VALUE, or several joined with &&"
 		}
 		key := match[1]
 		if step := insteadOfLabel(key); step != "" {

@@ -77,7 +77,7 @@ func TestConfigs_EachOneNeedsItsRight(t *testing.T) {
 				}
 			}
 			if strings.Contains(required.String(), "dataId") {
-				request := method + " " + path + keyA + "&content=2&grayName=a&grayVersion=1.0.0&nid=" + nid + "&id=" + id("a")
+				request := method + " " + path + keyA + "&content=2&grayName=a&grayRuleExp=a=b&grayVersion=1.0.0&nid=" + nid + "&id=" + id("a")
 				require.Equal(t, http.StatusForbidden, n.do(t, request, owner, nil).status, request)
 			}
 		}

@@ -213,6 +213,8 @@ func (q *request) has(p web.Parameter) bool {
 	case q.version == 1 && p.Name == "healthy" && value == "": // it has an older name
 		value = q.params["valid"]
 		q.params["healthy"] = value
+	case p.Name == "grayRuleExp": // it has a second name
+		value = q.Text("grayMatchRuleExp", value)
 	}
 	return strings.TrimSpace(value) != ""
 }

@@ -40,7 +40,7 @@ const (
 	config     = "dataId= group= content= namespaceId type desc appName config_tags encryptedDataKey tag"
 	configV3   = "dataId= groupName= namespaceId"
 	grayV3     = configV3 + " grayName!"
-	labelRule  = "grayRuleExp grayMatchRuleExp grayVersion! grayType grayPriority"
+	labelRule  = "grayRuleExp! grayMatchRuleExp grayVersion! grayType grayPriority"
 	searchV3   = "dataId groupName namespaceId search pageNo pageSize appName configTags type configDetail"
 	catalog    = "namespaceId serviceNameParam groupNameParam withInstances pageNo pageSize"
 )
