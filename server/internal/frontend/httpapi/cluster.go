@@ -199,6 +199,9 @@ func unsendable(c naming.Checker) string {
 	if !probe.ValidPath(c.Path) {
 		return "path is not valid in a URL; write % as %25, and escape control characters"
 	}
+	if !probe.ValidServerName(c.ServerName) {
+		return "serverName is not a host name; write it like shop.example.com"
+	}
 	if n := probe.InvalidHeader(c.Headers); n > 0 {
 		return "entry " + strconv.Itoa(n) + " of headers is not name:value; write them like Accept:text/plain|X-Env:dev"
 	}
