@@ -53,6 +53,6 @@
 //   - [Store.Set] treats Dubbo's mappings and definitions specially; see package quirks.
 //   - The rule identifies a gray release. The name that a client of Nacos gives it is an alias in the note of the
 //     version, which every format has and the audit shows; see alias.go.
-//   - A removal is recorded for 30 days, so that listeners can tell it from a configuration that is not
-//     imported yet.
+//   - A removal is recorded for 30 days, so that listeners and fuzzy watches can tell it from a configuration
+//     that is not imported yet.
 package appconfig

@@ -1,7 +1,7 @@
 // Package grpcapi serves Nacos clients over gRPC. It translates their requests into calls
 // of a [Registry], and pushes into messages on their stream. Readers of Nacos's source find
 // here its ConnectionManager (conn.go, move.go), its request handlers (the table in
-// unary.go) and its fuzzy watch (fuzzy.go; package push selects the services).
+// unary.go) and its fuzzy watch (fuzzy.go; package push selects the names).
 //
 // # Connections
 //
@@ -38,10 +38,15 @@
 //
 // # Fuzzy watch
 //
-// A client watches patterns of services. For each pattern it first receives the services
-// that match, in batches, or the difference to those that it knows after a reconnect. Then
-// it receives one message for each service that appears or disappears. Messages that are
-// not acknowledged are repeated.
+// A client watches patterns of services or of configurations. For each pattern it first receives the names that
+// match, in batches, or the difference to those that it knows after a reconnect. Then it receives one message for
+// each name that appears or disappears. Messages that are not acknowledged are repeated.
+//
+// # Order of requests
+//
+// The requests of a connection are admitted in the order of their arrival. A change of ephemeral instances ends before
+// the next request begins. A persistent write delays only later writes to the same subject (order.go), so that nothing
+// else waits for Raft.
 //
 // # Gray releases
 //

@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-SNLVJVKD.js";import"./chunk-GD2ENOEA.js";import"./chunk-FYI76TRB.js";import"./chunk-HPKM5UMJ.js";import"./chunk-IWIOX2NA.js";import"./chunk-CFWFC2XO.js";import"./chunk-EQYYW63W.js";import"./chunk-SAIT432W.js";import"./chunk-5NRZJUC5.js";import"./chunk-DL5CDJAK.js";import"./app.js";export{o as Replace};

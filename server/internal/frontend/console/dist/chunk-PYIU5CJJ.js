@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-Z27FFFZJ.js";import"./chunk-2G2V56GV.js";import"./chunk-SHY2EJ3J.js";import"./chunk-RMRNETR2.js";import"./chunk-UXIFCQ4R.js";import"./chunk-CFWFC2XO.js";import"./chunk-EQYYW63W.js";import"./chunk-SAIT432W.js";import"./chunk-DL5CDJAK.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
