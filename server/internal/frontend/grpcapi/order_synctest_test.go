@@ -14,13 +14,14 @@ func persistentChange(change, ip string) string {
 	return named("p") + `,"type":"` + change + `","instance":{"ip":"` + ip + `","port":80,"ephemeral":false}}`
 }
 
-// send returns a channel for the answer to a request, once the node waits or has answered.
-func (c *client) send(t *testing.T, typ, body string) <-chan string {
+// send returns a channel for the answer to a persistent change, once the node waits or has answered.
+func (c *client) send(t *testing.T, body string) <-chan string {
 	t.Helper()
 	answerCh := make(chan string, 1)
 	go func() {
+		request := &wire.Payload{Type: wire.TypePersistentInstance, Body: [][]byte{[]byte(body)}}
 		answer := new(wire.Payload)
-		_ = c.Invoke(t.Context(), "/Request/request", &wire.Payload{Type: typ, Body: [][]byte{[]byte(body)}}, answer)
+		_ = c.Invoke(t.Context(), "/Request/request", request, answer)
 		answerCh <- string(answer.JSON())
 	}()
 	synctest.Wait()
@@ -34,7 +35,7 @@ func (c *client) stallRegistration(t *testing.T, ip string, d time.Duration) {
 		time.Sleep(d)
 		return nil
 	})
-	c.send(t, wire.TypePersistentInstance, persistentChange(wire.RegisterInstance, ip))
+	c.send(t, persistentChange(wire.RegisterInstance, ip))
 	c.n.registry.before.Store(nil)
 }
 
@@ -42,7 +43,7 @@ func TestOrder_ASlowWriteDoesNotUndoItsSuccessor(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
 		c := n.join(t)
 		c.stallRegistration(t, "10.0.0.1", 4*time.Second)
-		removal := c.send(t, wire.TypePersistentInstance, persistentChange(wire.DeregisterInstance, "10.0.0.1"))
+		removal := c.send(t, persistentChange(wire.DeregisterInstance, "10.0.0.1"))
 		pass(time.Minute)
 		require.Contains(t, <-removal, `"success":true`)
 		require.Empty(t, n.hosts(service("p")))
@@ -53,7 +54,7 @@ func TestOrder_OtherRequestsDoNotWaitForASlowWrite(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
 		c, began := n.join(t), time.Now()
 		c.stallRegistration(t, "10.0.0.1", time.Minute)
-		c.send(t, wire.TypePersistentInstance, persistentChange(wire.DeregisterInstance, "10.0.0.1"))
+		c.send(t, persistentChange(wire.DeregisterInstance, "10.0.0.1"))
 		for typ, body := range map[string]string{
 			wire.TypePersistentInstance: persistentChange(wire.RegisterInstance, "10.0.0.2"),
 			wire.TypeInstance:           named("a") + registerA,
@@ -71,9 +72,9 @@ func TestOrder_AWriteThatGivesUpLetsNoOtherOvertake(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
 		c, removal := n.join(t), persistentChange(wire.DeregisterInstance, "10.0.0.1")
 		c.stallRegistration(t, "10.0.0.1", turnTimeout+2*time.Second)
-		early := c.send(t, wire.TypePersistentInstance, removal)
+		early := c.send(t, removal)
 		pass(turnTimeout / 2)
-		late := c.send(t, wire.TypePersistentInstance, removal)
+		late := c.send(t, removal)
 		require.Contains(t, <-early, "an earlier write of this connection")
 		require.Contains(t, <-late, `"success":true`)
 		pass(time.Minute)

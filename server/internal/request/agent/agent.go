@@ -134,6 +134,10 @@ func Of(agent string) SDK {
 		sdk := Of("")
 		sdk.NoticesCloseWithin = 15 * s
 		return sdk
+	case "Nacos-Node-Client": // from version 3 on; it pauses for 1 s before its first attempt, and for 2 s before the next
+		sdk := Of("")
+		sdk.NoticesCloseWithin = 5 * s
+		return sdk
 	default: // including our command line
 		return SDK{
 			Tested: name == "Rollcall", NamesAsList: strings.HasPrefix(agent, "Nacos-DNS:v") && v.before(version{1, 0, 2}),

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -51,6 +52,13 @@ func TestOf_UntestedJavaVersionsKeepOnlyTheTimers(t *testing.T) {
 		require.Equal(t, Of("Nacos-Java-Client:v2.5.1").SubscribesWithin, sdk.SubscribesWithin, version)
 		require.True(t, sdk.ReportsChecksum, version)
 	}
+}
+
+// A node would otherwise take the client for a new process after a proxy has closed its connection, and end its drain.
+func TestOf_NodeJSIsExpectedBackAfterItsPause(t *testing.T) {
+	sdk := Of("Nacos-Node-Client:v3.0.0-beta.0")
+	require.Greater(t, sdk.NoticesCloseWithin, 3*time.Second)
+	require.False(t, sdk.Tested)
 }
 
 func TestAcceptsUDP(t *testing.T) {
