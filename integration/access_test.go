@@ -168,7 +168,8 @@ func TestAccess_CountsOnAllNodes(t *testing.T) {
 	}
 	c.Nodes[2].Kill(t)
 	eventually(t, secs(20), func() error { // there may be no leader for a moment
-		if a := c.Nodes[1].Do(t, "DELETE", "/rollcall/v1/users/shop/roles/writer", nil); a.Status != 200 {
+		a := c.Nodes[1].Do(t, "DELETE", "/rollcall/v1/users/shop/roles/writer", nil)
+		if !strings.Contains(a.Body, "the removal is stored, but has not reached n3") { // a killed node may be partitioned
 			return fmt.Errorf("%d %s", a.Status, a.Body)
 		}
 		return nil

@@ -284,15 +284,16 @@ func TestC171_TruncatedSnapshot(t *testing.T) {
 		n.Stop(t)
 		all := snapshotsOf(t, n)
 		require.NotEmpty(t, all)
-		snapshot := all[0]
-		require.NoError(t, os.Truncate(snapshot, 0))
+		for _, snapshot := range all {
+			require.NoError(t, os.Truncate(snapshot, 0))
+		}
 		require.NoError(t, os.Remove(filepath.Join(n.DataDir(), "raft", "raft.db")))
 		before := len(n.Logs())
 		require.Error(t, n.Start(), "it must not start empty")
 		require.Equal(t, 1, n.ExitCode(t))
 		require.Contains(t, n.Logs()[before:], "raft.db is damaged: it is missing")
-		require.NotContains(t, n.Logs()[before:], "state.bin", "the empty snapshot is no way out")
-		require.FileExists(t, snapshot)
+		require.NotContains(t, n.Logs()[before:], "state.bin", "an empty snapshot is no way out")
+		require.FileExists(t, all[0])
 	})
 }
 

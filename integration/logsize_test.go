@@ -46,9 +46,9 @@ func TestLogSize_OneLargeConfigurationPublishedOften(t *testing.T) {
 	n, largest := StartNode(t), 0
 	for k := range 1000 {
 		publishConfig(t, n, "large", randomText(k, largeConfig))
-		largest = max(largest, folderMB(n.DataDir()))
+		largest = max(largest, folderMB(filepath.Join(n.DataDir(), "raft"))) // backups have their own limit
 	}
-	t.Logf("the data directory had at most %d MB", largest)
+	t.Logf("the log and the snapshots had at most %d MB", largest)
 	require.Less(t, largest, 100)
 }
 

@@ -64,21 +64,14 @@ func isTuned(n *Node, s Service) error {
 // watchTime is how long a test waits for a deletion that must not come.
 const watchTime = 10 * time.Minute
 
-// requireExpires ends a client, and requires that the settings of its service are deleted.
+// requireExpires ends a client, and requires that the override of its instance is deleted. The settings of the service
+// stay, because an operator has made them.
 func (c *Cluster) requireExpires(t *testing.T, s Service, client *Conn) {
 	t.Helper()
 	client.Close()
-	for _, node := range c.Nodes {
-		eventually(t, 10*time.Minute, func() error {
-			threshold, err := node.threshold(s)
-			if err == nil && threshold != 0 {
-				err = fmt.Errorf("%s still has the settings of %s", node.name, s.Name)
-			}
-			return err
-		})
-	}
 	node := c.Nodes[0]
-	eventually(t, 10*time.Minute, func() error {
+	eventually(t, watchTime, func() error {
+		pause(t, 90*time.Second) // above override-expiry, which each registration begins again
 		client := Connect(t, node.GRPCAddr())
 		defer client.Close()
 		client.Register(t, s, Instance("10.0.0.1", 80)).OK(t)
@@ -87,6 +80,9 @@ func (c *Cluster) requireExpires(t *testing.T, s Service, client *Conn) {
 		}
 		return nil
 	})
+	threshold, err := node.threshold(s)
+	require.NoError(t, err)
+	require.InDelta(t, 0.5, threshold, 0)
 }
 
 // Applications move to other nodes while one node does not learn of it. It must not take their
