@@ -22,7 +22,7 @@ func TestCluster_RefusesBadCheckers(t *testing.T) {
 		`{"type":"HTTP","headers":"A:b|Authorization Bearer hidden-word"}`: "entry 2 of headers is not name:value",
 		`{"type":"HTTP","headers":"Token hidden-word:b"}`:                  "entry 1 of headers",
 		`{"type":"HTTP","path":"/%zz?token=hidden-word"}`:                  "path is not valid",
-		`{"type":"GRPC","serverName":"shop example"}`:                      "serverName is not a host name",
+		`{"type":"GRPC","serverName":"shop example"}`:                      "it must be a host name",
 		`{"type":"tcp"}`:                                                "written in capitals",
 		`{"type":"TCP","verify":true}`:                                  "verify is true without tls",
 		`{"type":"HTTP","headers":"Cookie:******"}`:                     "send the real value",

@@ -182,6 +182,8 @@ func (q *request) checker() (c naming.Checker, tls naming.TLSChoice, err error) 
 		return bad(fmt.Sprintf("fall is %d, it must be from 1 to %d", c.Fall, probe.MaxTries))
 	case tls.Verify != nil && *tls.Verify && !c.TLS:
 		return bad("verify is true without tls, so there is no certificate to verify; set tls to true, or omit verify")
+	case !probe.ValidServerName(c.ServerName):
+		return bad(fmt.Sprintf("serverName is %q, it must be a host name, such as shop.example.com", naming.Clip(c.ServerName)))
 	case given.Ephemeral.Value:
 		return bad("ephemeral is not supported here; omit it, and check ephemeral instances with rollcall checks set")
 	case given.RemoveAfter != "":
@@ -198,9 +200,6 @@ func unsendable(c naming.Checker) string {
 	}
 	if !probe.ValidPath(c.Path) {
 		return "path is not valid in a URL; write % as %25, and escape control characters"
-	}
-	if !probe.ValidServerName(c.ServerName) {
-		return "serverName is not a host name; write it like shop.example.com"
 	}
 	if n := probe.InvalidHeader(c.Headers); n > 0 {
 		return "entry " + strconv.Itoa(n) + " of headers is not name:value; write them like Accept:text/plain|X-Env:dev"
