@@ -61,8 +61,12 @@ func (c *snapshot) aliases() (all []Aliased, err error) {
 	return all, err
 }
 
-// noteAlias makes the alias of a write its note, unless it is the name of the rule.
+// noteAlias makes the alias of a write its note, unless it is the name of the rule. A note that an author has
+// written in that form is an alias too, and gets the same checks.
 func (w *Write) noteAlias() {
+	if alias, ok := strings.CutPrefix(w.Note, aliasNote); ok && w.Rule.Labels != "" {
+		w.Alias = cmp.Or(w.Alias, alias)
+	}
 	if w.Alias != "" && !(Aliased{Rule: w.Rule}).Is(w.Alias) {
 		w.Note = aliasNote + w.Alias
 	}
