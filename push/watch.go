@@ -44,13 +44,21 @@ type Watches struct {
 }
 
 // Add starts a watch. list returns the existing names of the pattern's namespace. It is called after the watch is in
-// the table, so no change is lost.
+// the table, so no change is lost, and again when names that exceeded the limit have room. It must not block.
 func (t *Watches) Add(q WatchRequest, list func() []naming.ServiceKey) (*Watch, error) {
-	w := &Watch{table: t, pattern: q.Pattern, limit: q.MaxMatches, wake: q.Wake, changed: map[naming.ServiceKey]bool{}}
+	w := &Watch{
+		table: t, pattern: q.Pattern, limit: q.MaxMatches, wake: q.Wake, list: list, listing: true,
+		reported: make(map[naming.ServiceKey]struct{}), changed: make(map[naming.ServiceKey]bool),
+	}
+	for _, k := range q.Known {
+		if q.Pattern.Matches(k) {
+			w.reported[k] = struct{}{}
+		}
+	}
 	if err := t.insert(w, q.MaxPatterns); err != nil {
 		return nil, err
 	}
-	w.begin(list(), q.Known)
+	w.found = w.compare(list())
 	return w, nil
 }
 
@@ -118,18 +126,21 @@ type Watch struct {
 	pattern Pattern
 	limit   int
 	wake    func()
+	list    func() []naming.ServiceKey
 	found   int
 
-	mu       sync.Mutex
-	reported map[naming.ServiceKey]struct{} // names that exist according to Next; nil before begin
-	changed  map[naming.ServiceKey]bool     // names that may differ from reported, and whether they exist
+	mu        sync.Mutex
+	reported  map[naming.ServiceKey]struct{} // names that exist according to Next
+	changed   map[naming.ServiceKey]bool     // names that may differ from reported, and whether they exist
+	listing   bool                           // list is running, and its result may be older than changed
+	truncated bool                           // Next has left out names because of the limit
 }
 
-// begin records how the existing names differ from the known ones.
-func (w *Watch) begin(existing, known []naming.ServiceKey) {
+// compare records how the result of list differs from the reported names, and returns the number of matches.
+func (w *Watch) compare(existing []naming.ServiceKey) (found int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.reported = make(map[naming.ServiceKey]struct{}, len(known))
+	w.listing = false
 	add := func(k naming.ServiceKey, exists bool) {
 		if _, ok := w.changed[k]; !ok { // else Check has read it meanwhile
 			w.changed[k] = exists
@@ -137,24 +148,51 @@ func (w *Watch) begin(existing, known []naming.ServiceKey) {
 	}
 	for _, k := range existing {
 		if w.pattern.Matches(k) {
-			w.found++
+			found++
 			add(k, true)
 		}
 	}
-	for _, k := range known {
-		if w.pattern.Matches(k) {
-			w.reported[k] = struct{}{}
-			add(k, false)
-		}
+	for k := range w.reported {
+		add(k, false)
 	}
+	return found
 }
 
 // Found returns the number of names that matched when the watch began.
 func (w *Watch) Found() int { return w.found }
 
 // Next returns what changed since the last call: the names that appeared, then those
-// that disappeared, both sorted. It does not block.
+// that disappeared, both sorted. Names that the limit has held back follow if there is room
+// for them. It does not block. Calls must not overlap.
 func (w *Watch) Next() []Change {
+	changes := w.take()
+	if w.beginRefill() {
+		w.compare(w.list())
+		changes = append(changes, w.take()...)
+	}
+	return changes
+}
+
+// beginRefill reports whether names that were left out have room. They are listed again instead of being
+// remembered, so the limit also bounds the memory of a watch.
+func (w *Watch) beginRefill() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.listing = w.truncated && len(w.reported) < w.limit
+	if w.listing {
+		w.truncated = false
+	}
+	return w.listing
+}
+
+// Truncated reports whether the limit holds back names.
+func (w *Watch) Truncated() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.truncated
+}
+
+func (w *Watch) take() []Change {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var appeared, disappeared []Change
@@ -172,8 +210,8 @@ func (w *Watch) Next() []Change {
 	byKey := func(a, b Change) int { return a.Key.Compare(b.Key) }
 	slices.SortFunc(appeared, byKey)
 	slices.SortFunc(disappeared, byKey)
-	if w.limit > 0 {
-		appeared = appeared[:min(len(appeared), max(0, w.limit-len(w.reported)))]
+	if room := max(0, w.limit-len(w.reported)); w.limit > 0 && len(appeared) > room {
+		appeared, w.truncated = appeared[:room], true
 	}
 	for _, c := range appeared {
 		w.reported[c.Key] = struct{}{}
@@ -197,7 +235,7 @@ func (w *Watch) Close() { w.table.remove(w) }
 func (w *Watch) set(k naming.ServiceKey, exists bool) {
 	w.mu.Lock()
 	_, reported := w.reported[k]
-	differs := reported != exists || w.reported == nil
+	differs := reported != exists || w.listing
 	if differs {
 		w.changed[k] = exists
 	} else {

@@ -112,6 +112,10 @@ func TestWatch_Limit(t *testing.T) {
 		change(e, r, true, service("0"))
 		change(e, r, false, service("b"))
 		require.Equal(t, []Change{{service("0"), true}, {service("b"), false}}, w.Next(), "what disappears makes room")
+		require.True(t, w.Truncated())
+		change(e, r, false, service("a"))
+		require.Equal(t, []Change{{service("a"), false}, {service("d"), true}}, w.Next(), "also for what was left out")
+		require.False(t, w.Truncated())
 	})
 }
 

@@ -96,12 +96,16 @@ var (
 		Text: "a client uses its cached copy of this configuration, which the cluster has never stored",
 		Fix:  "publish it, or import it with `rollcall appconfig import`",
 	})
+	FuzzyLimit = define(Kind{
+		Name: "fuzzy-limit", Code: "client-mistake", Log: "a fuzzy watch exceeds a limit, and misses names",
+		Text: "the fuzzy watch of {pattern} in {namespace} exceeds `{flag}`, so its client misses names",
+		Fix:  "narrow or combine the patterns in the application, or raise `{flag}`; the log has the client",
+	})
 	APIUnserved = define(Kind{
 		Name: "api-unserved", Code: "api-unserved", Log: "a client uses an API that Rollcall does not serve",
-		Text: "Rollcall does not serve {api}, which {count} client{count:s} tried to use; " +
-			"client {client}[ ({agent})][: {request}]",
+		Text: "client {client}[ ({agent})] has tried to use {api}, which Rollcall does not serve[: {request}]",
 		Fix: "the application may be running unregistered: give it a Nacos client for services and configurations, or " +
-			"another server. The log lists the clients. This ends 15 minutes after the last attempt",
+			"another server. The log lists further clients. This ends 15 minutes after the last attempt",
 	})
 	ProxySeparates = define(Kind{
 		Name: "proxy-separates", Code: "callers-refused",

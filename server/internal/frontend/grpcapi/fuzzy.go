@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"rollcall/internal/problem"
 	"rollcall/internal/wire"
 	"rollcall/naming"
 	"rollcall/push"
@@ -81,6 +82,7 @@ func (s *Server) fuzzyWatch(c *call, body []byte, kind fuzzyKind) *wire.Payload 
 	}
 	watch, err := kind.watch(request)
 	if errors.Is(err, push.ErrTooManyPatterns) {
+		c.reportFuzzyLimit(p, "--fuzzy-patterns")
 		return wire.FuzzyRefused(c.answer, wire.CodeTooManyPatterns)
 	}
 	if err != nil {
@@ -98,6 +100,13 @@ func (s *Server) fuzzyWatch(c *call, body []byte, kind fuzzyKind) *wire.Payload 
 		return wire.FuzzyRefused(c.answer, wire.CodeTooManyMatches)
 	}
 	return wire.FuzzyAnswer(c.answer)
+}
+
+// reportFuzzyLimit tells the operator that a client misses names because of a setting.
+func (c *conn) reportFuzzyLimit(p push.Pattern, flag string) {
+	pattern := naming.Clip(p.Group + ">>" + p.Name)
+	about := problem.Named(flag + " " + p.Namespace + ">>" + pattern)
+	problem.FuzzyLimit.Seen(c.server.log, about, nil, "pattern", pattern, "flag", flag, "namespace", p.Namespace, "client", c.from)
 }
 
 // parsePattern reads "namespace>>group>>name". A group or name that equals anyText becomes *.

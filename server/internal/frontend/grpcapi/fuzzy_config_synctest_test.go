@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/consistency"
 	"rollcall/consistency/peernet"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
@@ -71,6 +72,29 @@ func TestConfigFuzzy_ReconnectedClientKeepsWhatIsNotImportedYet(t *testing.T) {
 	}, limits(20, 500))
 }
 
+func TestConfigFuzzy_ReconnectedClientLosesWhatARestoreHasDropped(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		n.publishConfig(t, "kept")
+		restored := consistency.Update{RecordKey: consistency.RestoredRecord(), Value: []byte("1")}
+		require.NoError(t, n.router.Update(t.Context(), restored))
+		c := n.join(t)
+		c.watchConfigs(t, "public>>g>>*", `,"receivedGroupKeys":["kept+g+public","later+g+public"]`)
+		require.Equal(t, []string{"diff 1/1 later+g+public -"}, words(c.notices(t, true)))
+	}, limits(20, 500))
+}
+
+func TestConfigFuzzy_GrowthBeyondTheLimitIsReported(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		n.publishConfig(t, "a")
+		c := n.join(t)
+		require.Equal(t, configFuzzyOK, c.watchConfigs(t, "public>>g>>*", starting))
+		require.Empty(t, n.status().Notices)
+		n.publishConfig(t, "b")
+		notice := problemtest.Await(t, n.status, "client-mistake")
+		require.Contains(t, notice.Text, "g>>* in public exceeds `--fuzzy-matches`")
+	}, limits(1, 1))
+}
+
 func TestConfigFuzzy_IsRefusedWhileTheDataMayBeLost(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
 		const refusal = `ConfigFuzzyWatchResponse {"resultCode":500,"errorCode":503`
@@ -93,6 +117,7 @@ func TestConfigFuzzy_HasItsOwnLimits(t *testing.T) {
 		require.Contains(t, c.watchConfigs(t, "public>>g>>*", starting), refusal+"50311")
 		require.Equal(t, []string{"init 1/1 a+g+public +"}, words(c.notices(t, false)))
 		require.Contains(t, c.watchConfigs(t, "public>>g>>a*", starting), refusal+"50310")
+		require.Len(t, problemtest.Find(n.status(), "client-mistake"), 2, "one for each limit")
 		require.Contains(t, c.watchConfigs(t, "public>>g", starting), refusal+"400")
 
 		n.change(t, true, service("s"))

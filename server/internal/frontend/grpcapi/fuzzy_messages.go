@@ -176,6 +176,9 @@ func (w *fuzzyWatches) next() *wire.Payload {
 			}
 			w.queue = append(w.queue, n)
 		}
+		if x.Truncated() {
+			w.conn.reportFuzzyLimit(x.selects, "--fuzzy-matches")
+		}
 	}
 	for len(w.queue) > 0 {
 		n := w.queue[0]

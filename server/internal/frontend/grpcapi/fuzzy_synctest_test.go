@@ -226,8 +226,7 @@ func TestFuzzy_Limits(t *testing.T) {
 		n.change(t, true, service("d"))
 		require.Empty(t, c.notices(t, true))
 		n.change(t, false, service("a"))
-		n.change(t, true, service("e"))
-		require.Equal(t, []string{"public@@g@@a-", "public@@g@@e+"}, words(c.notices(t, true)))
+		require.Equal(t, []string{"public@@g@@a-", "public@@g@@c+"}, words(c.notices(t, true)))
 	}, limits(2, 2))
 }
 

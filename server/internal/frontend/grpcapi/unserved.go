@@ -13,7 +13,7 @@ import (
 // request, take the connection for broken, and blame the network in the following calls.
 func (c *conn) refuseUnknown(typ string) *wire.Payload {
 	api, answer := unservedType(typ)
-	api.Report(c.server.log, unserved.Call{From: c.from, Agent: c.agent(), Request: typ})
+	c.reportUnserved(api, typ)
 	if api == unserved.UnknownRequest {
 		return wire.ErrorAnswer(500, 302, "RequestHandler Not Found")
 	}
@@ -44,14 +44,15 @@ func (c *conn) reportUnservedModule() {
 	if setup == nil {
 		return
 	}
-	var api unserved.API
 	switch setup.Labels["module"] {
 	case "ai":
-		api = unserved.AIRegistry
+		c.reportUnserved(unserved.AIRegistry, "")
 	case "lock":
-		api = unserved.Locks
-	default:
-		return
+		c.reportUnserved(unserved.Locks, "")
 	}
-	api.Report(c.server.log, unserved.Call{From: c.from, Agent: c.agent()})
+}
+
+func (c *conn) reportUnserved(api unserved.API, request string) {
+	who := strings.TrimSuffix(c.agent(), " unknown") // the name of an application that has none
+	api.Report(c.server.log, unserved.Call{From: c.from, Agent: who, Request: request})
 }

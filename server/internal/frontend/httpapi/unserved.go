@@ -21,7 +21,8 @@ func unservedAPI(path string) (api unserved.API, ok bool) {
 		return unserved.AIRegistry, segments[2] == "ai"
 	case "v1":
 		switch segments[1] {
-		case "agent", "catalog", "health", "kv", "session", "status", "txn":
+		case "acl", "agent", "catalog", "config", "connect", "coordinate", "discovery-chain", "event", "health", "kv",
+			"operator", "peering", "peerings", "query", "session", "snapshot", "status", "txn":
 			return unserved.Consul, true
 		}
 	}

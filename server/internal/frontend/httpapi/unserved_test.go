@@ -19,6 +19,7 @@ func TestUnserved_ClientAndOperatorLearnWhatIsMissing(t *testing.T) {
 		"PUT /nacos/eureka/v2/apps/BILLING/1":  "the Eureka API",
 		"GET /apps/":                           "the Eureka API",
 		"PUT /v1/agent/service/register":       "the Consul API",
+		"GET /v1/query":                        "the Consul API",
 		"GET /v1/kv/config/application/":       "the Consul API",
 		"GET /nacos/v1/health/service/orders":  "the Consul API",
 	} {
@@ -30,7 +31,8 @@ func TestUnserved_ClientAndOperatorLearnWhatIsMissing(t *testing.T) {
 		}
 		notices := problemtest.Find(n.status(), "api-unserved")
 		require.Len(t, notices, 1, request)
-		require.Contains(t, notices[0].Text, api+", which 1 client tried to use; client 127.0.0.1", request)
+		require.Contains(t, notices[0].Text, "client 127.0.0.1", request)
+		require.Contains(t, notices[0].Text, "has tried to use "+api, request)
 		require.Contains(t, notices[0].Text, request)
 	}
 }

@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-YO33BDL3.js";import"./chunk-CFUTCIUP.js";import"./chunk-RM4ORAOW.js";import"./chunk-URBW65BG.js";import"./chunk-MRRIVE75.js";import"./chunk-TJIZQBHM.js";import"./chunk-PMXVTFFF.js";import"./chunk-7RO7HCTS.js";import"./chunk-47K4KGZE.js";import"./chunk-G5SJYGMG.js";import"./app.js";export{o as Replace};

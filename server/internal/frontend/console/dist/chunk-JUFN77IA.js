@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-OU2YVAIT.js";import"./chunk-Z5VNAFID.js";import"./chunk-DOQODUZH.js";import"./chunk-LQMQPXH5.js";import"./chunk-N5ZM3OYJ.js";import"./chunk-TJIZQBHM.js";import"./chunk-PMXVTFFF.js";import"./chunk-7RO7HCTS.js";import"./chunk-G5SJYGMG.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
