@@ -98,8 +98,9 @@ var (
 	})
 	FuzzyLimit = define(Kind{
 		Name: "fuzzy-limit", Code: "client-mistake", Log: "a fuzzy watch exceeds a limit, and misses names",
-		Text: "the fuzzy watch of {pattern} in {namespace} exceeds `{flag}`, so its client misses names",
-		Fix:  "narrow or combine the patterns in the application, or raise `{flag}`; the log has the client",
+		Text: "a fuzzy watch of the {kind} {pattern} has exceeded `{flag}`, so its client may miss names",
+		Fix: "narrow or combine the patterns in the application, or raise `{flag}`. The log has the client. " +
+			"This ends 15 minutes after the limit was last exceeded",
 	})
 	APIUnserved = define(Kind{
 		Name: "api-unserved", Code: "api-unserved", Log: "a client uses an API that Rollcall does not serve",

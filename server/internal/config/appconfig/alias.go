@@ -61,15 +61,17 @@ func (c *snapshot) aliases() (all []Aliased, err error) {
 	return all, err
 }
 
-// noteAlias makes the alias of a write its note, unless it is the name of the rule. A note that an author has
-// written in that form is an alias too, and gets the same checks.
-func (w *Write) noteAlias() {
-	if alias, ok := strings.CutPrefix(w.Note, aliasNote); ok && w.Rule.Labels != "" {
-		w.Alias = cmp.Or(w.Alias, alias)
+// noteAlias makes the alias of a write its note, unless it is the name of the rule. It refuses an author's note in
+// that form, which would name the release without the checks of an alias.
+func (w *Write) noteAlias() error {
+	if w.Rule.Labels != "" && strings.HasPrefix(w.Note, aliasNote) {
+		return invalidValue("note", "is %q: the note of a release for labels must not begin with %s, which marks the "+
+			"name that a client of Nacos has given to it. Choose another note", naming.Clip(w.Note), aliasNote)
 	}
 	if w.Alias != "" && !(Aliased{Rule: w.Rule}).Is(w.Alias) {
 		w.Note = aliasNote + w.Alias
 	}
+	return nil
 }
 
 // checkAlias refuses a publication with an alias that would have another effect in Nacos. There the name identifies

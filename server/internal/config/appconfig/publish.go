@@ -121,7 +121,9 @@ func (c Config) over(stored *Config, clears []attribute.Attribute) Config {
 func (s *Store) Edit(ctx context.Context, k naming.ServiceKey, w Write, edit func(*Config) error) (Result, error) {
 	var warning *syntax.Error
 	w.checked = cmp.Or(w.checked, new(check))
-	w.noteAlias()
+	if err := w.noteAlias(); err != nil {
+		return Result{}, err
+	}
 	result, err := s.change(ctx, k, w, func(c *snapshot, present *Version) (_ *Version, err error) {
 		v, before := &Version{Action: Created, Rule: w.Rule}, new(Version)
 		warning = nil // of an earlier attempt

@@ -12,6 +12,7 @@ import (
 	"rollcall/internal/wire"
 	"rollcall/naming"
 	"rollcall/push"
+	"rollcall/server/internal/access"
 )
 
 // fuzzyKind is what differs between the fuzzy watches of services and of configurations.
@@ -82,7 +83,7 @@ func (s *Server) fuzzyWatch(c *call, body []byte, kind fuzzyKind) *wire.Payload 
 	}
 	watch, err := kind.watch(request)
 	if errors.Is(err, push.ErrTooManyPatterns) {
-		c.reportFuzzyLimit(p, "--fuzzy-patterns")
+		c.reportFuzzyLimit(id, "--fuzzy-patterns")
 		return wire.FuzzyRefused(c.answer, wire.CodeTooManyPatterns)
 	}
 	if err != nil {
@@ -103,10 +104,13 @@ func (s *Server) fuzzyWatch(c *call, body []byte, kind fuzzyKind) *wire.Payload 
 }
 
 // reportFuzzyLimit tells the operator that a client misses names because of a setting.
-func (c *conn) reportFuzzyLimit(p push.Pattern, flag string) {
-	pattern := naming.Clip(p.Group + ">>" + p.Name)
-	about := problem.Named(flag + " " + p.Namespace + ">>" + pattern)
-	problem.FuzzyLimit.Seen(c.server.log, about, nil, "pattern", pattern, "flag", flag, "namespace", p.Namespace, "client", c.from)
+func (c *conn) reportFuzzyLimit(id fuzzyID, flag string) {
+	kind, pattern := "services", naming.Clip(id.pattern)
+	if id.permission == access.ReadConfig {
+		kind = "configurations"
+	}
+	about := problem.Named(flag + " " + kind + " " + pattern)
+	problem.FuzzyLimit.Seen(c.server.log, about, nil, "kind", kind, "pattern", pattern, "flag", flag, "client", c.from)
 }
 
 // parsePattern reads "namespace>>group>>name". A group or name that equals anyText becomes *.

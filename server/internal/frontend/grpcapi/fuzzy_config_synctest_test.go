@@ -91,7 +91,7 @@ func TestConfigFuzzy_GrowthBeyondTheLimitIsReported(t *testing.T) {
 		require.Empty(t, n.status().Notices)
 		n.publishConfig(t, "b")
 		notice := problemtest.Await(t, n.status, "client-mistake")
-		require.Contains(t, notice.Text, "g>>* in public exceeds `--fuzzy-matches`")
+		require.Contains(t, notice.Text, "configurations public>>g>>* has exceeded `--fuzzy-matches`")
 	}, limits(1, 1))
 }
 

@@ -177,7 +177,7 @@ func (w *fuzzyWatches) next() *wire.Payload {
 			w.queue = append(w.queue, n)
 		}
 		if x.Truncated() {
-			w.conn.reportFuzzyLimit(x.selects, "--fuzzy-matches")
+			w.conn.reportFuzzyLimit(x.id, "--fuzzy-matches")
 		}
 	}
 	for len(w.queue) > 0 {

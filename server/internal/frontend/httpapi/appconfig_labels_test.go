@@ -70,7 +70,7 @@ func TestGrayByLabel_ANoteCannotTakeTheNameOfAnotherRelease(t *testing.T) {
 	n.ok(t, publishLabeled("east", "zone=east", "2"))
 	w := appconfig.Write{Rule: appconfig.Rule{Labels: "user=1"}, Note: "grayName=east"}
 	_, err := n.backend.Configs.Set(t.Context(), keyAt("public/g/a"), appconfig.Config{Content: "3"}, w)
-	require.ErrorContains(t, err, "which is the gray release label_zone=east")
+	require.ErrorContains(t, err, "must not begin with grayName=")
 }
 
 func TestGrayByLabel_Conjunction_NeedsAllLabels(t *testing.T) {

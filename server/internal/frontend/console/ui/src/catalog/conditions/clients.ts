@@ -32,8 +32,8 @@ export const clients: Record<string, string> = {
   'fix.condition.listener-invalid': '修正应用中的名称',
   'condition.config-unknown': '集群从未存储过该配置，有客户端正在使用其缓存的副本',
   'fix.condition.config-unknown': '发布该配置，或用 `rollcall appconfig import` 导入',
-  'condition.fuzzy-limit': '{namespace} 中对 {pattern} 的模糊监听超出了 `{flag}`，客户端会漏掉部分名称',
-  'fix.condition.fuzzy-limit': '在应用中缩小或合并匹配模式，或调大 `{flag}`；日志中有该客户端',
+  'condition.fuzzy-limit': '对 {pattern}（{kind}）的模糊监听超出了 `{flag}`，客户端可能漏掉部分名称',
+  'fix.condition.fuzzy-limit': '在应用中缩小或合并匹配模式，或调大 `{flag}`。日志中有该客户端。最后一次超限 15 分钟后此提示结束',
   'condition.api-unserved': '客户端 {client}[（{agent}）]尝试使用 Rollcall 未提供的接口：{api:detail}[（{request}）]',
   'fix.condition.api-unserved':
     '该应用可能在未注册的状态下运行：请改用 Nacos 的服务和配置客户端，或为它提供其他服务器。日志列出了其他客户端。最后一次尝试 15 分钟后此提示结束',

@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-JR34NZOJ.js";import"./chunk-3ZMT3HYS.js";import"./chunk-37S3M6MX.js";import"./chunk-DQLCETWQ.js";import"./chunk-5V26S3XZ.js";import"./chunk-YSRRNSX4.js";import"./chunk-YCA2NC45.js";import"./chunk-F6ZSBEAR.js";import"./chunk-DXMGTZBD.js";import"./chunk-6UP2F7DU.js";import"./app.js";export{o as Replace};

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-RECO3MCW.js";import"./chunk-C5QWT4GV.js";import"./chunk-ZSFPCVNJ.js";import"./chunk-7CW355DP.js";import"./chunk-JVWZ6E4Y.js";import"./chunk-YSRRNSX4.js";import"./chunk-YCA2NC45.js";import"./chunk-F6ZSBEAR.js";import"./chunk-6UP2F7DU.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
