@@ -125,6 +125,8 @@ dryRun=true&content=&type=json
 ifNumber=99
 casMd5=0
 release=tag_none
+grayName=tag_a
+grayName=tag_b
 addresses=127.0.0.0/8&labels=
 beta=true
 search=blur
