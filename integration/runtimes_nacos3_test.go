@@ -106,5 +106,5 @@ func TestRuntimes_Nacos3LearnsThatTheAIRegistryIsMissing(t *testing.T) {
 	for _, command := range []string{"prompt", "mcp", "agent", "prompt"} {
 		require.Regexp(t, "does not (support|serve)", p.result(t, command+" weather"), command)
 	}
-	require.Regexp(t, `does not serve the AI registry.* client 127\.0\.0\.1 \(Nacos-Java-Client`, n.RequireTool(t, "status"))
+	require.Regexp(t, `client 127\.0\.0\.1 \(Nacos-Java-Client.* the AI registry`, n.RequireTool(t, "status"))
 }
