@@ -3,6 +3,7 @@ package grpcapi
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"slices"
 	"sync"
@@ -95,14 +96,17 @@ func (t *turn) leave() {
 	}
 }
 
+var errOvertaking = errors.New(
+	"an earlier write of this connection to the same configuration or instance has not ended: try again")
+
 // refuseOvertaking answers a write that has not got its turn. It returns nil if the caller has gone.
 func (c *call) refuseOvertaking(ctx context.Context) *wire.Payload {
-	const text = "an earlier write of this connection to the same configuration or instance has not ended: try again"
+	c.failure = errOvertaking
 	switch {
 	case ctx.Err() != nil:
 		return nil
 	case c.payload.Type == wire.TypePersistentInstance:
-		return wire.ErrorAnswer(500, 500, text) // the SDKs repeat a registration only after this type
+		return wire.ErrorAnswer(500, 500, errOvertaking.Error()) // the SDKs repeat a registration only after this type
 	}
-	return wire.ConfigRefused(c.answer, http.StatusServiceUnavailable, text)
+	return wire.ConfigRefused(c.answer, http.StatusServiceUnavailable, errOvertaking.Error())
 }

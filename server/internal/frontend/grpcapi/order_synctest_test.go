@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/internal/problem/problemtest"
 	"rollcall/internal/wire"
 )
 
@@ -79,6 +80,18 @@ func TestOrder_AWriteThatGivesUpLetsNoOtherOvertake(t *testing.T) {
 		require.Contains(t, <-late, `"success":true`)
 		pass(time.Minute)
 		require.Empty(t, n.hosts(service("p")))
+	}, neverIdle)
+}
+
+func TestOrder_ARegistrationThatGivesUpIsReportedAsFailed(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		c := n.join(t)
+		c.stallRegistration(t, "10.0.0.1", time.Minute)
+		repeated := c.send(t, persistentChange(wire.RegisterInstance, "10.0.0.1"))
+		require.Contains(t, <-repeated, "an earlier write of this connection")
+		notice := problemtest.Await(t, n.status, "registration-refused")
+		require.Contains(t, notice.Text, "an earlier write of this connection")
+		pass(time.Minute)
 	}, neverIdle)
 }
 
