@@ -90,13 +90,19 @@ func nextLine(t *testing.T, lines <-chan string) string {
 	}
 }
 
+// result sends a command once, and returns its result.
+func (p *configProcess) result(t *testing.T, command string) string {
+	t.Helper()
+	_, err := fmt.Fprintln(p.commands, command)
+	require.NoError(t, err)
+	return nextLine(t, p.results)
+}
+
 // do repeats a command until it has the result: an SDK fails while it changes the node.
 func (p *configProcess) do(t *testing.T, command, want string) {
 	t.Helper()
 	eventually(t, time.Minute, func() error {
-		_, err := fmt.Fprintln(p.commands, command)
-		require.NoError(t, err)
-		if got := nextLine(t, p.results); got != want {
+		if got := p.result(t, command); got != want {
 			t.Logf("%s: got %q, want %q", command, got, want)
 			pause(t, time.Second)
 			return fmt.Errorf("%s failed", command)

@@ -39,24 +39,17 @@ func (s firstListScene) change(t *testing.T, method, service string, ports ...in
 	}
 }
 
-func (s firstListScene) ask(t *testing.T, command string) string {
-	t.Helper()
-	_, err := fmt.Fprintln(s.program.commands, command)
-	require.NoError(t, err)
-	return nextLine(t, s.program.results)
-}
-
 // answers requires a result at the first attempt.
 func (s firstListScene) answers(t *testing.T, command, want string) {
 	t.Helper()
-	require.Equal(t, want, s.ask(t, command), command)
+	require.Equal(t, want, s.program.result(t, command), command)
 }
 
 // awaitEvent waits until the last event of a service's listener has the ports.
 func (s firstListScene) awaitEvent(t *testing.T, service, want string) {
 	t.Helper()
 	eventually(t, secs(20), func() error {
-		if got := s.ask(t, "event "+service); got != want {
+		if got := s.program.result(t, "event "+service); got != want {
 			return fmt.Errorf("the last event of %s is %s, want %s", service, got, want)
 		}
 		return nil
@@ -81,7 +74,7 @@ func TestRuntimes_FirstListInJava(t *testing.T) {
 func (s firstListScene) stalledCaller(t *testing.T) {
 	s.change(t, http.MethodPost, "stalled", 1, 2)
 	s.node.Pause(t)
-	sent := s.ask(t, "stall stalled")
+	sent := s.program.result(t, "stall stalled")
 	s.node.Resume(t)
 	require.Equal(t, "sent", sent)
 	require.Equal(t, "received", nextLine(t, s.program.results))

@@ -16,18 +16,10 @@ import (
 // installNacos3 installs the newest tested Java SDK, or the version in ROLLCALL_TEST_JAVA.
 func installNacos3(t *testing.T) configProgram {
 	t.Helper()
-	folder, err := filepath.Abs(filepath.Join("clients", "nacos3"))
+	dir, err := filepath.Abs(filepath.Join("clients", "nacos3"))
 	require.NoError(t, err)
 	version := cmp.Or(os.Getenv("ROLLCALL_TEST_JAVA"), "3.2.1")
-	return configProgram{filepath.Join(folder, "run"), installClient(t, folder, version)}
-}
-
-// result sends a command once, and returns its result.
-func (p *configProcess) result(t *testing.T, command string) string {
-	t.Helper()
-	_, err := fmt.Fprintln(p.commands, command)
-	require.NoError(t, err)
-	return nextLine(t, p.results)
+	return configProgram{filepath.Join(dir, "run"), installClient(t, dir, version)}
 }
 
 // requireEvents requires the next events of the watchers, in any order.

@@ -31,6 +31,11 @@
 // A client that package agent does not list gets the messages of Nacos 2.5.1: lists in the full form and
 // without compression, no additional keys in refusals, and no request whether it is alive before 20 s.
 //
+// # Missing features
+//
+// A tested SDK learns in its setup that there are no locks and no AI registry. Requests and connections for them, and
+// requests of an unknown type, raise a notice for the operator; see unserved.go.
+//
 // # Proxies
 //
 // A trusted proxy may begin a connection with a header of the PROXY protocol, which names the client. A proxy

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"rollcall/internal/wire"
+	"rollcall/server/internal/request/agent"
 	"rollcall/server/internal/request/unserved"
 )
 
@@ -22,14 +23,14 @@ func (c *conn) refuseUnknown(typ string) *wire.Payload {
 
 // unservedType returns the feature that a request type belongs to, and the type of its response.
 func unservedType(typ string) (api unserved.API, answer string) {
-	switch name, _ := strings.CutSuffix(typ, "Request"); name {
-	case typ:
-	case "LockOperation":
-		return unserved.Locks, name + "Response"
-	case "QueryMcpServer", "ReleaseMcpServer", "McpServerEndpoint", "QueryAgentCard", "ReleaseAgentCard", "AgentEndpoint",
-		"QueryPrompt":
-		return unserved.AIRegistry, name + "Response"
-	case "BatchAgentEndpoint":
+	own := strings.TrimSuffix(typ, "Request") + "Response"
+	switch typ {
+	case "LockOperationRequest":
+		return unserved.Locks, own
+	case "QueryMcpServerRequest", "ReleaseMcpServerRequest", "McpServerEndpointRequest", "QueryAgentCardRequest",
+		"ReleaseAgentCardRequest", "AgentEndpointRequest", "QueryPromptRequest":
+		return unserved.AIRegistry, own
+	case "BatchAgentEndpointRequest":
 		return unserved.AIRegistry, "AgentEndpointResponse"
 	}
 	return unserved.UnknownRequest, ""
@@ -53,6 +54,8 @@ func (c *conn) reportUnservedModule() {
 }
 
 func (c *conn) reportUnserved(api unserved.API, request string) {
-	who := strings.TrimSuffix(c.agent(), " unknown") // the name of an application that has none
+	c.mu.Lock()
+	who := strings.TrimSpace(c.client.Agent + " " + agent.AppName(c.client.App))
+	c.mu.Unlock()
 	api.Report(c.server.log, unserved.Call{From: c.from, Agent: who, Request: request})
 }
