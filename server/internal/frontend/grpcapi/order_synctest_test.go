@@ -29,21 +29,21 @@ func (c *client) send(t *testing.T, body string) <-chan string {
 	return answerCh
 }
 
-// stallRegistration sends a persistent registration that takes this long, and which its client does not cancel.
-func (c *client) stallRegistration(t *testing.T, ip string, d time.Duration) {
+// stallRegistration registers 10.0.0.1 persistently. That takes this long, and the client does not cancel it.
+func (c *client) stallRegistration(t *testing.T, d time.Duration) {
 	t.Helper()
 	c.n.registry.interrupt(func() error {
 		time.Sleep(d)
 		return nil
 	})
-	c.send(t, persistentChange(wire.RegisterInstance, ip))
+	c.send(t, persistentChange(wire.RegisterInstance, "10.0.0.1"))
 	c.n.registry.before.Store(nil)
 }
 
 func TestOrder_ASlowWriteDoesNotUndoItsSuccessor(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
 		c := n.join(t)
-		c.stallRegistration(t, "10.0.0.1", 4*time.Second)
+		c.stallRegistration(t, 4*time.Second)
 		removal := c.send(t, persistentChange(wire.DeregisterInstance, "10.0.0.1"))
 		pass(time.Minute)
 		require.Contains(t, <-removal, `"success":true`)
@@ -54,7 +54,7 @@ func TestOrder_ASlowWriteDoesNotUndoItsSuccessor(t *testing.T) {
 func TestOrder_OtherRequestsDoNotWaitForASlowWrite(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
 		c, began := n.join(t), time.Now()
-		c.stallRegistration(t, "10.0.0.1", time.Minute)
+		c.stallRegistration(t, time.Minute)
 		c.send(t, persistentChange(wire.DeregisterInstance, "10.0.0.1"))
 		for typ, body := range map[string]string{
 			wire.TypePersistentInstance: persistentChange(wire.RegisterInstance, "10.0.0.2"),
@@ -72,7 +72,7 @@ func TestOrder_OtherRequestsDoNotWaitForASlowWrite(t *testing.T) {
 func TestOrder_AWriteThatGivesUpLetsNoOtherOvertake(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
 		c, removal := n.join(t), persistentChange(wire.DeregisterInstance, "10.0.0.1")
-		c.stallRegistration(t, "10.0.0.1", turnTimeout+2*time.Second)
+		c.stallRegistration(t, turnTimeout+2*time.Second)
 		early := c.send(t, removal)
 		pass(turnTimeout / 2)
 		late := c.send(t, removal)
@@ -86,7 +86,7 @@ func TestOrder_AWriteThatGivesUpLetsNoOtherOvertake(t *testing.T) {
 func TestOrder_ARegistrationThatGivesUpIsReportedAsFailed(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
 		c := n.join(t)
-		c.stallRegistration(t, "10.0.0.1", time.Minute)
+		c.stallRegistration(t, time.Minute)
 		repeated := c.send(t, persistentChange(wire.RegisterInstance, "10.0.0.1"))
 		require.Contains(t, <-repeated, "an earlier write of this connection")
 		notice := problemtest.Await(t, n.status, "registration-refused")
