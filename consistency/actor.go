@@ -44,6 +44,9 @@ const (
 	CollectionRequests  = "requests" // that change the node which serves them
 )
 
+// CollectionAudit has no records. A deletion in it carries a [Note] into the audit.
+const CollectionAudit = "audit"
+
 type authorKey struct{}
 
 // WithAuthor returns a context for the changes of a request.

@@ -32,6 +32,11 @@
 //   - [Store.Stat] answers in constant time whether a service exists and which kind it has.
 //     Reading the whole service would make each registration as expensive as the service is
 //     large.
+//   - A change that depends on stored data runs in [Router.Decide], and not after a consistent read, which would
+//     double its round trips. The state of a decision travels in the context, so that a front end and the
+//     use cases that it calls make one decision.
+//   - A decision about one service or configuration does not wait for changes of others. So a node that is a moment
+//     behind can exceed a limit on all of them by the writes that it has not seen, as concurrent writers can.
 //   - A service without instances and records does not exist here. Package registry lists it
 //     for some time after it has become empty.
 package consistency

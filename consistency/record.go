@@ -20,6 +20,9 @@ const (
 	CollectionVerdicts  = "verdicts"  // see [VerdictKey]
 )
 
+// CollectionConfigs has one record for each configuration, which every change of that configuration writes.
+const CollectionConfigs = "appconfig"
+
 // CollectionDataKey holds the sealed key of configurations and credentials. Programs that do not know it would
 // misread the records that it encrypts, so a replicated store keeps it from them.
 const CollectionDataKey = "data-key"

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync/atomic"
 
 	"rollcall/naming"
 )
@@ -15,18 +16,18 @@ type Router struct {
 	records
 	ephemeral  Store
 	persistent Persistent
+	deciding   [scopeSlots]atomic.Bool // by scope; see [Router.try]
 }
 
-// records are the methods that only the persistent store has.
+// records are the reads that only the persistent store has.
 type records interface {
-	Update(ctx context.Context, u Update) error
 	Record(k RecordKey) Record
 	Records(svc naming.ServiceKey, collection string) []Record
 }
 
 // NewRouter returns a router over the two stores.
 func NewRouter(ephemeral Store, persistent Persistent) *Router {
-	return &Router{persistent, ephemeral, persistent}
+	return &Router{records: persistent, ephemeral: ephemeral, persistent: persistent}
 }
 
 // Store returns the store for instances of the kind.
@@ -39,7 +40,15 @@ func (r *Router) Store(ephemeral bool) Store {
 
 // Publish publishes ephemeral or persistent instances; see [Store.Publish].
 func (r *Router) Publish(ctx context.Context, ephemeral bool, p Publication) error {
-	return r.Store(ephemeral).Publish(ctx, p)
+	if ephemeral {
+		return r.ephemeral.Publish(ctx, p)
+	}
+	return attemptOf(ctx).write(ctx, func(ctx context.Context) error { return r.persistent.Publish(ctx, p) })
+}
+
+// Update changes a record; see [Persistent].
+func (r *Router) Update(ctx context.Context, u Update) error {
+	return attemptOf(ctx).write(ctx, func(ctx context.Context) error { return r.persistent.Update(ctx, u) })
 }
 
 // Service joins what both stores hold of a service. ok is false when neither
@@ -130,8 +139,14 @@ func (r *Router) Listen(fn func(ServiceChanged)) {
 	r.ephemeral.Listen(fn)
 }
 
-// WaitConsistent waits for persistent data; see [Persistent].
-func (r *Router) WaitConsistent(ctx context.Context) error { return r.persistent.WaitConsistent(ctx) }
+// WaitConsistent waits for persistent data; see [Persistent]. A caller that goes on to write uses [Router.Decide].
+func (r *Router) WaitConsistent(ctx context.Context) error {
+	err := r.persistent.WaitConsistent(ctx)
+	if a := attemptOf(ctx); a != nil && err == nil {
+		a.waited.Store(true)
+	}
+	return err
+}
 
 // Set sets the fields of a record that v has in JSON; see [Update].
 func (r *Router) Set(ctx context.Context, k RecordKey, ifVersion *uint64, v any) error {
@@ -140,19 +155,6 @@ func (r *Router) Set(ctx context.Context, k RecordKey, ifVersion *uint64, v any)
 		return err
 	}
 	return r.Update(ctx, Update{RecordKey: k, Set: fields, IfVersion: ifVersion})
-}
-
-// UntilUnchanged repeats a conditional write until no other write came in between. Each
-// attempt sees every write that was acknowledged before.
-func (r *Router) UntilUnchanged(ctx context.Context, write func() error) error {
-	for {
-		if err := r.WaitConsistent(ctx); err != nil {
-			return err
-		}
-		if err := write(); !errors.Is(err, ErrConflict) {
-			return err
-		}
-	}
 }
 
 // Ready returns nil once both stores are ready, else the reasons why not.

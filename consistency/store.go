@@ -56,7 +56,9 @@ type Persistent interface {
 	// WaitConsistent waits until this node shows every write that any node acknowledged
 	// before the call. Without a leader it returns ErrNoLeader within seconds.
 	WaitConsistent(ctx context.Context) error
-	// Update changes one record. It fails with ErrConflict if its condition does not hold.
+	// AppliedIndex returns a number that grows with each write that this node applies.
+	AppliedIndex() uint64
+	// Update changes one record. It fails with ErrConflict if its condition or its [Basis] does not hold.
 	// Otherwise it blocks and fails as Publish does.
 	Update(ctx context.Context, u Update) error
 	// Record returns a record; its version is 0 if there is none.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"golang.org/x/sync/errgroup"
 
 	"rollcall/consistency"
 )
@@ -16,6 +17,7 @@ const (
 	maxOperations = 256       // in one log entry
 	maxEntryBytes = 128 << 10 // in one log entry, unless one operation is larger alone
 	maxWaiting    = 4096      // queued operations; further callers block
+	maxUnderWay   = 8         // entries that are not applied yet
 
 	// enqueueTimeout bounds the wait for Raft's main loop to accept an entry. After it
 	// nothing was written.
@@ -26,18 +28,22 @@ const (
 // leader.
 var errNotAccepted = errors.New("not accepted by the leader")
 
-// batcher collects concurrent operations into one log entry. It has no timer: it sends an
-// entry as soon as the previous one is applied, with all operations that arrived in the
-// meantime, in their order.
+// batcher collects concurrent operations into one log entry. It sends an
+// entry as soon as the previous one is applied, or after overlapAfter, with all operations that
+// arrived in the meantime, in their order.
 type batcher struct {
 	apply func(command []byte, timeout time.Duration) raft.ApplyFuture
 	order *order
+
+	overlapAfter time.Duration
 
 	wakeCh  chan struct{} // of capacity 1: an operation is waiting
 	aloneCh chan func()   // work that needs the log for itself
 	roomCh  chan struct{} // one value for each waiting operation
 	stopCh  chan struct{} // closed: accept and send no more operations
 	goneCh  chan struct{} // closed: there will be no more results
+
+	underWay errgroup.Group // a goroutine for each entry whose results are missing
 
 	mu      sync.Mutex
 	waiting []*write
@@ -52,15 +58,18 @@ type write struct {
 	withdrawn bool        // its caller stopped waiting; guarded by batcher.mu
 }
 
-func newBatcher(o *order) *batcher {
-	return &batcher{
-		order:   o,
-		wakeCh:  make(chan struct{}, 1),
-		aloneCh: make(chan func()),
-		roomCh:  make(chan struct{}, maxWaiting),
-		stopCh:  make(chan struct{}),
-		goneCh:  make(chan struct{}),
+func newBatcher(o *order, overlapAfter time.Duration) *batcher {
+	b := &batcher{
+		order:        o,
+		overlapAfter: overlapAfter,
+		wakeCh:       make(chan struct{}, 1),
+		aloneCh:      make(chan func()),
+		roomCh:       make(chan struct{}, maxWaiting),
+		stopCh:       make(chan struct{}),
+		goneCh:       make(chan struct{}),
 	}
+	b.underWay.SetLimit(maxUnderWay)
+	return b
 }
 
 // submit writes one encoded operation, waits until this node has applied it, and returns
@@ -155,10 +164,12 @@ func (b *batcher) take() []*write {
 
 // run sends entries to Raft until the batcher is stopped, and waits for the last one.
 func (b *batcher) run() {
+	defer b.finish()
 	for {
 		select {
 		case <-b.wakeCh:
 		case work := <-b.aloneCh:
+			b.finish()
 			work()
 		case <-b.stopCh:
 			return
@@ -168,6 +179,9 @@ func (b *batcher) run() {
 		}
 	}
 }
+
+// finish waits for the entries that are under way.
+func (b *batcher) finish() { _ = b.underWay.Wait() } // their errors go to the callers
 
 // alone runs work between two entries, and returns its error. All operations wait meanwhile. If
 // ctx ends after work has begun, the error is ErrUnknownOutcome.
@@ -206,7 +220,16 @@ func (b *batcher) writeOne() bool {
 	for n, w := range writes {
 		operations[n] = w.operation
 	}
-	answer(writes, b.apply(encodeCommand(operations, time.Now()), enqueueTimeout))
+	future, answeredCh := b.apply(encodeCommand(operations, time.Now()), enqueueTimeout), make(chan struct{})
+	b.underWay.Go(func() error {
+		defer close(answeredCh)
+		answer(writes, future)
+		return nil
+	})
+	select {
+	case <-answeredCh:
+	case <-time.After(b.overlapAfter):
+	}
 	return true
 }
 

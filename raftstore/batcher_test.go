@@ -44,7 +44,7 @@ type fakeLog struct {
 
 func startBatcher(t *testing.T) *fakeLog {
 	t.Helper()
-	f := &fakeLog{batcher: newBatcher(newOrder()), sentCh: make(chan *entry, 1)}
+	f := &fakeLog{batcher: newBatcher(newOrder(), time.Hour), sentCh: make(chan *entry, 1)}
 	f.apply = func(command []byte, _ time.Duration) raft.ApplyFuture {
 		e := &entry{log: f, doneCh: make(chan struct{})}
 		f.busy.Store(true)

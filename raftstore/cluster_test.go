@@ -218,14 +218,13 @@ type peersOf struct {
 	n *node
 }
 
-func (p *peersOf) Stats(_ context.Context, id string) (term, lastIndex uint64, contact time.Duration, err error) {
+func (p *peersOf) Stats(_ context.Context, id string) (Stats, error) {
 	for _, o := range p.c.running() {
 		if o.ID() == id && p.c.linked(p.n, o) && p.c.refusal(context.Background(), o.name) == nil {
-			term, lastIndex, contact = o.Stats()
-			return term, lastIndex, contact, nil
+			return o.Stats(), nil
 		}
 	}
-	return 0, 0, 0, errUnreachable
+	return Stats{}, errUnreachable
 }
 
 func (p *peersOf) ReadIndex(ctx context.Context, leader string) (uint64, error) {

@@ -296,9 +296,14 @@ func marked(b []byte, request string) []byte {
 	if request == "" {
 		return b
 	}
-	sum := sha256.Sum256([]byte(request))
 	b = protowire.AppendTag(slices.Clip(b), requestField, protowire.BytesType)
-	return protowire.AppendBytes(b, sum[:requestBytes])
+	return protowire.AppendBytes(b, requestID(request))
+}
+
+// requestID returns the form of a request in the log.
+func requestID(request string) []byte {
+	sum := sha256.Sum256([]byte(request))
+	return sum[:requestBytes]
 }
 
 // decodeChange returns the change of an operation that checkFormat accepts, or nil for a part of

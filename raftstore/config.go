@@ -70,6 +70,10 @@ func DefaultConfig() Config {
 // the library allows: up to the timeouts of the only voter, which must be below HeartbeatTimeout.
 func (c *Config) leaseTimeout() time.Duration { return c.HeartbeatTimeout * 49 / 50 }
 
+// overlapAfter is the time after which a log entry is taken to wait for a distant follower, so that the next one is
+// sent beside it.
+func (c *Config) overlapAfter() time.Duration { return c.HeartbeatTimeout / 50 }
+
 // stallTimeout is the time after which a blocked disk write or log entry counts as a
 // stall.
 func (c *Config) stallTimeout() time.Duration { return times(4*c.stretch(), c.HeartbeatTimeout) }

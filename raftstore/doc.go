@@ -72,6 +72,7 @@
 //
 //	heartbeat timeout     500 ms   a follower starts an election after one to two of it
 //	  lease               49/50    a leader without a majority steps down
+//	  overlap             1/50     a log entry stops waiting for the previous one
 //	  leader's timeouts   2 x      it sends a heartbeat every 100 to 200 ms
 //	  stall               4 x      a blocked disk write or log entry ends leadership
 //	  stale               10 x     a restarted node without a leader serves its old state
@@ -80,10 +81,12 @@
 //	  promotion           5 x      a healthy node gets a vote
 //	  demotion            30 x     a failed voter can lose its vote
 //
-// With a heartbeat timeout of 500 ms the cluster accepts writes 0.5 to 1.5 s after the
-// death of a leader (BenchmarkFailover). A shorter one would start an election whenever a
+// With a heartbeat timeout of 500 ms the cluster accepts writes 0.5 to 1.5 s after a leader
+// has fallen silent (BenchmarkFailover). A shorter one would start an election whenever a
 // slow disk stalls. A leader that is stopped transfers leadership first, which takes
-// milliseconds.
+// milliseconds. So does the election after a leader's process has ended: its connections close
+// and its port refuses, which no slow node causes. That election skips the pre-vote, so a majority of the
+// voters must have seen this evidence; see failover.go.
 //
 // A node that lacks CPU time lengthens these timeouts by its own lag, up to eight times; see stretch.go. A leader
 // whose heartbeat goroutine does not run for a whole lease still steps down, since the library cannot change the lease.
@@ -96,8 +99,10 @@
 //     goroutines of its own, and a third while it removes a dead server or the record of one.
 //   - run (rounds) serves consistent reads until Close: one confirms this node's leadership,
 //     another asks the leader.
-//   - run (batcher) writes log entries and returns the results to the callers, until Close
-//     and the end of the last entry.
+//   - run (batcher) writes log entries, until Close and the end of the last entry. A goroutine
+//     for each entry under way returns the results to the callers.
+//   - watchLeader dials the leader after a connection has ended, until Close. If its port refuses,
+//     a goroutine for each other voter asks for its [Stats].
 //   - awaitReady makes the store ready once, then ends.
 //   - compact takes a snapshot when one is due and shrinks the log, until Close.
 //   - watchDisk detects stalls, a damaged log and a full disk, until Close.
@@ -179,8 +184,12 @@
 // Writes:
 //
 //   - A batcher puts concurrent operations into one entry. The library's group commit saves
-//     disk syncs, but not the work per entry. There is one entry at a time, because two
-//     would each have half as many operations.
+//     disk syncs, but not the work per entry. An entry waits for the previous one, because two
+//     would each have half as many operations. It waits only briefly: between distant nodes it would
+//     otherwise lose a round trip.
+//   - A write can have a basis, the log index that its node had applied when it read what the write depends on.
+//     The leader refuses it if that data has changed since. That replaces a consistent read before the write; see
+//     [consistency.Router.Decide]. The leader checks the basis, and not the FSM, so the log does not have it.
 //   - A restore does not use the library's Restore. That stores a snapshot on the leader before any
 //     other node has agreed, so a leader that dies then keeps other data than the cluster.
 //   - The FSM does not implement BatchingFSM, because an entry already has many operations.

@@ -22,6 +22,7 @@ type fsm struct {
 	index   progress // the last command that was applied or restored
 	trail   trail
 	order   *order
+	changes lastChanges
 	cluster atomic.Pointer[string]
 	format  atomic.Uint32                 // the newest one among the operations that were applied
 	staged  atomic.Pointer[stagedRestore] // nil unless the last operation was a part of an incomplete restore
@@ -122,6 +123,7 @@ func (f *fsm) apply(entry *raft.Log) ([]result, error) {
 				continue
 			}
 		}
+		f.changes.note(op.change, entry.Index)
 		results[n].err = f.applyAudited(op, v)
 		if results[n].err == nil && len(op.request) > 0 {
 			f.requests.add(op.request, f.timeMs, v.Time)
@@ -231,6 +233,7 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	f.changes.shared.Store(i.index)
 	f.replace(i)
 	f.trail.replace(i.lines)
 	f.staged.Store(nil)

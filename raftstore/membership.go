@@ -38,7 +38,7 @@ type Peers interface {
 	// must not block. The store calls it once per Interval and after [Store.PeersChanged].
 	Peers() []Peer
 	// Stats asks the node with the server id for its [Store.Stats].
-	Stats(ctx context.Context, id string) (term, lastIndex uint64, lastContact time.Duration, err error)
+	Stats(ctx context.Context, id string) (Stats, error)
 	// ReadIndex asks the node with the name for its [Store.ReadIndex].
 	ReadIndex(ctx context.Context, node string) (uint64, error)
 }
@@ -212,6 +212,23 @@ func (s *Store) establish(term uint64) bool {
 	defer s.mu.Unlock()
 	s.renewLedLocked() // awaitReady waits for this
 	return true
+}
+
+// isEstablished reports whether establish has succeeded in the present term.
+func (s *Store) isEstablished() bool { return s.established.Load() == s.raft.CurrentTerm() }
+
+// awaitEstablished waits until a new leader is established. It returns errNotAccepted if the leadership changes instead.
+func (s *Store) awaitEstablished(ctx context.Context) error {
+	if l, changedCh := s.currentLeader(); l.self && !s.isEstablished() {
+		select {
+		case <-changedCh:
+		case <-ctx.Done():
+		}
+	}
+	if !s.isEstablished() {
+		return fmt.Errorf("%w: the leader is changing", errNotAccepted)
+	}
+	return nil
 }
 
 // bootstrapTogether makes the expected nodes the first voters if all are alive and this

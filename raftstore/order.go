@@ -2,7 +2,6 @@ package raftstore
 
 import (
 	"context"
-	"fmt"
 	"hash/maphash"
 	"sync"
 	"time"
@@ -85,13 +84,9 @@ func (o *order) latestLocked(s subject) naming.Stamp { return max(o.recent[s], o
 // submitInOrder is [batcher.submit]. Before a new leader appends a stamped write, it applies the earlier entries, to
 // learn their stamps.
 func (s *Store) submitInOrder(ctx context.Context, operation []byte) (index uint64, err error) {
-	if l, changedCh := s.currentLeader(); l.self && !s.caughtUp(l) && s.fsm.order.positionIn(operation).stamp != 0 {
-		select {
-		case <-changedCh:
-		case <-ctx.Done():
-		}
-		if l, _ = s.currentLeader(); !l.self || !s.caughtUp(l) {
-			return 0, fmt.Errorf("%w: the leader is changing", errNotAccepted)
+	if !s.isEstablished() && s.fsm.order.positionIn(operation).stamp != 0 {
+		if err := s.awaitEstablished(ctx); err != nil {
+			return 0, err
 		}
 	}
 	return s.batcher.submit(ctx, operation)

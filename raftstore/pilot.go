@@ -157,12 +157,12 @@ func (p *pilot) FetchServerStats(ctx context.Context, servers map[raft.ServerID]
 			continue
 		}
 		wg.Go(func() {
-			var stats autopilot.ServerStats
+			var stats Stats
 			var err error
 			if id == p.s.id {
-				stats.LastTerm, stats.LastIndex, stats.LastContact = p.s.Stats()
+				stats = p.s.Stats()
 			} else {
-				stats.LastTerm, stats.LastIndex, stats.LastContact, err = p.s.peers.Stats(ctx, string(id))
+				stats, err = p.s.peers.Stats(ctx, string(id))
 			}
 			if err != nil {
 				stats.LastContact = -1 // never healthy
@@ -170,7 +170,7 @@ func (p *pilot) FetchServerStats(ctx context.Context, servers map[raft.ServerID]
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			all[id] = &stats
+			all[id] = &autopilot.ServerStats{LastTerm: stats.Term, LastIndex: stats.LastIndex, LastContact: stats.LastContact}
 		})
 	}
 	wg.Wait()

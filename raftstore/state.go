@@ -107,16 +107,21 @@ func (s *Store) State() State {
 	return st
 }
 
-// Stats returns the term and index of the last log entry, and the time since the last
-// message from the leader (0 on the leader, negative: never). The leader asks all nodes
-// for it with [Peers].
-func (s *Store) Stats() (term, lastIndex uint64, sinceContact time.Duration) {
+// Stats is what a node tells the others about its log; see [Peers].
+type Stats struct {
+	Term, LastIndex uint64        // of the last entry
+	LastContact     time.Duration // since the last message from the leader; 0 on the leader, negative: never
+	LostTerm        uint64        // whose leader has just closed its connections and its port; 0: none
+}
+
+// Stats returns those of this node.
+func (s *Store) Stats() Stats {
 	node := s.node()
 	if node == nil {
-		return 0, 0, -1
+		return Stats{LastContact: -1}
 	}
-	term, _ = strconv.ParseUint(node.Stats()["last_log_term"], 10, 64)
-	return term, node.LastIndex(), lastContact(node)
+	term, _ := strconv.ParseUint(node.Stats()["last_log_term"], 10, 64)
+	return Stats{Term: term, LastIndex: node.LastIndex(), LastContact: lastContact(node), LostTerm: s.lostTerm.Load()}
 }
 
 func lastContact(node *raft.Raft) time.Duration {

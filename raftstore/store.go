@@ -71,6 +71,7 @@ type Store struct {
 	membership  atomic.Pointer[view]
 	health      atomic.Pointer[autopilot.State] // nil unless this node leads
 	established atomic.Uint64                   // last term of this node's leadership in which it has applied all earlier entries
+	lostTerm    atomic.Uint64                   // see [Stats]
 	ready       atomic.Int32
 	outdated    atomic.Bool // see checkOutdated
 
@@ -116,7 +117,7 @@ func New(cfg Config, log *problem.Reporter) (*Store, error) {
 	s.metrics = newMetrics(s)
 	s.lags = newLags(s.log, cfg.promoteAfter())
 	s.fsm = newFSM(s.table, cfg.SnapshotBytes)
-	s.batcher = newBatcher(s.fsm.order)
+	s.batcher = newBatcher(s.fsm.order, cfg.overlapAfter())
 	s.fsm.watch, s.fsm.metrics, s.fsm.noticed = &stopwatch{log: s.log}, s.metrics, s.PeersChanged
 	if err := s.open(); err != nil {
 		return nil, errors.Join(fmt.Errorf("raftstore: %w", err), s.release())
@@ -208,7 +209,8 @@ func (s *Store) startLocked() error {
 	if s.streams != nil {
 		s.transport.Transport = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 			Stream: s.streams, MaxPool: transportPool, Timeout: transportTimeout,
-			Logger: logger, MsgpackUseNewTimeFormat: true,
+			MaxRPCsInFlight: maxUnderWay,
+			Logger:          logger, MsgpackUseNewTimeFormat: true,
 		})
 	}
 	if s.cfg.Expect == 1 && s.peers == nil {
@@ -243,6 +245,9 @@ func (s *Store) startLocked() error {
 	s.wg.Go(s.awaitReady)
 	s.wg.Go(s.compact)
 	s.wg.Go(s.watchDisk)
+	if s.streams != nil && s.peers != nil {
+		s.wg.Go(s.watchLeader)
+	}
 	return nil
 }
 
@@ -365,7 +370,7 @@ func (s *Store) encodeAndWrite(ctx context.Context, encode func() ([]byte, error
 // attempt is applied.
 //
 // An operation that a member of the cluster cannot read is refused with ErrNotReady: in the
-// log it would stop that node.
+// log it would stop that node. One whose [consistency.Basis] is outdated is refused with ErrConflict.
 func (s *Store) Write(ctx context.Context, operation []byte, request string) (index uint64, err error) {
 	begin := time.Now()
 	index, err = s.tryWrite(ctx, operation, request)
@@ -377,6 +382,8 @@ func (s *Store) Write(ctx context.Context, operation []byte, request string) (in
 		s.metrics.write.Observe(time.Since(begin).Seconds())
 	case errors.As(err, &redirect):
 		outcome = "redirected"
+	case errors.Is(err, errOutdatedBasis):
+		outcome = "redirected" // the caller decides again
 	case errors.Is(err, consistency.ErrNoLeader):
 		outcome = "no_leader"
 	case errors.Is(err, consistency.ErrReadOnly):
@@ -428,6 +435,9 @@ func (s *Store) tryWrite(ctx context.Context, operation []byte, request string) 
 	}
 	for {
 		if err := s.awaitLeader(ctx, true); err != nil {
+			if redirect, ok := errors.AsType[*consistency.RedirectError](err); ok && s.ignoresBasis(ctx, redirect.Node) {
+				return 0, errOutdatedBasis
+			}
 			return 0, err
 		}
 		format, err := formatOf(operation)
@@ -441,7 +451,9 @@ func (s *Store) tryWrite(ctx context.Context, operation []byte, request string) 
 		if raised, ok := withAudit(operation); ok && format < auditFormat && s.checkMembers(auditFormat) == nil {
 			written = raised // otherwise the change is made without a line
 		}
-		index, err := s.submitInOrder(ctx, marked(written, request))
+		if err = s.checkBasis(ctx, request); err == nil {
+			index, err = s.submitInOrder(ctx, marked(written, request))
+		}
 		if !errors.Is(err, errNotAccepted) {
 			return index, err
 		}

@@ -26,6 +26,8 @@ type streams struct {
 	network   *peernet.Network
 	advertise advertised
 
+	endedCh chan struct{} // of capacity 1: a connection that had carried messages has ended
+
 	ctx    context.Context // ends with abort
 	cancel context.CancelFunc
 
@@ -42,6 +44,7 @@ func (a advertised) String() string  { return string(a) }
 type stream struct {
 	net.Conn
 	owner *streams
+	used  bool // it has been read from; the library has one reader
 }
 
 // listen binds an address. If advertise is empty, streams advertises the bound address.
@@ -54,6 +57,7 @@ func listen(network *peernet.Network, bind, advertise string) (*streams, error) 
 		advertise = l.Addr().String()
 	}
 	s := &streams{Listener: l, network: network, advertise: advertised(advertise), open: make(map[*stream]struct{})}
+	s.endedCh = make(chan struct{}, 1)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	return s, nil
 }
@@ -123,6 +127,16 @@ func (s *streams) abort() {
 	for c := range open {
 		_ = c.Conn.Close()
 	}
+}
+
+// Read reports the end of the connection to its owner.
+func (c *stream) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	c.used = c.used || n > 0
+	if err != nil && c.used {
+		wake(c.owner.endedCh)
+	}
+	return n, err
 }
 
 // Close closes the connection.

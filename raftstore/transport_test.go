@@ -59,8 +59,8 @@ type peerList func() []Peer
 
 func (l peerList) Peers() []Peer { return l() }
 
-func (peerList) Stats(context.Context, string) (uint64, uint64, time.Duration, error) {
-	return 0, 0, 0, errUnreachable
+func (peerList) Stats(context.Context, string) (Stats, error) {
+	return Stats{}, errUnreachable
 }
 
 func (peerList) ReadIndex(context.Context, string) (uint64, error) { return 0, errUnreachable }

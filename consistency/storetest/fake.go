@@ -61,6 +61,9 @@ func (f *Fake) Publish(ctx context.Context, p consistency.Publication) error {
 // WaitConsistent implements [consistency.Persistent].
 func (f *Fake) WaitConsistent(context.Context) error { return nil }
 
+// AppliedIndex implements [consistency.Persistent]. The fake is never behind, so it ignores the basis of a write.
+func (f *Fake) AppliedIndex() uint64 { return uint64(f.Writes()) }
+
 // Interrupt runs fn once, just before the next update: a test can make another write between
 // the read and the write of an operation.
 func (f *Fake) Interrupt(fn func()) {

@@ -31,6 +31,7 @@ type Network struct {
 	dropped   map[[2]netip.Addr]bool // by source and destination
 	blocked   map[route]bool
 	lastPort  uint16
+	latency   time.Duration // of TCP between nodes, one way
 }
 
 // route is the way from a host to a TCP port.
@@ -59,6 +60,13 @@ func (n *Network) Block(from, to string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.blocked[route{netip.MustParseAddr(from), netip.MustParseAddrPort(to)}] = true
+}
+
+// Delay sets the round trip of all TCP connections between nodes. Connecting takes no time.
+func (n *Network) Delay(roundTrip time.Duration) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.latency = roundTrip / 2
 }
 
 // Heal ends all partitions.
@@ -183,9 +191,9 @@ func (n *Network) Dial(ctx context.Context, d *socket.Dialer, network, address s
 func (n *Network) connect(owner *listener, to netip.AddrPort) (net.Conn, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	from, latency := netip.MustParseAddr(ClientHost), clientLatency
+	from, latency := netip.MustParseAddr(ClientHost), new(clientLatency)
 	if owner != nil {
-		from, latency = owner.addr.Addr(), 0
+		from, latency = owner.addr.Addr(), &n.latency
 	}
 	l, crashed := n.listeners[to], owner != nil && owner.crashed
 	switch {

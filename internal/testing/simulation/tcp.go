@@ -60,7 +60,7 @@ type conn struct {
 	endpoint
 	peer    *conn
 	owner   *listener // nil: a client
-	latency time.Duration
+	latency *time.Duration
 	inbox   []segment
 	unread  int // bytes in inbox
 }
@@ -123,10 +123,10 @@ func (c *conn) Write(b []byte) (int, error) {
 }
 
 func (c *conn) sendLocked(data []byte) {
-	c.peer.inbox = append(c.peer.inbox, segment{data, time.Now().Add(c.latency)})
+	c.peer.inbox = append(c.peer.inbox, segment{data, time.Now().Add(*c.latency)})
 	c.peer.unread += len(data)
-	if c.latency > 0 {
-		time.AfterFunc(c.latency, c.peer.wake)
+	if *c.latency > 0 {
+		time.AfterFunc(*c.latency, c.peer.wake)
 	} else {
 		c.peer.changed.Broadcast()
 	}

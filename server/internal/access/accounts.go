@@ -204,7 +204,11 @@ func (a *Accounts) add(ctx context.Context, name string, u userRecord, roles []s
 
 // CheckRole returns an error for the name of a role that does not exist.
 func (a *Accounts) CheckRole(name string) error {
-	if slices.ContainsFunc(a.Roles(), func(r api.Role) bool { return r.Name == name }) {
+	if account.BuiltIn(name) != "" || a.router.Record(roleKey(name)).Version != 0 {
+		return nil
+	}
+	granted := func(user consistency.Record) bool { return decode[userRecord](user).Roles[name] }
+	if slices.ContainsFunc(a.records(collectionUsers), granted) { // the tools of Nacos grant roles that have no rules
 		return nil
 	}
 	return nameError(naming.RuleUnknown, "role", name, "there is no such role. See `rollcall role list`, or create it with `rollcall role allow`")
@@ -212,7 +216,7 @@ func (a *Accounts) CheckRole(name string) error {
 
 // change sets fields of a user that exists.
 func (a *Accounts) change(ctx context.Context, name string, fields func(userRecord) ([]consistency.Field, error)) error {
-	return a.router.UntilUnchanged(ctx, func() error {
+	return a.router.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
 		r := a.router.Record(userKey(name))
 		if r.Version == 0 {
 			return userUnknown(name)
@@ -227,7 +231,7 @@ func (a *Accounts) change(ctx context.Context, name string, fields func(userReco
 
 // demote sets a field of a user, which ends its access as an administrator. The last administrator stays.
 func (a *Accounts) demote(ctx context.Context, name string, set consistency.Field) error {
-	return a.router.UntilUnchanged(ctx, func() error {
+	return a.router.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
 		r := a.router.Record(userKey(name))
 		if r.Version == 0 {
 			return userUnknown(name)
@@ -293,7 +297,7 @@ func (a *Accounts) Logout(ctx context.Context, name string) error {
 // DeleteUser deletes a user with its secrets. An unknown one is no error. The last administrator
 // stays.
 func (a *Accounts) DeleteUser(ctx context.Context, name string) error {
-	return a.router.UntilUnchanged(ctx, func() error {
+	return a.router.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
 		kept, err := a.keepAdminBesides(ctx, name)
 		if err != nil {
 			return err
@@ -357,59 +361,60 @@ func (a *Accounts) AddRule(ctx context.Context, role, resource, action string) e
 
 // RemoveRule removes a rule of a role. An unknown one is no error.
 func (a *Accounts) RemoveRule(ctx context.Context, role, resource, action string) error {
-	if err := a.router.WaitConsistent(ctx); err != nil {
-		return err
-	}
-	if !decode[roleRecord](a.router.Record(roleKey(role))).Rules[action+" "+resource] {
-		return nil // the update would create the role
-	}
-	return a.router.Update(ctx, consistency.Update{RecordKey: roleKey(role), Set: []consistency.Field{{Path: []string{"rules", action + " " + resource}}}})
+	return a.router.Decide(ctx, consistency.Everything, func(ctx context.Context) error {
+		if !decode[roleRecord](a.router.Record(roleKey(role))).Rules[action+" "+resource] {
+			return nil // the update would create the role
+		}
+		return a.router.Update(ctx, consistency.Update{RecordKey: roleKey(role), Set: []consistency.Field{{Path: []string{"rules", action + " " + resource}}}})
+	})
 }
 
 // DeleteRole deletes the rules and the bindings of a role and takes it from all users. The last administrator stays,
 // and so does a role whose members approve the changes of a namespace.
 func (a *Accounts) DeleteRole(ctx context.Context, role string) error {
-	if err := a.router.WaitConsistent(ctx); err != nil {
-		return err
-	}
-	if _, err := a.keepAdmin(ctx, "role", role, func(adminLogin) bool { return role == account.RoleAdmin }); err != nil {
-		return err
-	}
-	for _, r := range a.records(consistency.CollectionApproval) {
-		if approval.Read(r).Approvers == role {
-			return nameError(naming.RuleReserved, "role", role, "its members approve the changes in the namespace "+r.Name+
-				". Choose other approvers first, with `rollcall namespace set "+r.Name+" --approvers ROLE`")
+	return a.router.Decide(ctx, consistency.Everything, func(ctx context.Context) error {
+		if _, err := a.keepAdmin(ctx, "role", role, func(adminLogin) bool { return role == account.RoleAdmin }); err != nil {
+			return err
 		}
-	}
-	for _, u := range a.Users() {
-		if slices.Contains(u.Roles, role) {
-			if err := a.Revoke(ctx, u.Name, role); err != nil {
-				return err
+		for _, r := range a.records(consistency.CollectionApproval) {
+			if approval.Read(r).Approvers == role {
+				return nameError(naming.RuleReserved, "role", role, "its members approve the changes in the namespace "+r.Name+
+					". Choose other approvers first, with `rollcall namespace set "+r.Name+" --approvers ROLE`")
 			}
 		}
-	}
-	return a.delete(ctx, roleKey(role))
+		for _, u := range a.Users() {
+			if slices.Contains(u.Roles, role) {
+				if err := a.Revoke(ctx, u.Name, role); err != nil {
+					return err
+				}
+			}
+		}
+		return a.delete(ctx, roleKey(role))
+	})
 }
 
 // AddSecret makes a secret for an application. It works as password and as token, until it is
 // removed, and is not shown again.
 func (a *Accounts) AddSecret(ctx context.Context, name string) (string, error) {
-	if err := a.router.WaitConsistent(ctx); err != nil {
+	secret := secretPrefix + random()
+	err := a.router.Decide(ctx, consistency.Everything, func(ctx context.Context) error {
+		r := a.router.Record(userKey(name))
+		switch u := decode[userRecord](r); {
+		case r.Version == 0:
+			return userUnknown(name)
+		case u.Password != "":
+			return nameError(naming.RuleReserved, "username", name,
+				"that user logs in with a password, and a token would outlast its reset. Give the application a name of its own")
+		case u.Disabled:
+			return nameError(naming.RuleReserved, "username", name,
+				"that application is disabled, so a token would not work. Enable it first with `rollcall user enable`")
+		}
+		return a.writeSecret(ctx, secretID(secret), name, []consistency.Field{field(name, "user"), field(time.Now().UnixMilli(), "madeMs")})
+	})
+	if err != nil {
 		return "", err
 	}
-	r := a.router.Record(userKey(name))
-	switch u := decode[userRecord](r); {
-	case r.Version == 0:
-		return "", userUnknown(name)
-	case u.Password != "":
-		return "", nameError(naming.RuleReserved, "username", name,
-			"that user logs in with a password, and a token would outlast its reset. Give the application a name of its own")
-	case u.Disabled:
-		return "", nameError(naming.RuleReserved, "username", name,
-			"that application is disabled, so a token would not work. Enable it first with `rollcall user enable`")
-	}
-	secret := secretPrefix + random()
-	return secret, a.writeSecret(ctx, secretID(secret), name, []consistency.Field{field(name, "user"), field(time.Now().UnixMilli(), "madeMs")})
+	return secret, nil
 }
 
 // writeSecret sets the fields of a secret; without fields it deletes the secret. The id is a hash, so the
@@ -424,7 +429,7 @@ func (a *Accounts) writeSecret(ctx context.Context, id, user string, set []consi
 
 // RemoveSecret removes the secret with an id that begins with a text.
 func (a *Accounts) RemoveSecret(ctx context.Context, id string) error {
-	return a.router.UntilUnchanged(ctx, func() error {
+	return a.router.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
 		found := slices.DeleteFunc(a.Secrets(), func(s api.Secret) bool { return !strings.HasPrefix(s.ID, id) })
 		text := "id is '" + naming.Clip(id) + "': it must be the beginning of the id of one token, see `rollcall token list`"
 		switch {

@@ -101,18 +101,17 @@ func (g *Guard) Bind(ctx context.Context, role string, b api.Binding) error {
 	if err := g.checkMatchable(b); err != nil {
 		return err
 	}
-	if err := g.router.WaitConsistent(ctx); err != nil {
-		return err
-	}
-	if err := g.CheckRole(role); err != nil {
-		return err
-	}
-	if all := decode[roleRecord](g.router.Record(roleKey(role))).Bindings; len(all) >= maxBindings && !all[bindingField(b)] {
-		return invalid("role", fmt.Sprintf("role %s has %d bindings, which is the limit: bind a group, or subjects with *", role, len(all)))
-	}
-	return g.router.Update(ctx, consistency.Update{
-		RecordKey: roleKey(role), Set: []consistency.Field{field(true, "bindings", bindingField(b))},
-		Note: bindingNote(role, nil, roleRecord{Bindings: map[string]bool{bindingField(b): true}}),
+	return g.router.Decide(ctx, consistency.Everything, func(ctx context.Context) error {
+		if err := g.CheckRole(role); err != nil {
+			return err
+		}
+		if all := decode[roleRecord](g.router.Record(roleKey(role))).Bindings; len(all) >= maxBindings && !all[bindingField(b)] {
+			return invalid("role", fmt.Sprintf("role %s has %d bindings, which is the limit: bind a group, or subjects with *", role, len(all)))
+		}
+		return g.router.Update(ctx, consistency.Update{
+			RecordKey: roleKey(role), Set: []consistency.Field{field(true, "bindings", bindingField(b))},
+			Note: bindingNote(role, nil, roleRecord{Bindings: map[string]bool{bindingField(b): true}}),
+		})
 	})
 }
 
@@ -122,7 +121,7 @@ func (g *Guard) Unbind(ctx context.Context, role string, b api.Binding) error {
 	if err := checkBinding(b); err != nil {
 		return err
 	}
-	return g.router.UntilUnchanged(ctx, func() error { return g.unbind(ctx, role, b) })
+	return g.router.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error { return g.unbind(ctx, role, b) })
 }
 
 func (g *Guard) unbind(ctx context.Context, role string, b api.Binding) error {

@@ -47,7 +47,7 @@ func (g *Guard) authorities(ctx context.Context) ([]signingKey, error) {
 // RotateCA takes a step of a rotation. Before the old CA is dropped, the caller must convert all data that is
 // encrypted with a key from [Guard.Derive].
 func (g *Guard) RotateCA(ctx context.Context, step api.CAStep) error {
-	return g.router.UntilUnchanged(ctx, func() error {
+	return g.router.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
 		if err := g.MakeAuthority(ctx); err != nil {
 			return err
 		}

@@ -10,7 +10,7 @@
 // that all nodes have. A caller reads its rights again after each change of them, so a change
 // counts for the next request and the next push everywhere.
 //
-// Access that has ended stays ended. A removal waits for the other nodes ([Accounts.Withdraw]), a restarted node
+// Access that has ended stays ended. A removal waits for the other nodes ([Accounts.AwaitWithdrawal]), a restarted node
 // trusts its records only for discovery until it has caught up ([Guard.Unsure]), and a restore keeps the present
 // records ([Guard.KeepAccess]).
 //

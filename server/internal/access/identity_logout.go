@@ -62,9 +62,13 @@ func (g *Guard) LogoutIdentity(ctx context.Context, identity string) error {
 	if g.providers.Type(from) == api.ProviderLDAP && entryID.MatchString(name) {
 		name = name[len(idPrefix):]
 	}
-	if err := g.router.WaitConsistent(ctx); err != nil {
-		return err
-	}
+	return g.router.Decide(ctx, consistency.Everything, func(ctx context.Context) error {
+		return g.endSessions(ctx, identity, from, name)
+	})
+}
+
+// endSessions ends the sessions of a name or an ID at a provider.
+func (g *Guard) endSessions(ctx context.Context, identity, from, name string) error {
 	u := consistency.Update{
 		RecordKey: identityLogoutKey(from, name), Set: []consistency.Field{field(time.Now().UnixMilli(), "atMs")},
 		Note: &consistency.Note{Key: userKey(identity), Action: "changed", After: map[string]string{"sessions": "ended"}},

@@ -129,18 +129,17 @@ func signer(keys []signingKey) (k signingKey, ok bool) {
 
 // NewKey makes the next key for tokens. Those of the former keys stay valid.
 func (g *Guard) NewKey(ctx context.Context) error {
-	if err := g.router.WaitConsistent(ctx); err != nil {
-		return err
-	}
-	number := 1
-	for _, r := range g.records(collectionKeys) {
-		if n, err := strconv.Atoi(r.Name); err == nil {
-			number = max(number, n+1)
+	return g.router.Decide(ctx, consistency.Everything, func(ctx context.Context) error {
+		number := 1
+		for _, r := range g.records(collectionKeys) {
+			if n, err := strconv.Atoi(r.Name); err == nil {
+				number = max(number, n+1)
+			}
 		}
-	}
-	secret := make([]byte, 32)
-	_, _ = rand.Read(secret) // never fails
-	return g.store(ctx, number, secret)
+		secret := make([]byte, 32)
+		_, _ = rand.Read(secret) // never fails
+		return g.store(ctx, number, secret)
+	})
 }
 
 // store stores a new key, unless another node has done so.

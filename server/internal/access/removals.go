@@ -7,6 +7,7 @@ import (
 	"rollcall/internal/account"
 
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/naming"
 )
 
@@ -20,26 +21,27 @@ func absent(field, text string) error {
 
 // HasUser returns an error unless a user exists.
 func (a *Accounts) HasUser(ctx context.Context, name string) error {
-	if err := a.router.WaitConsistent(ctx); err != nil {
-		return err
-	}
-	if a.router.Record(userKey(name)).Version == 0 {
-		err := userUnknown(name)
-		err.Detail = seeUsers
-		return err
-	}
-	return nil
+	return a.router.Decide(ctx, consistency.Everything, func(context.Context) error {
+		if a.router.Record(userKey(name)).Version == 0 {
+			err := userUnknown(name)
+			err.Detail = seeUsers
+			return err
+		}
+		return nil
+	})
 }
 
 // HasGrant returns an error unless a user has a role.
 func (a *Accounts) HasGrant(ctx context.Context, name, role string) error {
-	if err := a.HasUser(ctx, name); err != nil {
-		return err
-	}
-	if !decode[userRecord](a.router.Record(userKey(name))).Roles[role] {
-		return absent("role", "user "+name+" does not have the role "+naming.Clip(role)+": see `rollcall user list`")
-	}
-	return nil
+	return a.router.Decide(ctx, consistency.Everything, func(ctx context.Context) error {
+		if err := a.HasUser(ctx, name); err != nil {
+			return err
+		}
+		if !decode[userRecord](a.router.Record(userKey(name))).Roles[role] {
+			return absent("role", "user "+name+" does not have the role "+naming.Clip(role)+": see `rollcall user list`")
+		}
+		return nil
+	})
 }
 
 // HasOwnRole returns an error unless a role exists and is not built in.
@@ -47,28 +49,24 @@ func (a *Accounts) HasOwnRole(ctx context.Context, role string) error {
 	if account.BuiltIn(role) != "" {
 		return invalid("role", "role "+role+" is built in and stays: take it from a user with `rollcall user revoke`")
 	}
-	if err := a.router.WaitConsistent(ctx); err != nil {
-		return err
-	}
-	return a.CheckRole(role)
+	return a.router.Decide(ctx, consistency.Everything, func(context.Context) error { return a.CheckRole(role) })
 }
 
 // HasRule returns an error unless a role has exactly this rule.
 func (a *Accounts) HasRule(ctx context.Context, role string, r api.Rule) error {
-	if err := a.router.WaitConsistent(ctx); err != nil {
-		return err
-	}
-	roles := a.Roles()
-	n := slices.IndexFunc(roles, func(x api.Role) bool { return x.Name == role })
-	if n < 0 {
-		return a.CheckRole(role)
-	}
-	if slices.Contains(roles[n].Rules, r) {
-		return nil
-	}
-	text := "role " + role + " has no rule '" + naming.Clip(r.Action+" "+r.Resource) + "', so nothing changed"
-	if by := account.AllowedBy(roles[n], r); by != "" {
-		return absent("resource", text+". It has that permission by "+by+". Rules only allow: remove the wider one, and allow what shall remain")
-	}
-	return absent("resource", text+": see `rollcall role list`")
+	return a.router.Decide(ctx, consistency.Everything, func(context.Context) error {
+		roles := a.Roles()
+		n := slices.IndexFunc(roles, func(x api.Role) bool { return x.Name == role })
+		if n < 0 {
+			return a.CheckRole(role)
+		}
+		if slices.Contains(roles[n].Rules, r) {
+			return nil
+		}
+		text := "role " + role + " has no rule '" + naming.Clip(r.Action+" "+r.Resource) + "', so nothing changed"
+		if by := account.AllowedBy(roles[n], r); by != "" {
+			return absent("resource", text+". It has that permission by "+by+". Rules only allow: remove the wider one, and allow what shall remain")
+		}
+		return absent("resource", text+": see `rollcall role list`")
+	})
 }

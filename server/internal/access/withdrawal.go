@@ -40,11 +40,10 @@ func AwaitRemoval(ctx context.Context, nodes Replicas, extra time.Duration) (lac
 	return nodes.AwaitApplied(ctx)
 }
 
-// Withdraw calls remove, which ends some access, and waits briefly until all nodes have the change. Otherwise it
-// returns a [*PendingError]. A later call with the same subject then waits again, although remove finds nothing.
-func (a *Accounts) Withdraw(ctx context.Context, nodes Replicas, subject string, remove func() error) error {
+// AwaitWithdrawal waits briefly until all nodes have a removal of access, whose result is err. Otherwise it returns a
+// [*PendingError]. A later call with the same subject then waits again, although its removal has found nothing.
+func (a *Accounts) AwaitWithdrawal(ctx context.Context, nodes Replicas, subject string, err error) error {
 	key := consistency.RecordKey{Collection: collectionWithdrawals, Name: secretID(subject)}
-	err := remove()
 	pending := a.router.Record(key).Version != 0
 	invalid, ok := errors.AsType[*naming.InvalidError](err)
 	repeated := pending && ok && invalid.Rule == naming.RuleUnknown

@@ -235,14 +235,17 @@ func raftPeer(s *peerpb.StateReply) raftstore.Peer {
 }
 
 // Stats implements raftstore.Peers.
-func (c *Cluster) Stats(ctx context.Context, id string) (term, lastIndex uint64, lastContact time.Duration, err error) {
+func (c *Cluster) Stats(ctx context.Context, id string) (raftstore.Stats, error) {
 	m, ok := c.members.ByID(id)
 	if !ok {
-		return 0, 0, 0, fmt.Errorf("%w: no live node has the id %s", consistency.ErrUnreachable, id)
+		return raftstore.Stats{}, fmt.Errorf("%w: no live node has the id %s", consistency.ErrUnreachable, id)
 	}
 	reply := new(peerpb.StatsReply)
-	err = c.caller.Call(ctx, m.Name, "Stats", &peerpb.StatsRequest{}, reply)
-	return reply.GetTerm(), reply.GetLastIndex(), time.Duration(reply.GetContactMs()) * time.Millisecond, err
+	err := c.caller.Call(ctx, m.Name, "Stats", &peerpb.StatsRequest{}, reply)
+	return raftstore.Stats{
+		Term: reply.GetTerm(), LastIndex: reply.GetLastIndex(), LostTerm: reply.GetLostTerm(),
+		LastContact: time.Duration(reply.GetContactMs()) * time.Millisecond,
+	}, err
 }
 
 // ReadIndex implements raftstore.Peers.

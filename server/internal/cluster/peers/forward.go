@@ -76,7 +76,7 @@ func (f *forwarding) write(ctx context.Context, operation []byte, id string) err
 		_, err := f.Write(trying, operation, id)
 		again := errors.Is(err, consistency.ErrUnknownOutcome)
 		if redirect, ok := errors.AsType[*consistency.RedirectError](err); ok {
-			err = f.forward(trying, redirect.Node, &peerpb.WriteRequest{Operation: operation, Request: id})
+			err = f.forward(trying, redirect.Node, writeRequest(ctx, operation, id))
 			if errors.Is(err, consistency.ErrNotReady) { // an older leader gives a confusing reason
 				err = cmp.Or(f.CheckFormat(operation), err)
 			}
@@ -107,6 +107,23 @@ func (f *forwarding) write(ctx context.Context, operation []byte, id string) err
 		}
 		return err
 	}
+}
+
+// writeRequest returns the request for a write, with the basis of its context.
+func writeRequest(ctx context.Context, operation []byte, id string) *peerpb.WriteRequest {
+	q := &peerpb.WriteRequest{Operation: operation, Request: id}
+	if b, ok := consistency.BasisOf(ctx); ok {
+		q.Basis = &peerpb.Basis{Scope: uint64(b.Scope), Index: b.Index}
+	}
+	return q
+}
+
+// writeContext is the reverse of writeRequest.
+func writeContext(ctx context.Context, q *peerpb.WriteRequest) context.Context {
+	if b := q.GetBasis(); b != nil {
+		return consistency.WithBasis(ctx, consistency.Basis{Scope: consistency.Scope(b.GetScope()), Index: b.GetIndex()})
+	}
+	return ctx
 }
 
 // forward makes a write on another node and waits until this node shows it. The error is

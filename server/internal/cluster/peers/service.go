@@ -52,7 +52,7 @@ type Handlers struct {
 type persistentHandler interface {
 	Write(ctx context.Context, operation []byte, request string) (index uint64, err error)
 	ReadIndex(ctx context.Context) (uint64, error)
-	Stats() (term, lastIndex uint64, sinceContact time.Duration)
+	Stats() raftstore.Stats
 	Remove(ctx context.Context, node string) error
 	Restore(ctx context.Context, r io.Reader, keep ...string) (raftstore.Backup, raftstore.BackupChange, error)
 }
@@ -164,7 +164,7 @@ func (s *Service) writes(ctx context.Context, q *peerpb.WritesRequest) (proto.Me
 		each.Go(func() {
 			reply.Writes[n] = new(peerpb.WriteReply)
 			err := contain(s.log, "Writes", func() (err error) {
-				reply.Writes[n].Index, err = s.Persistent.Write(ctx, w.GetOperation(), w.GetRequest())
+				reply.Writes[n].Index, err = s.Persistent.Write(writeContext(ctx, w), w.GetOperation(), w.GetRequest())
 				return err
 			})
 			if err != nil {
@@ -182,8 +182,8 @@ func (s *Service) readIndex(ctx context.Context, _ *peerpb.ReadIndexRequest) (pr
 }
 
 func (s *Service) stats(context.Context, *peerpb.StatsRequest) (proto.Message, error) {
-	term, last, contact := s.Persistent.Stats()
-	return &peerpb.StatsReply{Term: term, LastIndex: last, ContactMs: contact.Milliseconds()}, nil
+	st := s.Persistent.Stats()
+	return &peerpb.StatsReply{Term: st.Term, LastIndex: st.LastIndex, ContactMs: st.LastContact.Milliseconds(), LostTerm: st.LostTerm}, nil
 }
 
 func (s *Service) state(_ context.Context, _ *peerpb.StateRequest) (proto.Message, error) {

@@ -32,7 +32,7 @@ func (s *Store) change(ctx context.Context, k naming.ServiceKey, w Write, next n
 	}
 	var d draft
 	var grown growth
-	err = s.records.UntilUnchanged(ctx, func() (err error) {
+	err = s.records.UntilUnchanged(ctx, Scope(k), func(ctx context.Context) (err error) {
 		d, err = s.prepare(ctx, k, w, next)
 		if err != nil || d.next == nil {
 			return err
@@ -83,6 +83,7 @@ func (s *Store) prepare(ctx context.Context, k naming.ServiceKey, w Write, next 
 			return ErrChanged
 		}
 		c.hot = true // the write may be repeated, and many processes publish what is there already
+		c.tentative = consistency.Tentative(ctx)
 		d.base = c
 		d.present, err = c.version(l.Number, true)
 		if err == nil {

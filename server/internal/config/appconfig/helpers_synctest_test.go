@@ -53,11 +53,11 @@ func (r *records) WaitConsistent(ctx context.Context) error {
 	return r.Router.WaitConsistent(ctx)
 }
 
-func (r *records) UntilUnchanged(ctx context.Context, write func() error) error {
+func (r *records) UntilUnchanged(ctx context.Context, scope consistency.Scope, write func(context.Context) error) error {
 	if err := r.WaitConsistent(ctx); err != nil {
 		return err
 	}
-	return r.Router.UntilUnchanged(ctx, write)
+	return r.Router.UntilUnchanged(ctx, scope, write)
 }
 
 func (r *records) Update(ctx context.Context, u consistency.Update) error {

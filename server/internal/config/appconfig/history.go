@@ -118,12 +118,16 @@ func (s *Store) restore(ctx context.Context, k naming.ServiceKey, w Write, choos
 		if c.lost {
 			return nil, errOtherKey
 		}
-		if chosen == nil {
-			if chosen, err = choose(c); err != nil {
+		former := chosen
+		if former == nil {
+			if former, err = choose(c); err != nil {
 				return nil, err
 			}
 		}
-		v := chosen.republished(Restored, present)
+		if !c.tentative {
+			chosen = former
+		}
+		v := former.republished(Restored, present)
 		if present != nil && present.same(&v.Config) {
 			return nil, nil
 		}

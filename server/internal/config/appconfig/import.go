@@ -95,6 +95,18 @@ func (s *Store) Import(ctx context.Context, items []Item, policy Policy, w Write
 // them with an error of approve, and writes nothing then. Otherwise an item fails with [ErrChanged] if its configuration
 // is no longer as the check has seen it.
 func (s *Store) ImportIf(ctx context.Context, items []Item, policy Policy, w Write, approve func([]Outcome) error) ([]Outcome, error) {
+	outcomes := make([]Outcome, len(items))
+	for n := range outcomes {
+		outcomes[n].Effect = EffectUnwritten
+	}
+	err := s.records.DecideMany(ctx, func(ctx context.Context) (err error) {
+		outcomes, err = s.importAll(ctx, items, policy, w, approve)
+		return err
+	})
+	return outcomes, err
+}
+
+func (s *Store) importAll(ctx context.Context, items []Item, policy Policy, w Write, approve func([]Outcome) error) ([]Outcome, error) {
 	if policy != Overwrite {
 		w.IfNumber = new(int64)
 	}
@@ -149,7 +161,7 @@ func (s *Store) MarkApplied(ctx context.Context, items []Item, outcomes []Outcom
 		if outcomes[n].Effect != EffectUnchanged || found == nil || found.isApplied() {
 			return nil
 		}
-		return s.exclusively(ctx, items[n].Key, func(c *snapshot) error {
+		return s.exclusively(ctx, items[n].Key, func(ctx context.Context, c *snapshot) error {
 			if c.Applied >= found.Number || c.Last < found.Number {
 				return nil
 			}

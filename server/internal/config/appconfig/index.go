@@ -84,11 +84,19 @@ func (r indexedRecords) WaitConsistent(ctx context.Context) error {
 	return r.plainRecords.WaitConsistent(ctx)
 }
 
-func (r indexedRecords) UntilUnchanged(ctx context.Context, write func() error) error {
-	return r.plainRecords.UntilUnchanged(ctx, func() error {
+func (r indexedRecords) DecideMany(ctx context.Context, decide func(context.Context) error) error {
+	return r.plainRecords.DecideMany(ctx, r.afterCatchUp(decide))
+}
+
+func (r indexedRecords) UntilUnchanged(ctx context.Context, scope consistency.Scope, write func(context.Context) error) error {
+	return r.plainRecords.UntilUnchanged(ctx, scope, r.afterCatchUp(write))
+}
+
+func (r indexedRecords) afterCatchUp(decide func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
 		r.store.catchUp()
-		return write()
-	})
+		return decide(ctx)
+	}
 }
 
 // Reload reads all heads again, in the background. Call it when their key may have changed.

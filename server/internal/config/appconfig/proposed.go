@@ -98,23 +98,19 @@ func proposedKey(name string) consistency.RecordKey {
 
 // SaveProposed stores a version of a [Collector] in [CollectionProposed].
 func (s *Store) SaveProposed(ctx context.Context, name string, p *Proposed) error {
-	for {
+	save := func(ctx context.Context) error {
 		ring, err := s.makeKey(ctx)
-		if err == nil {
-			u := ring.seal(proposedKey(name), p.parts...)
-			u.With = []consistency.Update{ring.Unchanged()}
-			if size, over := len(p.parts[partContent]), writeSize(u)-maxWrite; over > 0 {
-				return contents.TooLarge(size, size-over)
-			}
-			err = s.records.Update(ownWork(ctx), u)
-		}
-		if !errors.Is(err, consistency.ErrConflict) {
+		if err != nil {
 			return err
 		}
-		if err := s.records.WaitConsistent(ctx); err != nil { // the data key has changed
-			return err
+		u := ring.seal(proposedKey(name), p.parts...)
+		u.With = []consistency.Update{ring.Unchanged()}
+		if size, over := len(p.parts[partContent]), writeSize(u)-maxWrite; over > 0 {
+			return contents.TooLarge(size, size-over)
 		}
+		return s.records.Update(ownWork(ctx), u)
 	}
+	return s.records.UntilUnchanged(ctx, consistency.Everything, save)
 }
 
 // LoadProposed reads a record of [Store.SaveProposed], without its key. It fails with [ErrMissing], also if the key

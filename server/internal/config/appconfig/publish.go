@@ -179,7 +179,9 @@ func (s *Store) RemoveExisting(ctx context.Context, k naming.ServiceKey, w Write
 		if len(c.Live) == 0 && !c.lost {
 			return nil, missing
 		}
-		missing = nil // a repetition may find the removal of this attempt
+		if !c.tentative {
+			missing = nil // a repetition may find the removal of this attempt
+		}
 		return &Version{Action: Removed}, nil
 	})
 }

@@ -27,6 +27,8 @@ type snapshot struct {
 	inline []*Version // of a legacy record, the oldest first; they are shared
 	lost   bool       // the record cannot be decrypted, and counts as empty
 	hot    bool       // live contents go into the cache; a search would displace those that clients read
+
+	tentative bool // of a writer; see [consistency.Tentative]
 }
 
 func (s *Store) load(k naming.ServiceKey) (*snapshot, error) {

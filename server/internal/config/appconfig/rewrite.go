@@ -19,7 +19,7 @@ import (
 // ReplaceKey makes a new data key, encrypts all records and the credentials of checks with it, and then drops the former key.
 // Reads and writes go on meanwhile. If it is interrupted after the first step, the nodes complete it by themselves.
 func (s *Store) ReplaceKey(ctx context.Context) error {
-	err := s.records.UntilUnchanged(ctx, func() error {
+	err := s.records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
 		ring, err := s.makeKey(ctx)
 		if err != nil {
 			return err
@@ -40,7 +40,7 @@ func (s *Store) ReplaceKey(ctx context.Context) error {
 
 // ConvertLegacy returns when no record is encrypted with a key that derives from the CA.
 func (s *Store) ConvertLegacy(ctx context.Context) error {
-	err := s.records.UntilUnchanged(ctx, func() error {
+	err := s.records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
 		_, err := s.makeKey(ctx)
 		return err
 	})
@@ -57,7 +57,7 @@ func (s *Store) rewrite(ctx context.Context) error {
 		return err
 	}
 	ctx = ownWork(ctx)
-	return s.records.UntilUnchanged(ctx, func() error {
+	return s.records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
 		ring, err := s.keyring()
 		if err != nil || ring.Version == 0 {
 			return err
@@ -92,7 +92,7 @@ func (s *Store) rewrite(ctx context.Context) error {
 func (s *Store) rewriteRecord(ctx context.Context, r consistency.Record, ring *keyring) error {
 	var err error
 	if isLegacy(r.Value) {
-		err = s.exclusively(ctx, keyOf(r.Name), func(c *snapshot) error {
+		err = s.exclusively(ctx, keyOf(r.Name), func(ctx context.Context, c *snapshot) error {
 			if !c.legacy {
 				return nil
 			}

@@ -27,7 +27,7 @@ import (
 
 // The collections of the records.
 const (
-	Collection         = "appconfig" // heads, by NAMESPACE/GROUP/DATAID
+	Collection         = consistency.CollectionConfigs // heads, by NAMESPACE/GROUP/DATAID
 	CollectionVersions = "appconfig-versions"
 	CollectionSettings = "appconfig-settings" // by namespace
 )
@@ -38,7 +38,8 @@ type Records interface {
 	Records(svc naming.ServiceKey, collection string) []consistency.Record
 	Services(namespace string) []naming.ServiceKey
 	Update(ctx context.Context, u consistency.Update) error
-	UntilUnchanged(ctx context.Context, write func() error) error
+	UntilUnchanged(ctx context.Context, scope consistency.Scope, write func(context.Context) error) error
+	DecideMany(ctx context.Context, decide func(context.Context) error) error
 	WaitConsistent(ctx context.Context) error
 }
 

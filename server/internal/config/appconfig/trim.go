@@ -199,7 +199,9 @@ func (s *Store) drop(ctx context.Context, chosen cuts) error {
 	ctx = ownWork(ctx)
 	keys := slices.Collect(maps.Keys(chosen))
 	return each(ctx, len(keys), func(n int) error {
-		return s.exclusively(ctx, keys[n], func(c *snapshot) error { return s.dropFrom(ctx, c, chosen[keys[n]]) })
+		return s.exclusively(ctx, keys[n], func(ctx context.Context, c *snapshot) error {
+			return s.dropFrom(ctx, c, chosen[keys[n]])
+		})
 	})
 }
 

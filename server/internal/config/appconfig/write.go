@@ -23,15 +23,20 @@ const (
 	maxDropped = maxReleases + 2 + recentVersions
 )
 
+// Scope returns the data that a change of a configuration depends on.
+func Scope(k naming.ServiceKey) consistency.Scope { return recordKey(k).Scope() }
+
 // turnOf returns the lock that the writers of a configuration on this node share.
 func (s *Store) turnOf(k naming.ServiceKey) turn {
 	return s.turns[crc32.ChecksumIEEE([]byte(recordKey(k).Name))%uint32(len(s.turns))]
 }
 
 // exclusively runs a write on the newest state of a configuration, again if another write came in between.
-func (s *Store) exclusively(ctx context.Context, k naming.ServiceKey, write func(*snapshot) error) error {
-	return s.records.UntilUnchanged(ctx, func() error {
-		return s.turnOf(k).run(ctx, func() error { return s.withNewest(ctx, k, write) })
+func (s *Store) exclusively(ctx context.Context, k naming.ServiceKey, write func(context.Context, *snapshot) error) error {
+	return s.records.UntilUnchanged(ctx, Scope(k), func(ctx context.Context) error {
+		return s.turnOf(k).run(ctx, func() error {
+			return s.withNewest(ctx, k, func(c *snapshot) error { return write(ctx, c) })
+		})
 	})
 }
 

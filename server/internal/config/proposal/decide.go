@@ -43,7 +43,7 @@ func (s *Store) Approve(ctx context.Context, c Caller, id, emergency string) (ou
 		return out, err
 	}
 	ctx, repeated := byOperator(ctx), true
-	err := s.records.UntilUnchanged(ctx, func() error {
+	err := s.records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
 		p, err := s.find(c, id)
 		if err != nil {
 			return err
@@ -57,8 +57,8 @@ func (s *Store) Approve(ctx context.Context, c Caller, id, emergency string) (ou
 			out.Repeated = repeated
 			return err
 		}
-		repeated = false
 		err = s.publish(ctx, p, now.written, api.Decision{By: c.Name, Reason: emergency})
+		repeated = repeated && errors.Is(err, consistency.ErrConflict)
 		if err == nil || errors.Is(err, appconfig.ErrChanged) {
 			return consistency.ErrConflict // the next round finds the proposal complete, outdated or rejected
 		}
@@ -161,7 +161,7 @@ func (s *Store) Reject(ctx context.Context, c Caller, id, reason string) (out ap
 		return out, err
 	}
 	wasOpen := false
-	err := s.records.UntilUnchanged(ctx, func() error {
+	err := s.records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
 		p, err := s.find(c, id)
 		if err != nil {
 			return err
@@ -171,8 +171,7 @@ func (s *Store) Reject(ctx context.Context, c Caller, id, reason string) (out ap
 		case !s.mayReject(c, p):
 			return forbidden(hintPermissions, "only its author, members of the role %s and administrators reject proposal %s", s.approversOf(p), id)
 		case p.Rejected != nil:
-			out, err = s.result(c, p)
-			return err
+			return nil
 		case written.complete(p), wasOpen && p.Approved != nil: // a rejection that comes too late must not leave a part
 			return conflict("rollcall proposal get "+id+" shows the versions, which you can roll back",
 				"proposal %s is already approved by %s", id, printable.Text(p.Approved.By))
@@ -183,7 +182,14 @@ func (s *Store) Reject(ctx context.Context, c Caller, id, reason string) (out ap
 			action = "withdrawn"
 		}
 		err = s.decide(byOperator(ctx), p, written, "rejected", api.Decision{By: c.Name, Reason: reason}, p.audited(action, "reason", reason))
-		return cmp.Or(err, consistency.ErrConflict) // the next round reads the result
+		return err
 	})
-	return out, err
+	if err != nil {
+		return out, err
+	}
+	p, err := s.find(c, id)
+	if err != nil {
+		return out, err
+	}
+	return s.result(c, p)
 }

@@ -36,9 +36,15 @@ func (s *Store) Propose(ctx context.Context, c Caller, w appconfig.Write) (strin
 	if len(versions) == 0 {
 		return "", nil
 	}
-	if err := s.records.WaitConsistent(ctx); err != nil { // another node may have served the first request
-		return "", err
-	}
+	var id string
+	err := s.records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) (err error) {
+		id, err = s.propose(ctx, c, w, versions)
+		return err
+	})
+	return id, err
+}
+
+func (s *Store) propose(ctx context.Context, c Caller, w appconfig.Write, versions []*appconfig.Proposed) (string, error) {
 	if first := s.repeated(c, w.Note, versions); first != nil && !w.DryRun && s.Setting(first.Namespace).Approvers != "" {
 		return first.id, nil
 	}

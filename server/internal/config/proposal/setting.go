@@ -38,7 +38,7 @@ func (s *Store) CheckSetting(namespace string, c api.NamespaceChange) error {
 
 // Configure applies the fields of a change that concern approval.
 func (s *Store) Configure(ctx context.Context, namespace string, c api.NamespaceChange) error {
-	return s.records.UntilUnchanged(ctx, func() error {
+	return s.records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
 		before := s.Setting(namespace)
 		after, err := s.changed(namespace, before, c)
 		if err != nil || after == before {

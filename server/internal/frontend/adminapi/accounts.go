@@ -10,6 +10,7 @@ import (
 	"rollcall/internal/account"
 
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 )
@@ -103,22 +104,24 @@ func changeUser(q *request, c userChange) (plainText, error) {
 	case c.Password == nil && c.Hash == "" && !c.Logout && c.Disabled == nil:
 		return "", noChange("nothing to change: set password, disabled or logout=true")
 	}
-	if err := accounts.HasUser(q.Context(), c.User); err != nil {
+	if err := q.decide(consistency.Everything, func() error { return c.apply(q.Context(), accounts) }); err != nil {
 		return "", err
 	}
-	if c.Password != nil {
-		if err := account.CheckPassword(c.User, *c.Password); err != nil {
-			return "", err
-		}
-	}
-	apply := func() error { return c.apply(q.Context(), accounts) }
 	if onlyEnables := c.Password == nil && c.Hash == "" && !c.Logout && !*c.Disabled; onlyEnables {
-		return done, apply()
+		return done, nil
 	}
-	return done, q.withdraw(c.User, apply)
+	return done, q.awaitWithdrawal(c.User, nil)
 }
 
 func (c userChange) apply(ctx context.Context, accounts *access.Guard) error {
+	if err := accounts.HasUser(ctx, c.User); err != nil {
+		return err
+	}
+	if c.Password != nil {
+		if err := account.CheckPassword(c.User, *c.Password); err != nil {
+			return err
+		}
+	}
 	if c.Disabled != nil { // first, because it is refused for the last administrator
 		if err := accounts.Disable(ctx, c.User, *c.Disabled); err != nil {
 			return err
@@ -140,11 +143,16 @@ func (c userChange) apply(ctx context.Context, accounts *access.Guard) error {
 	return nil
 }
 
-// withdraw calls remove, which ends some access, and waits for the other nodes. Requests to one endpoint with equal
-// parameters are repeats of each other.
+// withdraw runs remove as one decision, which ends some access, and waits for the other nodes.
 func (q *request) withdraw(parameters any, remove func() error) error {
+	return q.awaitWithdrawal(parameters, q.decide(consistency.Everything, remove))
+}
+
+// awaitWithdrawal waits until the other nodes have a removal with this result. Requests to one endpoint with equal
+// parameters are repeats of each other.
+func (q *request) awaitWithdrawal(parameters any, result error) error {
 	subject := fmt.Sprintf("%s %s %q", q.Method, q.URL.Path, parameters)
-	err := q.Backend.Accounts.Withdraw(q.Context(), q.Backend.Operator, subject, remove)
+	err := q.Backend.Accounts.AwaitWithdrawal(q.Context(), q.Backend.Operator, subject, result)
 	if pending, ok := errors.AsType[*access.PendingError](err); ok {
 		return released(&api.Error{
 			Code: api.CodeUnavailable, Reason: api.ReasonRemovalPending, Value: strings.Join(pending.Nodes, ","), Text: pending.Error(),
@@ -172,13 +180,15 @@ type grantPath struct {
 }
 
 func grantRole(q *request, at grantPath) (plainText, error) {
-	if err := q.Backend.Accounts.HasUser(q.Context(), at.User); err != nil {
-		return "", err
-	}
-	if err := q.Backend.Accounts.CheckRole(at.Role); err != nil {
-		return "", err
-	}
-	return done, q.Backend.Accounts.Grant(q.Context(), at.User, at.Role)
+	return done, q.decide(consistency.Everything, func() error {
+		if err := q.Backend.Accounts.HasUser(q.Context(), at.User); err != nil {
+			return err
+		}
+		if err := q.Backend.Accounts.CheckRole(at.Role); err != nil {
+			return err
+		}
+		return q.Backend.Accounts.Grant(q.Context(), at.User, at.Role)
+	})
 }
 
 func revokeRole(q *request, at grantPath) (plainText, error) {

@@ -190,14 +190,11 @@ func publishRelease(q *request, name api.ConfigName, c api.ConfigReleaseChange) 
 	}
 	w.IfNumber = cmp.Or(c.IfNumber, c.Extends)
 	w.Base = &appconfig.Base{Number: c.Base, Own: true, Blind: !q.showsConfig(k)}
-	if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil { // the base may have been read at another node
-		return out, err
-	}
-	main, err := q.Backend.Configs.Get(q.Context(), k)
-	if err != nil {
-		return out, err
-	}
 	result, err := q.Backend.Configs.Edit(q.Context(), k, w, func(present *appconfig.Config) error {
+		main, err := q.Backend.Configs.Get(q.Context(), k)
+		if err != nil {
+			return err
+		}
 		if present.Content == "" && main != nil { // an encrypted main content demands the key of a new release, too
 			present.App, present.DataKey = main.App, main.DataKey
 		}

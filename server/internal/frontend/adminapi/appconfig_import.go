@@ -40,15 +40,16 @@ func importConfigs(q *request, query api.ImportQuery, uploads *transfer.Uploads)
 	if err := upload.Receive(q.Context(), web.LongBody(q.w, q.Request, time.Now().Add(uploadTimeout))); err != nil {
 		return api.Imported{}, refusedBody(err)
 	}
-	if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil {
-		return api.Imported{}, err
-	}
-	b, err := change.Open(q.Context(), upload, query)
-	if err != nil {
-		return api.Imported{}, refusedBody(err)
-	}
-	result, err := change.Import(q.Context(), b, query)
-	return result, stopped(result, err, query.Prune)
+	var result api.Imported
+	err = q.decideMany(func() error {
+		b, err := change.Open(q.Context(), upload, query)
+		if err != nil {
+			return refusedBody(err)
+		}
+		result, err = change.Import(q.Context(), b, query)
+		return stopped(result, err, query.Prune)
+	})
+	return result, err
 }
 
 // checkImportScope checks the namespace and the group, and the permissions that prune needs for them.

@@ -23,7 +23,7 @@ func syntaxRoutes() []route {
 	}
 	return []route{
 		call("GET", "appconfig/syntax", access.ReadConfig, "What happens to a configuration with a syntax error in a namespace", getSyntaxMode),
-		call("PUT", "appconfig/syntax", access.Admin, "Set it to off, warn or refuse", setSyntaxMode),
+		call("PUT", "appconfig/syntax", access.Admin, "Set it to off, warn or refuse", decided(setSyntaxMode)),
 		call("POST", "appconfig/check", access.ReadConfig, "Find the first syntax error of a text, without storing it", check),
 	}
 }
@@ -38,9 +38,6 @@ func getSyntaxMode(q *request, at api.SyntaxQuery, _ none) (api.SyntaxSetting, e
 }
 
 func setSyntaxMode(q *request, at api.SyntaxQuery, c api.SyntaxChange) (api.SyntaxSetting, error) {
-	if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil {
-		return api.SyntaxSetting{}, err
-	}
 	setting, err := getSyntaxMode(q, at, none{})
 	if err != nil || setting.Mode == c.Mode {
 		return setting, err

@@ -25,15 +25,16 @@ func listBatches(q *request, query api.BatchesQuery, _ none) (list api.List[api.
 
 func undoBatch(q *request, query api.UndoQuery, _ none) (api.Imported, error) {
 	change, err := q.newChange(api.ImportOptions{DryRun: query.DryRun, Note: query.Note, Plan: query.Plan, Diff: query.Diff, Propose: query.Propose})
-	if err == nil {
-		err = q.Backend.Registry.AwaitConsistent(q.Context())
-	}
 	if err != nil {
 		return api.Imported{}, err
 	}
-	result, err := change.Undo(q.Context(), query.Batch, query.Partial)
-	if _, explained := errors.AsType[*api.ImportError](err); explained {
-		return result, err
-	}
-	return result, stopped(result, err, false)
+	var result api.Imported
+	err = q.decideMany(func() (err error) {
+		result, err = change.Undo(q.Context(), query.Batch, query.Partial)
+		if _, explained := errors.AsType[*api.ImportError](err); explained {
+			return err
+		}
+		return stopped(result, err, false)
+	})
+	return result, err
 }

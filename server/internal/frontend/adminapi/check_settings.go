@@ -62,13 +62,10 @@ func changeCheckSettings(q *request, name api.ClusterName, change api.CheckChang
 	if change == (api.CheckChange{}) {
 		return out, missingValue("body", "send a setting such as type, or reset", "the body changes nothing")
 	}
-	if err := q.requireService(svc); err != nil {
-		return out, err
-	}
 	reg, cluster := q.Backend.Registry, cmp.Or(name.Cluster, naming.DefaultCluster)
 	apply := func(c *naming.Cluster) error { return checks.Apply(c, reg.Kind(svc), change) }
 	if err := reg.EditCluster(q.Context(), svc, cluster, apply); err != nil {
-		return out, err
+		return out, q.withServiceHint(svc, err)
 	}
 	if !q.showsService(svc) {
 		return api.CheckSettings{Cluster: cluster, Configured: true}, nil
@@ -87,11 +84,9 @@ func probeNow(q *request, filter api.InstanceFilter, _ none) (out api.List[api.P
 	if err := q.Require(access.ReadService, svc); err != nil {
 		return out, withHint(err, "a probe shows the health of instances, so it also needs the permission to read the service")
 	}
-	found, err := q.selectInstances(svc, f, false)
+	found, err := q.findInstances(svc, f)
 	if err != nil {
-		if found, err = q.selectInstances(svc, f, true); err != nil {
-			return out, err
-		}
+		return out, err
 	}
 	first := found[0]
 	found = slices.DeleteFunc(found, func(i api.Instance) bool { return i.Health.Check == "" || i.Health.Check == naming.CheckNone })

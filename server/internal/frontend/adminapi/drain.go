@@ -28,13 +28,17 @@ func drainInstances(q *request, query api.DrainQuery, _ none) (result api.DrainR
 	if err != nil {
 		return result, err
 	}
-	plan, err := q.planDrain(query.DrainTarget, query.Keep)
+	var written *drain.Written
+	err = q.withPlan(query.DrainTarget, query.Keep, func(plan *drain.Plan) (err error) {
+		written, err = plan.Drain(q.Context(), options)
+		return err
+	})
 	if err != nil {
 		return result, err
 	}
 	ctx, cancel := q.waitContext(options.Timeout + api.MaxDrainWait) // the rest is for the caches
 	defer cancel()
-	result, err = plan.Drain(ctx, options)
+	result, err = written.Await(ctx)
 	result.TookMs = time.Since(began).Milliseconds()
 	return result, err
 }
@@ -47,10 +51,10 @@ func undrainInstances(q *request, query api.UndrainQuery, _ none) (result api.Un
 	if wait != nil && *wait > 0 && !query.DryRun {
 		return q.undrainAndWait(query.DrainTarget, *wait)
 	}
-	plan, err := q.planDrain(query.DrainTarget, false)
-	if err == nil {
+	err = q.withPlan(query.DrainTarget, false, func(plan *drain.Plan) (err error) {
 		result.DrainChange, err = plan.Undrain(q.Context(), query.DryRun)
-	}
+		return err
+	})
 	return result, err
 }
 
@@ -69,20 +73,25 @@ func (q *request) undrainAndWait(target api.DrainTarget, wait time.Duration) (ap
 	return q.Backend.Drainer.UndrainAndWait(ctx, q.Pass, s, wait)
 }
 
-// planDrain selects the instances of a request. Unless it is a dry run, the request then enters the audit log.
-func (q *request) planDrain(query api.DrainTarget, keep bool) (*drain.Plan, error) {
+// withPlan selects the instances of a request and changes them, as one decision. Unless it is a dry run, the request
+// enters the audit log once it has a plan.
+func (q *request) withPlan(query api.DrainTarget, keep bool, change func(*drain.Plan) error) error {
 	s, err := q.drainSelection(query, keep)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	plan, err := q.Backend.Drainer.Select(q.Context(), q.Pass, s)
-	if errors.Is(err, drain.ErrNoService) {
-		return nil, q.noSuchService(s.Within)
-	}
-	if err == nil && !query.DryRun {
-		q.Audit()
-	}
-	return plan, err
+	return q.decide(s.Scope(), func() error {
+		plan, err := q.Backend.Drainer.Select(q.Context(), q.Pass, s)
+		if errors.Is(err, drain.ErrNoService) {
+			return q.noSuchService(s.Within)
+		} else if err != nil {
+			return err
+		}
+		if !query.DryRun {
+			q.Audit()
+		}
+		return change(plan)
+	})
 }
 
 // drainSelection reads the filter of a request, and checks the permissions that do not depend on its result.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
@@ -65,17 +66,25 @@ func changeInstances(q *request, target api.InstanceTarget, c api.InstanceChange
 	if err != nil {
 		return out, err
 	}
-	svc, found, err := q.targetInstances(target, true)
+	svc, f, err := q.checkTarget(target)
 	if err != nil {
 		return out, err
 	}
 	reg, directory := q.Backend.Registry, q.Backend.Instances
-	for n := range found {
-		if err := reg.CheckEdit(svc, instances.Key(&found[n]), edit); err != nil {
-			return out, err
+	var found []api.Instance
+	var failures []error
+	err = q.decide(consistency.ServiceScope(svc), func() (err error) {
+		if found, err = q.selectInstances(svc, f); err != nil {
+			return err
 		}
-	}
-	failures, err := eachInstance(found, target.DryRun, func(i *api.Instance) error { return reg.Edit(q.Context(), svc, instances.Key(i), edit) })
+		for n := range found {
+			if err := reg.CheckEdit(svc, instances.Key(&found[n]), edit); err != nil {
+				return err
+			}
+		}
+		failures, err = eachInstance(found, target.DryRun, func(i *api.Instance) error { return reg.Edit(q.Context(), svc, instances.Key(i), edit) })
+		return err
+	})
 	if err != nil {
 		return out, err
 	}
@@ -117,7 +126,11 @@ func readInstanceChange(c api.InstanceChange) (registry.InstanceEdit, error) {
 }
 
 func deregisterInstances(q *request, target api.InstanceTarget, _ none) (out api.InstanceResults, err error) {
-	svc, found, err := q.targetInstances(target, false)
+	svc, f, err := q.checkTarget(target)
+	if err != nil {
+		return out, err
+	}
+	found, err := q.findInstances(svc, f)
 	if err != nil {
 		return out, err
 	}
@@ -129,9 +142,8 @@ func deregisterInstances(q *request, target api.InstanceTarget, _ none) (out api
 	return q.instanceResults(svc, found, failures, target.DryRun), nil
 }
 
-// targetInstances returns the instances that a filter names: at least one, and one for each address. Without
-// consistent it needs a leader only to be sure that an instance is missing.
-func (q *request) targetInstances(target api.InstanceTarget, consistent bool) (naming.ServiceKey, []api.Instance, error) {
+// checkTarget returns the filter of a change, if it names instances and the caller may use it.
+func (q *request) checkTarget(target api.InstanceTarget) (naming.ServiceKey, selection.Filter, error) {
 	filter := target.InstanceFilter
 	svc, f, err := q.instanceFilter(filter)
 	switch {
@@ -144,14 +156,7 @@ func (q *request) targetInstances(target api.InstanceTarget, consistent bool) (n
 	if err == nil && (inspects(filter, target.DryRun) || !hasPorts(f)) {
 		err = q.requireRead(svc)
 	}
-	if err != nil {
-		return svc, nil, err
-	}
-	found, err := q.selectInstances(svc, f, consistent)
-	if err != nil && !consistent {
-		found, err = q.selectInstances(svc, f, true)
-	}
-	return svc, found, err
+	return svc, f, err
 }
 
 // inspects reports whether a change tests the data of instances, or only shows them.
@@ -172,12 +177,19 @@ func (q *request) requireRead(svc naming.ServiceKey) error {
 	return nil
 }
 
-func (q *request) selectInstances(svc naming.ServiceKey, f selection.Filter, consistent bool) ([]api.Instance, error) {
-	if consistent {
-		if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil {
-			return nil, err
-		}
+// findInstances is selectInstances outside a decision. It needs a leader only to be sure that an instance is missing.
+func (q *request) findInstances(svc naming.ServiceKey, f selection.Filter) ([]api.Instance, error) {
+	if found, err := q.selectInstances(svc, f); err == nil {
+		return found, nil
 	}
+	if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil {
+		return nil, err
+	}
+	return q.selectInstances(svc, f)
+}
+
+// selectInstances returns the instances that a filter names: at least one, and one for each address.
+func (q *request) selectInstances(svc naming.ServiceKey, f selection.Filter) ([]api.Instance, error) {
 	found, exists := q.Backend.Instances.Select(svc, f)
 	a, unmatched := f.Unmatched(found)
 	switch {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/internal/text/nearest"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
@@ -21,7 +22,7 @@ func namespaceRoutes() []route {
 		call("GET", "namespaces", access.LoggedIn, "Namespaces with their usage, also those that only have services or configurations", listNamespaces),
 		call("POST", "namespaces", access.Admin, "Create a namespace", createNamespace),
 		call("PATCH", "namespaces", access.Admin, "Change the name, the description, the production mark or the approval of a namespace", changeNamespace),
-		call("DELETE", "namespaces", access.Admin, "Delete a namespace that has no services and no configurations", deleteNamespace),
+		call("DELETE", "namespaces", access.Admin, "Delete a namespace that has no services and no configurations", decided(deleteNamespace)),
 	}
 }
 
@@ -143,17 +144,18 @@ func (q *request) withApproval(id string, c api.NamespaceChange, write func() er
 	if c.Approvers == nil && c.ApprovalExcept == nil {
 		return q.namespaceAfter(id, write())
 	}
-	if err := cmp.Or(naming.CheckNamespace(id), q.Backend.Registry.AwaitConsistent(q.Context())); err != nil {
+	if err := naming.CheckNamespace(id); err != nil {
 		return q.namespaceAfter(id, err)
 	}
-	err := q.Backend.Proposals.CheckSetting(id, c)
-	if err == nil {
-		err = write()
-	}
-	if err == nil {
-		err = q.Backend.Proposals.Configure(q.Context(), id, c)
-	}
-	return q.namespaceAfter(id, err)
+	return q.namespaceAfter(id, q.decide(consistency.Everything, func() error {
+		if err := q.Backend.Proposals.CheckSetting(id, c); err != nil {
+			return err
+		}
+		if err := write(); err != nil {
+			return err
+		}
+		return q.Backend.Proposals.Configure(q.Context(), id, c)
+	}))
 }
 
 // namespaceAfter returns a namespace after a write, or the error of that write with the field names of this API.
@@ -190,9 +192,6 @@ func deleteNamespace(q *request, at api.NamespaceQuery, _ none) (none, error) {
 		return none{}, conflictingValue("namespace", "name another namespace", "namespace %s is the default one, which always exists", id)
 	}
 	if err := q.RequireLists(); err != nil {
-		return none{}, err
-	}
-	if err := r.AwaitConsistent(q.Context()); err != nil {
 		return none{}, err
 	}
 	if services, configs := r.StoredServices(id), q.Backend.Configs.Counts()[id]; services+configs > 0 {

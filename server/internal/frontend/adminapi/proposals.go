@@ -17,8 +17,8 @@ func proposalRoutes() []route {
 	return []route{
 		call("GET", "proposals", access.LoggedIn, "Proposals that the caller has made or may read; namespace=* lists all namespaces", listProposals),
 		call("GET", "proposal", access.LoggedIn, "A proposal with a page of its changes and their whole diffs", reviewProposal),
-		call("POST", "proposal/approve", access.WriteConfig, "Approve a proposal, and publish its changes", approveProposal),
-		call("POST", "proposal/reject", access.WriteConfig, "Reject a proposal, or withdraw it", rejectProposal),
+		call("POST", "proposal/approve", access.WriteConfig, "Approve a proposal, and publish its changes", decided(approveProposal)),
+		call("POST", "proposal/reject", access.WriteConfig, "Reject a proposal, or withdraw it", decided(rejectProposal)),
 	}
 }
 
@@ -56,17 +56,12 @@ func reviewProposal(q *request, query api.ProposalQuery, _ none) (api.ProposalRe
 	return q.Backend.Proposals.Review(q.Context(), q.account(), query)
 }
 
-func approveProposal(q *request, name api.ProposalName, body api.ProposalApproval) (out api.ProposalReview, _ error) {
+// approveProposal and rejectProposal read the account within their decision: the caller may just have lost the role.
+func approveProposal(q *request, name api.ProposalName, body api.ProposalApproval) (api.ProposalReview, error) {
 	q.allowTimeForImport()
-	if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil { // the caller may just have lost the role
-		return out, err
-	}
 	return q.Backend.Proposals.Approve(q.Context(), q.account(), name.ID, body.Emergency)
 }
 
-func rejectProposal(q *request, name api.ProposalName, body api.ProposalRejection) (out api.ProposalReview, _ error) {
-	if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil {
-		return out, err
-	}
+func rejectProposal(q *request, name api.ProposalName, body api.ProposalRejection) (api.ProposalReview, error) {
 	return q.Backend.Proposals.Reject(q.Context(), q.account(), name.ID, body.Reason)
 }

@@ -64,9 +64,10 @@ type ruleRemoval struct {
 
 // removeRules removes one rule of a role, or the whole role.
 func removeRules(q *request, at ruleRemoval) (plainText, error) {
-	accounts, ctx := q.Backend.Accounts, q.Context()
+	accounts := q.Backend.Accounts
 	rule := api.Rule{Resource: orDefault(at.Resource, ""), Action: orDefault(at.Action, "")}
 	return done, q.withdraw(at, func() error {
+		ctx := q.Context()
 		if rule == (api.Rule{}) {
 			if err := accounts.HasOwnRole(ctx, at.Role); err != nil {
 				return err

@@ -1,6 +1,7 @@
 package adminapi
 
 import (
+	"errors"
 	"maps"
 	"slices"
 
@@ -115,14 +116,12 @@ func changeService(q *request, name api.ServiceName, c api.ServiceChange) (api.S
 		err = conflictingValue("noProtection", "send one of them", "protectThreshold and noProtection contradict each other")
 	case !c.Create && !c.NoProtection && c.Kind == "" && c.ProtectThreshold == nil && len(c.Metadata) == 0:
 		err = missingValue("body", "send protectThreshold, noProtection, metadata or create", "the body changes nothing")
-	case !c.Create:
-		err = q.requireService(svc)
 	}
 	if err != nil {
 		return api.Service{}, err
 	}
 	if err := q.Backend.Registry.EditService(q.Context(), svc, e); err != nil {
-		return api.Service{}, err
+		return api.Service{}, q.withServiceHint(svc, err)
 	}
 	return q.describeService(svc)
 }
@@ -133,21 +132,15 @@ func deleteService(q *request, name api.ServiceName, _ none) (none, error) {
 		err = q.RequireLists() // after a crash, a service with living clients looks empty
 	}
 	if err == nil {
-		err = q.requireService(svc)
-	}
-	if err == nil {
 		err = q.Backend.Registry.DeleteService(q.Context(), svc)
 	}
-	return none{}, err
+	return none{}, q.withServiceHint(svc, err)
 }
 
-// requireService returns an error unless a service exists after all acknowledged writes.
-func (q *request) requireService(svc naming.ServiceKey) error {
-	if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil {
-		return err
-	}
-	if _, exists := q.Backend.Registry.Service(svc); !exists {
+// withServiceHint replaces the registry's error for an unknown service by [request.noSuchService].
+func (q *request) withServiceHint(svc naming.ServiceKey, err error) error {
+	if refused, ok := errors.AsType[*naming.InvalidError](err); ok && refused.Fault == naming.FaultServiceUnknown {
 		return q.noSuchService(svc)
 	}
-	return nil
+	return err
 }

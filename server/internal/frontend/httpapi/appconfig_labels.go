@@ -69,19 +69,18 @@ func (s *Server) stopGray(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := q.registry.AwaitConsistent(q.Context()); err != nil { // the name may be unknown to this node only
-		return nil, err
-	}
-	name := q.Word("grayName")
-	found, all, err := q.findRelease(k, name)
-	if err != nil {
-		return nil, err
-	}
-	nameless := func(a appconfig.Aliased) bool { return a.Rule.Labels != "" && a.Alias == "" }
-	if found == "" && slices.ContainsFunc(all, nameless) {
-		return nil, unknownRelease(name, all)
-	}
-	return true, q.stopRelease(k, found)
+	return true, q.decide(appconfig.Scope(k), func() error {
+		name := q.Word("grayName")
+		found, all, err := q.findRelease(k, name)
+		if err != nil {
+			return err
+		}
+		nameless := func(a appconfig.Aliased) bool { return a.Rule.Labels != "" && a.Alias == "" }
+		if found == "" && slices.ContainsFunc(all, nameless) {
+			return unknownRelease(name, all)
+		}
+		return q.stopRelease(k, found)
+	})
 }
 
 // findRelease returns the name under which the store has the release with a name or an alias; empty if there is none.

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"rollcall/consistency"
 	"rollcall/internal/config/contents"
 
 	"rollcall/internal/config/attribute"
@@ -150,23 +151,26 @@ func (s *Server) removeConfigs(q *request) (any, error) {
 	if len(ids) > maxRemoved {
 		return nil, q.configFault(web.BadValue("ids", strconv.Itoa(len(ids))+" ids", "at most "+strconv.Itoa(maxRemoved)+" in one call"))
 	}
-	if err := q.registry.AwaitConsistent(q.Context()); err != nil { // an id may be unknown to this node only
-		return nil, err
-	}
 	namespace := "" // any
 	for _, name := range []string{"tenant", "namespaceId"} {
 		if _, sent := q.params[name]; sent {
 			namespace = q.configNamespace()
 		}
 	}
-	keys, err := q.configsByID(ids, namespace, access.WriteConfig)
+	err = q.decide(consistency.Everything, func() error {
+		keys, err := q.configsByID(ids, namespace, access.WriteConfig)
+		if err != nil {
+			return err
+		}
+		for _, k := range keys {
+			if err := q.configs.Remove(q.Context(), k, q.configWrite()); err != nil {
+				return q.configFault(err)
+			}
+		}
+		return nil
+	})
 	if err != nil {
 		return nil, err
-	}
-	for _, k := range keys {
-		if err := q.configs.Remove(q.Context(), k, q.configWrite()); err != nil {
-			return nil, q.configFault(err)
-		}
 	}
 	if q.version == 1 {
 		return answer{http.StatusOK, jsonText, restResult(true)}, nil

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/push"
@@ -40,6 +41,7 @@ type Registry interface {
 	DeleteService(ctx context.Context, svc naming.ServiceKey) error
 
 	AwaitConsistent(ctx context.Context) error
+	Decide(ctx context.Context, scope consistency.Scope, change func(context.Context) error) error
 
 	UpdateCluster(ctx context.Context, svc naming.ServiceKey, cluster string, c naming.Cluster, tls naming.TLSChoice) error
 	SetHealth(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, healthy bool) error

@@ -80,7 +80,7 @@ func (n *Notes) Run(ctx context.Context) {
 // on the nodes of a release that has none.
 func (n *Notes) write(ctx context.Context, next *note) {
 	ctx = consistency.WithAuthor(ctx, next.author)
-	for n.store.Update(ctx, consistency.Update{RecordKey: consistency.RecordKey{Collection: "audit"}, Delete: true, Note: &next.Note}) != nil {
+	for n.store.Update(ctx, consistency.Update{RecordKey: consistency.RecordKey{Collection: consistency.CollectionAudit}, Delete: true, Note: &next.Note}) != nil {
 		select {
 		case <-time.After(patience):
 		case <-ctx.Done():

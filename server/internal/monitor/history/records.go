@@ -151,9 +151,10 @@ func (t *Tracker) Dismiss(ctx context.Context, k naming.ServiceKey) bool {
 
 // DismissOutage hides the present outage of a service at all nodes. A later one is reported again. It needs a quorum.
 func (t *Tracker) DismissOutage(ctx context.Context, k naming.ServiceKey) error {
-	if err := t.router.WaitConsistent(ctx); err != nil {
-		return err
-	}
+	return t.router.Decide(ctx, consistency.Everything, func(ctx context.Context) error { return t.dismissOutage(ctx, k) })
+}
+
+func (t *Tracker) dismissOutage(ctx context.Context, k naming.ServiceKey) error {
 	answers, _ := t.askOutages.AskAll(ctx, fanout.Timeout, outageQuestion{All: true})
 	reports := slices.DeleteFunc(flatten(answers), func(r Report) bool { return r.Downtime.Service != k })
 	if len(reports) == 0 {

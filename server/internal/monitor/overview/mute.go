@@ -126,11 +126,19 @@ func (r *Reporter) mutes() map[api.ProblemCode]*mute {
 func (r *Reporter) Mute(
 	ctx context.Context, reader Reader, scope func(problem.Subject) bool,
 	code api.ProblemCode, subject naming.ServiceKey, lasts time.Duration,
+) (result api.Mute, err error) {
+	err = r.from.Records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) (err error) {
+		result, err = r.mute(ctx, reader, scope, code, subject, lasts)
+		return err
+	})
+	return result, err
+}
+
+func (r *Reporter) mute(
+	ctx context.Context, reader Reader, scope func(problem.Subject) bool,
+	code api.ProblemCode, subject naming.ServiceKey, lasts time.Duration,
 ) (api.Mute, error) {
 	result := api.Mute{Code: code, Subject: subject.Name}
-	if err := r.from.Records.WaitConsistent(ctx); err != nil {
-		return result, err
-	}
 	named := subject.Name != ""
 	chosen := slices.DeleteFunc(slices.Clone(r.gather(ctx, reader, gatherInterval).findings), func(f finding) bool {
 		isWarning := f.severity == api.SeverityWarning || !f.mutedUntil.IsZero()
@@ -163,7 +171,7 @@ func (r *Reporter) Mute(
 		return result, ErrNotMuted
 	}
 	wholeCode := !named && scope == nil
-	return result, r.from.Records.UntilUnchanged(ctx, func() error { return r.storeMute(ctx, result, chosen, wholeCode) })
+	return result, r.storeMute(ctx, result, chosen, wholeCode)
 }
 
 // storeMute applies a change to the chosen findings. With wholeCode, the end of a mute applies to all subjects.

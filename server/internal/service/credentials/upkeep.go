@@ -95,7 +95,7 @@ func (v *Vault) Migrate(ctx context.Context) error {
 		return nil
 	}
 	ctx = consistency.WithActor(ctx, "") // no entry in the audit
-	return v.records.UntilUnchanged(ctx, func() error {
+	return v.records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
 		for r, c := range checks(v.records) {
 			if c.Encrypted != "" {
 				continue

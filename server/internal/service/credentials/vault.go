@@ -16,7 +16,7 @@ type Records interface {
 	Record(k consistency.RecordKey) consistency.Record
 	Records(svc naming.ServiceKey, collection string) []consistency.Record
 	Update(ctx context.Context, u consistency.Update) error
-	UntilUnchanged(ctx context.Context, write func() error) error
+	UntilUnchanged(ctx context.Context, scope consistency.Scope, write func(context.Context) error) error
 }
 
 // Vault encrypts and decrypts the credentials of checks. Safe for concurrent use.

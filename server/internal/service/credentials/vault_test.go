@@ -47,7 +47,7 @@ func mysql() naming.Checker {
 // write returns the update that stores a checker.
 func (f *fixture) write(t *testing.T, service string, c naming.Checker) (u consistency.Update) {
 	t.Helper()
-	require.NoError(t, f.UntilUnchanged(t.Context(), func() (err error) {
+	require.NoError(t, f.UntilUnchanged(t.Context(), consistency.Everything, func(ctx context.Context) (err error) {
 		cluster := naming.Cluster{CheckPort: 81}
 		if cluster.Checker, u.With, err = f.vault.Encrypt(t.Context(), key(service), checkerOf(f.Record(key(service))), c); err != nil {
 			return err

@@ -3,7 +3,8 @@
 // For the drain of a node, see package peers.
 //
 // [Drainer.Select] finds the instances that a request names and its caller may change. [Plan.Drain] and
-// [Plan.Undrain] write through the registry. [Waiter] asks all nodes which subscribers still have the instances.
+// [Plan.Undrain] write through the registry. [Written.Await] and [Waiter] ask all nodes which subscribers still have
+// the instances.
 //
 // # Goroutines
 //

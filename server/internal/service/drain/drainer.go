@@ -17,7 +17,7 @@ import (
 
 // Registry is the part of [registry.Registry] that a drain uses.
 type Registry interface {
-	AwaitConsistent(ctx context.Context) error
+	Decide(ctx context.Context, scope consistency.Scope, change func(context.Context) error) error
 	ServiceInfo(svc naming.ServiceKey, f naming.Filter) *naming.ServiceInfo
 	InstancesOfHost(namespace, ip string, port int, visible func(naming.ServiceKey) bool) []consistency.Datum
 	InstancesWhere(namespace string, match func(*naming.Instance) bool, visible func(naming.ServiceKey) bool) []consistency.Datum

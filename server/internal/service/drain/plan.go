@@ -62,20 +62,32 @@ type Options struct {
 	Keep   bool // an earlier drain stays as it is
 }
 
-// Drain takes the instances out of traffic, and waits for their callers. The end of ctx ends only the wait, with an
-// incomplete result. Copies and last instances are left out, which also makes it incomplete.
-func (p *Plan) Drain(ctx context.Context, o Options) (result api.DrainResult, err error) {
-	scope := Scope{Hosts: p.hosts, Whole: p.whole, Guarded: !o.Force}
-	result.Copies, scope.LeftOut, err = p.leaveOutCopies(ctx)
-	if err != nil {
-		return result, err
+// Written is a drain whose callers have not been waited for.
+type Written struct {
+	plan    *Plan
+	options Options
+	spares  spares
+	copies  []api.InstanceName
+	leftOut []api.Obstacle // for the copies
+}
+
+// Drain takes the instances out of traffic, also if ctx ends. It leaves out copies and last instances.
+func (p *Plan) Drain(ctx context.Context, o Options) (_ *Written, err error) {
+	d := &Written{plan: p, options: o}
+	if d.copies, d.leftOut, err = p.leaveOutCopies(ctx); err != nil {
+		return nil, err
 	}
-	spares, err := p.writeDrains(ctx, o)
-	if err != nil {
-		return api.DrainResult{}, err
-	}
-	last, obstacles := p.leaveOutSpares(spares)
-	scope.Targets, scope.LeftOut, result.Last = p.targets(), append(obstacles, scope.LeftOut...), last
+	d.spares, err = p.writeDrains(ctx, o)
+	return d, err
+}
+
+// Await waits for the callers of the drained instances. The result is incomplete if ctx ends first, or if an instance
+// was left out.
+func (d *Written) Await(ctx context.Context) (result api.DrainResult, err error) {
+	p, o := d.plan, d.options
+	last, obstacles := p.leaveOutSpares(d.spares)
+	scope := Scope{Hosts: p.hosts, Whole: p.whole, Guarded: !o.Force, Targets: p.targets(), LeftOut: append(obstacles, d.leftOut...)}
+	result.Copies, result.Last = d.copies, last
 	result.DrainChange = p.describe(p.items, o.DryRun, func(i item, name *api.InstanceName) {
 		name.Gone, name.Kept = i.absent && o.Until.IsZero(), o.keeps(i)
 	})
@@ -138,7 +150,7 @@ func (p *Plan) targets() []Target {
 	return targets
 }
 
-// write changes each item, also if ctx ends. Afterwards this node has applied all writes.
+// write changes each item, also if ctx ends.
 func (p *Plan) write(ctx context.Context, items []item, change func(context.Context, item) error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), writeTimeout)
 	defer cancel()
@@ -154,9 +166,6 @@ func (p *Plan) write(ctx context.Context, items []item, change func(context.Cont
 		})
 	}
 	err := writers.Wait()
-	if err == nil {
-		err = p.drainer.registry.AwaitConsistent(ctx)
-	}
 	if err != nil && written.Load() > 0 {
 		return fmt.Errorf("at least %d of %d instances were changed, and the request can be repeated: %w", written.Load(), len(items), err)
 	}

@@ -32,7 +32,9 @@ func serviceKey(name string) naming.ServiceKey {
 	return naming.ServiceKey{Namespace: "public", Group: "g", Name: name}
 }
 
-func (*machine) AwaitConsistent(context.Context) error { return nil }
+func (*machine) Decide(ctx context.Context, _ consistency.Scope, change func(context.Context) error) error {
+	return change(ctx)
+}
 
 func (*machine) AbsentInstances(naming.ServiceKey) []registry.AbsentInstance { return nil }
 
@@ -109,7 +111,7 @@ func TestDrain_ChangesAndShowsOnlyWhatTheCallerMay(t *testing.T) {
 		m := &machine{services: []string{"db", "own", "readable", "secret"}}
 		p, err := m.plan(d, role{writes: []string{"db", "own"}, reads: []string{"own", "readable"}}, Selection{})
 		require.NoError(t, err)
-		result, err := p.Drain(t.Context(), Options{Limits: Limits{Timeout: time.Second}})
+		result, err := drainAndWait(t.Context(), p, Options{Limits: Limits{Timeout: time.Second}})
 		require.NoError(t, err)
 		require.ElementsMatch(t, []string{"db", "own"}, m.drained)
 		own := api.ServiceNameOf(serviceKey("own"))
@@ -145,19 +147,19 @@ func TestDrain_WritesAllOrSaysHowMany(t *testing.T) {
 		m := &machine{services: []string{"a", "b"}}
 		p, err := m.plan(d, role{m.services, m.services}, Selection{})
 		require.NoError(t, err)
-		_, err = p.Drain(t.Context(), Options{DryRun: true})
+		_, err = drainAndWait(t.Context(), p, Options{DryRun: true})
 		require.NoError(t, err)
 		require.Empty(t, m.drained)
 
 		disconnected, cancel := context.WithCancel(t.Context())
 		cancel()
-		result, err := p.Drain(disconnected, Options{Limits: Limits{Timeout: time.Minute}})
+		result, err := drainAndWait(disconnected, p, Options{Limits: Limits{Timeout: time.Minute}})
 		require.NoError(t, err)
 		require.ElementsMatch(t, m.services, m.drained)
 		require.False(t, result.Complete)
 
 		m.failing = "b"
-		_, err = p.Drain(t.Context(), Options{})
+		_, err = drainAndWait(t.Context(), p, Options{})
 		require.ErrorIs(t, err, consistency.ErrNoLeader)
 		require.ErrorContains(t, err, "at least 1 of 2 instances were changed")
 	})
@@ -170,7 +172,7 @@ func TestDrain_AsksAgainAfterTheSettleTime(t *testing.T) {
 		p, err := m.plan(d, role{m.services, m.services}, Selection{})
 		require.NoError(t, err)
 		time.AfterFunc(time.Second, func() { d.n2.down.Store(true) })
-		result, err := p.Drain(t.Context(), Options{Limits: Limits{Timeout: time.Minute, Settle: new(5 * time.Second)}})
+		result, err := drainAndWait(t.Context(), p, Options{Limits: Limits{Timeout: time.Minute, Settle: new(5 * time.Second)}})
 		require.NoError(t, err)
 		require.False(t, result.Complete)
 		require.Equal(t, []string{"n2"}, result.SilentNodes)
@@ -183,7 +185,7 @@ func TestDrain_DoesNotRevealACopyInAHiddenService(t *testing.T) {
 		m := &machine{services: []string{"own", "secret"}, copied: "secret"}
 		p, err := m.plan(d, role{writes: m.services, reads: []string{"own"}}, Selection{})
 		require.NoError(t, err)
-		result, err := p.Drain(t.Context(), Options{Limits: Limits{Timeout: time.Second}})
+		result, err := drainAndWait(t.Context(), p, Options{Limits: Limits{Timeout: time.Second}})
 		require.NoError(t, err)
 		require.Equal(t, []string{"own"}, m.drained)
 		require.Empty(t, result.Copies)
@@ -191,7 +193,7 @@ func TestDrain_DoesNotRevealACopyInAHiddenService(t *testing.T) {
 
 		p, err = m.plan(d, role{writes: []string{"secret"}}, Selection{})
 		require.NoError(t, err)
-		_, err = p.Drain(t.Context(), Options{})
+		_, err = drainAndWait(t.Context(), p, Options{})
 		require.ErrorContains(t, err, "the selected instances are copies from another registry")
 	})
 }
@@ -205,4 +207,12 @@ func TestOtherNamespaces_OnlyThoseThatTheCallerMayRead(t *testing.T) {
 	require.Empty(t, d.otherNamespaces(role{writes: m.services}, s))
 	s.Within.Namespace = "public"
 	require.Empty(t, d.otherNamespaces(role{reads: m.services}, s))
+}
+
+func drainAndWait(ctx context.Context, p *Plan, o Options) (api.DrainResult, error) {
+	written, err := p.Drain(ctx, o)
+	if err != nil {
+		return api.DrainResult{}, err
+	}
+	return written.Await(ctx)
 }

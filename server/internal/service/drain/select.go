@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
 )
@@ -33,6 +34,14 @@ type Selection struct {
 	Filter   selection.Filter
 	HasPorts bool // each address of the filter has a port
 	Inspects bool // the result would reveal data of instances, so only readable services count
+}
+
+// Scope returns the data that a selection depends on.
+func (s Selection) Scope() consistency.Scope {
+	if s.Within.Name == "" {
+		return consistency.Everything
+	}
+	return consistency.ServiceScope(s.Within)
 }
 
 // hosts returns the hosts that a selection names without a service and a port.
@@ -66,10 +75,16 @@ func (d *Drainer) Select(ctx context.Context, caller Permissions, s Selection) (
 }
 
 // find is Select for instances that need not exist.
-func (d *Drainer) find(ctx context.Context, caller Permissions, s Selection) (*Plan, error) {
-	if err := d.registry.AwaitConsistent(ctx); err != nil {
-		return nil, err
-	}
+func (d *Drainer) find(ctx context.Context, caller Permissions, s Selection) (p *Plan, err error) {
+	err = d.registry.Decide(ctx, s.Scope(), func(context.Context) (err error) {
+		p, err = d.findLocal(caller, s)
+		return err
+	})
+	return p, err
+}
+
+// findLocal is find by the data of this node.
+func (d *Drainer) findLocal(caller Permissions, s Selection) (*Plan, error) {
 	services, absent := d.candidates(s)
 	p := &Plan{drainer: d, caller: caller, hosts: s.hosts(), whole: s.Within.Name == "", otherNamespaces: d.otherNamespaces(caller, s)}
 	var refusal error // for a service that the caller may read

@@ -58,7 +58,7 @@ func (r *Registry) ReplaceOverride(ctx context.Context, svc naming.ServiceKey, k
 	if c.By == naming.ByMigrate {
 		author = c.By
 	}
-	return r.router.UntilUnchanged(ctx, func() error { return r.replaceValues(ctx, subject{svc, k}, fields, author) })
+	return r.router.UntilUnchanged(ctx, consistency.ServiceScope(svc), func(ctx context.Context) error { return r.replaceValues(ctx, subject{svc, k}, fields, author) })
 }
 
 func (r *Registry) replaceValues(ctx context.Context, s subject, fields []consistency.Field, author string) error {

@@ -65,9 +65,10 @@ func (r *Registry) SetHealth(ctx context.Context, svc naming.ServiceKey, k namin
 	if err := naming.CheckKey(svc); err != nil {
 		return err
 	}
-	if err := r.AwaitConsistent(ctx); err != nil {
-		return err
-	}
+	return r.router.Decide(ctx, consistency.ServiceScope(svc), func(ctx context.Context) error { return r.setHealth(ctx, svc, k, healthy) })
+}
+
+func (r *Registry) setHealth(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, healthy bool) error {
 	s, _ := r.router.ServiceAt(svc, k)
 	if c := s.Clusters[k.Cluster]; c == nil || c.Checker.Type != naming.CheckNone {
 		return instanceError(naming.FaultHealthChecked, naming.RuleConflict, "healthy", svc, k,

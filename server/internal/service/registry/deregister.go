@@ -83,16 +83,20 @@ func (r *Registry) deregister(ctx context.Context, p consistency.Publication, ep
 }
 
 func (r *Registry) deregisterPersistent(ctx context.Context, p consistency.Publication, k naming.InstanceKey) error {
-	if err := r.AwaitConsistent(ctx); err != nil {
+	var gone []*naming.Instance
+	err := r.router.Decide(ctx, consistency.ServiceScope(p.Service), func(ctx context.Context) error {
+		gone = selectedBy(k, r.router.Store(false).Published(p.Service, p.Publisher)) // there are no persistent batches
+		if len(gone) == 0 {
+			return nil
+		}
+		return r.publishPersistent(ctx, p)
+	})
+	if err != nil {
 		return err
 	}
-	gone := selectedBy(k, r.router.Store(false).Published(p.Service, p.Publisher)) // there are no persistent batches
 	if len(gone) == 0 {
 		r.logNoEffect(p.Service, k)
 		return nil
-	}
-	if err := r.publishPersistent(ctx, p); err != nil {
-		return err
 	}
 	r.dropVerdicts(ctx, p.Service, gone)
 	r.dropOverrides(ctx, p, false, gone)

@@ -30,7 +30,7 @@ func (r *Registry) Drain(ctx context.Context, svc naming.ServiceKey, k naming.In
 	if err := naming.CheckReason(reason); err != nil {
 		return false, err
 	}
-	err = r.router.UntilUnchanged(ctx, func() (err error) {
+	err = r.router.UntilUnchanged(ctx, consistency.ServiceScope(svc), func(ctx context.Context) (err error) {
 		d := naming.Drained{Since: storedTime(time.Now()), Until: storedTime(until), By: consistency.ActorOf(ctx), Reason: reason}
 		d.Stamp = r.clients.Stamp(ctx)
 		published := r.publishedAs(svc, k)

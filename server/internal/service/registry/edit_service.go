@@ -35,7 +35,7 @@ func (r *Registry) EditService(ctx context.Context, svc naming.ServiceKey, e Ser
 	default:
 		return valueError(naming.FaultValue, naming.RuleRange, "protectThreshold", fmt.Sprint(*e.Threshold), "it must be a number from 0 to 1")
 	}
-	return r.router.UntilUnchanged(ctx, func() error {
+	return r.router.UntilUnchanged(ctx, consistency.ServiceScope(svc), func(ctx context.Context) error {
 		old := r.router.Record(settingsKey(svc))
 		u := consistency.Update{RecordKey: settingsKey(svc), IfVersion: &old.Version, Set: fields}
 		_, kind := r.router.Stat(svc)
@@ -74,7 +74,10 @@ func (r *Registry) Kind(svc naming.ServiceKey) naming.Kind {
 // decrypted credentials, again after each concurrent write.
 func (r *Registry) EditCluster(ctx context.Context, svc naming.ServiceKey, name string, change func(*naming.Cluster) error) error {
 	key := consistency.ClusterKey(svc, name)
-	return r.router.UntilUnchanged(ctx, func() error {
+	return r.router.UntilUnchanged(ctx, consistency.ServiceScope(svc), func(ctx context.Context) error {
+		if _, exists := r.Service(svc); !exists {
+			return serviceUnknown(svc)
+		}
 		version := r.router.Record(key).Version
 		s, _ := r.router.ServiceAt(svc, naming.InstanceKey{Cluster: name})
 		c := *s.ClusterOf(name)

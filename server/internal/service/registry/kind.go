@@ -20,17 +20,9 @@ const collectionEphemeral = "ephemeral"
 // admit refuses instances of a kind that a service does not take. kind is that of its present
 // instances or settings.
 func (r *Registry) admit(ctx context.Context, svc naming.ServiceKey, kind naming.Kind, ephemeral, batch bool) error {
-	if !ephemeral && r.awaitsRestore() { // callers would take it for the whole service, and the restore would drop it
-		return errAwaitsRestore
-	}
 	refused := consistency.RecordKey{Collection: collectionEphemeral, Service: svc}
 	if kind == naming.KindNone && !ephemeral {
-		if err := r.AwaitConsistent(ctx); err != nil {
-			return err
-		}
-		_, kind = r.router.Stat(svc)
 		switch {
-		case kind != naming.KindNone:
 		case r.router.Record(refused).Version > 0:
 			kind = naming.KindEphemeral
 		case r.ListsReady() != nil:

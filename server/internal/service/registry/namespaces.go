@@ -165,7 +165,7 @@ func (r *Registry) ChangeNamespace(ctx context.Context, id string, c api.Namespa
 		const predicate = "[public] is the default namespace, whose name is fixed"
 		return &naming.InvalidError{Fault: naming.FaultNamespace, Field: "namespaceId", Text: "namespaceId " + predicate, Predicate: predicate}
 	}
-	return r.router.UntilUnchanged(ctx, func() error {
+	return r.router.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
 		record := r.router.Record(namespaceKey(n.ID))
 		if record.Version == 0 {
 			return namespaceUnknown(n.ID)
@@ -188,7 +188,7 @@ func (r *Registry) ChangeNamespace(ctx context.Context, id string, c api.Namespa
 
 // markDefaultNamespace sets the mark of the default namespace. The audit shows it as a change of that namespace.
 func (r *Registry) markDefaultNamespace(ctx context.Context, production *bool) error {
-	return r.router.UntilUnchanged(ctx, func() error {
+	return r.router.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
 		record := r.router.Record(defaultNamespaceKey())
 		after := decodeNamespace(record).changeTo(production)
 		if after == (mark{}) {

@@ -134,7 +134,7 @@ func revertLeftovers(o *naming.Override) []consistency.Field {
 func (r *Registry) revertOverride(
 	ctx context.Context, s subject, cause consistency.Cause, undo revert,
 ) (ok bool, err error) {
-	err = r.router.UntilUnchanged(ctx, func() error {
+	err = r.router.UntilUnchanged(ctx, consistency.ServiceScope(s.service), func(ctx context.Context) error {
 		record := r.router.Record(consistency.OverrideKey(s.service, s.instance))
 		fields := undo(readOverride(record.Value))
 		u := consistency.Update{RecordKey: record.RecordKey, IfVersion: &record.Version, Set: fields, Cause: cause}

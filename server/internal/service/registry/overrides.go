@@ -16,7 +16,7 @@ import (
 // changeOverride sets fields of the override of an instance. i is the instance as published
 // or as it was lost.
 func (r *Registry) changeOverride(ctx context.Context, svc naming.ServiceKey, i *naming.Instance, fields []consistency.Field) error {
-	return r.router.UntilUnchanged(ctx, func() error {
+	return r.router.UntilUnchanged(ctx, consistency.ServiceScope(svc), func(ctx context.Context) error {
 		u, err := r.overrideUpdate(svc, i, fields)
 		if err != nil {
 			return err

@@ -18,9 +18,10 @@ func (r *Registry) ChangeInstance(ctx context.Context, svc naming.ServiceKey, k 
 	if err := naming.CheckKey(svc); err != nil {
 		return err
 	}
-	if err := r.AwaitConsistent(ctx); err != nil {
-		return err
-	}
+	return r.router.Decide(ctx, consistency.ServiceScope(svc), func(ctx context.Context) error { return r.changeInstance(ctx, svc, k, c) })
+}
+
+func (r *Registry) changeInstance(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, c naming.Change) error {
 	s, ok := r.router.ServiceAt(svc, k)
 	if !ok && !r.empty.has(svc) {
 		return serviceUnknown(svc)
@@ -102,9 +103,18 @@ func (r *Registry) ChangeMetadata(ctx context.Context, svc naming.ServiceKey, ke
 	for _, key := range remove {
 		fields = append(fields, consistency.Field{Path: []string{"metadata", key}})
 	}
-	if err := r.AwaitConsistent(ctx); err != nil {
-		return nil, err
-	}
+	var changed []*naming.Instance
+	err = r.router.Decide(ctx, consistency.ServiceScope(svc), func(ctx context.Context) (err error) {
+		changed, err = r.changeOverrides(ctx, svc, keys, fields)
+		return err
+	})
+	return changed, err
+}
+
+// changeOverrides sets fields in the overrides of the instances of [Registry.ChangeMetadata].
+func (r *Registry) changeOverrides(
+	ctx context.Context, svc naming.ServiceKey, keys []naming.InstanceKey, fields []consistency.Field,
+) ([]*naming.Instance, error) {
 	s := r.serviceFor(svc, keys)
 	if keys == nil {
 		for _, i := range s.Instances {

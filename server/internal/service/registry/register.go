@@ -68,7 +68,23 @@ func (r *Registry) publish(ctx context.Context, p consistency.Publication, ephem
 		published[n] = r.withGeneratedID(p.Service, i)
 	}
 	p.Instances = published
-	st, kind := r.router.Stat(p.Service)
+	if !ephemeral && r.awaitsRestore() { // callers would take it for the whole service, and the restore would drop it
+		return errAwaitsRestore
+	}
+	if st, kind := r.router.Stat(p.Service); ephemeral || kind != naming.KindNone {
+		return r.store(ctx, p, st, kind, ephemeral, batch)
+	}
+	// The first persistent instance decides the kind of its service.
+	return r.router.Decide(ctx, consistency.ServiceScope(p.Service), func(ctx context.Context) error {
+		st, kind := r.router.Stat(p.Service)
+		return r.store(ctx, p, st, kind, ephemeral, batch)
+	})
+}
+
+// store writes a valid publication, if a service with these facts admits it.
+func (r *Registry) store(
+	ctx context.Context, p consistency.Publication, st consistency.Stat, kind naming.Kind, ephemeral, batch bool,
+) error {
 	if err := r.admit(ctx, p.Service, kind, ephemeral, batch); err != nil {
 		return err
 	}
@@ -76,8 +92,8 @@ func (r *Registry) publish(ctx context.Context, p consistency.Publication, ephem
 		p.Service = st.Key
 	}
 	shared := consistency.SharedMetadata{Last: st.Metadata}
-	for n, i := range published {
-		published[n] = shared.Of(i)
+	for n, i := range p.Instances {
+		p.Instances[n] = shared.Of(i)
 	}
 	before := r.router.Store(ephemeral).Published(p.Service, p.Publisher)
 	err := r.roomForInstances(p, st, before)
@@ -95,9 +111,9 @@ func (r *Registry) publish(ctx context.Context, p consistency.Publication, ephem
 	if err != nil {
 		return err
 	}
-	r.warnOfTimes(p.Service, published)
+	r.warnOfTimes(p.Service, p.Instances)
 	if !ephemeral {
-		r.probeAgain(ctx, p.Service, published)
+		r.probeAgain(ctx, p.Service, p.Instances)
 	}
 	return nil
 }

@@ -122,9 +122,19 @@ func (r *Registry) Connect(connections Connections) {
 
 // AwaitConsistent waits until this node shows every persistent write that any node has
 // acknowledged before the call. It asks the leader; without one it returns ErrNoLeader
-// within seconds. Changes that depend on stored data wait for it first: otherwise one
-// through another node than the last might find nothing to change.
+// within seconds.
 func (r *Registry) AwaitConsistent(ctx context.Context) error { return r.router.WaitConsistent(ctx) }
+
+// Decide runs a change that depends on stored data; see [consistency.Router.Decide]. Otherwise a change
+// through another node than the last might find nothing to change.
+func (r *Registry) Decide(ctx context.Context, scope consistency.Scope, change func(context.Context) error) error {
+	return r.router.Decide(ctx, scope, change)
+}
+
+// DecideMany is [Registry.Decide] for a change of many things; see [consistency.Router.DecideMany].
+func (r *Registry) DecideMany(ctx context.Context, change func(context.Context) error) error {
+	return r.router.DecideMany(ctx, change)
+}
 
 // Listen adds a receiver of the services that have changed; call it before the stores start. When fn runs, the
 // reads of the registry show the change. It runs on the goroutine of the writer, and must not block or write.

@@ -15,17 +15,16 @@ func (r *Registry) CreateService(ctx context.Context, svc naming.ServiceKey, s n
 	if err := checkSettings(svc, &s); err != nil {
 		return err
 	}
-	if err := r.AwaitConsistent(ctx); err != nil {
+	return r.router.Decide(ctx, consistency.ServiceScope(svc), func(ctx context.Context) error {
+		err := consistency.ErrConflict
+		if st, _ := r.router.Stat(svc); !st.Exists {
+			err = r.createSettings(ctx, svc, s)
+		}
+		if errors.Is(err, consistency.ErrConflict) {
+			return serviceError(naming.FaultServiceExists, naming.RuleExists, "serviceName", svc, "exists already: update it, or choose another name")
+		}
 		return err
-	}
-	err := consistency.ErrConflict
-	if st, _ := r.router.Stat(svc); !st.Exists {
-		err = r.createSettings(ctx, svc, s)
-	}
-	if errors.Is(err, consistency.ErrConflict) {
-		return serviceError(naming.FaultServiceExists, naming.RuleExists, "serviceName", svc, "exists already: update it, or choose another name")
-	}
-	return err
+	})
 }
 
 // createSettings writes the first settings of a service. The error is ErrConflict if it has
@@ -43,18 +42,17 @@ func (r *Registry) UpdateService(ctx context.Context, svc naming.ServiceKey, c n
 	if err := checkSettings(svc, &s); err != nil {
 		return err
 	}
-	if err := r.ensureSettings(ctx, svc); err != nil {
-		return err
-	}
-	return r.set(ctx, settingsKey(svc), nil, c)
+	return r.router.Decide(ctx, consistency.ServiceScope(svc), func(ctx context.Context) error {
+		if err := r.ensureSettings(ctx, svc); err != nil {
+			return err
+		}
+		return r.set(ctx, settingsKey(svc), nil, c)
+	})
 }
 
 // ensureSettings creates the settings of an existing service if it has none. They have no
-// protection threshold.
+// protection threshold. Call it within a decision.
 func (r *Registry) ensureSettings(ctx context.Context, svc naming.ServiceKey) error {
-	if err := r.AwaitConsistent(ctx); err != nil {
-		return err
-	}
 	if _, ok := r.Service(svc); !ok {
 		return serviceUnknown(svc)
 	}
@@ -75,17 +73,17 @@ func (r *Registry) DeleteService(ctx context.Context, svc naming.ServiceKey) err
 	if err := naming.CheckKey(svc); err != nil {
 		return err
 	}
-	if err := r.AwaitConsistent(ctx); err != nil {
-		return err
-	}
-	s, ok := r.Service(svc)
-	if !ok {
-		return serviceUnknown(svc)
-	}
-	if len(s.Instances) > 0 {
-		return serviceError(naming.FaultServiceNotEmpty, naming.RuleConflict, "serviceName", svc, "still has instances: deregister them before you delete it")
-	}
-	if err := r.deleteRecords(ctx, svc); err != nil {
+	err := r.router.Decide(ctx, consistency.ServiceScope(svc), func(ctx context.Context) error {
+		s, ok := r.Service(svc)
+		if !ok {
+			return serviceUnknown(svc)
+		}
+		if len(s.Instances) > 0 {
+			return serviceError(naming.FaultServiceNotEmpty, naming.RuleConflict, "serviceName", svc, "still has instances: deregister them before you delete it")
+		}
+		return r.deleteRecords(ctx, svc)
+	})
+	if err != nil {
 		return err
 	}
 	r.empty.end(subject{service: svc})

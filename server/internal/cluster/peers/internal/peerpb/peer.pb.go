@@ -29,6 +29,7 @@ type WriteRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Operation     []byte                 `protobuf:"bytes,1,opt,name=operation,proto3" json:"operation,omitempty"` // encoded by raftstore
 	Request       string                 `protobuf:"bytes,2,opt,name=request,proto3" json:"request,omitempty"`     // the same for all attempts of one write
+	Basis         *Basis                 `protobuf:"bytes,3,opt,name=basis,proto3" json:"basis,omitempty"`         // absent if the write has none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -77,6 +78,66 @@ func (x *WriteRequest) GetRequest() string {
 	return ""
 }
 
+func (x *WriteRequest) GetBasis() *Basis {
+	if x != nil {
+		return x.Basis
+	}
+	return nil
+}
+
+// Basis is consistency.Basis.
+type Basis struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Scope         uint64                 `protobuf:"fixed64,1,opt,name=scope,proto3" json:"scope,omitempty"`
+	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Basis) Reset() {
+	*x = Basis{}
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Basis) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Basis) ProtoMessage() {}
+
+func (x *Basis) ProtoReflect() protoreflect.Message {
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Basis.ProtoReflect.Descriptor instead.
+func (*Basis) Descriptor() ([]byte, []int) {
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Basis) GetScope() uint64 {
+	if x != nil {
+		return x.Scope
+	}
+	return 0
+}
+
+func (x *Basis) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
 type WriteReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"` // of the log entry
@@ -87,7 +148,7 @@ type WriteReply struct {
 
 func (x *WriteReply) Reset() {
 	*x = WriteReply{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[1]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -99,7 +160,7 @@ func (x *WriteReply) String() string {
 func (*WriteReply) ProtoMessage() {}
 
 func (x *WriteReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[1]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -112,7 +173,7 @@ func (x *WriteReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteReply.ProtoReflect.Descriptor instead.
 func (*WriteReply) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{1}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *WriteReply) GetIndex() uint64 {
@@ -139,7 +200,7 @@ type WritesRequest struct {
 
 func (x *WritesRequest) Reset() {
 	*x = WritesRequest{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[2]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -151,7 +212,7 @@ func (x *WritesRequest) String() string {
 func (*WritesRequest) ProtoMessage() {}
 
 func (x *WritesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[2]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -164,7 +225,7 @@ func (x *WritesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WritesRequest.ProtoReflect.Descriptor instead.
 func (*WritesRequest) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{2}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *WritesRequest) GetWrites() []*WriteRequest {
@@ -183,7 +244,7 @@ type WritesReply struct {
 
 func (x *WritesReply) Reset() {
 	*x = WritesReply{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[3]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -195,7 +256,7 @@ func (x *WritesReply) String() string {
 func (*WritesReply) ProtoMessage() {}
 
 func (x *WritesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[3]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -208,7 +269,7 @@ func (x *WritesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WritesReply.ProtoReflect.Descriptor instead.
 func (*WritesReply) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{3}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *WritesReply) GetWrites() []*WriteReply {
@@ -227,7 +288,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[4]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -239,7 +300,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[4]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -252,7 +313,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{4}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{5}
 }
 
 type ReadIndexReply struct {
@@ -264,7 +325,7 @@ type ReadIndexReply struct {
 
 func (x *ReadIndexReply) Reset() {
 	*x = ReadIndexReply{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[5]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -276,7 +337,7 @@ func (x *ReadIndexReply) String() string {
 func (*ReadIndexReply) ProtoMessage() {}
 
 func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[5]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -289,7 +350,7 @@ func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexReply.ProtoReflect.Descriptor instead.
 func (*ReadIndexReply) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{5}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ReadIndexReply) GetIndex() uint64 {
@@ -308,7 +369,7 @@ type StatsRequest struct {
 
 func (x *StatsRequest) Reset() {
 	*x = StatsRequest{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[6]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -320,7 +381,7 @@ func (x *StatsRequest) String() string {
 func (*StatsRequest) ProtoMessage() {}
 
 func (x *StatsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[6]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -333,7 +394,7 @@ func (x *StatsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatsRequest.ProtoReflect.Descriptor instead.
 func (*StatsRequest) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{6}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{7}
 }
 
 type StatsReply struct {
@@ -341,13 +402,14 @@ type StatsReply struct {
 	Term          uint64                 `protobuf:"varint,1,opt,name=term,proto3" json:"term,omitempty"`
 	LastIndex     uint64                 `protobuf:"varint,2,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
 	ContactMs     int64                  `protobuf:"zigzag64,3,opt,name=contact_ms,json=contactMs,proto3" json:"contact_ms,omitempty"` // since the last contact with the leader; negative: never
+	LostTerm      uint64                 `protobuf:"varint,4,opt,name=lost_term,json=lostTerm,proto3" json:"lost_term,omitempty"`      // see raftstore.Stats
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatsReply) Reset() {
 	*x = StatsReply{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[7]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -359,7 +421,7 @@ func (x *StatsReply) String() string {
 func (*StatsReply) ProtoMessage() {}
 
 func (x *StatsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[7]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -372,7 +434,7 @@ func (x *StatsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatsReply.ProtoReflect.Descriptor instead.
 func (*StatsReply) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{7}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *StatsReply) GetTerm() uint64 {
@@ -396,6 +458,13 @@ func (x *StatsReply) GetContactMs() int64 {
 	return 0
 }
 
+func (x *StatsReply) GetLostTerm() uint64 {
+	if x != nil {
+		return x.LostTerm
+	}
+	return 0
+}
+
 // StateRequest asks for the state of a node.
 type StateRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -405,7 +474,7 @@ type StateRequest struct {
 
 func (x *StateRequest) Reset() {
 	*x = StateRequest{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[8]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -417,7 +486,7 @@ func (x *StateRequest) String() string {
 func (*StateRequest) ProtoMessage() {}
 
 func (x *StateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[8]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -430,7 +499,7 @@ func (x *StateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateRequest.ProtoReflect.Descriptor instead.
 func (*StateRequest) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{8}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{9}
 }
 
 type StateReply struct {
@@ -471,7 +540,7 @@ type StateReply struct {
 
 func (x *StateReply) Reset() {
 	*x = StateReply{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[9]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -483,7 +552,7 @@ func (x *StateReply) String() string {
 func (*StateReply) ProtoMessage() {}
 
 func (x *StateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[9]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -496,7 +565,7 @@ func (x *StateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateReply.ProtoReflect.Descriptor instead.
 func (*StateReply) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{9}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *StateReply) GetNode() string {
@@ -719,7 +788,7 @@ type RebalanceRequest struct {
 
 func (x *RebalanceRequest) Reset() {
 	*x = RebalanceRequest{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[10]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -731,7 +800,7 @@ func (x *RebalanceRequest) String() string {
 func (*RebalanceRequest) ProtoMessage() {}
 
 func (x *RebalanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[10]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -744,7 +813,7 @@ func (x *RebalanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebalanceRequest.ProtoReflect.Descriptor instead.
 func (*RebalanceRequest) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{10}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RebalanceRequest) GetFactor() float64 {
@@ -762,7 +831,7 @@ type RebalanceReply struct {
 
 func (x *RebalanceReply) Reset() {
 	*x = RebalanceReply{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[11]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -774,7 +843,7 @@ func (x *RebalanceReply) String() string {
 func (*RebalanceReply) ProtoMessage() {}
 
 func (x *RebalanceReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[11]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -787,7 +856,7 @@ func (x *RebalanceReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebalanceReply.ProtoReflect.Descriptor instead.
 func (*RebalanceReply) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{11}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{12}
 }
 
 // RegisterRequest asks the owner of an HTTP client to register its instance.
@@ -802,7 +871,7 @@ type RegisterRequest struct {
 
 func (x *RegisterRequest) Reset() {
 	*x = RegisterRequest{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[12]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -814,7 +883,7 @@ func (x *RegisterRequest) String() string {
 func (*RegisterRequest) ProtoMessage() {}
 
 func (x *RegisterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[12]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -827,7 +896,7 @@ func (x *RegisterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterRequest.ProtoReflect.Descriptor instead.
 func (*RegisterRequest) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{12}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RegisterRequest) GetService() *namingpb.ServiceKey {
@@ -867,7 +936,7 @@ type DeregisterRequest struct {
 
 func (x *DeregisterRequest) Reset() {
 	*x = DeregisterRequest{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[13]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -879,7 +948,7 @@ func (x *DeregisterRequest) String() string {
 func (*DeregisterRequest) ProtoMessage() {}
 
 func (x *DeregisterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[13]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -892,7 +961,7 @@ func (x *DeregisterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeregisterRequest.ProtoReflect.Descriptor instead.
 func (*DeregisterRequest) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{13}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DeregisterRequest) GetService() *namingpb.ServiceKey {
@@ -953,7 +1022,7 @@ type OwnedReply struct {
 
 func (x *OwnedReply) Reset() {
 	*x = OwnedReply{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[14]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -965,7 +1034,7 @@ func (x *OwnedReply) String() string {
 func (*OwnedReply) ProtoMessage() {}
 
 func (x *OwnedReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[14]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -978,7 +1047,7 @@ func (x *OwnedReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnedReply.ProtoReflect.Descriptor instead.
 func (*OwnedReply) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{14}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *OwnedReply) GetChange() *ChangeReply {
@@ -1001,7 +1070,7 @@ type ChangeReply struct {
 
 func (x *ChangeReply) Reset() {
 	*x = ChangeReply{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[15]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1013,7 +1082,7 @@ func (x *ChangeReply) String() string {
 func (*ChangeReply) ProtoMessage() {}
 
 func (x *ChangeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[15]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1026,7 +1095,7 @@ func (x *ChangeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeReply.ProtoReflect.Descriptor instead.
 func (*ChangeReply) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{15}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ChangeReply) GetNode() string {
@@ -1064,7 +1133,7 @@ type BeatRequest struct {
 
 func (x *BeatRequest) Reset() {
 	*x = BeatRequest{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[16]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1076,7 +1145,7 @@ func (x *BeatRequest) String() string {
 func (*BeatRequest) ProtoMessage() {}
 
 func (x *BeatRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[16]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1089,7 +1158,7 @@ func (x *BeatRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeatRequest.ProtoReflect.Descriptor instead.
 func (*BeatRequest) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{16}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *BeatRequest) GetService() *namingpb.ServiceKey {
@@ -1138,7 +1207,7 @@ type BeatReply struct {
 
 func (x *BeatReply) Reset() {
 	*x = BeatReply{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[17]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1150,7 +1219,7 @@ func (x *BeatReply) String() string {
 func (*BeatReply) ProtoMessage() {}
 
 func (x *BeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[17]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1163,7 +1232,7 @@ func (x *BeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeatReply.ProtoReflect.Descriptor instead.
 func (*BeatReply) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{17}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *BeatReply) GetChange() *ChangeReply {
@@ -1197,7 +1266,7 @@ type RenewRequest struct {
 
 func (x *RenewRequest) Reset() {
 	*x = RenewRequest{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[18]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1209,7 +1278,7 @@ func (x *RenewRequest) String() string {
 func (*RenewRequest) ProtoMessage() {}
 
 func (x *RenewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[18]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1222,7 +1291,7 @@ func (x *RenewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewRequest.ProtoReflect.Descriptor instead.
 func (*RenewRequest) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{18}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RenewRequest) GetRenewals() []*Renewal {
@@ -1243,7 +1312,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[19]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1255,7 +1324,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[19]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1268,7 +1337,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{19}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Renewal) GetService() *namingpb.ServiceKey {
@@ -1300,7 +1369,7 @@ type RenewReply struct {
 
 func (x *RenewReply) Reset() {
 	*x = RenewReply{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[20]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1312,7 +1381,7 @@ func (x *RenewReply) String() string {
 func (*RenewReply) ProtoMessage() {}
 
 func (x *RenewReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[20]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1325,7 +1394,7 @@ func (x *RenewReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewReply.ProtoReflect.Descriptor instead.
 func (*RenewReply) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{20}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{21}
 }
 
 // SubscribersRequest asks for the subscribers of a service on one node.
@@ -1338,7 +1407,7 @@ type SubscribersRequest struct {
 
 func (x *SubscribersRequest) Reset() {
 	*x = SubscribersRequest{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[21]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1350,7 +1419,7 @@ func (x *SubscribersRequest) String() string {
 func (*SubscribersRequest) ProtoMessage() {}
 
 func (x *SubscribersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[21]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1363,7 +1432,7 @@ func (x *SubscribersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribersRequest.ProtoReflect.Descriptor instead.
 func (*SubscribersRequest) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{21}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SubscribersRequest) GetService() *namingpb.ServiceKey {
@@ -1382,7 +1451,7 @@ type SubscribersReply struct {
 
 func (x *SubscribersReply) Reset() {
 	*x = SubscribersReply{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[22]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1394,7 +1463,7 @@ func (x *SubscribersReply) String() string {
 func (*SubscribersReply) ProtoMessage() {}
 
 func (x *SubscribersReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[22]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1407,7 +1476,7 @@ func (x *SubscribersReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribersReply.ProtoReflect.Descriptor instead.
 func (*SubscribersReply) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{22}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SubscribersReply) GetSubscribers() []*PeerSubscriber {
@@ -1431,7 +1500,7 @@ type PeerSubscriber struct {
 
 func (x *PeerSubscriber) Reset() {
 	*x = PeerSubscriber{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[23]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1443,7 +1512,7 @@ func (x *PeerSubscriber) String() string {
 func (*PeerSubscriber) ProtoMessage() {}
 
 func (x *PeerSubscriber) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[23]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1456,7 +1525,7 @@ func (x *PeerSubscriber) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerSubscriber.ProtoReflect.Descriptor instead.
 func (*PeerSubscriber) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{23}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PeerSubscriber) GetId() string {
@@ -1513,7 +1582,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[24]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1525,7 +1594,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[24]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1538,7 +1607,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{24}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Fault) GetCode() int32 {
@@ -1572,7 +1641,7 @@ type Invalid struct {
 
 func (x *Invalid) Reset() {
 	*x = Invalid{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[25]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1584,7 +1653,7 @@ func (x *Invalid) String() string {
 func (*Invalid) ProtoMessage() {}
 
 func (x *Invalid) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[25]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1597,7 +1666,7 @@ func (x *Invalid) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invalid.ProtoReflect.Descriptor instead.
 func (*Invalid) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{25}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Invalid) GetJson() []byte {
@@ -1623,7 +1692,7 @@ type Holding struct {
 
 func (x *Holding) Reset() {
 	*x = Holding{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[26]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1635,7 +1704,7 @@ func (x *Holding) String() string {
 func (*Holding) ProtoMessage() {}
 
 func (x *Holding) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[26]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1648,7 +1717,7 @@ func (x *Holding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Holding.ProtoReflect.Descriptor instead.
 func (*Holding) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{26}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Holding) GetNode() string {
@@ -1703,7 +1772,7 @@ type RemoveRequest struct {
 
 func (x *RemoveRequest) Reset() {
 	*x = RemoveRequest{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[27]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1715,7 +1784,7 @@ func (x *RemoveRequest) String() string {
 func (*RemoveRequest) ProtoMessage() {}
 
 func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[27]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1728,7 +1797,7 @@ func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveRequest.ProtoReflect.Descriptor instead.
 func (*RemoveRequest) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{27}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RemoveRequest) GetNode() string {
@@ -1746,7 +1815,7 @@ type RemoveReply struct {
 
 func (x *RemoveReply) Reset() {
 	*x = RemoveReply{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[28]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1758,7 +1827,7 @@ func (x *RemoveReply) String() string {
 func (*RemoveReply) ProtoMessage() {}
 
 func (x *RemoveReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[28]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1771,7 +1840,7 @@ func (x *RemoveReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveReply.ProtoReflect.Descriptor instead.
 func (*RemoveReply) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{28}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{29}
 }
 
 // RestoreChunk is a part of the snapshot that the leader has to restore.
@@ -1784,7 +1853,7 @@ type RestoreChunk struct {
 
 func (x *RestoreChunk) Reset() {
 	*x = RestoreChunk{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[29]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1796,7 +1865,7 @@ func (x *RestoreChunk) String() string {
 func (*RestoreChunk) ProtoMessage() {}
 
 func (x *RestoreChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[29]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1809,7 +1878,7 @@ func (x *RestoreChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreChunk.ProtoReflect.Descriptor instead.
 func (*RestoreChunk) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{29}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RestoreChunk) GetContent() []byte {
@@ -1827,7 +1896,7 @@ type RestoreReply struct {
 
 func (x *RestoreReply) Reset() {
 	*x = RestoreReply{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[30]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1839,7 +1908,7 @@ func (x *RestoreReply) String() string {
 func (*RestoreReply) ProtoMessage() {}
 
 func (x *RestoreReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[30]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1852,7 +1921,7 @@ func (x *RestoreReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreReply.ProtoReflect.Descriptor instead.
 func (*RestoreReply) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{30}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{31}
 }
 
 // ProbeRequest asks a node to probe persistent instances.
@@ -1865,7 +1934,7 @@ type ProbeRequest struct {
 
 func (x *ProbeRequest) Reset() {
 	*x = ProbeRequest{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[31]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1877,7 +1946,7 @@ func (x *ProbeRequest) String() string {
 func (*ProbeRequest) ProtoMessage() {}
 
 func (x *ProbeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[31]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1890,7 +1959,7 @@ func (x *ProbeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeRequest.ProtoReflect.Descriptor instead.
 func (*ProbeRequest) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{31}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ProbeRequest) GetInstances() []*ProbedInstance {
@@ -1912,7 +1981,7 @@ type ProbedInstance struct {
 
 func (x *ProbedInstance) Reset() {
 	*x = ProbedInstance{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[32]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1924,7 +1993,7 @@ func (x *ProbedInstance) String() string {
 func (*ProbedInstance) ProtoMessage() {}
 
 func (x *ProbedInstance) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[32]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1937,7 +2006,7 @@ func (x *ProbedInstance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbedInstance.ProtoReflect.Descriptor instead.
 func (*ProbedInstance) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{32}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ProbedInstance) GetService() *namingpb.ServiceKey {
@@ -1977,7 +2046,7 @@ type ProbeReply struct {
 
 func (x *ProbeReply) Reset() {
 	*x = ProbeReply{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[33]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1989,7 +2058,7 @@ func (x *ProbeReply) String() string {
 func (*ProbeReply) ProtoMessage() {}
 
 func (x *ProbeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[33]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2002,7 +2071,7 @@ func (x *ProbeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeReply.ProtoReflect.Descriptor instead.
 func (*ProbeReply) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{33}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ProbeReply) GetResults() []*ProbeResult {
@@ -2022,7 +2091,7 @@ type ProbeResult struct {
 
 func (x *ProbeResult) Reset() {
 	*x = ProbeResult{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[34]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2034,7 +2103,7 @@ func (x *ProbeResult) String() string {
 func (*ProbeResult) ProtoMessage() {}
 
 func (x *ProbeResult) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[34]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2047,7 +2116,7 @@ func (x *ProbeResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeResult.ProtoReflect.Descriptor instead.
 func (*ProbeResult) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{34}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ProbeResult) GetClass() uint32 {
@@ -2074,7 +2143,7 @@ type ChecksRequest struct {
 
 func (x *ChecksRequest) Reset() {
 	*x = ChecksRequest{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[35]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2086,7 +2155,7 @@ func (x *ChecksRequest) String() string {
 func (*ChecksRequest) ProtoMessage() {}
 
 func (x *ChecksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[35]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2099,7 +2168,7 @@ func (x *ChecksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChecksRequest.ProtoReflect.Descriptor instead.
 func (*ChecksRequest) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{35}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ChecksRequest) GetService() *namingpb.ServiceKey {
@@ -2119,7 +2188,7 @@ type ChecksReply struct {
 
 func (x *ChecksReply) Reset() {
 	*x = ChecksReply{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[36]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2131,7 +2200,7 @@ func (x *ChecksReply) String() string {
 func (*ChecksReply) ProtoMessage() {}
 
 func (x *ChecksReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[36]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2144,7 +2213,7 @@ func (x *ChecksReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChecksReply.ProtoReflect.Descriptor instead.
 func (*ChecksReply) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{36}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ChecksReply) GetChecks() []byte {
@@ -2172,7 +2241,7 @@ type Question struct {
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[37]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2184,7 +2253,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[37]
+	mi := &file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2197,7 +2266,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{37}
+	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Question) GetName() string {
@@ -2218,10 +2287,14 @@ var File_server_internal_cluster_peers_internal_peerpb_peer_proto protoreflect.F
 
 const file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDesc = "" +
 	"\n" +
-	"8server/internal/cluster/peers/internal/peerpb/peer.proto\x12\x10rollcall.peer.v1\x1a\x1cnaming/namingpb/naming.proto\"F\n" +
+	"8server/internal/cluster/peers/internal/peerpb/peer.proto\x12\x10rollcall.peer.v1\x1a\x1cnaming/namingpb/naming.proto\"u\n" +
 	"\fWriteRequest\x12\x1c\n" +
 	"\toperation\x18\x01 \x01(\fR\toperation\x12\x18\n" +
-	"\arequest\x18\x02 \x01(\tR\arequest\"Q\n" +
+	"\arequest\x18\x02 \x01(\tR\arequest\x12-\n" +
+	"\x05basis\x18\x03 \x01(\v2\x17.rollcall.peer.v1.BasisR\x05basis\"3\n" +
+	"\x05Basis\x12\x14\n" +
+	"\x05scope\x18\x01 \x01(\x06R\x05scope\x12\x14\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\"Q\n" +
 	"\n" +
 	"WriteReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12-\n" +
@@ -2233,14 +2306,15 @@ const file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDesc = ""
 	"\x10ReadIndexRequest\"&\n" +
 	"\x0eReadIndexReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\"\x0e\n" +
-	"\fStatsRequest\"^\n" +
+	"\fStatsRequest\"{\n" +
 	"\n" +
 	"StatsReply\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x1d\n" +
 	"\n" +
 	"last_index\x18\x02 \x01(\x04R\tlastIndex\x12\x1d\n" +
 	"\n" +
-	"contact_ms\x18\x03 \x01(\x12R\tcontactMs\"\x0e\n" +
+	"contact_ms\x18\x03 \x01(\x12R\tcontactMs\x12\x1b\n" +
+	"\tlost_term\x18\x04 \x01(\x04R\blostTerm\"\x0e\n" +
 	"\fStateRequest\"\xde\x06\n" +
 	"\n" +
 	"StateReply\x12\x12\n" +
@@ -2381,75 +2455,77 @@ func file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescGZIP()
 	return file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDescData
 }
 
-var file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_server_internal_cluster_peers_internal_peerpb_peer_proto_goTypes = []any{
 	(*WriteRequest)(nil),        // 0: rollcall.peer.v1.WriteRequest
-	(*WriteReply)(nil),          // 1: rollcall.peer.v1.WriteReply
-	(*WritesRequest)(nil),       // 2: rollcall.peer.v1.WritesRequest
-	(*WritesReply)(nil),         // 3: rollcall.peer.v1.WritesReply
-	(*ReadIndexRequest)(nil),    // 4: rollcall.peer.v1.ReadIndexRequest
-	(*ReadIndexReply)(nil),      // 5: rollcall.peer.v1.ReadIndexReply
-	(*StatsRequest)(nil),        // 6: rollcall.peer.v1.StatsRequest
-	(*StatsReply)(nil),          // 7: rollcall.peer.v1.StatsReply
-	(*StateRequest)(nil),        // 8: rollcall.peer.v1.StateRequest
-	(*StateReply)(nil),          // 9: rollcall.peer.v1.StateReply
-	(*RebalanceRequest)(nil),    // 10: rollcall.peer.v1.RebalanceRequest
-	(*RebalanceReply)(nil),      // 11: rollcall.peer.v1.RebalanceReply
-	(*RegisterRequest)(nil),     // 12: rollcall.peer.v1.RegisterRequest
-	(*DeregisterRequest)(nil),   // 13: rollcall.peer.v1.DeregisterRequest
-	(*OwnedReply)(nil),          // 14: rollcall.peer.v1.OwnedReply
-	(*ChangeReply)(nil),         // 15: rollcall.peer.v1.ChangeReply
-	(*BeatRequest)(nil),         // 16: rollcall.peer.v1.BeatRequest
-	(*BeatReply)(nil),           // 17: rollcall.peer.v1.BeatReply
-	(*RenewRequest)(nil),        // 18: rollcall.peer.v1.RenewRequest
-	(*Renewal)(nil),             // 19: rollcall.peer.v1.Renewal
-	(*RenewReply)(nil),          // 20: rollcall.peer.v1.RenewReply
-	(*SubscribersRequest)(nil),  // 21: rollcall.peer.v1.SubscribersRequest
-	(*SubscribersReply)(nil),    // 22: rollcall.peer.v1.SubscribersReply
-	(*PeerSubscriber)(nil),      // 23: rollcall.peer.v1.PeerSubscriber
-	(*Fault)(nil),               // 24: rollcall.peer.v1.Fault
-	(*Invalid)(nil),             // 25: rollcall.peer.v1.Invalid
-	(*Holding)(nil),             // 26: rollcall.peer.v1.Holding
-	(*RemoveRequest)(nil),       // 27: rollcall.peer.v1.RemoveRequest
-	(*RemoveReply)(nil),         // 28: rollcall.peer.v1.RemoveReply
-	(*RestoreChunk)(nil),        // 29: rollcall.peer.v1.RestoreChunk
-	(*RestoreReply)(nil),        // 30: rollcall.peer.v1.RestoreReply
-	(*ProbeRequest)(nil),        // 31: rollcall.peer.v1.ProbeRequest
-	(*ProbedInstance)(nil),      // 32: rollcall.peer.v1.ProbedInstance
-	(*ProbeReply)(nil),          // 33: rollcall.peer.v1.ProbeReply
-	(*ProbeResult)(nil),         // 34: rollcall.peer.v1.ProbeResult
-	(*ChecksRequest)(nil),       // 35: rollcall.peer.v1.ChecksRequest
-	(*ChecksReply)(nil),         // 36: rollcall.peer.v1.ChecksReply
-	(*Question)(nil),            // 37: rollcall.peer.v1.Question
-	(*namingpb.ServiceKey)(nil), // 38: rollcall.naming.v1.ServiceKey
-	(*namingpb.Instance)(nil),   // 39: rollcall.naming.v1.Instance
+	(*Basis)(nil),               // 1: rollcall.peer.v1.Basis
+	(*WriteReply)(nil),          // 2: rollcall.peer.v1.WriteReply
+	(*WritesRequest)(nil),       // 3: rollcall.peer.v1.WritesRequest
+	(*WritesReply)(nil),         // 4: rollcall.peer.v1.WritesReply
+	(*ReadIndexRequest)(nil),    // 5: rollcall.peer.v1.ReadIndexRequest
+	(*ReadIndexReply)(nil),      // 6: rollcall.peer.v1.ReadIndexReply
+	(*StatsRequest)(nil),        // 7: rollcall.peer.v1.StatsRequest
+	(*StatsReply)(nil),          // 8: rollcall.peer.v1.StatsReply
+	(*StateRequest)(nil),        // 9: rollcall.peer.v1.StateRequest
+	(*StateReply)(nil),          // 10: rollcall.peer.v1.StateReply
+	(*RebalanceRequest)(nil),    // 11: rollcall.peer.v1.RebalanceRequest
+	(*RebalanceReply)(nil),      // 12: rollcall.peer.v1.RebalanceReply
+	(*RegisterRequest)(nil),     // 13: rollcall.peer.v1.RegisterRequest
+	(*DeregisterRequest)(nil),   // 14: rollcall.peer.v1.DeregisterRequest
+	(*OwnedReply)(nil),          // 15: rollcall.peer.v1.OwnedReply
+	(*ChangeReply)(nil),         // 16: rollcall.peer.v1.ChangeReply
+	(*BeatRequest)(nil),         // 17: rollcall.peer.v1.BeatRequest
+	(*BeatReply)(nil),           // 18: rollcall.peer.v1.BeatReply
+	(*RenewRequest)(nil),        // 19: rollcall.peer.v1.RenewRequest
+	(*Renewal)(nil),             // 20: rollcall.peer.v1.Renewal
+	(*RenewReply)(nil),          // 21: rollcall.peer.v1.RenewReply
+	(*SubscribersRequest)(nil),  // 22: rollcall.peer.v1.SubscribersRequest
+	(*SubscribersReply)(nil),    // 23: rollcall.peer.v1.SubscribersReply
+	(*PeerSubscriber)(nil),      // 24: rollcall.peer.v1.PeerSubscriber
+	(*Fault)(nil),               // 25: rollcall.peer.v1.Fault
+	(*Invalid)(nil),             // 26: rollcall.peer.v1.Invalid
+	(*Holding)(nil),             // 27: rollcall.peer.v1.Holding
+	(*RemoveRequest)(nil),       // 28: rollcall.peer.v1.RemoveRequest
+	(*RemoveReply)(nil),         // 29: rollcall.peer.v1.RemoveReply
+	(*RestoreChunk)(nil),        // 30: rollcall.peer.v1.RestoreChunk
+	(*RestoreReply)(nil),        // 31: rollcall.peer.v1.RestoreReply
+	(*ProbeRequest)(nil),        // 32: rollcall.peer.v1.ProbeRequest
+	(*ProbedInstance)(nil),      // 33: rollcall.peer.v1.ProbedInstance
+	(*ProbeReply)(nil),          // 34: rollcall.peer.v1.ProbeReply
+	(*ProbeResult)(nil),         // 35: rollcall.peer.v1.ProbeResult
+	(*ChecksRequest)(nil),       // 36: rollcall.peer.v1.ChecksRequest
+	(*ChecksReply)(nil),         // 37: rollcall.peer.v1.ChecksReply
+	(*Question)(nil),            // 38: rollcall.peer.v1.Question
+	(*namingpb.ServiceKey)(nil), // 39: rollcall.naming.v1.ServiceKey
+	(*namingpb.Instance)(nil),   // 40: rollcall.naming.v1.Instance
 }
 var file_server_internal_cluster_peers_internal_peerpb_peer_proto_depIdxs = []int32{
-	24, // 0: rollcall.peer.v1.WriteReply.fault:type_name -> rollcall.peer.v1.Fault
-	0,  // 1: rollcall.peer.v1.WritesRequest.writes:type_name -> rollcall.peer.v1.WriteRequest
-	1,  // 2: rollcall.peer.v1.WritesReply.writes:type_name -> rollcall.peer.v1.WriteReply
-	26, // 3: rollcall.peer.v1.StateReply.holdings:type_name -> rollcall.peer.v1.Holding
-	38, // 4: rollcall.peer.v1.RegisterRequest.service:type_name -> rollcall.naming.v1.ServiceKey
-	39, // 5: rollcall.peer.v1.RegisterRequest.instance:type_name -> rollcall.naming.v1.Instance
-	38, // 6: rollcall.peer.v1.DeregisterRequest.service:type_name -> rollcall.naming.v1.ServiceKey
-	15, // 7: rollcall.peer.v1.OwnedReply.change:type_name -> rollcall.peer.v1.ChangeReply
-	38, // 8: rollcall.peer.v1.BeatRequest.service:type_name -> rollcall.naming.v1.ServiceKey
-	39, // 9: rollcall.peer.v1.BeatRequest.instance:type_name -> rollcall.naming.v1.Instance
-	15, // 10: rollcall.peer.v1.BeatReply.change:type_name -> rollcall.peer.v1.ChangeReply
-	19, // 11: rollcall.peer.v1.RenewRequest.renewals:type_name -> rollcall.peer.v1.Renewal
-	38, // 12: rollcall.peer.v1.Renewal.service:type_name -> rollcall.naming.v1.ServiceKey
-	38, // 13: rollcall.peer.v1.SubscribersRequest.service:type_name -> rollcall.naming.v1.ServiceKey
-	23, // 14: rollcall.peer.v1.SubscribersReply.subscribers:type_name -> rollcall.peer.v1.PeerSubscriber
-	25, // 15: rollcall.peer.v1.Fault.invalid:type_name -> rollcall.peer.v1.Invalid
-	32, // 16: rollcall.peer.v1.ProbeRequest.instances:type_name -> rollcall.peer.v1.ProbedInstance
-	38, // 17: rollcall.peer.v1.ProbedInstance.service:type_name -> rollcall.naming.v1.ServiceKey
-	34, // 18: rollcall.peer.v1.ProbeReply.results:type_name -> rollcall.peer.v1.ProbeResult
-	38, // 19: rollcall.peer.v1.ChecksRequest.service:type_name -> rollcall.naming.v1.ServiceKey
-	20, // [20:20] is the sub-list for method output_type
-	20, // [20:20] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	1,  // 0: rollcall.peer.v1.WriteRequest.basis:type_name -> rollcall.peer.v1.Basis
+	25, // 1: rollcall.peer.v1.WriteReply.fault:type_name -> rollcall.peer.v1.Fault
+	0,  // 2: rollcall.peer.v1.WritesRequest.writes:type_name -> rollcall.peer.v1.WriteRequest
+	2,  // 3: rollcall.peer.v1.WritesReply.writes:type_name -> rollcall.peer.v1.WriteReply
+	27, // 4: rollcall.peer.v1.StateReply.holdings:type_name -> rollcall.peer.v1.Holding
+	39, // 5: rollcall.peer.v1.RegisterRequest.service:type_name -> rollcall.naming.v1.ServiceKey
+	40, // 6: rollcall.peer.v1.RegisterRequest.instance:type_name -> rollcall.naming.v1.Instance
+	39, // 7: rollcall.peer.v1.DeregisterRequest.service:type_name -> rollcall.naming.v1.ServiceKey
+	16, // 8: rollcall.peer.v1.OwnedReply.change:type_name -> rollcall.peer.v1.ChangeReply
+	39, // 9: rollcall.peer.v1.BeatRequest.service:type_name -> rollcall.naming.v1.ServiceKey
+	40, // 10: rollcall.peer.v1.BeatRequest.instance:type_name -> rollcall.naming.v1.Instance
+	16, // 11: rollcall.peer.v1.BeatReply.change:type_name -> rollcall.peer.v1.ChangeReply
+	20, // 12: rollcall.peer.v1.RenewRequest.renewals:type_name -> rollcall.peer.v1.Renewal
+	39, // 13: rollcall.peer.v1.Renewal.service:type_name -> rollcall.naming.v1.ServiceKey
+	39, // 14: rollcall.peer.v1.SubscribersRequest.service:type_name -> rollcall.naming.v1.ServiceKey
+	24, // 15: rollcall.peer.v1.SubscribersReply.subscribers:type_name -> rollcall.peer.v1.PeerSubscriber
+	26, // 16: rollcall.peer.v1.Fault.invalid:type_name -> rollcall.peer.v1.Invalid
+	33, // 17: rollcall.peer.v1.ProbeRequest.instances:type_name -> rollcall.peer.v1.ProbedInstance
+	39, // 18: rollcall.peer.v1.ProbedInstance.service:type_name -> rollcall.naming.v1.ServiceKey
+	35, // 19: rollcall.peer.v1.ProbeReply.results:type_name -> rollcall.peer.v1.ProbeResult
+	39, // 20: rollcall.peer.v1.ChecksRequest.service:type_name -> rollcall.naming.v1.ServiceKey
+	21, // [21:21] is the sub-list for method output_type
+	21, // [21:21] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_server_internal_cluster_peers_internal_peerpb_peer_proto_init() }
@@ -2463,7 +2539,7 @@ func file_server_internal_cluster_peers_internal_peerpb_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDesc), len(file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   38,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
