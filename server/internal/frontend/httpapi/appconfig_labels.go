@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"rollcall/internal/wire"
 	"rollcall/naming"
@@ -17,7 +18,10 @@ import (
 // grayPath serves the gray releases that have a name of their author's choice; see [appconfig.AliasOf].
 const grayPath = "/nacos/v3/admin/cs/config/gray"
 
-var aliasPattern = regexp.MustCompile(`^[\pL\p{Nd}_.:-]{1,128}$`)
+var aliasPattern = regexp.MustCompile(`^[\pL\p{Nd}_.:-]+$`)
+
+// maxAlias is the length of a name in characters. As a count in the pattern, it would take megabytes.
+const maxAlias = 128
 
 // publishGray publishes a gray release for labels.
 func (s *Server) publishGray(q *request) (any, error) {
@@ -34,7 +38,7 @@ func (s *Server) publishGray(q *request) (any, error) {
 	case w.Alias == gray.BetaName || gray.Named(w.Alias).Tag != "":
 		return nil, ruleError(wire.CodeParameterInvalid, "grayName", w.Alias,
 			"beta and tag_TAG are the releases for addresses and tags. Choose another name")
-	case !aliasPattern.MatchString(w.Alias) || w.Alias == "." || w.Alias == "..":
+	case !aliasPattern.MatchString(w.Alias) || utf8.RuneCountInString(w.Alias) > maxAlias || w.Alias == "." || w.Alias == "..":
 		return nil, ruleError(wire.CodeParameterInvalid, "grayName", w.Alias,
 			`a name has up to 128 letters, digits and the signs "_-.:", and is not "." or "..". Choose another name`)
 	}
