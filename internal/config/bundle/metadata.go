@@ -337,21 +337,52 @@ func (m *metadata) warn(text string) {
 	}
 }
 
-// newItem returns the item of a configuration in .metadata.yml.
-func newItem(k key, a Attributes, exported Exports) ([]byte, error) {
-	item := &yaml.Node{Kind: yaml.MappingNode}
+// appendItem appends the item of a configuration in .metadata.yml.
+func appendItem(out []byte, k key, a Attributes, exported Exports) ([]byte, error) {
+	indent := "- "
 	for _, f := range itemFields(new(&k.group), new(&k.dataID), new(Named(exported.String())), &a) {
 		if *f.value == nil {
 			continue
 		}
-		value := &yaml.Node{}
-		value.SetString(**f.value)
-		if strings.ContainsFunc(**f.value, func(r rune) bool { return !unicode.IsPrint(r) }) {
-			value.Style = yaml.DoubleQuotedStyle // the only style that keeps every white space
+		value, err := scalar(**f.value)
+		if err != nil {
+			return nil, err
 		}
-		item.Content = append(item.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: f.name}, value)
+		out = append(out, indent+f.name+": "+value+"\n"...)
+		indent = "  "
 	}
-	return yaml.Marshal([]*yaml.Node{item})
+	return out, nil
+}
+
+// scalar returns a text as a YAML value of one line. The library's encoder takes longer to start than a file takes to
+// be read, so it gets only the texts that may need quotes.
+func scalar(text string) (string, error) {
+	switch {
+	case text == "":
+		return `""`, nil
+	case isWords(text):
+		return text, nil
+	}
+	return encodeScalar(text)
+}
+
+// isWords reports whether a text has only words, of which the first begins with a letter, and is no keyword of YAML.
+func isWords(text string) bool {
+	isLetter := func(r rune) bool { return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' }
+	isOther := func(r rune) bool { return !isLetter(r) && (r < '0' || r > '9') && !strings.ContainsRune(" ._-;", r) }
+	isText := func(keyword string) bool { return strings.EqualFold(text, keyword) }
+	return isLetter(rune(text[0])) && !strings.HasSuffix(text, " ") && !strings.ContainsFunc(text, isOther) &&
+		!slices.ContainsFunc([]string{"true", "false", "null"}, isText)
+}
+
+func encodeScalar(text string) (string, error) {
+	value := &yaml.Node{}
+	value.SetString(text)
+	if strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) }) || value.Tag == "!!binary" {
+		value.Style = yaml.DoubleQuotedStyle // the only style that keeps every white space
+	}
+	line, err := yaml.Marshal(&yaml.Node{Kind: yaml.MappingNode, Content: []*yaml.Node{{Kind: yaml.ScalarNode, Value: "k"}, value}})
+	return strings.TrimSuffix(strings.TrimPrefix(string(line), "k: "), "\n"), err
 }
 
 // oldLines returns the lines of a configuration in .meta.yml.

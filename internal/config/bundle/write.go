@@ -173,7 +173,7 @@ func (w *Writer) place(folder, name string) string {
 }
 
 // Close writes the metadata and completes the output.
-func (w *Writer) Close() error {
+func (w *Writer) Close() (err error) {
 	if len(w.kept) > 0 {
 		maps.Copy(w.kept, w.added)
 		w.added = w.kept
@@ -187,13 +187,11 @@ func (w *Writer) Close() error {
 			metadata = append(metadata, oldLines(k, w.added[k])...)
 			continue
 		}
-		item, err := newItem(k, w.added[k], w.exported[k])
+		metadata, err = appendItem(metadata, k, w.added[k], w.exported[k])
 		if err != nil {
 			return fmt.Errorf("write the metadata of %q: %w", k, err)
 		}
-		metadata = append(metadata, item...)
 	}
-	var err error
 	switch {
 	case w.format == FormatNew && len(metadata) == 0:
 		err = w.put(newMetadata, "metadata: []\n")

@@ -41,7 +41,7 @@ func TestZipWriter_HasTheLayoutOfNacos(t *testing.T) {
 }
 
 func TestZipWriter_AttributesComeBack(t *testing.T) {
-	for _, text := range []string{"", "null", "~", "yes", "<<", " a ", "\n a\n\tb \r\n", "a: #b", "说明 😀", "\x01\u0085\u2028\ufeff", "'\"\\", strings.Repeat("word  ", 90)} {
+	for _, text := range []string{"", "null", "~", "yes", "<<", " a ", "\n a\n\tb \r\n", "a: #b", "说明 😀", "\x01\u0085\u2028\ufeff", "'\"\\", strings.Repeat("word  ", 90), strings.Repeat("\xff", 90)} {
 		a := bundle.Attributes{Type: new("json"), App: &text, Description: &text, Tags: &text, DataKey: &text, Use: &text, Effect: &text, Schema: &text}
 		var out bytes.Buffer
 		w := bundle.NewZipWriter(&out, bundle.FormatNew)
