@@ -18,6 +18,9 @@ const (
 	MaxSize     = 1 << 30
 )
 
+// MaxUpload is the size in bytes of the largest zip or dump that a node accepts.
+const MaxUpload = 64 << 20
+
 const defaultGroup = "DEFAULT_GROUP"
 
 // Every error of a reader is one of these for [errors.Is]. Its text names the file and the next step.
@@ -65,7 +68,7 @@ type File struct {
 	MD5      string // of the content, in hexadecimal
 	// IfAbsent marks a row of INSERT IGNORE, which must not replace a stored content.
 	IfAbsent bool
-	// Content reads the file again, byte for byte. It fails if the file has changed since it was checked.
+	// Content returns the content that was checked, byte for byte. It may read the file again, and fails if that has changed.
 	Content func() (string, error)
 }
 

@@ -2,8 +2,8 @@
 // one file GROUP/DATAID for each configuration, and an optional file of metadata beside the groups. It also
 // reads the table config_info from a MySQL dump of Nacos's database.
 //
-// [Read], [ReadZip], [ReadFolder] and [Open] check a whole source before they return it. Only the contents of
-// a dump stay in memory.
+// [Read], [ReadZip], [ReadFolder] and [Open] check a whole source before they return it. The contents of a dump
+// stay in memory, and up to 32 MiB of small files.
 // A [Writer] streams. The rules for names and attributes belong to the store, and are not checked here.
 //
 // # Decisions

@@ -3,6 +3,7 @@ package bundle
 import (
 	"bytes"
 	"crypto/md5" //nolint:gosec // the protocol's checksum
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -88,8 +89,17 @@ func (e entry) key(root, looseGroup string, m *metadata) (k key, reason string) 
 	return key{looseGroup, m.nameOf(name)}, ""
 }
 
-// read checks the entries of a source whose groups are in the folder root. The metadata has room for a number of files.
-func read(entries []entry, root string, files int, o Options) (*Bundle, error) {
+// Small contents stay in memory after the check of a source, because opening a file takes longer than using it. The
+// others are read again. Sizes are in bytes.
+const (
+	largestKept    = 64 << 10
+	maxKept        = 32 << 20 // of all contents
+	keptPerZipByte = 4        // so that a small upload cannot take much memory
+)
+
+// read checks the entries of a source whose groups are in the folder root. The metadata has room for a number of files,
+// and contents of up to keep bytes stay in memory.
+func read(entries []entry, root string, files, keep int, o Options) (*Bundle, error) {
 	m, entries, err := takeMetadata(entries, root, files)
 	if err != nil {
 		return nil, err
@@ -106,7 +116,7 @@ func read(entries []entry, root string, files int, o Options) (*Bundle, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := b.check(order, found, m, o); err != nil {
+	if err := b.check(order, found, m, keep, o); err != nil {
 		return nil, err
 	}
 	return b, nil
@@ -198,7 +208,7 @@ func (e *EncodingError) Unwrap() error { return ErrEncoding }
 func (e *EncodingError) Error() string { return e.text }
 
 // check reads each file once.
-func (b *Bundle) check(order []key, found map[key]entry, m *metadata, o Options) error {
+func (b *Bundle) check(order []key, found map[key]entry, m *metadata, keep int, o Options) error {
 	total := 0
 	for _, k := range order {
 		if total += min(found[k].size, MaxFileSize); total > MaxSize {
@@ -220,10 +230,14 @@ func (b *Bundle) check(order []key, found map[key]entry, m *metadata, o Options)
 		}
 		sum := Checksum(raw)
 		a, _ := m.attributes(k)
-		c.add(raw, File{
-			Group: k.group, DataID: k.dataID, Attributes: a, Exported: m.exported[k], Path: e.path, Size: len(raw), MD5: sum,
-			Content: func() (string, error) { return e.reread(sum) },
-		})
+		f := File{Group: k.group, DataID: k.dataID, Attributes: a, Exported: m.exported[k], Path: e.path, Size: len(raw), MD5: sum}
+		if len(raw) <= min(keep, largestKept) {
+			content := string(raw)
+			f.Content, keep = func() (string, error) { return content, nil }, keep-len(raw)
+		} else {
+			f.Content = func() (string, error) { return e.reread(sum) }
+		}
+		c.add(raw, f)
 	}
 	return c.end()
 }
@@ -277,4 +291,7 @@ func (e entry) reread(sum string) (string, error) {
 }
 
 // Checksum returns the [File.MD5] of a content.
-func Checksum(raw []byte) string { return fmt.Sprintf("%x", md5.Sum(raw)) } //nolint:gosec // the protocol's checksum
+func Checksum(raw []byte) string {
+	sum := md5.Sum(raw) //nolint:gosec // the protocol's checksum
+	return hex.EncodeToString(sum[:])
+}

@@ -217,7 +217,13 @@ func TestOpen_Folder(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []string{"G/a=1", "D/b=2", "?G/old"}, contents(t, b))
 
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "G/a"), []byte("9"), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "G/a"), []byte(strings.Repeat("9", 100_000)), 0o600))
+	require.Equal(t, []string{"G/a=1", "D/b=2", "?G/old"}, contents(t, b), "a small file is read once")
+	require.NoError(t, b.Close())
+
+	b, err = bundle.Open(dir, bundle.Options{DefaultGroup: "D"})
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "G/a"), []byte(strings.Repeat("8", 100_000)), 0o600))
 	_, err = b.Files[0].Content()
 	require.ErrorContains(t, err, "G/a has changed")
 	require.NoError(t, b.Close())

@@ -69,7 +69,7 @@ func Read(r io.ReaderAt, size int64, o Options) (*Bundle, error) {
 	return readDump(raw, o)
 }
 
-// ReadZip reads a zip of either format, also one with parent folders around the groups. The contents are
+// ReadZip reads a zip of either format, also one with parent folders around the groups. Large contents are
 // read from r on demand. The list of entries takes memory in proportion to size, which the caller limits.
 func ReadZip(r io.ReaderAt, size int64, o Options) (*Bundle, error) {
 	if size == 0 {
@@ -109,7 +109,7 @@ func ReadZip(r io.ReaderAt, size int64, o Options) (*Bundle, error) {
 		return nil, err
 	}
 	plain := !slices.ContainsFunc(entries, func(e entry) bool { return isMetadata(e.base()) && !hasClutter(e.path) })
-	b, err := read(entries, root, len(entries), o)
+	b, err := read(entries, root, len(entries), int(min(keptPerZipByte*size, maxKept)), o)
 	if err != nil {
 		return nil, err
 	}
@@ -197,7 +197,7 @@ func ReadFolder(folder fs.FS, o Options) (*Bundle, error) {
 	if err != nil {
 		return nil, err
 	}
-	b, err := read(entries, "", MaxFiles, o)
+	b, err := read(entries, "", MaxFiles, maxKept, o)
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,9 @@ package bundle
 
 import (
 	"archive/zip"
+	"bytes"
 	"cmp"
+	"compress/flate"
 	"errors"
 	"fmt"
 	"io"
@@ -30,10 +32,49 @@ type Writer struct {
 	owners   map[string]string  // on disk: the group or data id that has a path, by the path in lower case
 }
 
+// smallFile is the size in bytes below which an export does not compress a file: the code tables of DEFLATE take
+// longer than all other work on it, and save about as much as its headers take.
+const smallFile = 1 << 10
+
 // NewZipWriter returns a writer of a zip that Nacos can import. [Writer.Close] does not close w.
-func NewZipWriter(w io.Writer, format Format) *Writer {
+func NewZipWriter(w io.Writer, format Format) *Writer { return newZipWriter(w, format, smallFile) }
+
+// Pack returns a zip of some files for an upload; see [Writer.Copy].
+//
+// Compressing and unpacking thousands of files takes longer than sending them. So a large number of them stays
+// uncompressed, if that takes at most half of [MaxUpload].
+func Pack(files []File) ([]byte, error) {
+	const manyFiles, headerBytes = 1000, 128
+	size, compressFrom := 0, 0
+	for _, f := range files {
+		size += f.Size + headerBytes + 2*(len(f.Group)+len(f.DataID))
+	}
+	var out bytes.Buffer
+	if len(files) >= manyFiles && size <= MaxUpload/2 {
+		compressFrom = 64 * smallFile
+		out.Grow(size)
+	}
+	err := newZipWriter(&out, FormatNew, compressFrom).Copy(files)
+	return out.Bytes(), err
+}
+
+// newZipWriter compresses the files that have at least a number of bytes. The others get uncompressed DEFLATE blocks,
+// because Java cannot read the method Store from a stream.
+func newZipWriter(w io.Writer, format Format, compressFrom int) *Writer {
+	const level = 5 // that of archive/zip
 	archive, now := zip.NewWriter(w), time.Now()
+	packing, _ := flate.NewWriter(nil, level) // the levels are valid
+	copying, _ := flate.NewWriter(nil, flate.NoCompression)
+	var compressor *flate.Writer
+	archive.RegisterCompressor(zip.Deflate, func(out io.Writer) (io.WriteCloser, error) {
+		compressor.Reset(out)
+		return compressor, nil
+	})
 	put := func(name, content string) error {
+		compressor = packing
+		if len(content) < compressFrom {
+			compressor = copying
+		}
 		header := &zip.FileHeader{Name: name, Method: zip.Deflate, Modified: now}
 		header.SetMode(0o600)
 		file, err := archive.CreateHeader(header)
@@ -48,9 +89,13 @@ func NewZipWriter(w io.Writer, format Format) *Writer {
 // NewFolderWriter returns a writer of the new format into a folder. It replaces no file, and only the owner
 // can read what it creates. Names that differ only in case get different files on every file system.
 func NewFolderWriter(folder *os.Root) *Writer {
+	made := "."
 	put := func(name, content string) error {
-		if err := folder.MkdirAll(path.Dir(name), 0o700); err != nil {
-			return err
+		if dir := path.Dir(name); dir != made {
+			if err := folder.MkdirAll(dir, 0o700); err != nil {
+				return err
+			}
+			made = dir
 		}
 		file, err := folder.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 		if err != nil {

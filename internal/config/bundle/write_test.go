@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -144,5 +145,27 @@ func TestWriter_KeepsTheQuotesOfMetadata(t *testing.T) {
 		written, err := root.ReadFile(".metadata.yml")
 		require.NoError(t, err)
 		require.Equal(t, "metadata:\n- group: G\n  dataId: a\n  type: text\n  desc: "+want+"\n", string(written))
+	}
+}
+
+func TestPack_CompressesUnlessManyFilesFitTheLimit(t *testing.T) {
+	t.Parallel()
+	content := strings.Repeat("a", 2000)
+	files := make([]bundle.File, 1000)
+	for n := range files {
+		files[n] = bundle.File{Group: "G", DataID: strconv.Itoa(n), Size: len(content), Content: func() (string, error) { return content, nil }}
+	}
+	for _, c := range []struct {
+		files, otherBytes int
+		compressed        bool
+	}{{10, 0, true}, {1000, 0, false}, {1000, bundle.MaxUpload / 2, true}} {
+		files[0].Size = len(content) + c.otherBytes
+		packed, err := bundle.Pack(files[:c.files])
+		require.NoError(t, err)
+		require.Equal(t, c.compressed, len(packed) < c.files*len(content)/2, c)
+		b, err := readZip(packed, bundle.Options{})
+		require.NoError(t, err)
+		require.Len(t, b.Files, c.files)
+		require.Equal(t, bundle.Checksum([]byte(content)), b.Files[c.files-1].MD5)
 	}
 }

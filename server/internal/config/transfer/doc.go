@@ -7,7 +7,7 @@
 // # Decisions
 //
 //   - An upload stays in memory, packed. Contents are secrets, and a temporary file would not be encrypted.
-//   - Items read their content again for the write, so that a set is never in memory unpacked.
+//   - Items read their content again for the write, so that a large set is never in memory unpacked.
 //   - No node stores a plan. Its id is a hash, and the request that applies it carries the files again, so any node
 //     can serve it. A refusal returns the present plan, which the caller compares with its own.
 //   - No record lists a batch. Each version has its ID and its size, so an undo finds it in the history, lasts as long as

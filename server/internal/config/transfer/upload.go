@@ -17,7 +17,7 @@ import (
 )
 
 // MaxUpload is the size of the largest zip in bytes.
-const MaxUpload = 64 << 20
+const MaxUpload = bundle.MaxUpload
 
 // maxEntries bounds all entries of a zip, also folders and the files that macOS adds.
 const maxEntries = 3 * bundle.MaxFiles
