@@ -45,7 +45,7 @@ func (s *Store) change(ctx context.Context, k naming.ServiceKey, w Write, next n
 				return err
 			}
 			d.next.stamp(d.base.Last+1, d.present, w)
-			grown, err = s.commit(ctx, d, w.dry())
+			grown, err = s.commit(ctx, d, w)
 			return err
 		})
 	})

@@ -46,7 +46,7 @@
 //     leader would save some repetitions, and need a call between nodes. Within a node the writers of a
 //     configuration take turns, because a write that loses a conflict takes a log entry too.
 //   - A change is prepared and checked before its writer takes the turn; see change.go. After a conflict, its
-//     content is parsed again only if an edit has produced another one.
+//     content is parsed and compressed again only if an edit has produced another one.
 //   - Contents that clients read stay decrypted in a bounded cache until their head changes; see cache.go.
 //   - The age of a former version counts from its replacement. So the content that ran for a year can be
 //     restored after a bad change.

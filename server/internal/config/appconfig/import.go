@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"rollcall/internal/config/contents"
 
@@ -34,6 +35,9 @@ type Item struct {
 
 // importBytes bounds the contents on which the imports of a node work at a time.
 const importBytes = 4 * contents.MaxSize
+
+// plannedBytes bounds the compressed contents that an import keeps from its plan for its writes.
+const plannedBytes = 64 << 20
 
 // Policy says what an import does with a configuration that exists.
 type Policy int
@@ -110,8 +114,8 @@ func (s *Store) importAll(ctx context.Context, items []Item, policy Policy, w Wr
 	if policy != Overwrite {
 		w.IfNumber = new(int64)
 	}
-	checks := make([]check, len(items))
-	outcomes, err := s.plan(ctx, items, checks, policy, w)
+	work := make([]contentWork, len(items))
+	outcomes, err := s.plan(ctx, items, work, policy, w)
 	if err == nil && approve != nil {
 		if err := approve(outcomes); err != nil {
 			return outcomes, err
@@ -140,7 +144,8 @@ func (s *Store) importAll(ctx context.Context, items []Item, policy Policy, w Wr
 			if approve != nil {
 				expected = new(outcomes[n].Seen)
 			}
-			outcomes[n] = s.importItem(ctx, items[n], &checks[n], w, expected)
+			outcomes[n] = s.importItem(ctx, items[n], &work[n], w, expected)
+			work[n].packed = nil
 			return outcomes[n].failure(items[n].Key)
 		})
 	}
@@ -182,14 +187,21 @@ func (s *Store) MarkApplied(ctx context.Context, items []Item, outcomes []Outcom
 }
 
 // plan is the dry run of an import.
-func (s *Store) plan(ctx context.Context, items []Item, checks []check, policy Policy, w Write) ([]Outcome, error) {
+func (s *Store) plan(ctx context.Context, items []Item, work []contentWork, policy Policy, w Write) ([]Outcome, error) {
 	outcomes := make([]Outcome, len(items))
 	for n := range outcomes {
 		outcomes[n].Effect = EffectUnwritten
 	}
+	var space atomic.Int64
+	if !w.dry() {
+		space.Store(plannedBytes)
+	}
 	w.DryRun = true
 	err := each(ctx, len(items), func(n int) error {
-		outcomes[n] = s.importItem(ctx, items[n], &checks[n], w, nil)
+		outcomes[n] = s.importItem(ctx, items[n], &work[n], w, nil)
+		if space.Add(-int64(cap(work[n].packed))) < 0 {
+			work[n].packed = nil
+		}
 		if outcomes[n].Refused() {
 			return nil // go on, to name all
 		}
@@ -220,7 +232,7 @@ func (s *Store) plan(ctx context.Context, items []Item, checks []check, policy P
 }
 
 // importItem writes an item. With expected, it fails unless the configuration is in that state.
-func (s *Store) importItem(ctx context.Context, item Item, checked *check, w Write, expected *Seen) Outcome {
+func (s *Store) importItem(ctx context.Context, item Item, work *contentWork, w Write, expected *Seen) Outcome {
 	w.Base = item.Base
 	if item.Remove && item.Approved == nil {
 		return s.removeItem(ctx, item.Key, w, expected)
@@ -230,7 +242,7 @@ func (s *Store) importItem(ctx context.Context, item Item, checked *check, w Wri
 		return Outcome{Effect: EffectFailed, Err: err}
 	}
 	defer s.importing.Release(size)
-	w.checked, w.origin = checked, item.Origin
+	w.work, w.origin = work, item.Origin
 	if item.Approved != nil {
 		return s.publishApproved(ctx, item, w)
 	}

@@ -76,7 +76,7 @@ func (c *Collector) add(d draft, w Write, result Result) {
 		p.Discards = append(p.Discards, v.Number)
 	}
 	facts, _ := json.Marshal(p) // numbers and strings have no error
-	p.parts = append(d.next.pack(), contents.Compress(facts))
+	p.parts = append(d.next.pack(w.work), contents.Compress(facts))
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.proposed == nil {

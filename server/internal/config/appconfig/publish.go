@@ -43,7 +43,7 @@ type Write struct {
 	approved    *Approved
 	origin      int64   // see [Item]
 	unknownType *string // the type that [Store.Set] has replaced with text, such as yml
-	checked     *check  // the last syntax check for this write
+	work        *contentWork
 }
 
 // dry reports whether the write publishes nothing.
@@ -120,7 +120,7 @@ func (c Config) over(stored *Config, clears []attribute.Attribute) Config {
 // the content, its data key and the application; its type counts only without a main content.
 func (s *Store) Edit(ctx context.Context, k naming.ServiceKey, w Write, edit func(*Config) error) (Result, error) {
 	var warning *syntax.Error
-	w.checked = cmp.Or(w.checked, new(check))
+	w.work = cmp.Or(w.work, new(contentWork))
 	if err := w.noteAlias(); err != nil {
 		return Result{}, err
 	}

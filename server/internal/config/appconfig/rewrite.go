@@ -1,6 +1,7 @@
 package appconfig
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -70,13 +71,14 @@ func (s *Store) rewrite(ctx context.Context) error {
 				s.records.Records(naming.ServiceKey{}, CollectionProposed))
 		}
 		room := semaphore.NewWeighted(maxWrite) // in bytes: publications wait behind the writes that are under way
-		err = each(ctx, len(records), func(n int) error {
-			size := int64(min(len(records[n].Value), maxWrite))
+		groups := groupRecords(records)
+		err = each(ctx, len(groups), func(n int) error {
+			size := int64(min(groups[n].bytes, maxWrite))
 			if err := room.Acquire(ctx, size); err != nil {
 				return err
 			}
 			defer room.Release(size)
-			return s.rewriteRecord(ctx, records[n], ring)
+			return s.rewriteGroup(ctx, groups[n].records, ring)
 		})
 		if err != nil || !ring.Rotating() {
 			return err
@@ -88,11 +90,31 @@ func (s *Store) rewrite(ctx context.Context) error {
 	})
 }
 
-// rewriteRecord fails with a conflict if the keys have changed. It leaves a record that no key opens.
-func (s *Store) rewriteRecord(ctx context.Context, r consistency.Record, ring *keyring) error {
-	var err error
-	if isLegacy(r.Value) {
-		err = s.exclusively(ctx, keyOf(r.Name), func(ctx context.Context, c *snapshot) error {
+// groupBytes bounds the records that one write encrypts again, unless it has only one.
+const groupBytes = 64 << 10
+
+// recordGroup has the records of one write.
+type recordGroup struct {
+	records []consistency.Record
+	bytes   int
+}
+
+// groupRecords divides records into groups. Each legacy record is a group of its own.
+func groupRecords(records []consistency.Record) (groups []recordGroup) {
+	for _, r := range records {
+		size, n := writeSize(consistency.Update{RecordKey: r.RecordKey, Value: r.Value}), len(groups)-1
+		if n < 0 || groups[n].bytes+size > groupBytes || isLegacy(r.Value) || isLegacy(groups[n].records[0].Value) {
+			groups, n = append(groups, recordGroup{}), n+1
+		}
+		groups[n] = recordGroup{append(groups[n].records, r), groups[n].bytes + size}
+	}
+	return groups
+}
+
+// rewriteGroup fails with a conflict if the keys have changed. It leaves a record that no key opens.
+func (s *Store) rewriteGroup(ctx context.Context, records []consistency.Record, ring *keyring) error {
+	if isLegacy(records[0].Value) {
+		return s.exclusively(ctx, keyOf(records[0].Name), func(ctx context.Context, c *snapshot) error {
 			if !c.legacy {
 				return nil
 			}
@@ -102,27 +124,50 @@ func (s *Store) rewriteRecord(ctx context.Context, r consistency.Record, ring *k
 			}
 			return s.convert(ctx, c, present)
 		})
-	} else {
-		err = s.encryptAgain(ctx, r, ring)
 	}
-	if now, _ := s.keyring(); errors.Is(err, consistency.ErrConflict) && now != nil && now.Version == ring.Version {
-		return nil // a write with the newest key has replaced the record; or the last step meets the conflict again
-	}
-	return err
+	var keysChanged error
+	err := s.records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
+		now, err := s.keyring()
+		if err == nil && now.Version == ring.Version {
+			// A conflict means that a write with the newest key has replaced a record, so each repetition has fewer.
+			return s.encryptAgain(ctx, records, ring)
+		}
+		keysChanged = consistency.ErrConflict
+		return err
+	})
+	return cmp.Or(err, keysChanged)
 }
 
-func (s *Store) encryptAgain(ctx context.Context, r consistency.Record, ring *keyring) error {
+// encryptAgain encrypts the present values of some records with the newest key, in one write.
+func (s *Store) encryptAgain(ctx context.Context, records []consistency.Record, ring *keyring) error {
+	var updates []consistency.Update
+	for _, listed := range records {
+		r := s.records.Record(listed.RecordKey)
+		if parts := ring.staleParts(r); parts != nil {
+			u := ring.seal(r.RecordKey, parts...)
+			u.IfVersion = new(r.Version)
+			updates = append(updates, u)
+		}
+	}
+	if len(updates) == 0 {
+		return nil
+	}
+	u := updates[0]
+	u.With, u.Untracked = append(updates[1:], ring.Unchanged()), true
+	return s.records.Update(ctx, u)
+}
+
+// staleParts returns the compressed parts of a record; nil unless a former key has encrypted them.
+func (k *keyring) staleParts(r consistency.Record) [][]byte {
 	parts := split(r.Value)
 	for n := range parts {
-		part, stale, _ := ring.unseal(r, n)
+		part, stale, _ := k.unseal(r, n)
 		if !stale {
 			return nil
 		}
 		parts[n] = part
 	}
-	u := ring.seal(r.RecordKey, parts...)
-	u.IfVersion, u.With, u.Untracked = &r.Version, []consistency.Update{ring.Unchanged()}, true
-	return s.records.Update(ctx, u)
+	return parts
 }
 
 // convert replaces a legacy record by a head and versions with the same numbers. Their age counts from now,
@@ -133,7 +178,7 @@ func (s *Store) convert(ctx context.Context, c *snapshot, ring *keyring) error {
 	h := &head{Last: c.Last, ModifiedMs: c.ModifiedMs}
 	var versions []consistency.Update
 	for _, v := range c.inline {
-		u := ring.seal(versionKey(c.key, v.Number), v.pack()...)
+		u := ring.seal(versionKey(c.key, v.Number), v.pack(nil)...)
 		if versions = append(versions, u); c.isLive(v.Number) {
 			h.Live = gray.Set{{Number: v.Number, Size: int64(min(len(u.Value), len(c.source))), Sum: gray.ParseSum(v.Checksum)}}
 		} else {

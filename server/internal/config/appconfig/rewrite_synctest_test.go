@@ -114,6 +114,7 @@ func TestReplaceKey_WhileClientsWrite_LosesNothing(t *testing.T) {
 func TestReplaceKey_Interrupted_AnotherNodeCompletesIt(t *testing.T) {
 	bubble(t, func(t *testing.T, s *Store, r *records) {
 		s.publish(t, id("a"), Write{}, "1", "2", "3")
+		s.publish(t, id("large"), Write{}, noise(2*groupBytes), noise(2*groupBytes), noise(2*groupBytes))
 		var writes atomic.Int64
 		r.before = func(consistency.Update) error {
 			if writes.Add(1) > 2 {
@@ -131,5 +132,27 @@ func TestReplaceKey_Interrupted_AnotherNodeCompletesIt(t *testing.T) {
 		time.Sleep(cleanInterval + time.Minute)
 		require.Len(t, r.Record(consistency.DataKeyRecord()).Value, datakey.Size)
 		require.Equal(t, []string{"3 changed 3", "2 changed 2", "1 created 1"}, other.story(t, id("a")))
+	})
+}
+
+func TestReplaceKey_ManyRecords_ShareWritesAndSurviveAConflict(t *testing.T) {
+	bubble(t, func(t *testing.T, s *Store, r *records) {
+		for n := range 100 {
+			s.publish(t, id(fmt.Sprint(n)), Write{}, "1", "2")
+		}
+		former, writes := r.Record(consistency.DataKeyRecord()).Value, r.writes.Load()
+		var overtaken atomic.Bool
+		r.before = func(u consistency.Update) error {
+			if u.Untracked && u.Collection == Collection && !overtaken.Swap(true) {
+				s.publish(t, id("7"), Write{}, "3")
+			}
+			return nil
+		}
+		require.NoError(t, s.ReplaceKey(t.Context()))
+		require.Less(t, r.writes.Load()-writes, int64(10))
+		require.Equal(t, []string{"3 changed 3", "2 changed 2", "1 created 1"}, s.story(t, id("7")))
+		all := append(r.Records(naming.ServiceKey{}, Collection), r.Records(naming.ServiceKey{}, CollectionVersions)...)
+		readable, _ := Readable(all, former, nil)
+		require.Empty(t, readable)
 	})
 }

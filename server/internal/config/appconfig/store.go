@@ -186,8 +186,20 @@ const concurrency = 64
 // lets the others end, so that their outcome is known. A panic of fn continues in the caller.
 func each(ctx context.Context, n int, fn func(n int) error) error {
 	group, running := panics.NewGroup(ctx, concurrency)
-	for i := 0; i < n && running.Err() == nil; i++ {
-		group.Go(func() error { return fn(i) })
+	var started atomic.Int64
+	for range min(n, concurrency) { // a goroutine for each call would have to grow its stack again
+		group.Go(func() error {
+			for running.Err() == nil {
+				i := int(started.Add(1)) - 1
+				if i >= n {
+					break
+				}
+				if err := fn(i); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
 	}
 	if err := group.Wait(); err != nil {
 		return err

@@ -3,7 +3,6 @@ package appconfig
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -84,29 +83,25 @@ func formatOf(k naming.ServiceKey, c, before *Config, w Write) string {
 	return cmp.Or(format, syntax.FormatOf(*w.unknownType, ""), syntax.FormatOf(before.Type, ""))
 }
 
-// check is the result of a syntax check. Retries of a write and both phases of an import reuse it, so that
-// the content is parsed once.
-type check struct {
-	format string
-	sum    [sha256.Size]byte
-	fault  *syntax.Error
-}
-
 // checkSyntax returns the fault of a content, or a [*SyntaxError] if the mode refuses it. Among warnings,
 // only a template is refused, and only by the mode of the namespace. Content that the client has encrypted is not checked.
 func (s *Store) checkSyntax(ctx context.Context, k naming.ServiceKey, c, before *Config, w Write) (*syntax.Error, error) {
-	mode, format := cmp.Or(w.Syntax, s.SyntaxMode(k.Namespace)), formatOf(k, c, before, w)
+	mode, format := w.Syntax, formatOf(k, c, before, w)
+	if mode == "" {
+		mode = s.SyntaxMode(k.Namespace)
+	}
 	if mode == SyntaxOff || format == "" || c.Encrypted(k) {
 		return nil, nil
 	}
-	if sum := sha256.Sum256([]byte(c.Content)); w.checked.format != format || w.checked.sum != sum {
+	work := w.work.on(c.Content)
+	if work.format != format {
 		fault, err := s.checks.Check(ctx, format, c.Content)
 		if err != nil {
 			return nil, err
 		}
-		*w.checked = check{format, sum, fault}
+		work.format, work.fault = format, fault
 	}
-	fault := w.checked.fault
+	fault := work.fault
 	if fault != nil && fault.Template && mode == SyntaxRefuse && s.SyntaxMode(k.Namespace) == SyntaxRefuse {
 		fault = new(*fault)
 		fault.Warning = false

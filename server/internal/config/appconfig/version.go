@@ -87,9 +87,10 @@ const (
 	partContent
 )
 
-func (v *Version) pack() [][]byte {
+// pack returns the compressed parts. work may be nil.
+func (v *Version) pack(work *contentWork) [][]byte {
 	attributes, _ := json.Marshal(v.described()) // numbers and strings have no error
-	return [][]byte{partAttributes: contents.Compress(attributes), partContent: contents.Compress([]byte(v.Content))}
+	return [][]byte{partAttributes: contents.Compress(attributes), partContent: work.compress(v.Content)}
 }
 
 func (s *Store) decodeVersion(r consistency.Record, content bool) (*Version, error) {

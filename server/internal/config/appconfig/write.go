@@ -90,9 +90,9 @@ func growthOf(before, after *head) growth {
 }
 
 // commit checks the limits and writes the version of a draft.
-func (s *Store) commit(ctx context.Context, d draft, dryRun bool) (growth, error) {
+func (s *Store) commit(ctx context.Context, d draft, w Write) (growth, error) {
 	c, v := d.base, d.next
-	parts := v.pack()
+	parts := v.pack(w.work)
 	if size := len(parts[partContent]); size > contents.MaxPacked {
 		return growth{}, contents.TooLarge(size, contents.MaxPacked)
 	}
@@ -103,7 +103,7 @@ func (s *Store) commit(ctx context.Context, d draft, dryRun bool) (growth, error
 		return n < maxDropped && s.limits.tooMany(h, n, slices.Contains(recent, n))
 	})
 	grown := growthOf(before, h)
-	if err := s.admit(grown); err != nil || dryRun {
+	if err := s.admit(grown); err != nil || w.dry() {
 		return grown, err
 	}
 	note := v.audited(c.record.RecordKey, d.present)
