@@ -9,6 +9,7 @@ package attribute
 import (
 	"iter"
 	"reflect"
+	"sync"
 )
 
 // MaxDescription is the limit of a description, in characters.
@@ -59,11 +60,27 @@ func (a Attribute) Optional(holder any) **string { return field[*string](holder,
 
 // field returns nil if the struct has no field of that name, and panics if the field has another type.
 func field[T any](holder any, name string) *T {
-	f := reflect.ValueOf(holder).Elem().FieldByName(name)
-	if !f.IsValid() {
+	v := reflect.ValueOf(holder).Elem()
+	index := fieldsOf(v.Type())[name]
+	if index == nil {
 		return nil
 	}
-	return f.Addr().Interface().(*T)
+	return v.FieldByIndex(index).Addr().Interface().(*T)
+}
+
+var indexes sync.Map //nolint:gochecknoglobals // the results of fieldsOf never change
+
+// fieldsOf returns the indexes of the fields of a struct type, by name. A search by name is too slow for an import.
+func fieldsOf(t reflect.Type) map[string][]int {
+	if known, ok := indexes.Load(t); ok {
+		return known.(map[string][]int)
+	}
+	fields := make(map[string][]int)
+	for _, f := range reflect.VisibleFields(t) {
+		fields[f.Name] = f.Index
+	}
+	indexes.Store(t, fields)
+	return fields
 }
 
 // Of returns all attributes that a struct with fields of type string has, also the empty ones. The result points

@@ -3,8 +3,8 @@ package contents
 import (
 	"bytes"
 	"compress/flate"
-	"encoding/binary"
 	"io"
+	"slices"
 	"sync"
 )
 
@@ -23,11 +23,19 @@ const level = 7
 // smallText is the size in bytes below which the code tables of DEFLATE cost more time than the saved bytes are worth.
 const smallText = 512
 
+const headerSize = 5
+
+// plainHeader returns the start of a stream whose only block has a small text, uncompressed (RFC 1951, 3.2.4).
+func plainHeader(size int) [headerSize]byte {
+	low, high := byte(size&0xff), byte(size>>8&0xff)
+	return [...]byte{1, low, high, ^low, ^high}
+}
+
 // Compress returns a DEFLATE stream.
 func Compress(text []byte) []byte {
-	if size := uint16(len(text)); len(text) < smallText { //nolint:gosec // it is small
-		block := append(make([]byte, 0, 5+len(text)), 1) // the last block, uncompressed (RFC 1951, 3.2.4)
-		return append(binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint16(block, size), ^size), text...)
+	if len(text) < smallText {
+		header := plainHeader(len(text))
+		return slices.Concat(header[:], text)
 	}
 	w := compressors.Get().(*flate.Writer)
 	defer compressors.Put(w)
@@ -38,10 +46,16 @@ func Compress(text []byte) []byte {
 	return out.Bytes()
 }
 
-// Decompress reverses [Compress].
+// Decompress reverses [Compress]. The result may be a part of packed.
 func Decompress(packed []byte) ([]byte, error) {
+	if size := len(packed) - headerSize; size >= 0 && size < smallText && [headerSize]byte(packed) == plainHeader(size) {
+		return packed[headerSize:], nil
+	}
 	r := decompressors.Get()
 	defer decompressors.Put(r)
 	_ = r.(flate.Resetter).Reset(bytes.NewReader(packed), nil) // never fails
-	return io.ReadAll(r.(io.Reader))
+	const usualRatio = 3
+	text := bytes.NewBuffer(make([]byte, 0, usualRatio*len(packed)+bytes.MinRead))
+	_, err := text.ReadFrom(r.(io.Reader))
+	return text.Bytes(), err
 }

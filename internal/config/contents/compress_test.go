@@ -1,6 +1,9 @@
 package contents
 
 import (
+	"bytes"
+	"compress/flate"
+	"io"
 	"strings"
 	"testing"
 
@@ -15,5 +18,8 @@ func TestCompress_AnySize_IsReadBack(t *testing.T) {
 		back, err := Decompress(packed)
 		require.NoError(t, err)
 		require.Equal(t, text, string(back))
+		back, err = io.ReadAll(flate.NewReader(bytes.NewReader(packed)))
+		require.NoError(t, err)
+		require.Equal(t, text, string(back), "it is plain DEFLATE")
 	}
 }

@@ -53,6 +53,9 @@ func (w writer) Write(p []byte) (int, error) {
 }
 
 func escape(s, keep string) string {
+	if !strings.ContainsFunc(s, func(r rune) bool { return (r < ' ' || r > '~') && !strings.ContainsRune(keep, r) }) {
+		return s
+	}
 	var out strings.Builder
 	out.Grow(len(s))
 	for len(s) > 0 {

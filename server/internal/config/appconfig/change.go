@@ -9,7 +9,7 @@ import (
 )
 
 // nextVersion returns the checked version that a change adds; nil if there is nothing to change. present is the
-// live version that the rule of the write names, with its content; nil if there is none.
+// live version that the rule of the write names, with its content unless the write removes it; nil if there is none.
 type nextVersion func(c *snapshot, present *Version) (*Version, error)
 
 // draft is a change that has passed its conditions and checks, and is not written yet.
@@ -85,7 +85,7 @@ func (s *Store) prepare(ctx context.Context, k naming.ServiceKey, w Write, next 
 		c.hot = true // the write may be repeated, and many processes publish what is there already
 		c.tentative = consistency.Tentative(ctx)
 		d.base = c
-		d.present, err = c.version(l.Number, true)
+		d.present, err = c.version(l.Number, !w.removes)
 		if err == nil {
 			d.next, err = next(c, d.present)
 		}

@@ -277,6 +277,7 @@ func (s *Store) importItem(ctx context.Context, item Item, work *contentWork, w 
 // removeItem is [Store.importItem] for a removal. A configuration that does not exist is unchanged.
 func (s *Store) removeItem(ctx context.Context, k naming.ServiceKey, w Write, expected *Seen) Outcome {
 	o := Outcome{Effect: EffectUnchanged}
+	w.removes = true
 	w.IfNumber = nil // a policy applies only to contents
 	result, err := s.change(ctx, k, w, func(c *snapshot, main *Version) (*Version, error) {
 		if len(c.Live) == 0 {

@@ -143,18 +143,21 @@ func (s *Store) indexed(ctx context.Context) error {
 }
 
 func (s *Store) noteAll() {
-	var names []string
-	for _, r := range s.records.Records(naming.ServiceKey{}, Collection) {
-		names = append(names, r.Name)
-	}
+	records := s.records.Records(naming.ServiceKey{}, Collection)
+	gone := make(map[string]struct{})
 	s.mu.Lock()
-	for k := range s.entries { // it may be gone
-		names = append(names, recordKey(k).Name)
+	for k := range s.entries {
+		gone[recordKey(k).Name] = struct{}{}
 	}
-	names = slices.AppendSeq(names, maps.Keys(s.sealed))
+	for name := range s.sealed {
+		gone[name] = struct{}{}
+	}
 	s.mu.Unlock()
-	slices.Sort(names) // so that the sorted lists grow at their end
-	for _, name := range slices.Compact(names) {
+	for _, r := range records { // they are sorted, so the sorted lists grow at their end
+		delete(gone, r.Name)
+		s.note(r.Name)
+	}
+	for _, name := range slices.Sorted(maps.Keys(gone)) {
 		s.note(name)
 	}
 }

@@ -1,11 +1,9 @@
 package appconfig
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"iter"
-	"maps"
 	"slices"
 	"sort"
 	"time"
@@ -156,16 +154,20 @@ func (s *Store) ModifiedSince(ctx context.Context, f Filter, since time.Time) ([
 	if err := s.indexed(ctx); err != nil {
 		return nil, err
 	}
-	modified := make(map[naming.ServiceKey]int64)
+	var found []Position
 	s.mu.Lock()
 	for k, e := range s.entries {
 		if (f.Namespace == "" || f.Namespace == k.Namespace) && e.head.ModifiedMs >= since.UnixMilli() {
-			modified[k] = e.head.ModifiedMs
+			found = append(found, Position{e.head.ModifiedMs, k})
 		}
 	}
 	s.mu.Unlock()
-	keys := slices.DeleteFunc(slices.Collect(maps.Keys(modified)), func(k naming.ServiceKey) bool { return f.Key != nil && !f.Key(k) })
-	slices.SortFunc(keys, func(a, b naming.ServiceKey) int { return cmp.Or(cmp.Compare(modified[b], modified[a]), a.Compare(b)) })
+	found = slices.DeleteFunc(found, func(p Position) bool { return f.Key != nil && !f.Key(p.Key) })
+	slices.SortFunc(found, Position.compare)
+	keys := make([]naming.ServiceKey, len(found))
+	for n, p := range found {
+		keys[n] = p.Key
+	}
 	return keys, nil
 }
 

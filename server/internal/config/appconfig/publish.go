@@ -41,6 +41,7 @@ type Write struct {
 	Propose *Collector
 
 	approved    *Approved
+	removes     bool    // the write needs no content
 	origin      int64   // see [Item]
 	unknownType *string // the type that [Store.Set] has replaced with text, such as yml
 	work        *contentWork
@@ -174,7 +175,7 @@ func (s *Store) Remove(ctx context.Context, k naming.ServiceKey, w Write) error 
 // RemoveExisting is [Store.Remove] that fails with [ErrMissing] if there is nothing to remove.
 func (s *Store) RemoveExisting(ctx context.Context, k naming.ServiceKey, w Write) (Result, error) {
 	missing := ErrMissing
-	w.Rule = Rule{}
+	w.Rule, w.removes = Rule{}, true
 	return s.change(ctx, k, w, func(c *snapshot, _ *Version) (*Version, error) {
 		if len(c.Live) == 0 && !c.lost {
 			return nil, missing

@@ -3,7 +3,6 @@ package transfer
 import (
 	"context"
 	"fmt"
-	"maps"
 	"strings"
 
 	"github.com/aymanbagabas/go-udiff"
@@ -145,10 +144,9 @@ func Diff(k naming.ServiceKey, version *appconfig.Version, next *appconfig.Confi
 }
 
 func changedAttributes(before, after *appconfig.Config) (changes []api.AttributeChange) {
-	to := maps.Collect(attribute.Of(after).All())
-	for name, from := range attribute.Of(before).All() {
-		if from != to[name] {
-			changes = append(changes, api.AttributeChange{Name: name, From: from, To: to[name]})
+	for _, a := range attribute.All() {
+		if from, to := *a.Text(before), *a.Text(after); from != to {
+			changes = append(changes, api.AttributeChange{Name: a.Key, From: from, To: to})
 		}
 	}
 	return changes
