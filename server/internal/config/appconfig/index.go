@@ -20,8 +20,6 @@ type entry struct {
 	head *head
 }
 
-func (e *entry) compare(k naming.ServiceKey) int { return e.key.Compare(k) }
-
 // Changed is a listener of the records. It runs on the goroutine of the state machine, so it only queues the
 // name of the record.
 func (s *Store) Changed(e consistency.ServiceChanged) {
@@ -153,7 +151,7 @@ func (s *Store) noteAll() {
 		gone[name] = struct{}{}
 	}
 	s.mu.Unlock()
-	for _, r := range records { // they are sorted, so the sorted lists grow at their end
+	for _, r := range records {
 		delete(gone, r.Name)
 		s.note(r.Name)
 	}
@@ -203,24 +201,9 @@ func (s *Store) setHeadLocked(k naming.ServiceKey, h *head) {
 	all, live := h.sizes()
 	s.protected += h.protectedBytes() - e.head.protectedBytes()
 	s.size, s.live, e.head = s.size+all-allBefore, s.live+live-liveBefore, h
-	listed := len(s.listed)
-	s.listed = withMember(s.listed, e, h.exists())
-	s.released = withMember(s.released, e, len(h.releases()) > 0)
-	s.removed = withMember(s.removed, e, h != nil && len(h.Live) == 0)
-	if s.counts[e.key.Namespace] += len(s.listed) - listed; s.counts[e.key.Namespace] == 0 {
-		delete(s.counts, e.key.Namespace)
-	}
-}
-
-// withMember adds an entry to a sorted list, or removes it.
-func withMember(list []*entry, e *entry, member bool) []*entry {
-	switch at, found := slices.BinarySearchFunc(list, e.key, (*entry).compare); {
-	case member && !found:
-		return slices.Insert(list, at, e)
-	case !member && found:
-		return slices.Delete(list, at, at+1)
-	}
-	return list
+	s.listed.set(e, h.exists())
+	s.released.set(e, len(h.releases()) > 0)
+	s.removed.set(e, h != nil && len(h.Live) == 0)
 }
 
 // Counts returns the number of configurations in each namespace that has some. It visits no configuration.
@@ -228,5 +211,5 @@ func (s *Store) Counts() map[string]int {
 	s.catchUp()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return maps.Clone(s.counts)
+	return maps.Clone(s.listed.counts)
 }

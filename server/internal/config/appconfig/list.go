@@ -5,7 +5,6 @@ import (
 	"errors"
 	"iter"
 	"slices"
-	"sort"
 	"time"
 
 	"rollcall/internal/config/attribute"
@@ -13,7 +12,7 @@ import (
 )
 
 // Filter selects configurations. Each function may be nil, and costs more than the one before: with none,
-// a page costs what it holds.
+// a page reads only what it holds.
 type Filter struct {
 	Namespace string // empty: all
 	// Released selects configurations with gray releases. One without a main content is described by its
@@ -39,28 +38,15 @@ type Listed struct {
 // chunk is the number of keys that an iteration copies at a time.
 const chunk = 256
 
-// rangeLocked returns the entries that a filter selects without its functions.
-func (s *Store) rangeLocked(f Filter) []*entry {
-	list := s.listed
+// entriesOf returns the entries from which a filter selects. [Store.mu] guards them.
+func (s *Store) entriesOf(f Filter) *sortedEntries {
 	switch {
 	case f.Removed:
-		list = s.removed
+		return s.removed
 	case f.Released:
-		list = s.released
+		return s.released
 	}
-	if f.Namespace == "" {
-		return list
-	}
-	list = list[sort.Search(len(list), func(n int) bool { return list[n].key.Namespace >= f.Namespace }):]
-	return list[:sort.Search(len(list), func(n int) bool { return list[n].key.Namespace > f.Namespace })]
-}
-
-func keysOf(entries []*entry) []naming.ServiceKey {
-	keys := make([]naming.ServiceKey, len(entries))
-	for n, e := range entries {
-		keys[n] = e.key
-	}
-	return keys
+	return s.listed
 }
 
 // walk yields the keys after a key that a filter selects without Version and Content.
@@ -68,9 +54,7 @@ func (s *Store) walk(f Filter, after naming.ServiceKey) iter.Seq[naming.ServiceK
 	return func(yield func(naming.ServiceKey) bool) {
 		for {
 			s.mu.Lock()
-			list := s.rangeLocked(f)
-			list = list[sort.Search(len(list), func(n int) bool { return list[n].compare(after) > 0 }):]
-			keys := keysOf(list[:min(len(list), chunk)])
+			keys := s.entriesOf(f).keys(f.Namespace, after, 0, chunk)
 			s.mu.Unlock()
 			if len(keys) == 0 {
 				return
@@ -234,9 +218,8 @@ func (s *Store) pageKeys(ctx context.Context, f Filter, offset, limit int) (keys
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	list := s.rangeLocked(f)
-	rest := list[min(offset, len(list)):]
-	return keysOf(rest[:min(limit, len(rest))]), len(list), nil
+	entries := s.entriesOf(f)
+	return entries.keys(f.Namespace, naming.ServiceKey{}, offset, limit), entries.count(f.Namespace), nil
 }
 
 // ByID returns the keys of the configurations with some numbers of [ID]. Unknown numbers are absent.

@@ -94,10 +94,9 @@ type Store struct {
 	closed     bool
 	entries    map[naming.ServiceKey]*entry
 	cache      *cache
-	listed     []*entry         // that have a main content, sorted by key
-	released   []*entry         // that have gray releases, sorted by key
-	removed    []*entry         // that have no live version, sorted by key
-	counts     map[string]int   // of listed entries, by namespace
+	listed     *sortedEntries   // that have a main content
+	released   *sortedEntries   // that have gray releases
+	removed    *sortedEntries   // that have no live version
 	size, live int64            // bytes of everything, and of the live versions
 	protected  int64            // bytes of the previous versions that are never dropped for space
 	sealed     map[string]error // why a head cannot be read, by its name
@@ -114,7 +113,8 @@ func New(records Records, keys Keys, limits Limits, log *problem.Reporter, reg p
 		warnings: rate.NewLimiter(rate.Every(time.Second), 20),
 		wakeCh:   make(chan struct{}, 1), trimming: make(turn, 1), importing: semaphore.NewWeighted(importBytes),
 		entries: make(map[naming.ServiceKey]*entry), joins: make(map[naming.ServiceKey]*joining), sealed: make(map[string]error),
-		counts: make(map[string]int), cache: newCache(), checks: parsing.NewQueue(),
+		listed: newSortedEntries(), released: newSortedEntries(), removed: newSortedEntries(),
+		cache: newCache(), checks: parsing.NewQueue(),
 		broken: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "rollcall_appconfig_syntax_warnings_total", Help: "Configurations that were published in spite of a syntax error.",
 		}),
