@@ -98,7 +98,8 @@ func (c *Change) run(ctx context.Context, result api.Imported, items []appconfig
 		Code: api.CodeConflict, Text: "configurations or files have changed since the plan was made", Hint: "review the present plan, and apply that one",
 	}
 	var approve func([]appconfig.Outcome) error
-	if c.Options.Plan != "" || current != nil {
+	// An apply keeps to the plan that it has just made, so that it needs no dry run to be safe.
+	if c.Options.Plan != "" || current != nil || batch.IsApply() && policy == appconfig.Overwrite {
 		approve = func(plan []appconfig.Outcome) error {
 			if current != nil && !current(plan) {
 				return errOvertaken
@@ -200,7 +201,7 @@ func reported(result *api.Imported, k naming.ServiceKey, o appconfig.Outcome) ap
 	if result.Namespace == api.AllNamespaces {
 		out.Namespace = k.Namespace
 	}
-	if result.DryRun {
+	if result.DryRun || o.Effect == appconfig.EffectUnwritten {
 		out.Seen, out.Releases = o.Seen.Number, o.Seen.Releases
 	} else if o.Version != nil {
 		out.Number = o.Version.Number

@@ -10,6 +10,7 @@
 //   - Items read their content again for the write, so that a large set is never in memory unpacked.
 //   - No node stores a plan. Its id is a hash, and the request that applies it carries the files again, so any node
 //     can serve it. A refusal returns the present plan, which the caller compares with its own.
+//   - An apply and an undo keep to their own plan, so a caller that shows no preview needs only one request.
 //   - No record lists a batch. Each version has its ID and its size, so an undo finds it in the history, lasts as long as
 //     that does, and knows when a part is missing. Older releases ignore the field.
 //   - An export records each version in the metadata, and the store remembers what an apply has written or found equal.

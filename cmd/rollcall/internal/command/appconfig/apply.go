@@ -131,18 +131,46 @@ func packFiles(b *bundle.Bundle) ([]byte, error) {
 	for _, n := range b.Skipped {
 		files = append(files, bundle.File{Group: n.Group, DataID: n.DataID, Content: func() (string, error) { return "", nil }})
 	}
-	var zip bytes.Buffer
-	err := bundle.NewZipWriter(&zip, bundle.FormatNew).Copy(files)
-	return zip.Bytes(), err
+	return bundle.Pack(files)
 }
 
 func (a *applyCommand) planAndApply() error {
 	c, q := a.command, a.query
-	plan, err := a.plan()
-	if err != nil {
-		plan.DryRun = q.DryRun
-		return reportImported(a.Tool, c, plan, a.explainConflicts(plan, err))
+	var plan api.Imported
+	// The server makes a plan for each request, and keeps to it. The command needs that plan first only to show it, or
+	// to prepare for what the server does not guard: removals, discarded changes and the wait.
+	if q.DryRun || q.Prune || q.ForceConflicts || *a.wait.limit > 0 {
+		var err error
+		plan, err = a.plan()
+		if err != nil {
+			plan.DryRun = q.DryRun
+			return reportImported(a.Tool, c, plan, a.explainConflicts(plan, err))
+		}
+		if err := a.review(plan); err != nil || q.DryRun {
+			return err
+		}
 	}
+	q.Plan = plan.Plan
+	result, err := a.send(q)
+	switch {
+	case isOutdatedPlan(result, err):
+		return errOutdatedPlan(plan, result)
+	case lacksApproval(result, err):
+		return errNeedsApproval(c, q.Namespace)
+	case err == nil && q.Propose:
+		return reportProposedPlan(a.Tool, c, a.server, result)
+	case result.Batch == "":
+		err = a.explainConflicts(result, err)
+	}
+	if err := reportImported(a.Tool, c, result, err); err != nil {
+		return err
+	}
+	return a.wait.end(c, a.server, versionsOf(result)...)
+}
+
+// review checks a plan and begins the wait. It prints the plan of a dry run, and asks before removals.
+func (a *applyCommand) review(plan api.Imported) error {
+	c, q := a.command, a.query
 	var keys []naming.ServiceKey
 	for _, v := range versionsOf(plan) {
 		keys = append(keys, v.ConfigKey())
@@ -174,22 +202,9 @@ func (a *applyCommand) planAndApply() error {
 	}
 	if len(removed) > 0 && !q.Propose {
 		question := fmt.Sprintf("This removes %s from the namespace %s", countConfigs(len(removed)), plan.Namespace)
-		if err := confirmPlan(a.Tool, c, plan, question); err != nil {
-			return err
-		}
+		return confirmPlan(a.Tool, c, plan, question)
 	}
-	q.Plan = plan.Plan
-	result, err := a.send(q)
-	if isOutdatedPlan(result, err) {
-		return errOutdatedPlan(plan, result)
-	}
-	if err == nil && q.Propose {
-		return reportProposedPlan(a.Tool, c, a.server, result)
-	}
-	if err := reportImported(a.Tool, c, result, err); err != nil {
-		return err
-	}
-	return a.wait.end(c, a.server, versionsOf(result)...)
+	return nil
 }
 
 // plan makes a dry run, with diffs if it is going to be shown.

@@ -70,6 +70,11 @@ func isOutdatedPlan(result api.Imported, err error) bool {
 	return cli.HasCode(err, api.CodeConflict) && result.Plan != ""
 }
 
+// lacksApproval reports whether the server has written nothing, because the changes can only be proposed.
+func lacksApproval(result api.Imported, err error) bool {
+	return cli.HasCode(err, api.CodeApprovalRequired) && result.Batch == ""
+}
+
 // errOutdatedPlan returns the error for a plan that was refused, with its differences from the present one.
 func errOutdatedPlan(shown, present api.Imported) error {
 	const text = "nothing was changed, because configurations have changed since the plan was made. Run the command again"

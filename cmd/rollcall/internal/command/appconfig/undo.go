@@ -75,27 +75,57 @@ func (u *undoCommand) run(c *cobra.Command, cl *admin.Client, args []string) err
 		return u.list(c, cl)
 	}
 	q := u.query
+	q.Batch = args[0]
+	var plan api.Imported
+	// The server makes a plan for each request, and keeps to it. The command needs that plan first only to show it, to
+	// check its namespace, or to begin the wait.
+	if q.DryRun || !u.Yes || q.Propose || c.Flags().Changed("namespace") || *u.wait.limit > 0 {
+		var err error
+		if plan, err = u.review(c, cl, q); err != nil || q.DryRun {
+			return err
+		}
+	}
+	q.Plan = plan.Plan
+	result, err := cl.UndoBatch(c.Context(), q)
+	switch {
+	case isOutdatedPlan(result, err):
+		return errOutdatedPlan(plan, result)
+	case lacksApproval(result, err):
+		return errNeedsApproval(c, result.Namespace)
+	case err == nil && q.Propose:
+		return reportProposedPlan(u.Tool, c, cl, result)
+	}
+	if err := reportImported(u.Tool, c, result, cmp.Or(err, checkUndoable(result))); err != nil {
+		return err
+	}
+	return u.wait.end(c, cl, versionsOf(result)...)
+}
+
+func checkUndoable(result api.Imported) error {
+	if slices.ContainsFunc(result.Items, func(i api.ImportedConfig) bool { return i.Action != api.ImportSkipped }) {
+		return nil
+	}
+	return errors.New("nothing was changed: none of the configurations can be undone")
+}
+
+// review returns the plan of an undo, and begins the wait. It prints the plan of a dry run, and asks before changes.
+func (u *undoCommand) review(c *cobra.Command, cl *admin.Client, q api.UndoQuery) (api.Imported, error) {
 	needsConfirmation := !u.Yes && !q.Propose
-	q.Diff = q.DryRun || needsConfirmation
-	q.Batch, q.DryRun = args[0], true
+	q.Diff, q.DryRun = q.DryRun || needsConfirmation, true
 	plan, err := cl.UndoBatch(c.Context(), q)
 	switch {
 	case plan.Namespace == api.AllNamespaces && c.Flags().Changed("namespace"):
-		return errors.New("nothing was changed: the batch has several namespaces, and is undone whole. Leave out -n")
+		return plan, errors.New("nothing was changed: the batch has several namespaces, and is undone whole. Leave out -n")
 	case plan.Namespace == api.AllNamespaces || plan.Namespace == "":
 	case c.Flags().Changed("namespace") && plan.Namespace != cmp.Or(u.Namespace, naming.DefaultNamespace):
-		return fmt.Errorf("nothing was changed: the batch belongs to the namespace %s. Name that with -n", plan.Namespace)
+		return plan, fmt.Errorf("nothing was changed: the batch belongs to the namespace %s. Name that with -n", plan.Namespace)
 	}
-	undoable := func(i api.ImportedConfig) bool { return i.Action != api.ImportSkipped }
-	if err == nil && !slices.ContainsFunc(plan.Items, undoable) {
-		err = errors.New("nothing was changed: none of the configurations can be undone")
-	}
-	if err != nil || u.query.DryRun {
+	if err = cmp.Or(err, checkUndoable(plan)); err != nil || u.query.DryRun {
 		plan.DryRun = u.query.DryRun
-		return reportImported(u.Tool, c, plan, err)
+		return plan, reportImported(u.Tool, c, plan, err)
 	}
 	if plan.ApprovalRequired && !q.Propose {
-		return errNeedsApproval(c, plan.Namespace)
+		return plan, errNeedsApproval(c, plan.Namespace)
 	}
 	var keys []naming.ServiceKey
 	counts := make(map[string]int)
@@ -104,30 +134,14 @@ func (u *undoCommand) run(c *cobra.Command, cl *admin.Client, args []string) err
 		counts[i.Action]++
 	}
 	changes := len(keys) - counts[api.ImportUnchanged] - counts[api.ImportSkipped]
-	if err := u.wait.begin(c, cl, keys...); err != nil {
-		return err
+	if err := u.wait.begin(c, cl, keys...); err != nil || changes == 0 || q.Propose {
+		return plan, err
 	}
-	if changes > 0 && !q.Propose {
-		where := "the namespace " + plan.Namespace
-		if plan.Namespace == api.AllNamespaces {
-			where = "several namespaces"
-		}
-		if err := confirmPlan(u.Tool, c, plan, "This changes "+countConfigs(changes)+" in "+where); err != nil {
-			return err
-		}
+	where := "the namespace " + plan.Namespace
+	if plan.Namespace == api.AllNamespaces {
+		where = "several namespaces"
 	}
-	q.DryRun, q.Diff, q.Plan = false, false, plan.Plan
-	result, err := cl.UndoBatch(c.Context(), q)
-	if isOutdatedPlan(result, err) {
-		return errOutdatedPlan(plan, result)
-	}
-	if err == nil && q.Propose {
-		return reportProposedPlan(u.Tool, c, cl, result)
-	}
-	if err := reportImported(u.Tool, c, result, err); err != nil {
-		return err
-	}
-	return u.wait.end(c, cl, versionsOf(result)...)
+	return plan, confirmPlan(u.Tool, c, plan, "This changes "+countConfigs(changes)+" in "+where)
 }
 
 func (u *undoCommand) list(c *cobra.Command, cl *admin.Client) error {
