@@ -45,14 +45,17 @@ func New(server, token, version string) (*Client, error) {
 	return c.WithTLS(nil), nil
 }
 
+// IdleConnections is the number of simultaneous calls whose connections a Client keeps for further ones.
+const IdleConnections = 32
+
 // WithTLS returns a Client that uses this configuration for https.
 func (c *Client) WithTLS(cfg *tls.Config) *Client {
 	other := *c
 	other.tls = cfg
 	other.http = &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{
 		Proxy: http.ProxyFromEnvironment, TLSClientConfig: cfg, IdleConnTimeout: httpcall.IdleTimeout,
-		ExpectContinueTimeout: 5 * time.Second,
-		DialContext:           dialServer(c.at, (&socket.Dialer{Dialer: net.Dialer{Timeout: 4 * time.Second}}).DialContext),
+		ExpectContinueTimeout: 5 * time.Second, MaxIdleConnsPerHost: IdleConnections,
+		DialContext: dialServer(c.at, (&socket.Dialer{Dialer: net.Dialer{Timeout: 4 * time.Second}}).DialContext),
 	}}
 	return &other
 }

@@ -23,29 +23,23 @@ var (
 // CopyConfig publishes a configuration of another server, or removes it if it has no content there. before
 // is the checksum of the last copy, empty if there is none. It reports whether it changed anything.
 func (c *Client) CopyConfig(ctx context.Context, k naming.ServiceKey, from NacosConfig, before string) (bool, error) {
-	if needed, err := c.WouldCopyConfig(ctx, k, from, before); !needed {
+	here, needed, err := c.planCopy(ctx, k, from, before)
+	switch {
+	case !needed:
 		return false, err
+	case from.Note != "" && !quirks.IsDubboMapping(k): // only the Nacos call merges a mapping
+		err = c.copyWithNote(ctx, k, from, here)
+	default:
+		err = c.copyAsNacos(ctx, k, from, before)
 	}
-	write := c.copyAsNacos
-	if from.Note != "" && !quirks.IsDubboMapping(k) { // only the Nacos call merges a mapping
-		write = c.copyWithNote
-	}
-	err := write(ctx, k, from, before)
 	if hasStatus(err, http.StatusConflict) {
 		return false, ErrChangedHere
 	}
 	return err == nil, configFault(err)
 }
 
-func (c *Client) copyWithNote(ctx context.Context, k naming.ServiceKey, from NacosConfig, before string) error {
-	here, err := c.ReadConfig(ctx, k)
-	if e, ok := errors.AsType[*api.Error](err); err != nil && (!ok || e.Code != api.CodeNotFound) {
-		return err
-	}
-	if here.MD5 != before {
-		return ErrChangedHere
-	}
-	w := api.ConfigWrite{Note: from.Note, IfNumber: &here.Number}
+func (c *Client) copyWithNote(ctx context.Context, k naming.ServiceKey, from NacosConfig, here int64) (err error) {
+	w := api.ConfigWrite{Note: from.Note, IfNumber: &here}
 	if from.Content == "" {
 		_, err = c.DeleteConfig(ctx, k, w)
 		return err
@@ -68,17 +62,23 @@ func (c *Client) copyAsNacos(ctx context.Context, k naming.ServiceKey, from Naco
 
 // WouldCopyConfig reports whether [Client.CopyConfig] would write, and writes nothing.
 func (c *Client) WouldCopyConfig(ctx context.Context, k naming.ServiceKey, from NacosConfig, before string) (bool, error) {
-	here, err := c.Config(ctx, k)
-	switch {
-	case err != nil && !isMissing(err):
-		return false, configFault(err)
-	case here == from.Content:
-		return false, nil
+	_, needed, err := c.planCopy(ctx, k, from, before)
+	return needed, err
+}
+
+// planCopy is [Client.WouldCopyConfig] that also returns the number of the main content here; 0: there is none.
+func (c *Client) planCopy(ctx context.Context, k naming.ServiceKey, from NacosConfig, before string) (int64, bool, error) {
+	here, err := c.ReadConfig(ctx, k)
+	switch e, refused := errors.AsType[*api.Error](err); {
+	case err != nil && (!refused || e.Code != api.CodeNotFound):
+		return 0, false, configFault(err)
+	case here.Content == from.Content:
+		return here.Number, false, nil
 	case quirks.IsDubboMapping(k) && from.Content != "": // the server adds Dubbo's names to those that are there
-	case (NacosConfig{Content: here}).Checksum() != before:
-		return false, ErrChangedHere
+	case here.MD5 != before:
+		return here.Number, false, ErrChangedHere
 	}
-	return true, nil
+	return here.Number, true, nil
 }
 
 // configFault tells the refusal of one configuration from that of the caller.

@@ -14,5 +14,6 @@
 //
 // # Goroutines
 //
-// Each round of an import copies in [importWorkers] goroutines, and waits for them.
+// Each round of an import copies in [importWorkers] goroutines, and waits for them. Only [sourceReaders] of them
+// call the source at a time.
 package nacosimport

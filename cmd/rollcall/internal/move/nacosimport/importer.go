@@ -12,6 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
@@ -41,6 +43,7 @@ type Importer struct {
 	Releases int // that NameReleases has named
 
 	from      *admin.NacosReader
+	readers   *semaphore.Weighted
 	to        *admin.Client
 	namespace string
 	marks     []string // the notes for the addresses of the source; it writes the first
@@ -65,6 +68,7 @@ type Importer struct {
 // note prints one line; several goroutines call it.
 func NewImporter(from *admin.Client, server string, to *admin.Client, namespace string, note func(string, ...any)) *Importer {
 	i := &Importer{namespace: namespace, note: note, known: make(map[naming.ServiceKey]imported)}
+	i.readers = semaphore.NewWeighted(sourceReaders)
 	i.orphans = make(map[naming.ServiceKey]*problem.Kind)
 	i.ownAt, i.equalAt = make(map[naming.ServiceKey]int64), make(map[naming.ServiceKey]int64)
 	i.Use(from, to)
@@ -101,7 +105,8 @@ type imported struct {
 }
 
 const (
-	importWorkers = 4 // configurations that are copied at a time
+	importWorkers = admin.IdleConnections // configurations that are copied at a time; their writes share entries of Raft
+	sourceReaders = 4                     // of them that read at a time, because Nacos asks its database for each
 
 	// No checksum shows that a limit or an attribute was corrected, so a refused content is tried again.
 	// The pause grows with its size, so that the traffic does not.
@@ -219,13 +224,23 @@ func (i *Importer) transfer(ctx context.Context, k naming.ServiceKey, was import
 	}
 }
 
-func (i *Importer) attempt(ctx context.Context, k naming.ServiceKey, was imported, h history) (imported, error) {
-	from, err := i.from.Read(ctx, k)
-	now := imported{stamp: from.Stamp, sum: from.Checksum(), base: was.base, copied: was.copied, here: h.state()}
-	now.retryAt = time.Now().Add(min(importRetry+time.Duration(len(from.Content))*retryPerByte, longestRetry))
-	if err == nil && from.Content != "" {
-		now.beta, err = i.from.Beta(ctx, k)
+// read returns a configuration of the source, and the clients of its gray release.
+func (i *Importer) read(ctx context.Context, k naming.ServiceKey) (from admin.NacosConfig, beta string, err error) {
+	if err := i.readers.Acquire(ctx, 1); err != nil {
+		return from, "", err
 	}
+	defer i.readers.Release(1)
+	from, err = i.from.Read(ctx, k)
+	if err == nil && from.Content != "" {
+		beta, err = i.from.Beta(ctx, k)
+	}
+	return from, beta, err
+}
+
+func (i *Importer) attempt(ctx context.Context, k naming.ServiceKey, was imported, h history) (imported, error) {
+	from, beta, err := i.read(ctx, k)
+	now := imported{stamp: from.Stamp, sum: from.Checksum(), base: was.base, copied: was.copied, here: h.state(), beta: beta}
+	now.retryAt = time.Now().Add(min(importRetry+time.Duration(len(from.Content))*retryPerByte, longestRetry))
 	base := was.base
 	switch {
 	case err != nil:
