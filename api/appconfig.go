@@ -99,6 +99,13 @@ type ConfigsQuery struct {
 	Page
 }
 
+// ConfigContentsQuery is the query of GET /rollcall/v1/configs/contents. The answer has the main contents with their
+// attributes, in the order of the names. It leaves out those that do not exist, and the rest once it has 4 MiB.
+type ConfigContentsQuery struct {
+	Namespace string `query:"namespace"`        // empty: the default one
+	Configs   string `query:"configs,required"` // GROUP/DATAID, separated by commas
+}
+
 // ConfigValuesQuery is the query of GET /rollcall/v1/configs/values.
 type ConfigValuesQuery struct {
 	Namespace string `query:"namespace"`      // empty: the default one; or AllNamespaces

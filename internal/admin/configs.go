@@ -8,6 +8,7 @@ import (
 	"iter"
 	"net/http"
 	"net/url"
+	"strings"
 	"unicode/utf8"
 
 	"rollcall/api"
@@ -30,6 +31,14 @@ func (c *Client) FindConfigs(ctx context.Context, q api.ConfigsQuery) ([]api.Con
 // missing one is an [*api.Error] with [api.CodeNotFound].
 func (c *Client) ReadConfig(ctx context.Context, k naming.ServiceKey) (api.Config, error) {
 	return callAPI[api.Config](ctx, c, http.MethodGet, "config", api.ConfigNameOf(k), nil)
+}
+
+// ReadContents returns the main contents of some configurations GROUP/DATAID. It may leave out any of them; see
+// [api.ConfigContentsQuery].
+func (c *Client) ReadContents(ctx context.Context, namespace string, names []string) ([]api.ConfigState, error) {
+	q := api.ConfigContentsQuery{Namespace: namespace, Configs: strings.Join(names, ",")}
+	list, err := callAPI[api.List[api.ConfigState]](ctx, c, http.MethodGet, "configs/contents", q, nil)
+	return list.Items, err
 }
 
 // ReadConfigVersion is [Client.ReadConfig] for the version with a number. The mark of a removal has no content.

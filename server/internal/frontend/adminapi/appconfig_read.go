@@ -23,6 +23,7 @@ func configRoutes() []route {
 		call("GET", "configs/compare", access.ReadConfig, "Which configurations of two namespaces are equal, differ or are missing", comparer.configs),
 		call("GET", "configs/compare/keys", access.ReadConfig, "Which keys of a configuration differ or are missing in two namespaces", comparer.keys),
 		call("POST", "configs/search", access.ReadConfig, "Lines of configurations that have a text; namespace=* searches all namespaces", searchConfigs),
+		call("GET", "configs/contents", access.ReadConfig, "Some configurations with their contents, until the answer has 4 MiB", readContents),
 		call("GET", "config", access.ReadConfig, "A configuration with its content and its gray releases, or the version with a number", readConfig),
 		call("PATCH", "config", access.WriteConfig, "Publish content or attributes; the others stay as they are", publishConfig, withContent),
 		call("DELETE", "config", access.WriteConfig, "Remove a configuration with its gray releases; its history stays", removeConfig),
@@ -69,6 +70,36 @@ func readConfig(q *request, asked api.ConfigQuery, _ none) (out api.Config, err 
 		out.Releases = append(out.Releases, transfer.State(k, r))
 	}
 	return out, err
+}
+
+// maxContentsBytes ends an answer of [readContents].
+const maxContentsBytes = 4 << 20
+
+func readContents(q *request, asked api.ConfigContentsQuery, _ none) (out api.List[api.ConfigState], _ error) {
+	keys, err := parseConfigNames("configs", cmp.Or(asked.Namespace, naming.DefaultNamespace), asked.Configs)
+	if err != nil {
+		return out, err
+	}
+	for _, k := range keys {
+		if err := q.Allow(k); err != nil {
+			return out, err
+		}
+	}
+	const attributeBytes = 512 // so that a name that is repeated cannot make the answer large
+	out.Items = []api.ConfigState{}
+	for size, n := 0, 0; n < len(keys) && size < maxContentsBytes; n++ {
+		v, err := q.Backend.Configs.Get(q.Context(), keys[n])
+		if err != nil {
+			return out, err
+		}
+		size += attributeBytes
+		if v != nil {
+			out.Items = append(out.Items, transfer.State(keys[n], v))
+			size += len(v.Content) + len(v.Schema) + len(v.DataKey)
+		}
+	}
+	out.Total = len(out.Items)
+	return out, nil
 }
 
 // noSuchVersion tells a wrong number from a wrong name.

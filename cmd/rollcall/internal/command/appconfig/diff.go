@@ -30,6 +30,7 @@ type diffCommand struct {
 
 	command *cobra.Command
 	server  *admin.Client
+	fetched map[naming.ServiceKey]api.ConfigState // see readAhead
 }
 
 func newDiff(t *cli.Tool) *cobra.Command {
@@ -166,11 +167,14 @@ func (p diffPair) compare() (*diffItem, error) {
 	return out, nil
 }
 
-// show compares pairs and prints their differences. As text it keeps one pair in memory at a time.
+// show compares pairs and prints their differences. As text it keeps only the contents of one request in memory.
 func (d *diffCommand) show(pairs []diffPair) error {
 	text := !d.Structured() && d.Output != "name"
 	found := []diffItem{}
-	for _, p := range pairs {
+	for n, p := range pairs {
+		if n%readAtOnce == 0 {
+			d.readAhead(unread(pairs[n:min(n+readAtOnce, len(pairs))]))
+		}
 		difference, err := p.compare()
 		if err != nil {
 			return err
@@ -216,9 +220,8 @@ func (d *diffCommand) noteApproval(found []diffItem) {
 func (d *diffCommand) noteReleases(p diffPair) {
 	for _, s := range []*api.ConfigState{p.from.stored, p.to.stored} {
 		if s != nil && s.Live && s.Release == "" && s.ReleaseCount > 0 {
-			k := naming.ServiceKey{Namespace: s.Namespace, Group: s.Group, Name: s.DataID}
 			cli.Printf(d.command.ErrOrStderr(), "warning: %s has %s, and only its main content is compared: see %s\n",
-				s.DataID, cli.Counted(s.ReleaseCount, "gray release"), hint.Config("gray list", k))
+				s.DataID, cli.Counted(s.ReleaseCount, "gray release"), hint.Config("gray list", keyOfState(s)))
 		}
 	}
 }

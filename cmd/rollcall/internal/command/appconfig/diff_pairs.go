@@ -18,7 +18,7 @@ func (d *diffCommand) listedSide(s api.ConfigState) diffSide {
 	return diffSide{
 		label: s.Namespace + "/" + s.Group + "/" + s.DataID, md5: s.MD5, attributes: onlyListed(attribute.Of(&s)), stored: &s,
 		content: func() (string, error) {
-			c, err := d.server.ReadConfig(d.command.Context(), naming.ServiceKey{Namespace: s.Namespace, Group: s.Group, Name: s.DataID})
+			c, err := d.read(keyOfState(&s))
 			return c.Content, err
 		},
 	}
@@ -41,13 +41,15 @@ func (d *diffCommand) readSide(c api.Config) diffSide {
 	}
 	side := d.listedSide(c.ConfigState)
 	side.content = func() (string, error) { return c.Content, nil }
-	side.attributes = attribute.Of(&c.ConfigState)
+	attributes := c.ConfigState
+	attributes.Content = "" // they can outlast the side
+	side.attributes = attribute.Of(&attributes)
 	return side
 }
 
 // presentSide reads a configuration, which need not exist.
 func (d *diffCommand) presentSide(k naming.ServiceKey) (diffSide, error) {
-	c, err := d.server.ReadConfig(d.command.Context(), k)
+	c, err := d.read(k)
 	if cli.HasCode(err, api.CodeNotFound) {
 		return diffSide{}, nil
 	}
@@ -96,17 +98,16 @@ func (d *diffCommand) files(source string) error {
 		return err
 	}
 	files := make(map[[2]string]diffSide, len(b.Files))
+	var incomplete []*api.ConfigState // the files name attributes that the list lacks
 	for _, f := range b.Files {
 		name := [2]string{f.Group, f.DataID}
 		files[name] = diffSide{label: f.Path, md5: f.MD5, attributes: f.Attributes, content: f.Content}
 		if side, exists := stored[name]; exists && f.Attributes != onlyListed(f.Attributes) {
-			full, err := d.presentSide(naming.ServiceKey{Namespace: d.Namespace, Group: f.Group, Name: f.DataID})
-			if err != nil {
-				return err
-			}
-			side.attributes = full.attributes
-			stored[name] = side
+			incomplete = append(incomplete, side.stored)
 		}
+	}
+	if err := d.completeAttributes(stored, incomplete); err != nil {
+		return err
 	}
 	if d.prune {
 		if err := d.addGrayOnly(stored, files); err != nil {
@@ -118,6 +119,24 @@ func (d *diffCommand) files(source string) error {
 		return errUnrecognized(source)
 	}
 	return err
+}
+
+// completeAttributes gives the sides of some listed configurations all their attributes.
+func (d *diffCommand) completeAttributes(sides map[[2]string]diffSide, configs []*api.ConfigState) error {
+	for some := range slices.Chunk(configs, readAtOnce) {
+		d.readAhead(some)
+		for _, s := range some {
+			full, err := d.presentSide(keyOfState(s))
+			if err != nil {
+				return err
+			}
+			name := [2]string{s.Group, s.DataID}
+			side := sides[name]
+			side.attributes = full.attributes
+			sides[name] = side
+		}
+	}
+	return nil
 }
 
 // addGrayOnly adds the configurations that have only gray releases and no file, because prune removes those too.
@@ -132,7 +151,7 @@ func (d *diffCommand) addGrayOnly(stored, files map[[2]string]diffSide) error {
 		side := d.listedSide(s)
 		side.label += " (gray release " + s.Release + ")"
 		side.content = func() (string, error) {
-			c, err := d.server.ReadConfigVersion(ctx, naming.ServiceKey{Namespace: s.Namespace, Group: s.Group, Name: s.DataID}, s.Number)
+			c, err := d.server.ReadConfigVersion(ctx, keyOfState(&s), s.Number)
 			return c.Content, err
 		}
 		stored[name] = side

@@ -43,6 +43,7 @@ export interface Routes {
   'GET configs/batches': { query: { namespace?: string }; body: undefined; result: ListOfRecentBatch }
   'GET configs/compare': { query: { namespace?: string; with: string; q?: string; state?: string; keys?: boolean; size?: number; after?: string }; body: undefined; result: ConfigComparison }
   'GET configs/compare/keys': { query: { namespace?: string; group?: string; dataId: string; with: string }; body: undefined; result: KeyComparison }
+  'GET configs/contents': { query: { namespace?: string; configs: string }; body: undefined; result: ListOfConfigState }
   'GET configs/export': { query: { namespace?: string; group?: string; dataId?: string; q?: string; app?: string; tag?: string; type?: string; gray?: boolean; configs?: string; partial?: boolean }; body: undefined; result: Blob }
   'GET configs/listeners': { query: { address: string; namespace?: string; size?: number; after?: string }; body: undefined; result: ListOfConfigListener }
   'GET configs/releases': { query: { namespace?: string; group?: string; dataId?: string; size?: number; after?: string }; body: undefined; result: ListOfConfigRelease }
