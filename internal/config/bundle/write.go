@@ -42,15 +42,18 @@ func NewZipWriter(w io.Writer, format Format) *Writer { return newZipWriter(w, f
 // Pack returns a zip of some files for an upload; see [Writer.Copy].
 //
 // Compressing and unpacking thousands of files takes longer than sending them. So a large number of them stays
-// uncompressed, if that takes at most half of [MaxUpload].
+// uncompressed, if it then still fits well into [MaxUpload].
 func Pack(files []File) ([]byte, error) {
-	const manyFiles, headerBytes = 1000, 128
+	const manyFiles, headerBytes = 1000, 160
 	size, compressFrom := 0, 0
 	for _, f := range files {
-		size += f.Size + headerBytes + 2*(len(f.Group)+len(f.DataID))
+		size += f.Size + headerBytes + 3*(len(f.Group)+len(f.DataID)) // in two headers and the metadata
+		for _, value := range f.All() {
+			size += len(value)
+		}
 	}
 	var out bytes.Buffer
-	if len(files) >= manyFiles && size <= MaxUpload/2 {
+	if len(files) >= manyFiles && size <= MaxUpload-MaxUpload/8 {
 		compressFrom = 64 * smallFile
 		out.Grow(size)
 	}

@@ -158,7 +158,7 @@ func TestPack_CompressesUnlessManyFilesFitTheLimit(t *testing.T) {
 	for _, c := range []struct {
 		files, otherBytes int
 		compressed        bool
-	}{{10, 0, true}, {1000, 0, false}, {1000, bundle.MaxUpload / 2, true}} {
+	}{{10, 0, true}, {1000, 0, false}, {1000, bundle.MaxUpload, true}} {
 		files[0].Size = len(content) + c.otherBytes
 		packed, err := bundle.Pack(files[:c.files])
 		require.NoError(t, err)
