@@ -16,8 +16,9 @@ import (
 // node is a table with its source.
 type node struct {
 	*Table
-	away atomic.Bool // there is no leader
-	live sync.Map    // of gray.Set, by key
+	away  atomic.Bool  // there is no leader
+	asked atomic.Int64 // calls of Certain
+	live  sync.Map     // of gray.Set, by key
 }
 
 func newNode(t testing.TB) *node {
@@ -42,6 +43,7 @@ func (n *node) Live(k naming.ServiceKey) (gray.Set, bool) {
 func (*node) Unknown(context.Context, naming.ServiceKey) error { return nil }
 
 func (n *node) Certain(context.Context) error {
+	n.asked.Add(1)
 	if n.away.Load() {
 		return errors.New("no leader")
 	}

@@ -5,7 +5,8 @@
 //
 //   - A notice has no content. The client compares checksums, so that a lost or repeated notice does no harm.
 //   - A client is told that its content differs only after the leader has confirmed that this node is up
-//     to date, or when a change arrives.
+//     to date, or when a change arrives. One confirmation lasts until the client reports a content that it has not
+//     read here, because until then it cannot be ahead of this node.
 //   - A client that reports checksums and may forget a notice is notified until it reports the current one.
 //   - A client may listen to what it may not read. Its notices are withheld until it gets the permission.
 //   - A client may listen to a configuration that was never stored in this cluster, because it has not been
@@ -22,6 +23,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -51,7 +53,8 @@ type Table struct {
 	skipped prometheus.Counter
 	expiry  *time.Timer // starts remind when the oldest closed watcher expires
 
-	receivers []receiver
+	receivers     []receiver
+	verifications atomic.Uint64 // that have begun
 
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc
@@ -66,6 +69,7 @@ type Table struct {
 	told       []*watch            // that may have to be told again
 	unverified map[*watch]struct{} // that differ, until the leader confirms that this node is up to date
 	withheld   map[*watch]struct{} // that differ, while their clients may not read them
+	verified   uint64              // the number of the newest verification that the leader has confirmed
 	timing     bool                // remind will run
 }
 
@@ -156,11 +160,13 @@ func (t *Table) Changed(k naming.ServiceKey) {
 // verify waits until this node is up to date, and then reports the first of the watches that has a checksum for a
 // configuration that is not stored. Call it without the lock.
 func (t *Table) verify(ctx context.Context, differ []*watch) error {
+	number := t.verifications.Add(1)
 	if err := t.source.Certain(ctx); err != nil {
 		return err
 	}
 	empty := gray.SumOf("") // some SDKs send this checksum if they have nothing
 	t.mu.Lock()
+	t.verified = max(t.verified, number)
 	n := slices.IndexFunc(differ, func(x *watch) bool { return !x.entry.stored && x.sum.Shown() != "" && x.sum != empty })
 	t.mu.Unlock()
 	if n < 0 {

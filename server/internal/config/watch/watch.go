@@ -2,6 +2,7 @@ package watch
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"rollcall/internal/problem"
@@ -20,11 +21,12 @@ type Watcher struct {
 	watches       map[*entry]*watch
 	queue         []*watch
 	inFlight      map[uint64]*watch
-	reports       bool  // see [agent.SDK.ReportsChecksum]
-	keepsNotices  bool  // see [agent.SDK.KeepsNotices]
-	erasesNotices bool  // see [agent.SDK.ErasesNotices]
-	syncedAt      int64 // of the last Listen without a difference, in milliseconds
-	leaving       bool  // after Dismiss
+	reports       bool   // see [agent.SDK.ReportsChecksum]
+	keepsNotices  bool   // see [agent.SDK.KeepsNotices]
+	erasesNotices bool   // see [agent.SDK.ErasesNotices]
+	syncedAt      int64  // of the last Listen without a difference, in milliseconds
+	reportedAfter uint64 // the verifications that had begun when it last reported a checksum that was new to this node
+	leaving       bool   // after Dismiss
 	closed        bool
 	paused        bool     // it was closed with the answer to a long poll
 	unsure        bool     // see [Listener.Unsure]
@@ -137,9 +139,12 @@ func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
 		t.mu.Unlock()
 		return changed
 	}
-	t.mu.Unlock()
-	err := t.verify(ctx, differ)
-	t.mu.Lock()
+	var err error
+	if w.mayBeAhead(differ) {
+		t.mu.Unlock()
+		err = t.verify(ctx, differ)
+		t.mu.Lock()
+	}
 	defer t.mu.Unlock()
 	changed = w.erasable()
 	for _, x := range differ {
@@ -166,6 +171,12 @@ func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
 	return changed
 }
 
+// mayBeAhead reports whether the client may know more about some watches than this node does. Otherwise a change that
+// this node has applied explains their difference, and its listeners need not each wait for the leader.
+func (w *Watcher) mayBeAhead(differ []*watch) bool {
+	return w.table.verified <= w.reportedAfter || slices.ContainsFunc(differ, func(x *watch) bool { return !x.entry.stored })
+}
+
 // missing reports whether a client has a configuration that was never here.
 func (t *Table) missing(x *watch) bool {
 	if x.entry.stored {
@@ -179,7 +190,10 @@ func (t *Table) missing(x *watch) bool {
 
 // add makes the client listen to an entry.
 func (w *Watcher) add(e *entry, k Known) *watch {
-	x := w.watches[e]
+	x, sum := w.watches[e], gray.ParseSum(k.MD5)
+	if x == nil || x.sum != sum || k.Unsure {
+		w.reportedAfter = w.table.verifications.Load()
+	}
 	if x == nil {
 		x = &watch{watcher: w, entry: e, place: int32(len(e.watches))} //nolint:gosec // there are fewer
 		x.choose()
@@ -188,7 +202,7 @@ func (w *Watcher) add(e *entry, k Known) *watch {
 		w.table.watches++
 	}
 	delete(w.table.withheld, x)
-	x.sum, x.public, x.state, x.dirty = gray.ParseSum(k.MD5), k.Public, silent, false
+	x.sum, x.public, x.state, x.dirty = sum, k.Public, silent, false
 	x.reading, x.read = false, false
 	if x.current() {
 		x.repeats = 0

@@ -267,3 +267,30 @@ func TestChanged_MatchesClientsOnlyWhenTheRulesChange(t *testing.T) {
 		require.True(t, l.has(t, id("a"), "2"))
 	})
 }
+
+func TestWatcher_AsksTheLeaderOnlyAboutAContentFromElsewhere(t *testing.T) {
+	bubble(t, func(t *testing.T, s *node) {
+		s.set(id("a"), "1")
+		listeners := []*listener{s.listener(), s.listener(), s.listener()}
+		for _, l := range listeners {
+			defer l.Close()
+			require.False(t, l.has(t, id("a"), "1"))
+		}
+		for _, change := range [][2]string{{"1", "2"}, {"2", "3"}} {
+			s.set(id("a"), change[1])
+			for _, l := range listeners {
+				require.Equal(t, 1, l.told())
+				require.True(t, l.has(t, id("a"), change[0]))
+				l.Served(id("a"), gray.SumOf(change[1]).String())
+				require.False(t, l.has(t, id("a"), change[1]))
+			}
+		}
+		require.EqualValues(t, 1, s.asked.Load())
+
+		s.away.Store(true)
+		require.False(t, listeners[0].has(t, id("a"), "4"), "this node may lag behind that content")
+		require.False(t, listeners[0].has(t, id("a"), "4"), "a failed confirmation does not count")
+		s.set(id("b"), "1")
+		require.False(t, listeners[1].has(t, id("b"), ""), "the client may have seen a removal")
+	})
+}
