@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"weak"
 
 	"rollcall/naming"
 )
@@ -45,13 +46,12 @@ type service struct {
 	verdicts  map[naming.InstanceKey]*naming.Verdict // without those of passed checks
 	// doubled is set when a reader found one address with several publishers: then an
 	// equal registration can still change which of them is shown.
-	doubled  bool
-	unusable int32            // instances that are published as unhealthy, disabled or without weight
-	revision uint64           // raised with each publication
-	last     *naming.Instance // the one that was published last; nil if there was none
-
-	connections int32 // publishers that are not the ip:port of their only instance
-	respelled   int32 // other publishers whose ip is not in its canonical spelling
+	doubled   bool
+	unusable  int32            // instances that are published as unhealthy, disabled or without weight
+	irregular int32            // publishers that are not the canonical ip:port of their only instance
+	revision  uint32           // raised with each publication; it wraps around
+	last      *naming.Instance // the one that was published last; nil if there was none
+	indexes   *indexes         // nil: the service is small
 }
 
 type record struct {
@@ -152,13 +152,19 @@ func (d *DataStore) Service(k naming.ServiceKey) (naming.Service, bool) {
 		d.mu.RUnlock()
 		return naming.Service{Key: k}, false
 	}
+	out := naming.Service{Key: k, Settings: s.settings}
+	out.Overrides, out.Clusters = maps.Clone(s.overrides), maps.Clone(s.clusters)
+	out.Verdicts = s.withPassedChecks(maps.Clone(s.verdicts), s.published)
+	if last := s.lastSorted(); last != nil {
+		d.mu.RUnlock()
+		out.Instances, out.Lives = last.instances, last.lives
+		return out, true
+	}
 	rows := make([]record, 0, s.instances)
 	for _, records := range s.publishers {
 		rows = append(rows, records...)
 	}
-	out := naming.Service{Key: k, Settings: s.settings}
-	out.Overrides, out.Clusters, out.Verdicts = maps.Clone(s.overrides), maps.Clone(s.clusters), s.withPassedChecks(maps.Clone(s.verdicts), rows)
-	revision, doubled := s.revision, s.doubled
+	revision, doubled, large := s.revision, s.doubled, s.indexes != nil
 	d.mu.RUnlock()
 
 	slices.SortFunc(rows, func(a, b record) int {
@@ -181,7 +187,25 @@ func (d *DataStore) Service(k naming.ServiceKey) (naming.Service, bool) {
 			return d.Service(k)
 		}
 	}
+	if large {
+		d.mu.RLock()
+		if s.revision == revision {
+			s.indexes.sorted.Store(new(weak.Make(&sorted{out.Instances, out.Lives})))
+		}
+		d.mu.RUnlock()
+	}
 	return out, true
+}
+
+// published iterates over the instances of all publishers.
+func (s *service) published(yield func(*naming.Instance) bool) {
+	for _, records := range s.publishers {
+		for _, r := range records {
+			if !yield(r.instance) {
+				return
+			}
+		}
+	}
 }
 
 // columnsOf returns the instances of records, and their lives as [naming.Service] has them.

@@ -10,14 +10,16 @@ import (
 	"rollcall/naming"
 )
 
-// This file finds the instances at one address. The publisher of an HTTP or persistent instance is
-// its ip:port, so the map of publishers is the index. Two counts for each service tell when that
-// lookup is incomplete; then the publishers are scanned, without a copy.
+// This file finds the instances at one address. The publisher of an HTTP or persistent instance is its ip:port, so the
+// map of publishers is the index. If a service has other publishers, it is scanned while it is small, and otherwise has
+// [indexes].
 
 // setPublisher replaces the records of a publisher.
 func (s *service) setPublisher(publisher string, records []record) {
-	s.countPublisher(publisher, s.publishers[publisher], -1)
+	old := s.publishers[publisher]
+	s.countPublisher(publisher, old, -1)
 	s.countPublisher(publisher, records, 1)
+	s.reindex(publisher, old, records)
 	if len(records) == 0 {
 		delete(s.publishers, publisher)
 		return
@@ -32,12 +34,11 @@ func (s *service) countPublisher(publisher string, records []record, delta int32
 			s.unusable += delta
 		}
 	}
-	switch {
-	case len(records) == 0:
-	case len(records) > 1 || !isAddressOf(publisher, records[0].instance):
-		s.connections += delta
-	case naming.CanonicalHost(records[0].instance.IP) != records[0].instance.IP:
-		s.respelled += delta
+	if len(records) == 0 {
+		return
+	}
+	if i := records[0].instance; len(records) > 1 || !isAddressOf(publisher, i) || naming.CanonicalHost(i.IP) != i.IP {
+		s.irregular += delta
 	}
 }
 
@@ -48,14 +49,23 @@ func isAddressOf(publisher string, i *naming.Instance) bool {
 	return ok && rest == string(strconv.AppendInt(append(buffer[:0], ':'), int64(i.Port), 10))
 }
 
-// candidates calls fn with the records of the publisher at an address, or of all publishers if scan is set.
-func (s *service) candidates(address string, scan bool, fn func(publisher string, r record)) {
-	if !scan {
+// candidates calls fn with the records at an address in every spelling, and with a few others.
+func (s *service) candidates(ip string, port int, fn func(publisher string, r record)) {
+	switch {
+	case s.irregular == 0:
+		address := naming.Address(naming.CanonicalHost(ip), port)
 		for _, r := range s.publishers[address] {
 			fn(address, r)
 		}
-		return
+	case s.indexes != nil:
+		s.indexed(ip, port, fn)
+	default:
+		s.scan(fn)
 	}
+}
+
+// scan calls fn with all records.
+func (s *service) scan(fn func(publisher string, r record)) {
 	for publisher, records := range s.publishers {
 		for _, r := range records {
 			fn(publisher, r)
@@ -72,7 +82,7 @@ func (d *DataStore) AtAddress(svc naming.ServiceKey, ip string, port int) []Datu
 		return nil
 	}
 	var out []Datum
-	s.candidates(naming.Address(naming.CanonicalHost(ip), port), s.connections+s.respelled > 0, func(publisher string, r record) {
+	s.candidates(ip, port, func(publisher string, r record) {
 		if i := r.instance; i.Port == port && naming.SameHost(i.IP, ip) {
 			out = append(out, r.datum(svc, publisher))
 		}
@@ -94,7 +104,7 @@ func (d *DataStore) Matching(svc naming.ServiceKey, fits func(*naming.Instance) 
 		return nil
 	}
 	var out []Datum
-	s.candidates("", true, func(publisher string, r record) {
+	s.scan(func(publisher string, r record) {
 		if fits(r.instance) {
 			out = append(out, r.datum(s.key, publisher))
 		}
@@ -112,7 +122,7 @@ func (d *DataStore) ServiceAt(svc naming.ServiceKey, k naming.InstanceKey) (nami
 		return out, false
 	}
 	var shown record
-	s.candidates(k.Address(), s.connections > 0, func(_ string, r record) {
+	s.candidates(k.IP, k.Port, func(_ string, r record) {
 		if r.instance.Key() != k {
 			return
 		}
@@ -124,7 +134,7 @@ func (d *DataStore) ServiceAt(svc naming.ServiceKey, k naming.InstanceKey) (nami
 	out.Overrides, out.Verdicts = only(s.overrides, k), only(s.verdicts, k)
 	if shown.instance != nil {
 		out.Instances, out.Lives = columnsOf([]record{shown})
-		out.Verdicts = s.withPassedChecks(out.Verdicts, []record{shown})
+		out.Verdicts = s.withPassedChecks(out.Verdicts, slices.Values(out.Instances))
 	}
 	return out, true
 }

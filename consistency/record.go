@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 
@@ -274,13 +275,16 @@ func (s *service) read(k RecordKey, value []byte) {
 }
 
 // withPassedChecks adds to out a verdict for each row that is registered as unhealthy and has passed its check.
-func (s *service) withPassedChecks(out map[naming.InstanceKey]*naming.Verdict, rows []record) map[naming.InstanceKey]*naming.Verdict {
+func (s *service) withPassedChecks(out map[naming.InstanceKey]*naming.Verdict, instances iter.Seq[*naming.Instance]) map[naming.InstanceKey]*naming.Verdict {
 	records := s.records[CollectionVerdicts]
-	if len(records) == 0 {
+	switch {
+	case len(records) == 0:
 		return nil
+	case s.unusable == 0:
+		return out
 	}
-	for _, r := range rows {
-		if k := r.instance.Key(); !r.instance.Healthy && out[k] == nil {
+	for i := range instances {
+		if k := i.Key(); !i.Healthy && out[k] == nil {
 			if _, value := records.get(k.String()); value != nil && ReadVerdict(value).Process == "" {
 				out = with(out, k, &naming.Verdict{Healthy: true})
 			}

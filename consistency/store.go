@@ -19,14 +19,13 @@ type Store interface {
 	// order; nil if it has none.
 	Published(svc naming.ServiceKey, publisher string) []*naming.Instance
 	// Service returns the service; ok is false if the store has no data of it. Among several
-	// publishers of one address the newest version is shown. The value is the caller's.
+	// publishers of one address the newest version is shown. The maps are the caller's, the slices are shared.
 	Service(svc naming.ServiceKey) (s naming.Service, ok bool)
-	// ServiceAt is Service with only the instance, override, verdict and cluster of one key. It takes
-	// constant time unless the service has instances of gRPC connections.
+	// ServiceAt is Service with only the instance, override, verdict and cluster of one key. Its cost
+	// hardly grows with the service.
 	ServiceAt(svc naming.ServiceKey, k naming.InstanceKey) (s naming.Service, ok bool)
 	// AtAddress returns the instances of all publishers at ip:port, in every spelling of the ip, sorted
-	// by key and publisher. It takes constant time unless the service has instances of gRPC
-	// connections or ips that are not canonical.
+	// by key and publisher. Its cost hardly grows with the service.
 	AtAddress(svc naming.ServiceKey, ip string, port int) []Datum
 	// Matching returns the instances of all publishers that fit, sorted by key and publisher. It
 	// copies no others. fits runs under the lock of the table: it must not call the store.
