@@ -57,11 +57,6 @@ type departure struct {
 	version     uint64           // of the removal
 }
 
-// repeats reports whether d is the same removal as o, reported for an earlier connection of the client.
-func (d *departure) repeats(o *departure) bool {
-	return o.version == d.version && o.Instance == d.Instance && o.Returned.IsZero()
-}
-
 // isCrash reports whether the instance has ended without deregistering.
 func (d *departure) isCrash() bool {
 	return d.endedAlone() || d.Cause == consistency.CauseNodeLost
@@ -107,71 +102,96 @@ func (s *service) limitFor(d *departure) int {
 	return maxDepartures / 2
 }
 
-func (s *service) depart(d departure) {
-	for n, o := range s.Departures {
-		if o.replacement != nil && o.replacement.Instance == d.Instance { // its later entries are not older
-			s.Departures[n].replacement = nil
-		}
+// absences returns the departures of an instance from which it has not returned.
+func (s *service) absences(k naming.InstanceKey) (out []*departure) {
+	if len(s.Departures) == 0 {
+		return nil
 	}
+	for _, n := range s.indexed().of[k].absences {
+		out = append(out, &s.Departures[n])
+	}
+	return out
+}
+
+func (s *service) depart(d departure) {
+	x := s.indexed()
+	for _, n := range x.closedBy[d.Instance] { // its later entries are not older
+		s.Departures[n].replacement = nil
+	}
+	delete(x.closedBy, d.Instance)
 	d.Remaining, d.Habit, d.Arrived, d.Open = uncounted, s.Habit, s.Arrived, true
 	if d.endedAlone() {
-		if before := s.last(func(o *departure) bool { return o.Instance == d.Instance }); before != nil && before.isLooping(d.At) {
-			d.Loop = before.Loop
+		if before, found := x.of[d.Instance]; found && s.Departures[before.last].isLooping(d.At) {
+			d.Loop = s.Departures[before.last].Loop
 		}
-		crash := s.last((*departure).endedAlone)
-		if crash == nil || s.Habit.Orderly&1 == 1 || d.At.Sub(crash.At) > restartSpan {
+		if x.lastCrash < 0 || s.Habit.Orderly&1 == 1 || d.At.Sub(s.Departures[x.lastCrash].At) > restartSpan {
 			s.Habit.add(false)
 		}
 	}
+	x.add(len(s.Departures), &d)
 	s.Departures = append(s.Departures, d)
 }
 
 // arrive records a registration. It closes its own departure, or else the newest open one.
 func (s *service) arrive(k consistency.Key, now time.Time, reconnected bool) {
-	d := s.last(func(d *departure) bool { return d.Instance == k.Instance && d.Returned.IsZero() })
+	if len(s.Departures) == 0 { // most registrations need no index
+		if !reconnected {
+			s.Arrived = now
+		}
+		return
+	}
+	x := s.indexed()
+	n, returned := x.takeAbsence(k.Instance)
 	switch {
-	case d != nil:
-		d.Returned = now
-		s.countRestart(d)
+	case returned:
+		s.Departures[n].Returned = now
+		s.countRestart(&s.Departures[n])
 	case reconnected:
 		return
 	default:
 		s.Arrived = now
 	}
-	if d == nil || !d.Open {
-		d = s.last(func(d *departure) bool { return d.Open })
+	for found := returned; !found || !s.Departures[n].Open; {
+		if n, found = pop(&x.open); !found {
+			return
+		}
 	}
-	if d != nil {
-		d.Open, d.replacement = false, new(k)
-	}
+	s.Departures[n].Open, s.Departures[n].replacement = false, new(k)
+	x.closedBy[k.Instance] = inserted(x.closedBy[k.Instance], n)
 }
 
 // reconnected records that a client has left an entry behind for another connection. If that entry is older than the
 // one that has closed a departure, the instance was no replacement.
 func (s *service) reconnected(old consistency.Key) {
-	d := s.last(func(d *departure) bool { return d.replacement != nil && d.replacement.Instance == old.Instance })
-	if d != nil {
-		d.Open = d.Returned.IsZero() && d.replacement.Publisher != old.Publisher
-		d.replacement = nil
+	if len(s.Departures) == 0 {
+		return
+	}
+	x := s.indexed()
+	closed := x.closedBy[old.Instance]
+	n, found := pop(&closed)
+	if !found {
+		return
+	}
+	d := &s.Departures[n]
+	d.Open = d.Returned.IsZero() && d.replacement.Publisher != old.Publisher
+	d.replacement, x.closedBy[old.Instance] = nil, closed
+	if d.Open {
+		x.open = inserted(x.open, n)
 	}
 }
 
 // countRestart notes the return of an instance.
 func (s *service) countRestart(d *departure) {
-	isRestart := func(o *departure) bool { return o.Instance == d.Instance && o.endedAlone() }
-	if !isRestart(d) {
+	if !d.endedAlone() {
 		return
 	}
 	s.restarts++
-	count := 0
-	first := s.last(func(o *departure) bool {
-		if isRestart(o) {
-			count++
-		}
-		return count == restartCount
-	})
-	if d.Loop.IsZero() && first != nil && d.At.Sub(first.At) <= restartSpan {
-		d.Loop = first.At
+	crashes := s.indexed().of[d.Instance].crashes
+	if !d.Loop.IsZero() || len(crashes) < restartCount {
+		return
+	}
+	if first := s.Departures[crashes[len(crashes)-restartCount]].At; d.At.Sub(first) <= restartSpan {
+		d.Loop = first
 	}
 }
 
@@ -180,9 +200,14 @@ func (s *service) expireDepartures(now time.Time) {
 	if s.isDown() {
 		now = s.Emptied
 	}
-	s.Departures = slices.DeleteFunc(s.Departures, func(d departure) bool {
-		return now.Sub(d.At) >= departureLife &&
-			s.last(func(o *departure) bool { return o.isLooping(now) && o.Loop.Equal(d.At) }) == nil
+	loops := make(map[int64]bool) // by their starts
+	for n := range s.Departures {
+		if d := &s.Departures[n]; d.isLooping(now) {
+			loops[d.Loop.UnixNano()] = true
+		}
+	}
+	s.index, s.Departures = nil, slices.DeleteFunc(s.Departures, func(d departure) bool {
+		return now.Sub(d.At) >= departureLife && !loops[d.At.UnixNano()]
 	})
 	if len(s.Departures) == 0 {
 		s.Departures = nil

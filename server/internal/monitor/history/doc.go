@@ -56,7 +56,8 @@
 // each step with a change, and takes less than 3 KB. Only saving visits all services, hourly if nothing changes.
 // The search for incidents holds the lock, and visits each publication that a service has received. It therefore skips
 // the services without callers. A service whose instances have all deregistered keeps only its timeline after ten
-// minutes without callers, so that short-lived services do not use up the limit of departures.
+// minutes without callers, so that short-lived services do not use up the limit of departures. Of the services
+// without instances and without callers, 2,000 are kept; see [Tracker.forgetGoneLocked].
 //
 // # Goroutines
 //

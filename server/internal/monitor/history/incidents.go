@@ -184,7 +184,8 @@ func (t *Tracker) dismissHere(_ context.Context, k naming.ServiceKey) (failing b
 	if s := t.departed[k]; s != nil {
 		failing = len(t.incidentsLocked(k, s, make(map[*publication]bool))) > 0
 		t.departures -= len(s.Departures)
-		t.touchLocked(k).Departures = nil
+		t.touchLocked(k)
+		s.Departures, s.index = nil, nil
 	}
 	return failing, nil
 }

@@ -27,14 +27,20 @@ type service struct {
 	Removal    string         // the cause of the removal of its last instance; empty: that is no outage
 	Ends       *legacyCrashes // only in a history of release 0.5.0
 
+	index    *departureIndex                  // see [service.indexed]
 	received []*publication                   // that are known to have reached an instance
 	gone     bool                             // it has no instances
+	called   bool                             // it has had callers at this node since it has gone
 	restarts int32                            // since it was counted
 	written  time.Time                        // of its last change; zero: that is unknown
-	needed   time.Time                        // when its outage last had instances, or callers at this node
+	born     uptime                           // when this node first saw it
+	needed   uptime                           // when its outage last had instances, or callers at this node
 	matchAt  time.Time                        // see [Tracker.Unmatched]
 	overdue  map[naming.InstanceKey]time.Time // since when an instance has been unhealthy for lack of heartbeats
 }
+
+// uptime is a moment as the time since the start of the tracker. It takes a third of the memory of a [time.Time].
+type uptime = time.Duration
 
 // isDown reports whether the service has had instances, and has none in traffic.
 func (s *service) isDown() bool {
@@ -46,7 +52,7 @@ func (s *service) isDown() bool {
 func (t *Tracker) touchLocked(k naming.ServiceKey) *service {
 	s := t.all[k]
 	if s == nil {
-		s = new(service)
+		s = &service{born: time.Since(t.started)}
 		t.all[k] = s
 		// After a crash of all nodes, only the file tells that the service had instances.
 		t.saveAfter = min(t.saveAfter, time.Duration(len(t.all))*savePausePerService)
@@ -132,7 +138,7 @@ func (t *Tracker) applyLocked(c *change) {
 }
 
 // isDoubled reports whether an instance was registered by a client that has reconnected, and whose old connection is
-// still open. It visits all instances, so it looks only if the arrival could close a departure.
+// still open. It looks only if the arrival could close a departure.
 func (t *Tracker) isDoubled(s *service, c *change) bool {
 	return len(s.Departures) > 0 && len(t.router.Store(true).AtAddress(c.Service, c.Instance.IP, c.Instance.Port)) > 1
 }
@@ -147,7 +153,12 @@ func (t *Tracker) removedLocked(s *service, c *change, at time.Time) {
 		s.Removal = "snapshot restored"
 	}
 	d := departure{Instance: c.Instance, At: at, Cause: c.Cause, version: c.Version.Time}
-	if c.Source != consistency.SourceLive || !c.Before.Ephemeral || c.Before.IsCopy() || s.last(d.repeats) != nil {
+	if c.Source != consistency.SourceLive || !c.Before.Ephemeral || c.Before.IsCopy() {
+		return
+	}
+	absences := s.absences(d.Instance)
+	// The store reports one removal for each earlier connection of the client.
+	if slices.ContainsFunc(absences, func(o *departure) bool { return o.version == d.version }) {
 		return
 	}
 	if d.Cause == consistency.CauseClient {
@@ -156,7 +167,7 @@ func (t *Tracker) removedLocked(s *service, c *change, at time.Time) {
 		return
 	}
 	// The history that a starting node has copied can have a removal that the node applies only later.
-	known := s.last(func(o *departure) bool { return o.Open && o.Instance == d.Instance }) != nil
+	known := slices.ContainsFunc(absences, func(o *departure) bool { return o.Open })
 	if !known && t.departures < s.limitFor(&d) && t.wasServing(c) {
 		s.depart(d)
 		t.departures++
@@ -180,9 +191,14 @@ func (t *Tracker) countLocked(k naming.ServiceKey, s *service) {
 	for n := len(s.Departures) - 1; n >= 0 && s.Departures[n].Remaining == uncounted; n-- {
 		s.Departures[n].Remaining = count
 	}
-	s.restarts, s.gone, s.needed = 0, len(present.Instances) == 0, now
-	if !s.gone {
-		s.Removal = ""
+	if len(s.Departures) < minIndexed {
+		s.index = nil
+	}
+	s.restarts, s.gone, s.needed = 0, len(present.Instances) == 0, now.Sub(t.started)
+	if s.gone {
+		t.gone++
+	} else {
+		s.Removal, s.called = "", false
 	}
 	t.unsynced = t.unsynced || count == 0 || !s.Emptied.IsZero()
 	if count == 0 {

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -18,7 +19,7 @@ const (
 	interval = time.Second // between two rounds
 
 	maxDepartures = 100_000 // in all services
-	maxGone       = 2000    // services without instances whose history is kept
+	maxGone       = 2000    // services without instances and without callers whose history is kept
 )
 
 var errFull = errors.New("too many instances have ended")
@@ -61,6 +62,7 @@ type Tracker struct {
 	unmatched    services                 // see [Tracker.Unmatched]
 	empty        services                 // without an instance in traffic
 	departures   int                      // in all services
+	gone         int                      // at least the number of services that count toward maxGone
 	moved        map[consistency.Key]bool // the instances whose clients have just reconnected
 	publications map[Version]*publication
 	recipients   int                          // the size of all audiences
@@ -131,6 +133,8 @@ func (t *Tracker) round(ctx context.Context) {
 	if now.Sub(t.expired) >= time.Minute {
 		t.expired = now
 		t.expireLocked(now)
+	} else if t.gone > maxGone {
+		t.forgetGoneLocked(now)
 	}
 	var full error
 	if t.departures >= maxDepartures {
@@ -177,29 +181,22 @@ func (t *Tracker) Flush() {
 	t.mu.Unlock()
 }
 
-// expireLocked forgets what is too old to be judged, and the services that have been gone for longest.
+// expireLocked forgets what is too old to be judged.
 func (t *Tracker) expireLocked(now time.Time) {
 	t.gaps = slices.DeleteFunc(t.gaps, func(g gap) bool { return now.Sub(g.To) > day })
-	var gone []naming.ServiceKey
 	for k, s := range t.empty {
 		if s.isDown() && (!s.gone || t.Called(k)) {
-			s.needed = now
-		} else if now.Sub(s.needed) >= retention {
-			s.Removal, gone = "", append(gone, k)
-			// A record means that the service has callers at another node.
-			if _, stored := t.recordsLocked()[k]; !stored && s.last((*departure).isCrash) == nil {
-				s.Departures = nil
+			s.needed, s.called = now.Sub(t.started), s.gone
+		} else if now.Sub(t.started)-s.needed >= retention {
+			s.Removal = ""
+			if now.Sub(s.Emptied) > day {
+				t.forgetServiceLocked(k)
+			} else if !t.isStoredLocked(k) && s.last((*departure).isCrash) == nil {
+				s.Departures, s.index = nil, nil
 			}
 		}
 	}
-	slices.SortFunc(gone, func(a, b naming.ServiceKey) int { return t.all[b].Emptied.Compare(t.all[a].Emptied) })
-	for n, k := range gone {
-		if n >= maxGone || now.Sub(t.all[k].Emptied) > day {
-			compactmap.Delete(&t.all, k)
-			compactmap.Delete(&t.empty, k)
-			compactmap.Delete(&t.departed, k)
-		}
-	}
+	t.forgetGoneLocked(now)
 	t.departures = 0
 	compactmap.DeleteFunc(&t.departed, func(_ naming.ServiceKey, s *service) bool {
 		s.expireDepartures(now)
@@ -207,4 +204,46 @@ func (t *Tracker) expireLocked(now time.Time) {
 		return len(s.Departures) == 0
 	})
 	t.expirePublicationsLocked(now)
+}
+
+// isStoredLocked reports whether a service has a stored outage, which means that it has callers at some node.
+func (t *Tracker) isStoredLocked(k naming.ServiceKey) bool {
+	_, stored := t.recordsLocked()[k]
+	return stored
+}
+
+// forgetGoneLocked keeps the history of at most maxGone services that have neither instances nor callers. It prefers
+// those that have just had callers, then those that have lived longest, and then the newest. So a client that floods the
+// registry with names displaces only its own.
+func (t *Tracker) forgetGoneLocked(now time.Time) {
+	type candidate struct {
+		key   naming.ServiceKey
+		worth time.Duration
+		*service
+	}
+	var all []candidate
+	for k, s := range t.empty {
+		switch {
+		case !s.gone:
+		case t.isStoredLocked(k) || t.Called(k):
+			s.called = true
+		case s.called && now.Sub(t.started)-s.needed < retention:
+			all = append(all, candidate{k, 2 * retention, s})
+		default:
+			lived := s.Emptied.Sub(t.started) - s.born
+			all = append(all, candidate{k, min(lived, retention).Truncate(interval), s})
+		}
+	}
+	t.gone = min(len(all), maxGone)
+	slices.SortFunc(all, func(a, b candidate) int { return cmp.Or(cmp.Compare(b.worth, a.worth), b.Emptied.Compare(a.Emptied)) })
+	for _, c := range all[t.gone:] {
+		t.forgetServiceLocked(c.key)
+	}
+}
+
+func (t *Tracker) forgetServiceLocked(k naming.ServiceKey) {
+	t.departures -= len(t.all[k].Departures)
+	for _, index := range []*services{&t.all, &t.empty, &t.departed, &t.unmatched} {
+		compactmap.Delete(index, k)
+	}
 }

@@ -198,6 +198,7 @@ func (t *Tracker) install(p *page, copied time.Time) {
 	t.began, t.copied, t.agreed, t.gaps, t.saved = p.Began, copied, p.agreed, p.Gaps, time.Now()
 	for k, s := range p.Services {
 		s.convert()
+		s.born = -day - retention // it has outlasted a restart
 		t.all[k] = s
 	}
 	for _, published := range p.Publications {
