@@ -16,7 +16,6 @@ package message
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -102,11 +101,6 @@ func Obstacle(text *api.Message, fix string) api.Obstacle {
 // Text renders a message. Its times have their dates.
 func Text(m *api.Message) string { return TextAt(m, time.Time{}) }
 
-var (
-	placeholder = regexp.MustCompile(`\{(\w+)(?::([^}]*))?\}`)
-	element     = regexp.MustCompile(`\[[^\]]*\]|\{[^}]*\}`)
-)
-
 // TextAt renders a message without the date of now in its times. Nil is empty, and a code of a later release
 // stands for itself.
 func TextAt(m *api.Message, now time.Time) string {
@@ -117,21 +111,43 @@ func TextAt(m *api.Message, now time.Time) string {
 	if template == "" {
 		return m.Code
 	}
-	return element.ReplaceAllStringFunc(template, func(found string) string {
-		var clauses []string
-		for clause := range strings.SplitSeq(strings.Trim(found, "[]"), "|") {
-			complete := true
-			clause = placeholder.ReplaceAllStringFunc(clause, func(found string) string {
-				name, format, _ := strings.Cut(strings.Trim(found, "{}"), ":")
-				complete = complete && (m.Params[name] != "" || m.Parts[name] != nil)
-				return render(m, name, format, now)
-			})
-			if complete || found[0] == '{' {
-				clauses = append(clauses, clause)
+	if !strings.ContainsAny(template, "[{") {
+		return template
+	}
+	var out []byte
+	for template != "" {
+		var plain, optional string
+		plain, template, _ = strings.Cut(template, "[")
+		out, _ = appendClause(out, m, plain, now)
+		if template == "" {
+			break
+		}
+		optional, template, _ = strings.Cut(template, "]")
+		separator := ""
+		for clause := range strings.SplitSeq(optional, "|") {
+			if longer, complete := appendClause(append(out, separator...), m, clause, now); complete {
+				out, separator = longer, ", "
 			}
 		}
-		return strings.Join(clauses, ", ")
-	})
+	}
+	return string(out)
+}
+
+// appendClause renders a text with placeholders, and reports whether all of them have values.
+func appendClause(out []byte, m *api.Message, clause string, now time.Time) (_ []byte, complete bool) {
+	complete = true
+	for {
+		plain, rest, found := strings.Cut(clause, "{")
+		out = append(out, plain...)
+		if !found {
+			return out, complete
+		}
+		var placeholder string
+		placeholder, clause, _ = strings.Cut(rest, "}")
+		name, format, _ := strings.Cut(placeholder, ":")
+		complete = complete && (m.Params[name] != "" || m.Parts[name] != nil)
+		out = append(out, render(m, name, format, now)...)
+	}
 }
 
 // render returns the text of one placeholder.

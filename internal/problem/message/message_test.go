@@ -11,6 +11,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -102,7 +103,7 @@ func TestCatalog_MatchesAllCalls(t *testing.T) {
 			names = append(names, literal(arg))
 		}
 		placeholders := make(map[string]bool)
-		for _, match := range placeholder.FindAllStringSubmatch(catalog[code], -1) {
+		for _, match := range regexp.MustCompile(`\{(\w+)(?::([^}]*))?\}`).FindAllStringSubmatch(catalog[code], -1) {
 			placeholders[match[1]] = true
 		}
 		require.ElementsMatch(t, slices.Collect(maps.Keys(placeholders)), names, "%s: placeholders and parameters of %s", at, code)
