@@ -12,7 +12,12 @@ import (
 )
 
 // Text escapes control characters, line separators, marks of direction, and bytes that are not UTF-8.
-func Text(s string) string { return escape(s, "") }
+func Text(s string) string {
+	if isPlain(s, false) {
+		return s
+	}
+	return escape(s, "")
+}
 
 // Clip returns a text of at most limit bytes. A longer one is cut between two characters and ends in "...".
 func Clip(s string, limit int) string {
@@ -46,10 +51,23 @@ func Writer(w io.Writer) io.Writer { return writer{w} }
 type writer struct{ to io.Writer }
 
 func (w writer) Write(p []byte) (int, error) {
+	if isPlain(p, true) {
+		return w.to.Write(p)
+	}
 	if _, err := io.WriteString(w.to, escape(string(p), "\t\n")); err != nil {
 		return 0, err
 	}
 	return len(p), nil
+}
+
+// isPlain reports whether a text has only printable ASCII characters, and with layout also tabs and line feeds.
+func isPlain[T string | []byte](text T, layout bool) bool {
+	for n := range len(text) {
+		if c := text[n]; (c < ' ' || c > '~') && (!layout || c != '\t' && c != '\n') {
+			return false
+		}
+	}
+	return true
 }
 
 func escape(s, keep string) string {
@@ -63,7 +81,7 @@ func escape(s, keep string) string {
 		switch {
 		case r == utf8.RuneError && size == 1:
 			_, _ = fmt.Fprintf(&out, `\x%02x`, s[0])
-		case !unicode.In(r, unicode.Cc, unicode.Zl, unicode.Zp, unicode.Bidi_Control), strings.ContainsRune(keep, r):
+		case r >= ' ' && r <= '~', !unicode.In(r, unicode.Cc, unicode.Zl, unicode.Zp, unicode.Bidi_Control), strings.ContainsRune(keep, r):
 			out.WriteString(s[:size])
 		case r == '\n':
 			out.WriteString(`\n`)

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bufio"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -36,14 +37,26 @@ func (t *Tool) Print(w io.Writer, v any, fill func(io.Writer)) error {
 			return PrintNames(w, names)
 		}
 	}
-	var text strings.Builder
-	table := tabwriter.NewWriter(&text, 0, 4, 2, ' ', 0)
-	fill(printable.Writer(table))
+	return t.PrintTable(w, func(w io.Writer) error { fill(w); return nil })
+}
+
+// PrintTable aligns and prints what fill writes. If fill fails, it prints no row of an unfinished table.
+func (t *Tool) PrintTable(w io.Writer, fill func(io.Writer) error) error {
+	var text strings.Builder // states are colored after the alignment, which would count the escapes
+	out := bufio.NewWriterSize(w, 64<<10)
+	var aligned io.Writer = out
+	if t.hasColors() {
+		aligned = &text
+	}
+	table := tabwriter.NewWriter(aligned, 0, 4, 2, ' ', 0)
+	if err := fill(printable.Writer(table)); err != nil {
+		return err
+	}
 	if err := table.Flush(); err != nil {
 		return err
 	}
-	_, err := io.WriteString(w, t.colored(text.String()))
-	return err
+	_, _ = out.WriteString(colored(text.String())) // Flush returns the error
+	return out.Flush()
 }
 
 // PrintList is [Tool.Print] for a result with names, which -o name prints one per line.

@@ -1,11 +1,14 @@
 package cli
 
 import (
+	"fmt"
 	"io"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"rollcall/internal/text/printable"
 )
 
 // Table describes the columns of a list with items of type T.
@@ -21,19 +24,38 @@ type Column[T any] struct {
 
 // Write writes the header and a row for each item. w must align the cells, as that of [Tool.Print] does.
 func (table Table[T]) Write(w io.Writer, wide bool, items []T) {
-	columns := slices.DeleteFunc(slices.Clone(table), func(c Column[T]) bool { return c.Omit || c.Wide && !wide })
-	format := strings.TrimSuffix(strings.Repeat("%v\t", len(columns)), "\t") + "\n"
-	cells := make([]any, len(columns))
-	for n, c := range columns {
-		cells[n] = c.Header
+	var headers []string
+	for _, c := range table.shown(wide) {
+		headers = append(headers, printable.Text(c.Header))
 	}
-	Printf(w, format, cells...)
+	_, _ = io.WriteString(w, strings.Join(headers, "\t")+"\n")
+	table.WriteRows(w, wide, items)
+}
+
+// WriteRows continues [Table.Write] with further items.
+func (table Table[T]) WriteRows(w io.Writer, wide bool, items []T) {
+	columns := table.shown(wide)
+	var row []byte
 	for _, item := range items {
+		row = row[:0]
 		for n, c := range columns {
-			cells[n] = c.Cell(item)
+			if n > 0 {
+				row = append(row, '\t')
+			}
+			value := c.Cell(item)
+			text, isText := value.(string)
+			if !isText {
+				text = fmt.Sprint(value)
+			}
+			row = append(row, printable.Text(text)...)
 		}
-		Printf(w, format, cells...)
+		row = append(row, '\n')
+		_, _ = w.Write(row)
 	}
+}
+
+func (table Table[T]) shown(wide bool) []Column[T] {
+	return slices.DeleteFunc(slices.Clone(table), func(c Column[T]) bool { return c.Omit || c.Wide && !wide })
 }
 
 // Print prints a result in the format of -o: v as JSON or YAML, the name of each item, or the items as this table.

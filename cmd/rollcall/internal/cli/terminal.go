@@ -21,11 +21,13 @@ func (e *Env) OnTerminal() bool { return e.Terminals.Out && e.Terminals.Err }
 var stateCell = regexp.MustCompile(`(?m)(?:^|  )(?:(ok|healthy|ready|up)|(degraded|draining|drained|disabled|protected|stale|not-ready|warning)|` +
 	`(failing|unhealthy|down|unreachable|differs|read-only|undecryptable|no-leader))(?::| |$)`)
 
-// colored colors the states in a finished table, on a terminal and without NO_COLOR.
-func (t *Tool) colored(table string) string {
-	if !t.Terminals.Out || t.Variables["NO_COLOR"] != "" || t.Variables["TERM"] == "dumb" {
-		return table
-	}
+// hasColors reports whether the output is a terminal, and NO_COLOR is not set.
+func (t *Tool) hasColors() bool {
+	return t.Terminals.Out && t.Variables["NO_COLOR"] == "" && t.Variables["TERM"] != "dumb"
+}
+
+// colored colors the states in a finished table.
+func colored(table string) string {
 	var out strings.Builder
 	done := 0
 	for _, match := range stateCell.FindAllStringSubmatchIndex(table, -1) {

@@ -110,9 +110,16 @@ func MetadataText(metadata map[string]string) string {
 		}
 		return s
 	}
-	var out []string
-	for _, k := range slices.Sorted(maps.Keys(metadata)) {
-		out = append(out, quoted(k)+"="+quoted(metadata[k]))
+	keys, out := make([]string, 0, 16), make([]byte, 0, 256) // on the stack: a list has thousands of rows
+	for k := range metadata {
+		keys = append(keys, k)
 	}
-	return strings.Join(out, " ")
+	slices.Sort(keys)
+	for n, k := range keys {
+		if n > 0 {
+			out = append(out, ' ')
+		}
+		out = append(append(append(out, quoted(k)...), '='), quoted(metadata[k])...)
+	}
+	return string(out)
 }
