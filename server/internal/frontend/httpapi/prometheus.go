@@ -1,13 +1,13 @@
 package httpapi
 
 import (
-	"maps"
 	"net"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 
+	"rollcall/internal/wire"
 	"rollcall/naming"
 )
 
@@ -21,40 +21,58 @@ func (s *Server) targets(q *request) (any, error) {
 		}
 	}
 	name := q.params["serviceName"]
-	var targets []raw
+	targets := raw{'['}
 	for _, k := range q.registry.Search(search) {
-		if name == "" || k.Name == name {
-			in, _ := q.registry.Service(k)
-			for _, i := range in.Effective() {
-				targets = append(targets, target(k, i))
+		if name != "" && k.Name != name {
+			continue
+		}
+		in, _ := q.registry.Service(k)
+		for _, i := range in.Effective() {
+			if len(targets) > 1 {
+				targets = append(targets, ',')
 			}
+			const usual = 1 << 10                  // bytes of a target
+			if cap(targets)-len(targets) < usual { // append would copy a long list five times
+				targets = slices.Grow(targets, len(targets)+usual)
+			}
+			targets = appendTarget(targets, k, i)
 		}
 	}
-	return answer{http.StatusOK, jsonType + ";charset=UTF-8", array(targets, func(t raw) raw { return t })}, nil
+	return answer{http.StatusOK, jsonType + ";charset=UTF-8", append(targets, ']')}, nil
 }
 
-// target describes an instance. Nacos has no labels for its service.
-func target(k naming.ServiceKey, i *naming.Instance) raw {
-	address := net.JoinHostPort(naming.WithoutBrackets(i.IP), strconv.Itoa(i.Port))
-	labels := []any{"__meta_clusterName", i.Cluster, "__meta_namespace", k.Namespace, "__meta_group", k.Group, "__meta_service", k.Name}
-	return object("targets", []string{address}, "labels", object(append(labels, metadataLabels(i.Metadata)...)...))
+// appendTarget describes an instance. Nacos has no labels for its service.
+func appendTarget(b raw, k naming.ServiceKey, i *naming.Instance) raw {
+	b = wire.AppendString(append(b, `{"targets":[`...), net.JoinHostPort(naming.WithoutBrackets(i.IP), strconv.Itoa(i.Port)))
+	b = wire.AppendString(append(b, `],"labels":{"__meta_clusterName":`...), i.Cluster)
+	b = appendLabel(b, "__meta_namespace", k.Namespace)
+	b = appendLabel(b, "__meta_group", k.Group)
+	b = appendLabel(b, "__meta_service", k.Name)
+	return append(appendMetadataLabels(b, i.Metadata), "}}"...)
 }
 
-// metadataLabels returns the name and the value of a label for each key. Of the keys with one name, the
+func appendLabel(b raw, name, value string) raw {
+	return wire.AppendString(append(wire.AppendString(append(b, ','), name), ':'), value)
+}
+
+// appendMetadataLabels appends a label for each key. Of the keys with one name, the
 // first keeps it and the others get a number. Names that begin with __ get a prefix: they would
 // tell Prometheus where and how to scrape.
-func metadataLabels(metadata map[string]string) []any {
-	var labels []any
+func appendMetadataLabels(b raw, metadata map[string]string) raw {
 	var renamed []string
-	taken := make(map[string]bool, len(metadata))
-	for _, key := range slices.Sorted(maps.Keys(metadata)) {
+	taken, keys := make(map[string]bool), make([]string, 0, 16) // both on the stack
+	for key := range metadata {
+		keys = append(keys, key)
+	}
+	slices.Sort(keys)
+	for _, key := range keys {
 		name := labelName(key)
 		if taken[name] || strings.HasPrefix(name, "__") {
 			renamed = append(renamed, key)
 			continue
 		}
 		taken[name] = true
-		labels = append(labels, name, metadata[key])
+		b = appendLabel(b, name, metadata[key])
 	}
 	for _, key := range renamed {
 		base := labelName(key)
@@ -66,9 +84,9 @@ func metadataLabels(metadata map[string]string) []any {
 			name = base + "_" + strconv.Itoa(n)
 		}
 		taken[name] = true
-		labels = append(labels, name, metadata[key])
+		b = appendLabel(b, name, metadata[key])
 	}
-	return labels
+	return b
 }
 
 // labelName turns a metadata key into a label name. Prometheus rejects a whole list for one

@@ -86,7 +86,7 @@ func TestAnswers_ForbidSniffing(t *testing.T) {
 
 func TestTarget_KeepsEveryKeyAndPassesNoReservedOne(t *testing.T) {
 	for _, ip := range []string{"::1", "[::1]"} {
-		got := target(naming.ServiceKey{Namespace: "shop", Group: "g", Name: "s"}, host(ip, func(i *naming.Instance) {
+		got := appendTarget(nil, naming.ServiceKey{Namespace: "shop", Group: "g", Name: "s"}, host(ip, func(i *naming.Instance) {
 			i.Metadata = map[string]string{
 				"app": "gateway", "gateway": "east", "a-b": "1", "a.b": "2", "a_b_2": "3", "__address__": "4", "__meta_clusterName": "5", "区域": "6", "区": "7", "": "8",
 			}
