@@ -114,7 +114,8 @@ type InstanceFilter struct {
 // nodes in [List].Missing take no instance from the list, only the times of heartbeats.
 //
 // With an address and no service it lists the instances of all services that the caller may read, by service.
-// An empty namespace or group then stands for all.
+// An empty namespace or group then stands for all. The namespace [AllNamespaces] needs neither an address nor a service;
+// without them, the total counts only the page.
 type InstanceQuery struct {
 	InstanceFilter
 	Search string `query:"q"` // a part of ip:port

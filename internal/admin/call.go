@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -160,7 +162,9 @@ func callAPI[R any](ctx context.Context, c *Client, method, path string, query, 
 	if answer.StatusCode == http.StatusNoContent {
 		return result, nil
 	}
-	if err := json.NewDecoder(answer.Body).Decode(&result); err != nil {
+	// The errors of v1 take two further passes over the text, which is half of the time of a long list.
+	options := jsonv2.JoinOptions(json.DefaultOptionsV1(), json.ReportErrorsWithLegacySemantics(false))
+	if err := jsonv2.UnmarshalDecode(jsontext.NewDecoder(answer.Body, options), &result, options); err != nil {
 		return result, fmt.Errorf("decode the answer of %s: %w; %s", c.base.Host, err, c.pathAdvice())
 	}
 	return result, nil

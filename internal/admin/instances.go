@@ -3,6 +3,7 @@ package admin
 import (
 	"cmp"
 	"context"
+	"iter"
 	"net/http"
 	"time"
 
@@ -59,9 +60,16 @@ func (c *Client) Beat(ctx context.Context, svc naming.ServiceKey, i naming.Insta
 // FindInstances returns the instances of a service that pass a filter, from all pages, also disabled and
 // drained ones. An unknown service is an [*api.Error] with [api.CodeNotFound]. Only Rollcall supports it.
 func (c *Client) FindInstances(ctx context.Context, f api.InstanceFilter) (api.List[api.Instance], error) {
-	return everyPage[api.Instance](ctx, c, "instances", func(p api.Page) any {
-		return api.InstanceQuery{InstanceFilter: f, Page: p, Consistent: c.consistent}
-	})
+	return everyPage[api.Instance](ctx, c, "instances", c.instanceQuery(f))
+}
+
+// InstancePages is [Client.FindInstances] for a caller that need not hold all instances. An error is the last item.
+func (c *Client) InstancePages(ctx context.Context, f api.InstanceFilter) iter.Seq2[api.List[api.Instance], error] {
+	return listPages[api.Instance](ctx, c, "instances", c.instanceQuery(f))
+}
+
+func (c *Client) instanceQuery(f api.InstanceFilter) func(api.Page) any {
+	return func(p api.Page) any { return api.InstanceQuery{InstanceFilter: f, Page: p, Consistent: c.consistent} }
 }
 
 // AddInstance registers an instance like [Client.Register], and returns it with the override that it has.

@@ -44,14 +44,18 @@ func appendPage[T any](all *api.List[T], page api.List[T]) {
 	all.Missing = slices.Compact(slices.Sorted(slices.Values(append(all.Missing, page.Missing...))))
 }
 
-// everyPage reads a whole list. query returns the query of a page.
-func everyPage[T any](ctx context.Context, c *Client, path string, query func(api.Page) any) (api.List[T], error) {
-	all := api.List[T]{Items: []T{}}
-	read := func(after string) (api.List[T], string, error) {
+// listPages yields the pages of a list. query returns the query of a page.
+func listPages[T any](ctx context.Context, c *Client, path string, query func(api.Page) any) iter.Seq2[api.List[T], error] {
+	return pages("", func(after string) (api.List[T], string, error) {
 		page, err := callAPI[api.List[T]](ctx, c, http.MethodGet, path, query(pageAfter(after, 0, 0)), nil)
 		return page, page.Next, err
-	}
-	for page, err := range pages("", read) {
+	})
+}
+
+// everyPage reads a whole list; see [listPages].
+func everyPage[T any](ctx context.Context, c *Client, path string, query func(api.Page) any) (api.List[T], error) {
+	all := api.List[T]{Items: []T{}}
+	for page, err := range listPages[T](ctx, c, path, query) {
 		if err != nil {
 			return all, err
 		}

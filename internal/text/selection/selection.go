@@ -64,6 +64,9 @@ func (a Address) Matches(ip string, port int) bool {
 	return (a.Port == AnyPort || a.Port == port) && naming.SameHost(a.IP, ip)
 }
 
+// canonical is the same for all spellings of an address.
+func (a Address) canonical() Address { return Address{naming.CanonicalHost(a.IP), a.Port} }
+
 // requirement is one part of a selector.
 type requirement struct {
 	key, value      string
@@ -99,6 +102,7 @@ func (r requirement) matches(metadata map[string]string) bool {
 type Filter struct {
 	Addresses []Address
 
+	indexed  map[Address]bool // the canonical Addresses, if there are several
 	clusters []string
 	state    string
 	selector []requirement
@@ -111,6 +115,12 @@ func Parse(q api.InstanceFilter) (f Filter, err error) {
 	}
 	if f.Addresses, err = parseList("address", q.Address, ParseAddress); err != nil {
 		return f, err
+	}
+	if len(f.Addresses) > 1 {
+		f.indexed = make(map[Address]bool, len(f.Addresses))
+		for _, a := range f.Addresses {
+			f.indexed[a.canonical()] = true
+		}
 	}
 	if f.selector, err = parseList("selector", q.Selector, parseRequirement); err != nil {
 		return f, err
@@ -143,20 +153,42 @@ func parseList[T any](field, text string, parse func(string) (T, error)) (out []
 
 // Matches reports whether an instance passes the filter.
 func (f Filter) Matches(i *api.Instance) bool {
-	return (f.Addresses == nil || slices.ContainsFunc(f.Addresses, func(a Address) bool { return a.Matches(i.IP, i.Port) })) &&
-		(f.clusters == nil || slices.Contains(f.clusters, i.Cluster)) &&
+	return f.hasAddress(i.IP, i.Port) && f.MatchesValues(i)
+}
+
+// MatchesAddress is the part of [Filter.Matches] that concerns the address.
+func (f Filter) MatchesAddress(i *naming.Instance) bool { return f.hasAddress(i.IP, i.Port) }
+
+func (f Filter) hasAddress(ip string, port int) bool {
+	if f.indexed != nil {
+		host := naming.CanonicalHost(ip)
+		return f.indexed[Address{host, port}] || f.indexed[Address{host, AnyPort}]
+	}
+	return f.Addresses == nil || slices.ContainsFunc(f.Addresses, func(a Address) bool { return a.Matches(ip, port) })
+}
+
+// HasValues reports whether the filter has conditions besides the addresses.
+func (f Filter) HasValues() bool { return f.clusters != nil || f.state != "" || f.selector != nil }
+
+// MatchesValues is the rest of [Filter.Matches]. It reads only the cluster, the state, the metadata, and whether there is
+// an override.
+func (f Filter) MatchesValues(i *api.Instance) bool {
+	return (f.clusters == nil || slices.Contains(f.clusters, i.Cluster)) &&
 		(f.state == "" || f.state == i.State || f.state == "overridden" && i.Override != nil) &&
 		!slices.ContainsFunc(f.selector, func(r requirement) bool { return !r.matches(i.Metadata) })
 }
 
-// Unmatched returns an address of the filter at which none of the instances is.
-func (f Filter) Unmatched(instances []api.Instance) (Address, bool) {
-	for _, a := range f.Addresses {
-		if !slices.ContainsFunc(instances, func(i api.Instance) bool { return a.Matches(i.IP, i.Port) }) {
-			return a, true
-		}
+// Unmatched returns the addresses of the filter that none of the instances has.
+func (f Filter) Unmatched(instances []api.Instance) []Address {
+	if f.Addresses == nil {
+		return nil
 	}
-	return Address{}, false
+	found := make(map[Address]bool)
+	for n := range instances {
+		host := naming.CanonicalHost(instances[n].IP)
+		found[Address{host, instances[n].Port}], found[Address{host, AnyPort}] = true, true
+	}
+	return slices.DeleteFunc(slices.Clone(f.Addresses), func(a Address) bool { return found[a.canonical()] })
 }
 
 func invalid(field, value, must string) error {

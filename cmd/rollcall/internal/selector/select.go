@@ -96,9 +96,9 @@ func (s Selected) Find(ctx context.Context, cl *admin.Client) (api.List[api.Inst
 		return list, err
 	}
 	f, _ := selection.Parse(s.Filter) // InstanceFilter has checked it
-	if a, unmatched := f.Unmatched(list.Items); unmatched {
+	if unmatched := f.Unmatched(list.Items); len(unmatched) > 0 {
 		all, _ := cl.FindInstances(ctx, api.InstanceFilter{ServiceName: s.Filter.ServiceName}) // only for the hint
-		return list, selection.NotFound(s.Service, a, all.Items)
+		return list, selection.NotFound(s.Service, unmatched[0], all.Items)
 	}
 	if len(list.Items) == 0 {
 		return list, fmt.Errorf("no instance of %s passes the filter; rollcall instance list shows their metadata", s.Service.Grouped())

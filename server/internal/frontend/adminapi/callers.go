@@ -49,12 +49,14 @@ func listSubscribers(q *request, query api.SubscribersQuery, _ none) (list api.L
 	} else if query.Sort != "" && query.Sort != api.SubscribersOutdatedFirst {
 		return list, badValue("sort", "send outdated or address", "parameter sort is %q", web.Printable(query.Sort))
 	}
-	all, missing := q.Backend.Callers.Subscribers(q.Context(), svc)
-	if list, err = paging.List(all, query.Page, key); err != nil {
+	size, after, err := paging.Read[string](query.Page)
+	if err != nil {
 		return list, err
 	}
-	list.Missing = missing
-	return list, q.knownOrUsed(svc, len(all))
+	list = q.Backend.Callers.Subscribers(q.Context(), svc, query.Sort == api.SubscribersByAddress, after)
+	page, last := paging.After(list.Items, after, size, key)
+	list.Items, list.Next = append([]api.Subscriber{}, page...), paging.Cursor(last)
+	return list, q.knownOrUsed(svc, list.Total)
 }
 
 func listHolders(q *request, query api.HoldersQuery, _ none) (api.Holders, error) {

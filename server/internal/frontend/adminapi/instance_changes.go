@@ -191,14 +191,14 @@ func (q *request) findInstances(svc naming.ServiceKey, f selection.Filter) ([]ap
 // selectInstances returns the instances that a filter names: at least one, and one for each address.
 func (q *request) selectInstances(svc naming.ServiceKey, f selection.Filter) ([]api.Instance, error) {
 	found, exists := q.Backend.Instances.Select(svc, f)
-	a, unmatched := f.Unmatched(found)
+	unmatched := f.Unmatched(found)
 	switch {
 	case !exists:
 		return nil, q.noSuchService(svc)
-	case unmatched && q.showsService(svc):
+	case len(unmatched) > 0 && q.showsService(svc):
 		all, _ := q.Backend.Instances.Select(svc, selection.Filter{})
-		return nil, selection.NotFound(svc, a, all)
-	case unmatched || len(found) == 0:
+		return nil, selection.NotFound(svc, unmatched[0], all)
+	case len(unmatched) > 0 || len(found) == 0:
 		return nil, &api.Error{Code: api.CodeNotFound, Text: "service " + svc.Grouped() + " has no instance that passes the filter", Hint: "rollcall instance list shows addresses and metadata"}
 	}
 	return found, nil

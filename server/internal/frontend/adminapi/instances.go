@@ -1,20 +1,20 @@
 package adminapi
 
 import (
-	"fmt"
-	"slices"
-	"strings"
+	"cmp"
 
 	"rollcall/api"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/request/paging"
+	"rollcall/server/internal/service/instances"
 )
 
 func instanceRoutes() []route {
 	return []route{
-		call("GET", "instances", access.ReadService, "The instances of a service, or of an address in all services, with their overrides and the causes of their health",
+		call("GET", "instances", access.ReadService,
+			"The instances of a service, of an address, or with namespace=* of all services, with their overrides and the causes of their health",
 			listInstances, withoutLists),
 		call("POST", "instances", access.Publish, "Register an instance; the answer shows an override that hides its values", registerInstance),
 		call("PATCH", "instances", access.WriteService, "Change weight, enabled, single metadata keys, expiry or health of instances", changeInstances),
@@ -29,7 +29,7 @@ func listInstances(q *request, query api.InstanceQuery, _ none) (list api.List[a
 	if err := q.RequireLists(); err != nil { // only now is the service known
 		return list, err
 	}
-	svc, err := q.serviceScope(query.ServiceName, query.Address)
+	svc, err := q.instanceScope(query.InstanceFilter)
 	if err != nil {
 		return list, err
 	}
@@ -42,45 +42,28 @@ func listInstances(q *request, query api.InstanceQuery, _ none) (list api.List[a
 			return list, err
 		}
 	}
-	found, err := q.listedInstances(svc, f)
-	if err != nil {
+	page := instances.PageQuery{Within: svc, Visible: q.Visible(), Filter: f, Search: query.Search}
+	if page.Size, page.After, err = paging.Read[string](query.Page); err != nil {
 		return list, err
 	}
-	found = slices.DeleteFunc(found, func(i api.Instance) bool { return !strings.Contains(i.Address, query.Search) })
-	// Sorting pointers with prepared keys costs a fraction of sorting the instances.
-	type keyed struct {
-		key      string
-		instance *api.Instance
+	list, exists := q.Backend.Instances.Page(page)
+	if !exists {
+		return list, q.noSuchService(svc)
 	}
-	all := make([]keyed, len(found))
-	for n := range found {
-		all[n] = keyed{fmt.Sprintf("%s %s %05d", found[n].Cluster, found[n].IP, found[n].Port), &found[n]}
-		if i := &found[n]; svc.Name == "" {
-			all[n].key = strings.Join([]string{i.Namespace, i.Group, i.Service, all[n].key}, "\x00")
-		}
-	}
-	page, err := paging.List(all, query.Page, func(k keyed) string { return k.key })
-	if err != nil {
-		return list, err
-	}
-	list = api.List[api.Instance]{Items: make([]api.Instance, len(page.Items)), Total: page.Total, Next: page.Next}
-	for n, k := range page.Items {
-		list.Items[n] = *k.instance
-	}
-	list.Missing = q.Backend.Instances.CompleteAll(q.Context(), list.Items)
+	list.Next, list.Missing = paging.Cursor(list.Next), q.Backend.Instances.CompleteAll(q.Context(), list.Items)
 	return list, nil
 }
 
-// listedInstances returns the instances of a result of serviceScope that pass a filter.
-func (q *request) listedInstances(scope naming.ServiceKey, f selection.Filter) ([]api.Instance, error) {
-	if scope.Name == "" {
-		return q.Backend.Instances.SelectAt(scope, f, q.Visible()), nil
+// instanceScope is serviceScope that also accepts all services of all namespaces.
+func (q *request) instanceScope(f api.InstanceFilter) (naming.ServiceKey, error) {
+	if f.Namespace != api.AllNamespaces || f.Service != "" {
+		return q.serviceScope(f.ServiceName, f.Address)
 	}
-	found, exists := q.Backend.Instances.Select(scope, f)
-	if !exists {
-		return nil, q.noSuchService(scope)
+	k := naming.ServiceKey{Group: f.Group}
+	if err := naming.CheckGroup(cmp.Or(k.Group, naming.DefaultGroup)); err != nil {
+		return k, err
 	}
-	return found, nil
+	return k, q.Allow(k)
 }
 
 // instanceFilter reads a filter, and checks the caller's permission for its service.

@@ -45,7 +45,7 @@ func listServices(q *request, asked api.ServicesQuery, _ none) (out api.ServiceL
 		}
 	}
 	if query.Sort == api.SortSubscribers {
-		query.Subscribers, out.Missing = q.Backend.Subscriptions.In(q.Context(), query.Namespace)
+		query.Subscribers, out.Missing = q.Backend.Subscriptions.In(q.Context(), query.Namespace, asked.After)
 	}
 	problems := q.Backend.Overview.Latest.OfServices()
 	if query.Sort == api.SortFailing {

@@ -1,14 +1,13 @@
 package callers
 
 import (
-	"cmp"
 	"context"
-	"slices"
 
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/request/paging"
 )
 
 // Callers are the clients of all nodes. Safe for concurrent use.
@@ -16,6 +15,7 @@ type Callers struct {
 	node           string
 	engine         *push.Engine
 	askSubscribers fanout.Question[naming.ServiceKey, []api.Subscriber]
+	listed         paging.Recent[subscriberOrder, api.List[api.Subscriber]]
 }
 
 // New registers the RPC that lists the subscribers of a node.
@@ -25,15 +25,31 @@ func New(nodes *fanout.Nodes, engine *push.Engine) *Callers {
 	return c
 }
 
-// Subscribers returns the subscriptions to a service on all nodes, the outdated ones first, and the
-// nodes that did not answer.
-func (c *Callers) Subscribers(ctx context.Context, svc naming.ServiceKey) (all []api.Subscriber, missing []string) {
+// subscriberOrder names a sorted list of the subscribers of a service.
+type subscriberOrder struct {
+	service   naming.ServiceKey
+	byAddress bool
+}
+
+// Subscribers returns all subscriptions to a service on all nodes, sorted by [SubscriberAddress] or else by [SubscriberKey].
+// after is the position of the page that needs them; a later page can get those of an earlier one. Do not modify the result.
+func (c *Callers) Subscribers(ctx context.Context, svc naming.ServiceKey, byAddress bool, after string) api.List[api.Subscriber] {
+	order := subscriberOrder{svc, byAddress}
+	all, found := c.listed.Get(order, after)
+	if found {
+		return all
+	}
+	key := SubscriberKey
+	if byAddress {
+		key = SubscriberAddress
+	}
 	answers, missing := c.askSubscribers.AskAll(ctx, fanout.Timeout, svc)
 	for _, a := range answers {
-		all = append(all, a.Value...)
+		all.Items = append(all.Items, a.Value...)
 	}
-	slices.SortFunc(all, func(a, b api.Subscriber) int { return cmp.Compare(SubscriberKey(a), SubscriberKey(b)) })
-	return all, missing
+	all.Items, all.Total, all.Missing = paging.Sorted(all.Items, key), len(all.Items), missing
+	c.listed.Keep(order, all, all.Total)
+	return all
 }
 
 // SubscriberKey is unique among the subscriptions to a service, and sorts the outdated ones first.

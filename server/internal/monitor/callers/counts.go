@@ -6,11 +6,18 @@ import (
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/request/paging"
 )
 
 // Counts counts the subscriptions of services at all nodes. Safe for concurrent use.
 type Counts struct {
-	ask fanout.Question[countsQuestion, []serviceCount]
+	ask    fanout.Question[countsQuestion, []serviceCount]
+	listed paging.Recent[string, counted] // by namespace
+}
+
+type counted struct {
+	counts  map[naming.ServiceKey]int
+	missing []string
 }
 
 // countsQuestion names services, or without any the namespace whose services are meant.
@@ -26,7 +33,7 @@ type serviceCount struct {
 
 // NewCounts registers the question. search lists the services of this node.
 func NewCounts(nodes *fanout.Nodes, engine *push.Engine, search func(naming.Search) []naming.ServiceKey) *Counts {
-	return &Counts{fanout.Register(nodes, "subscription counts", func(_ context.Context, q countsQuestion) (out []serviceCount, _ error) {
+	return &Counts{ask: fanout.Register(nodes, "subscription counts", func(_ context.Context, q countsQuestion) (out []serviceCount, _ error) {
 		if len(q.Services) == 0 {
 			q.Services = search(naming.Search{Namespace: q.Namespace})
 		}
@@ -48,8 +55,14 @@ func (c *Counts) Of(ctx context.Context, services []naming.ServiceKey) (counts m
 }
 
 // In is [Counts.Of] for all services of a namespace, or of all namespaces if it is empty.
-func (c *Counts) In(ctx context.Context, namespace string) (counts map[naming.ServiceKey]int, missing []string) {
-	return c.sum(ctx, countsQuestion{Namespace: namespace})
+// after is as in [Callers.Subscribers]. Do not modify the results.
+func (c *Counts) In(ctx context.Context, namespace, after string) (counts map[naming.ServiceKey]int, missing []string) {
+	all, found := c.listed.Get(namespace, after)
+	if !found {
+		all.counts, all.missing = c.sum(ctx, countsQuestion{Namespace: namespace})
+		c.listed.Keep(namespace, all, len(all.counts))
+	}
+	return all.counts, all.missing
 }
 
 func (c *Counts) sum(ctx context.Context, q countsQuestion) (map[naming.ServiceKey]int, []string) {

@@ -57,6 +57,7 @@ type Directory struct {
 	router     *consistency.Router
 	heartbeats Heartbeats
 	frontEnds  []FrontEnd
+	listed     paging.Recent[clientsFilter, *listing]
 
 	askClients fanout.Question[clientsQuestion, clientsAnswer]
 	askClient  fanout.Question[string, *api.ClientDetails]
@@ -127,42 +128,60 @@ func (d *Directory) Clients(ctx context.Context, q api.ClientsQuery, after strin
 	return list, more
 }
 
+// clientsFilter has the parts of a question that select the clients of a node.
+type clientsFilter struct{ text, agent, ip string }
+
+// listing has the clients of this node that pass a filter. It is immutable.
+type listing struct {
+	sessions   []*keyedSession // sorted
+	publishers map[string]int  // see [Heartbeats]
+}
+
+type keyedSession struct {
+	key string // see [ClientKey]
+	Session
+}
+
 func (d *Directory) localClients(_ context.Context, q clientsQuestion) (list clientsAnswer, _ error) {
 	list.FiltersIP = true
 	if q.Node != "" && q.Node != d.callers.node {
 		return list, nil
 	}
-	type keyed struct {
-		key string
-		Session
+	filter := clientsFilter{q.Text, q.Agent, q.IP}
+	all, found := d.listed.Get(filter, string(q.After))
+	if !found {
+		all = d.list(q)
+		d.listed.Keep(filter, all, len(all.sessions))
 	}
-	page := paging.NewFirst(q.Size, func(a, b keyed) int { return strings.Compare(a.key, b.key) })
-	matches := func(text string) bool { return q.Text == "" || strings.Contains(strings.ToLower(text), q.Text) }
-	consider := func(s Session) {
-		if !q.hasIP(s.IP) || q.Agent != "" && q.Agent != s.Agent || !matches(s.ID) && !matches(s.IP) && !matches(s.App) && !matches(s.Agent) {
-			return
-		}
-		list.Total++
-		key := ClientKey(CallerOf(d.callers.node, s.Client, s.Transport))
-		if key > string(q.After) {
-			page.Add(keyed{key, s})
-		}
-	}
-	for s := range d.sessions {
-		consider(s)
-	}
-	publishers := d.heartbeats.Publishers()
-	for publisher := range publishers {
-		consider(d.heartbeatSession(publisher))
-	}
-	for _, s := range page.Sorted() {
+	list.Total = len(all.sessions)
+	page, _ := paging.After(all.sessions, string(q.After), max(q.Size, 1), func(s *keyedSession) string { return s.key })
+	for _, s := range page {
 		c, _ := d.describe(s.Session)
-		if c.Publications = publishers[s.ID]; s.Transport != api.TransportHTTP {
+		if c.Publications = all.publishers[s.ID]; s.Transport != api.TransportHTTP {
 			c.Publications = len(s.published())
 		}
 		list.Items = append(list.Items, c)
 	}
 	return list, nil
+}
+
+func (d *Directory) list(q clientsQuestion) *listing {
+	all := &listing{publishers: d.heartbeats.Publishers()}
+	matches := func(text string) bool { return q.Text == "" || strings.Contains(strings.ToLower(text), q.Text) }
+	consider := func(s Session) {
+		if !q.hasIP(s.IP) || q.Agent != "" && q.Agent != s.Agent || !matches(s.ID) && !matches(s.IP) && !matches(s.App) && !matches(s.Agent) {
+			return
+		}
+		all.sessions = append(all.sessions, &keyedSession{ClientKey(CallerOf(d.callers.node, s.Client, s.Transport)), s})
+	}
+	for s := range d.sessions {
+		consider(s)
+	}
+	for publisher := range all.publishers {
+		consider(d.heartbeatSession(publisher))
+	}
+	slices.SortFunc(all.sessions, func(a, b *keyedSession) int { return strings.Compare(a.key, b.key) })
+	return all
 }
 
 // describe returns a client without its publications, and its subscriptions.

@@ -9,6 +9,7 @@ import (
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/request/paging"
 )
 
 // maxEdges bounds a map. An application with many interfaces has an edge from each to each that it calls.
@@ -21,24 +22,61 @@ type edge struct {
 	Clients int
 }
 
-// edgeCounts has the clients of edges, which are its keys without that number.
-type edgeCounts map[edge]int
+// edgeCounts has the clients of edges. It numbers their ends, because there can be a hundred edges for each.
+type edgeCounts struct {
+	ends    []api.Neighbor
+	numbers map[api.Neighbor]int32
+	clients map[[2]int32]int // by From and To
+}
+
+// everybody is the number of the zero [api.Neighbor].
+const everybody = 0
+
+func newEdgeCounts() *edgeCounts {
+	return &edgeCounts{ends: make([]api.Neighbor, 1), numbers: map[api.Neighbor]int32{{}: everybody}, clients: make(map[[2]int32]int)}
+}
+
+func (c *edgeCounts) number(end api.Neighbor) int32 {
+	n, known := c.numbers[end]
+	if !known {
+		n = int32(len(c.ends)) //nolint:gosec // far fewer
+		c.ends, c.numbers[end] = append(c.ends, end), n
+	}
+	return n
+}
 
 // largest returns the totals, and the edges with the most clients.
-func (counts edgeCounts) largest() (out []edge, truncated bool) {
-	var totals []edge
-	for e, clients := range counts {
-		e.Clients = clients
-		if e.From == (api.Neighbor{}) {
-			totals = append(totals, e)
+func (c *edgeCounts) largest() (out []edge, truncated bool) {
+	type counted struct {
+		from, to int32
+		clients  int
+	}
+	rank := c.ranks()
+	first := paging.NewFirst(maxEdges, func(a, b counted) int {
+		return cmp.Or(b.clients-a.clients, rank[a.to]-rank[b.to], rank[a.from]-rank[b.from])
+	})
+	for ends, clients := range c.clients {
+		if ends[0] == everybody {
+			out = append(out, edge{To: serviceOf(c.ends[ends[1]]), Clients: clients})
 		} else {
-			out = append(out, e)
+			first.Add(counted{ends[0], ends[1], clients})
 		}
 	}
-	slices.SortFunc(out, func(a, b edge) int {
-		return cmp.Or(b.Clients-a.Clients, a.To.Compare(b.To), serviceOf(a.From).Compare(serviceOf(b.From)))
-	})
-	return append(totals, out[:min(len(out), maxEdges)]...), len(out) > maxEdges
+	truncated = len(c.clients)-len(out) > maxEdges
+	for _, e := range first.Sorted() {
+		out = append(out, edge{c.ends[e.from], serviceOf(c.ends[e.to]), e.clients})
+	}
+	return out, truncated
+}
+
+// ranks returns the position of each end in the order of their names.
+func (c *edgeCounts) ranks() []int {
+	order, rank := slices.Collect(maps.Values(c.numbers)), make([]int, len(c.ends))
+	slices.SortFunc(order, func(a, b int32) int { return serviceOf(c.ends[a]).Compare(serviceOf(c.ends[b])) })
+	for position, n := range order {
+		rank[n] = position
+	}
+	return rank
 }
 
 type mapAnswer struct {
@@ -47,16 +85,22 @@ type mapAnswer struct {
 }
 
 func (d *Directory) localMap(_ context.Context, namespace string) (a mapAnswer, _ error) {
-	counts := make(edgeCounts)
+	counts := newEdgeCounts()
 	outside := func(svc naming.ServiceKey) bool { return svc.Namespace != namespace }
 	d.eachCaller(func(c calls) {
 		c.Publishes = slices.DeleteFunc(c.Publishes, outside)
-		names := c.names()
-		for _, to := range slices.DeleteFunc(c.Uses, outside) {
-			counts[edge{To: to}]++
-			for _, from := range names {
-				if from.Kind != api.NeighborAddress && serviceOf(from) != to {
-					counts[edge{From: from, To: to}]++
+		var callers []int32
+		for _, name := range c.names() {
+			if name.Kind != api.NeighborAddress {
+				callers = append(callers, counts.number(name))
+			}
+		}
+		for _, used := range slices.DeleteFunc(c.Uses, outside) {
+			to := counts.number(neighborOf(used))
+			counts.clients[[2]int32{everybody, to}]++
+			for _, from := range callers {
+				if from != to {
+					counts.clients[[2]int32{from, to}]++
 				}
 			}
 		}
@@ -75,12 +119,12 @@ func (d *Directory) Map(ctx context.Context, namespace string, visible func(nami
 	hidden := func(n api.Neighbor) bool {
 		return n.Kind == api.NeighborService && visible != nil && !visible(serviceOf(n))
 	}
-	counts := make(edgeCounts)
+	counts := newEdgeCounts()
 	for _, a := range answers {
 		m.Truncated = m.Truncated || a.Value.Truncated
 		for _, e := range a.Value.Edges {
 			if !hidden(e.From) && !hidden(neighborOf(e.To)) {
-				counts[edge{From: e.From, To: e.To}] += e.Clients
+				counts.clients[[2]int32{counts.number(e.From), counts.number(neighborOf(e.To))}] += e.Clients
 			}
 		}
 	}
@@ -104,7 +148,7 @@ func (d *Directory) Map(ctx context.Context, namespace string, visible func(nami
 		v := api.Vertex{Kind: name.Kind, Name: name.Name}
 		if name.Kind == api.NeighborService {
 			v = describe(serviceOf(name))
-			v.Clients = counts[edge{To: serviceOf(name)}]
+			v.Clients = counts.clients[[2]int32{everybody, counts.numbers[name]}]
 		}
 		position[name], m.Vertices = n, append(m.Vertices, v)
 	}

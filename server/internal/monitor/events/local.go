@@ -18,6 +18,8 @@ type pageQuestion struct {
 	Filter filter   `json:"filter"`
 	Before position `json:"before"`
 	Size   int      `json:"size"`
+	// NoTotal spares the node a visit to the events outside the page.
+	NoTotal bool `json:"noTotal,omitempty"`
 }
 
 // page is the answer to a pageQuestion.
@@ -40,20 +42,31 @@ func (l *Log) localPage(ctx context.Context, q pageQuestion) (page, error) {
 	}
 	defer l.mu.Unlock()
 	entries := l.store.between(q.Filter.Since, q.Filter.Until)
-	if matches := q.Filter.matcher(); matches != nil {
-		var matching []*entry
-		for _, x := range entries {
-			if matches(x) {
-				matching = append(matching, x)
-			}
-		}
-		entries = matching
+	p, matches := page{Since: time.Unix(0, l.store.since).UTC()}, q.Filter.matcher()
+	if matches == nil {
+		p.Total, q.NoTotal = len(entries), true
 	}
 	end := (&store{entries: entries}).search(q.Before)
-	start := max(0, end-max(q.Size, 1))
-	p := page{More: start > 0, Total: len(entries), Since: time.Unix(0, l.store.since).UTC()}
-	for _, x := range slices.Backward(entries[start:end]) {
-		p.Events = append(p.Events, x.event(l.node))
+	if q.NoTotal {
+		entries = entries[:end]
+	}
+	for n, x := range slices.Backward(entries) {
+		if matches != nil && !matches(x) {
+			continue
+		}
+		if !q.NoTotal {
+			p.Total++
+		}
+		switch {
+		case n >= end:
+		case len(p.Events) < max(q.Size, 1):
+			p.Events = append(p.Events, x.event(l.node))
+		case q.NoTotal:
+			p.More = true
+			return p, nil
+		default:
+			p.More = true
+		}
 	}
 	return p, nil
 }

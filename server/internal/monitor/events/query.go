@@ -36,6 +36,19 @@ func (l *Log) QueryWithConfigs(ctx context.Context, q api.EventQuery, reader Rea
 	return l.query(ctx, q, reader, nil)
 }
 
+// Newest is [Log.Query] for the newest events up to any limit, without a total and without TextMessage. It ignores the
+// page of the query. Next is set if there are more.
+func (l *Log) Newest(ctx context.Context, q api.EventQuery, visible func(naming.ServiceKey) bool, limit int) (api.Events, error) {
+	f, err := filterOf(q)
+	if err != nil {
+		return api.Events{}, err
+	}
+	f.OnlyConfigs = []naming.ServiceKey{}
+	s := search{log: l, filter: f, counted: true}
+	out, err := s.run(ctx, q, Reader{Services: visible}, limit, position{Time: math.MaxInt64})
+	return out, cmp.Or(err, ctx.Err())
+}
+
 func (l *Log) query(ctx context.Context, q api.EventQuery, reader Reader, onlyConfigs []naming.ServiceKey) (api.Events, error) {
 	f, err := filterOf(q)
 	if err != nil {
@@ -46,15 +59,25 @@ func (l *Log) query(ctx context.Context, q api.EventQuery, reader Reader, onlyCo
 	if err != nil {
 		return api.Events{}, err
 	}
+	s := search{log: l, filter: f}
+	out, err := s.run(ctx, q, reader, size, before)
+	for n := range out.Items {
+		out.Items[n].TextMessage = messageOf(&out.Items[n]).Encode()
+	}
+	return out, err
+}
+
+// run returns up to size events before a position.
+func (s *search) run(ctx context.Context, q api.EventQuery, reader Reader, size int, before position) (api.Events, error) {
 	select {
-	case <-l.loadedCh: // full files may take longer than a node has for its answer
+	case <-s.log.loadedCh: // full files may take longer than a node has for its answer
 	case <-ctx.Done():
 		return api.Events{}, ctx.Err()
 	}
-	s := search{log: l, filter: f, identified: reader.Identified, result: api.Events{List: api.List[api.Event]{Items: []api.Event{}}}}
+	s.identified, s.result.Items = reader.Identified, []api.Event{}
 	s.restrict(ctx, withWords(reader.Services, q.Text), withWords(reader.Configs, q.Text))
 	more := true
-	for round := size + 1; more && len(s.result.Items) <= size && ctx.Err() == nil; round = min(4*round, maxRound) {
+	for round := min(size+1, maxRound); more && len(s.result.Items) <= size && ctx.Err() == nil; round = min(4*round, maxRound) {
 		before, more = s.readRound(ctx, before, round)
 	}
 	out := s.result
@@ -69,9 +92,6 @@ func (l *Log) query(ctx context.Context, q api.EventQuery, reader Reader, onlyCo
 		out.Next = fmt.Sprintf("%d-%s", before.Time, formatID(before.ID))
 	} else if q.After == "" {
 		out.Total = len(out.Items)
-	}
-	for n := range out.Items {
-		out.Items[n].TextMessage = messageOf(&out.Items[n]).Encode()
 	}
 	slices.Sort(out.Missing)
 	return out, nil
@@ -111,6 +131,7 @@ type search struct {
 	filter filter
 	result api.Events
 
+	counted    bool // the result needs no further total
 	identified func(naming.ServiceKey) bool
 }
 
@@ -153,7 +174,8 @@ func (s *search) visibleKeys(ctx context.Context, list fanout.Question[filter, [
 // readRound adds the events before a position, up to the one from which on some node has more to send. It
 // returns that position, and whether there is one.
 func (s *search) readRound(ctx context.Context, before position, size int) (end position, more bool) {
-	answers := ask(ctx, s, s.log.pages, pageQuestion{s.filter, before, size})
+	answers := ask(ctx, s, s.log.pages, pageQuestion{s.filter, before, size, s.counted})
+	s.counted = true
 	var events []api.Event
 	for _, a := range answers {
 		p := a.Value

@@ -3,7 +3,6 @@ package explain
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -48,8 +47,9 @@ type Sources struct {
 
 // Explainer answers questions about instances. Safe for concurrent use.
 type Explainer struct {
-	from  Sources
-	views fanout.Question[viewQuestion, nodeView]
+	from    Sources
+	views   fanout.Question[viewQuestion, nodeView]
+	surveys paging.Recent[surveyKey, *survey]
 }
 
 // New returns an explainer, and registers its question. Call it before the node starts.
@@ -74,53 +74,30 @@ type Question struct {
 // Explain returns one page of explanations. An address that a named service never had gets an explanation
 // too. Without a service, such an address is an [*api.Error]. With [ErrNoService], the result has only Refused.
 func (x *Explainer) Explain(ctx context.Context, q Question) (out api.Explanations, err error) {
-	subjects, total := x.present(q)
-	// With a service and an address, the facts do not depend on the events: a silent node delays both at once.
-	gathered := make(map[naming.ServiceKey]*gathering)
-	var early panics.WaitGroup
-	if q.Service.Name != "" && q.Address != nil {
-		g, present := new(gathering), slices.Collect(maps.Values(subjects))
-		gathered[q.Service] = g
-		early.Go(func() { *g = x.gather(ctx, q, q.Service, present, []selection.Address{*q.Address}) })
-	}
+	var refusals panics.WaitGroup
 	if !q.Removed && q.After == "" {
-		early.Go(func() { out.Refused = x.refusals(ctx, q) })
+		refusals.Go(func() { out.Refused = x.refusals(ctx, q) })
 	}
-	history, err := x.history(ctx, q)
-	early.Wait()
+	gathered := make(map[naming.ServiceKey]*gathering)
+	all, err := x.survey(ctx, q, gathered)
+	refusals.Wait()
 	if err != nil {
 		return out, err
 	}
-	for n := range history.Items {
-		events.HideClient(&history.Items[n], q.Identified)
-	}
-	x.addHistory(q, subjects, history.Items)
-	if len(subjects) == 0 && !q.Removed {
-		if err := x.addUnknown(q, subjects, history); err != nil {
-			return out, err
-		}
-	}
 
-	out.SummaryMessage = summary(q, subjects, total, history.Next != "")
-	out.Summary = message.Text(out.SummaryMessage)
-	if q.Removed {
-		subjects = subjects.removed()
-	}
-	keys := slices.Collect(maps.Keys(subjects))
-	page, last := paging.After(keys, q.After, q.Size, func(key string) string { return key })
-	out.Next = last
-	x.gatherPage(ctx, q, subjects, page, gathered)
-
-	out.Items, out.Total, out.Missing = make([]api.Explanation, len(page)), len(keys), history.Missing
+	page, last := paging.After(all.keys, q.After, q.Size, func(key string) string { return key })
+	x.gatherPage(ctx, q, all.subjects, page, gathered)
+	out.SummaryMessage, out.Summary, out.Next = all.summary, message.Text(all.summary), last
+	out.Items, out.Total, out.Missing = make([]api.Explanation, len(page)), len(all.keys), all.history.Missing
 	for n, key := range page {
-		s := subjects[key]
-		f := x.factsOf(s, gathered[s.service], history)
+		s := all.subjects[key]
+		f := x.factsOf(s, gathered[s.service], all.history)
 		if f.instance != nil && q.Identified != nil && !q.Identified(s.service) {
 			instances.HidePublishers(f.instance)
 		}
 		out.Items[n], out.Missing = explain(f), union(out.Missing, f.missing)
 	}
-	if q.Address != nil && len(keys) == 1 && len(page) == 1 {
+	if q.Address != nil && len(all.keys) == 1 && len(page) == 1 {
 		out.Summary, out.SummaryMessage = out.Items[0].Summary, out.Items[0].SummaryMessage
 	}
 	return out, nil
@@ -162,7 +139,7 @@ func (x *Explainer) factsOf(s *subject, g *gathering, history api.Events) *facts
 		}
 	}
 	if f.instance == nil {
-		f.stored = g.storedAt(s)
+		f.stored = s.stored
 		return f
 	}
 	for _, d := range x.from.Router.Store(true).AtAddress(s.service, s.address.IP, s.address.Port) {

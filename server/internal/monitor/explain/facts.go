@@ -35,7 +35,26 @@ type serviceFacts struct {
 	client      string           // that the question is about; may be empty
 	subscribers []api.Subscriber // those of the client, if there is one
 	pollers     []api.Poller     // of the client
+	counted     *[2]int          // see deliveries
 	missing     []string         // nodes that did not answer
+}
+
+// deliveries returns the numbers of the subscribers that are current, and of those that are denied pushes. It counts
+// them once for all instances of a page.
+func (f *serviceFacts) deliveries() (current, denied int) {
+	if f.counted != nil {
+		return f.counted[0], f.counted[1]
+	}
+	for _, s := range f.subscribers {
+		switch {
+		case s.Current:
+			current++
+		case s.Denied:
+			denied++
+		}
+	}
+	f.counted = &[2]int{current, denied}
+	return current, denied
 }
 
 // protection describes the list that the client gets, or the unfiltered one.

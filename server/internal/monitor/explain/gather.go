@@ -21,7 +21,6 @@ type gathering struct {
 	serviceFacts
 	instances map[string]*api.Instance // by instanceKey
 	health    map[string]*api.Message  // by instanceKey
-	overrides map[naming.InstanceKey]*naming.Override
 	views     []fanout.Answer[nodeView]
 }
 
@@ -52,28 +51,24 @@ func (x *Explainer) localView(_ context.Context, q viewQuestion) (nodeView, erro
 	for _, a := range q.Addresses {
 		asked[selection.Address{IP: naming.CanonicalHost(a.IP), Port: a.Port}] = true
 	}
-	keyOf := func(cluster, ip string, port int) (string, bool) {
-		a := selection.Address{IP: naming.CanonicalHost(ip), Port: port}
-		if !asked[a] && !asked[selection.Address{IP: a.IP, Port: selection.AnyPort}] {
-			return "", false
-		}
-		return instanceKey(cluster, a), true
+	isAsked := func(ip string, port int) bool {
+		host := naming.CanonicalHost(ip)
+		return asked[selection.Address{IP: host, Port: port}] || asked[selection.Address{IP: host, Port: selection.AnyPort}]
 	}
 	view := nodeView{Instances: make(map[string]string), Checks: make(map[string]api.CheckState)}
 	s, _ := x.from.Registry.Service(q.Service)
 	probed := false
 	for _, i := range s.Effective() {
-		if key, ok := keyOf(i.Cluster, i.IP, i.Port); ok {
+		if isAsked(i.IP, i.Port) {
+			key := instanceKey(i.Cluster, selection.Address{IP: i.IP, Port: i.Port})
 			view.Instances[key], probed = viewOf(i), probed || s.ClusterOf(i.Cluster).Checks(i.Ephemeral)
 		}
 	}
 	if !probed {
 		return view, nil
 	}
-	for _, c := range x.from.Checker.States(q.Service) {
-		if key, ok := keyOf(c.Cluster, c.IP, c.Port); ok {
-			view.Checks[key] = c
-		}
+	for _, c := range x.from.Checker.StatesWhere(q.Service, func(k naming.InstanceKey) bool { return isAsked(k.IP, k.Port) }) {
+		view.Checks[instanceKey(c.Cluster, selection.Address{IP: c.IP, Port: c.Port})] = c
 	}
 	return view, nil
 }
@@ -88,7 +83,6 @@ func (x *Explainer) gather(ctx context.Context, q Question, svc naming.ServiceKe
 	g := gathering{serviceFacts: serviceFacts{service: svc, switches: x.from.Registry.Switches(), client: q.Client}, instances: make(map[string]*api.Instance)}
 	_, g.kind = x.from.Router.Stat(svc)
 	service, _ := x.from.Registry.Service(svc)
-	g.overrides = x.from.Registry.LocalOverrides(svc)
 	var present []api.Instance
 	for _, s := range of {
 		if s.instance != nil {
@@ -100,7 +94,7 @@ func (x *Explainer) gather(ctx context.Context, q Question, svc naming.ServiceKe
 	var health []*api.Message
 	calls.Go(func() { g.views, g.missing = x.views.AskAll(ctx, fanout.Timeout, viewQuestion{svc, addresses, false}) })
 	calls.Go(func() { health, _ = x.from.Instances.CompleteWithHealth(ctx, svc, present) })
-	calls.Go(func() { g.subscribers, _ = x.from.Callers.Subscribers(ctx, svc) })
+	calls.Go(func() { g.subscribers = slices.Clone(x.from.Callers.Subscribers(ctx, svc, false, q.After).Items) })
 	if q.Client != "" {
 		calls.Go(func() {
 			pollers := x.from.Waiter.Holders(ctx, drain.Target{Service: svc, IP: addresses[0].IP}).Pollers

@@ -77,15 +77,7 @@ func polling(f *facts, p api.Poller, state *api.Message) outcome {
 }
 
 func allSubscribers(f *facts) outcome {
-	current, denied := 0, 0
-	for _, s := range f.subscribers {
-		switch {
-		case s.Current:
-			current++
-		case s.Denied:
-			denied++
-		}
-	}
+	current, denied := f.deliveries()
 	text := message.New("subscriber.counts", "current", current, "total", len(f.subscribers), "denied", message.NonZero(denied))
 	switch {
 	case len(f.subscribers) == 0:

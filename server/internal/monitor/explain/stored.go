@@ -11,22 +11,31 @@ import (
 	"rollcall/naming"
 )
 
-// storedAt returns the override of a subject, or nil. A subject without a cluster or a port matches all;
-// the first by key is returned.
-func (g *gathering) storedAt(s *subject) (found *naming.Override) {
-	var first string
-	for k, o := range g.overrides {
-		if s.address.Port != k.Port && s.address.Port != selection.AnyPort || s.cluster != "" && s.cluster != k.Cluster {
+// addStored gives the subjects that are not registered their overrides. A subject without a cluster or a port matches
+// all, and gets the first by key.
+func (x *Explainer) addStored(all subjects) {
+	absent := make(map[naming.ServiceKey]map[string]*subject) // by instanceKey
+	for _, s := range all {
+		if s.instance != nil {
 			continue
 		}
-		if !o.HasValues() || !naming.SameHost(k.IP, s.address.IP) {
-			continue
+		if absent[s.service] == nil {
+			absent[s.service] = make(map[string]*subject)
 		}
-		if key := instanceKey(k.Cluster, selection.Address{IP: k.IP, Port: k.Port}); found == nil || key < first {
-			found, first = o, key
+		absent[s.service][instanceKey(s.cluster, s.address)] = s
+	}
+	for svc, byKey := range absent {
+		first := make(map[*subject]string)
+		for k, o := range x.from.Registry.LocalOverrides(svc) {
+			address, host := selection.Address{IP: k.IP, Port: k.Port}, selection.Address{IP: k.IP, Port: selection.AnyPort}
+			key := instanceKey(k.Cluster, address)
+			for _, asked := range []string{key, instanceKey("", address), instanceKey(k.Cluster, host), instanceKey("", host)} {
+				if s := byKey[asked]; s != nil && (s.stored == nil || key < first[s]) {
+					s.stored, first[s] = o, key
+				}
+			}
 		}
 	}
-	return found
 }
 
 // storedOverride describes the drain or the override of an instance that is not registered.

@@ -27,9 +27,10 @@ type subject struct {
 	service  naming.ServiceKey
 	cluster  string
 	address  selection.Address
-	instance *api.Instance // nil: it is not registered
-	events   []api.Event   // newest first
-	hint     *api.Message  // see facts
+	instance *api.Instance    // nil: it is not registered
+	events   []api.Event      // newest first
+	stored   *naming.Override // see facts
+	hint     *api.Message     // see facts
 }
 
 // subjects are keyed by the order of the answer.
@@ -98,8 +99,8 @@ func (x *Explainer) present(q Question) (out subjects, total int) {
 
 // history returns the events that can explain the subjects of a question, newest first. Next is set if
 // there are more.
-func (x *Explainer) history(ctx context.Context, q Question) (all api.Events, err error) {
-	query := api.EventQuery{ServiceName: api.ServiceNameOf(q.Service), Page: api.Page{Size: api.MaxPageSize}}
+func (x *Explainer) history(ctx context.Context, q Question) (api.Events, error) {
+	query := api.EventQuery{ServiceName: api.ServiceNameOf(q.Service)}
 	kinds := append(removals(), api.EventUnhealthy, api.EventDrained, api.EventChanged)
 	if q.Address != nil {
 		query.Address, kinds = q.Address.String(), append(kinds, api.EventRegistered, api.EventHealthy, api.EventUndrained, api.EventOverrideEnded)
@@ -115,20 +116,7 @@ func (x *Explainer) history(ctx context.Context, q Question) (all api.Events, er
 	if q.Service.Name != "" { // the caller may read it
 		visible = nil
 	}
-	for {
-		page, err := x.from.Events.Query(ctx, query, visible)
-		if err != nil {
-			return all, err
-		}
-		all.Items, all.Missing = append(all.Items, page.Items...), union(all.Missing, page.Missing)
-		all.Since, all.Next, query.After = page.Since, page.Next, page.Next
-		if all.Next == "" || len(all.Items) >= maxEvents {
-			return all, nil
-		}
-		if err := ctx.Err(); err != nil {
-			return all, err
-		}
-	}
+	return x.from.Events.Newest(ctx, query, visible, maxEvents)
 }
 
 func kindList(kinds ...api.EventKind) string {
@@ -150,13 +138,14 @@ func (x *Explainer) addHistory(q Question, all subjects, history []api.Event) {
 			continue
 		}
 		s := &subject{service: naming.ServiceKey{Namespace: e.Namespace, Group: e.Group, Name: e.Service}, cluster: e.Cluster, address: address}
-		switch known := all[s.key()]; {
+		key := s.key()
+		switch known := all[key]; {
 		case known != nil:
 			s = known
 		case registered[instanceKey(s.cluster, address)]:
 			continue
 		}
-		s.events, all[s.key()] = append(s.events, e), s
+		s.events, all[key] = append(s.events, e), s
 	}
 }
 

@@ -63,20 +63,33 @@ func InvalidCursor(p api.Page) *api.Error {
 	}
 }
 
-// List returns one page of a list that is in memory. See [After] for the order.
+// List returns one page of a list that is in memory. The order is that of their unique keys.
 func List[T any](items []T, p api.Page, key func(T) string) (api.List[T], error) {
 	size, after, err := Read[string](p)
 	if err != nil {
 		return api.List[T]{}, err
 	}
-	page, last := After(items, after, size, key)
+	page, last := After(Sorted(items, key), after, size, key)
 	return api.List[T]{Items: append([]T{}, page...), Total: len(items), Next: Cursor(last)}, nil
 }
 
-// After sorts items by their unique keys, and returns at most size of those that follow a key; for an empty key, the
-// first ones. last is the key of the last of them if more follow, and otherwise empty.
+// Sorted returns a copy of some items in the order of their keys. It makes each key once.
+func Sorted[T any](items []T, key func(T) string) []T {
+	keys, order := make([]string, len(items)), make([]int, len(items))
+	for n, item := range items {
+		keys[n], order[n] = key(item), n
+	}
+	slices.SortFunc(order, func(a, b int) int { return strings.Compare(keys[a], keys[b]) })
+	out := make([]T, len(items))
+	for to, from := range order {
+		out[to] = items[from]
+	}
+	return out
+}
+
+// After returns at most size of the items that follow a key; for an empty key, the first ones. The items must be sorted
+// by their unique keys. last is the key of the last of them if more follow, and otherwise empty.
 func After[T any](items []T, after string, size int, key func(T) string) (page []T, last string) {
-	slices.SortFunc(items, func(a, b T) int { return strings.Compare(key(a), key(b)) })
 	from, found := slices.BinarySearchFunc(items, after, func(item T, after string) int { return strings.Compare(key(item), after) })
 	if found && after != "" {
 		from++

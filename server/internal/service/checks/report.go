@@ -43,7 +43,12 @@ func (t *target) explain(node string) string {
 // States returns what this node probes, sorted. An empty name selects all services of a namespace, an
 // empty key all.
 func (c *Checker) States(svc naming.ServiceKey) []api.CheckState {
-	out := c.states(svc)
+	return c.StatesWhere(svc, nil)
+}
+
+// StatesWhere is [Checker.States] for the instances that fit; nil: all. fits must not call the checker.
+func (c *Checker) StatesWhere(svc naming.ServiceKey, fits func(naming.InstanceKey) bool) []api.CheckState {
+	out := c.states(svc, fits)
 	for n, s := range out {
 		key := consistency.VerdictKey(naming.ServiceKey{Namespace: s.Namespace, Group: s.Group, Name: s.Service},
 			naming.InstanceKey{Cluster: s.Cluster, IP: s.IP, Port: s.Port})
@@ -56,7 +61,7 @@ func (c *Checker) States(svc naming.ServiceKey) []api.CheckState {
 }
 
 // states returns the states without the times of their verdicts, unsorted.
-func (c *Checker) states(svc naming.ServiceKey) []api.CheckState {
+func (c *Checker) states(svc naming.ServiceKey, fits func(naming.InstanceKey) bool) []api.CheckState {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var out []api.CheckState
@@ -67,6 +72,9 @@ func (c *Checker) states(svc naming.ServiceKey) []api.CheckState {
 		}
 		for _, x := range instances {
 			i, t := x.instance, x.target
+			if fits != nil && !fits(i.Key()) {
+				continue
+			}
 			s := api.CheckState{
 				Namespace: k.Namespace, Group: k.Group, Service: k.Name, Cluster: i.Cluster, IP: i.IP, Port: i.Port,
 				Type: t.settings.Value().Type, State: t.state(), Node: c.cfg.Node,

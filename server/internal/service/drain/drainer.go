@@ -19,7 +19,6 @@ import (
 type Registry interface {
 	Decide(ctx context.Context, scope consistency.Scope, change func(context.Context) error) error
 	ServiceInfo(svc naming.ServiceKey, f naming.Filter) *naming.ServiceInfo
-	InstancesOfHost(namespace, ip string, port int, visible func(naming.ServiceKey) bool) []consistency.Datum
 	InstancesWhere(namespace string, match func(*naming.Instance) bool, visible func(naming.ServiceKey) bool) []consistency.Datum
 	Search(q naming.Search) []naming.ServiceKey
 	Publishers(svc naming.ServiceKey) []naming.Published

@@ -42,16 +42,12 @@ func (*machine) ServiceInfo(naming.ServiceKey, naming.Filter) *naming.ServiceInf
 	return new(naming.ServiceInfo)
 }
 
-func (m *machine) InstancesOfHost(string, string, int, func(naming.ServiceKey) bool) (all []consistency.Datum) {
+func (m *machine) InstancesWhere(string, func(*naming.Instance) bool, func(naming.ServiceKey) bool) (all []consistency.Datum) {
 	all = make([]consistency.Datum, len(m.services))
 	for n, name := range m.services {
-		all[n].Service = serviceKey(name)
+		all[n].Service, all[n].Instance = serviceKey(name), new(naming.NewInstance("::1", 80))
 	}
 	return all
-}
-
-func (*machine) InstancesWhere(string, func(*naming.Instance) bool, func(naming.ServiceKey) bool) []consistency.Datum {
-	return nil
 }
 
 func (*machine) Runs(context.Context, naming.ServiceKey, api.Instance, time.Time) bool { return true }

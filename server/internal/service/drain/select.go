@@ -62,9 +62,9 @@ func (d *Drainer) Select(ctx context.Context, caller Permissions, s Selection) (
 	if err != nil {
 		return nil, err
 	}
-	switch a, unmatched := s.Filter.Unmatched(p.instances()); {
-	case unmatched:
-		return nil, d.noInstanceAt(caller, s.Within, a)
+	switch unmatched := s.Filter.Unmatched(p.instances()); {
+	case len(unmatched) > 0:
+		return nil, d.noInstanceAt(caller, s.Within, unmatched[0])
 	case len(p.items) == 0:
 		return nil, &api.Error{
 			Code: api.CodeNotFound, Text: "no instance of " + s.Within.Grouped() + " passes the filter",
@@ -130,11 +130,12 @@ func (d *Drainer) servicesOf(s Selection) (services []naming.ServiceKey) {
 	if s.Within.Name != "" {
 		return []naming.ServiceKey{s.Within}
 	}
-	for _, a := range s.Filter.Addresses {
-		for _, datum := range d.registry.InstancesOfHost(s.Within.Namespace, a.IP, max(a.Port, 0), nil) {
-			if s.Within.Group == "" || s.Within.Group == datum.Service.Group {
-				services = append(services, datum.Service)
-			}
+	if s.Filter.Addresses == nil {
+		return nil
+	}
+	for _, datum := range d.registry.InstancesWhere(s.Within.Namespace, s.Filter.MatchesAddress, nil) {
+		if s.Within.Group == "" || s.Within.Group == datum.Service.Group {
+			services = append(services, datum.Service)
 		}
 	}
 	return services

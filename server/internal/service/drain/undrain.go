@@ -95,10 +95,8 @@ func (p *Plan) leaveOutAbsent(s Selection) (names string, missing bool) {
 	drained := slices.DeleteFunc(slices.Clone(p.items), func(i item) bool { return !i.absent || !i.drained() })
 	p.items = slices.DeleteFunc(p.items, func(i item) bool { return i.absent })
 	var unmatched []string
-	for _, a := range s.Filter.Addresses {
-		if !slices.ContainsFunc(p.items, func(i item) bool { return a.Matches(i.IP, i.Port) }) {
-			unmatched = append(unmatched, a.String())
-		}
+	for _, a := range s.Filter.Unmatched(p.instances()) {
+		unmatched = append(unmatched, a.String())
 	}
 	if len(unmatched) > 0 {
 		return shortList(unmatched), true

@@ -16,7 +16,7 @@ import (
 func describe(s *naming.Service, published, effective *naming.Instance, protected bool) api.Instance {
 	i := api.Instance{
 		ServiceName: api.ServiceNameOf(s.Key),
-		Address:     selection.Address{IP: published.IP, Port: published.Port}.String(),
+		Address:     addressOf(published),
 		IP:          published.IP, Port: published.Port, Cluster: published.Cluster, ID: published.InstanceID(s.Key), Ephemeral: published.Ephemeral,
 		Copy: published.IsCopy(), InstanceValues: valuesOf(effective), Published: valuesOf(published), Override: overrideOf(s.OverrideOf(published)),
 		Health: api.Health{Healthy: effective.Healthy, Protected: protected && effective.Enabled && !effective.Healthy},
@@ -27,18 +27,22 @@ func describe(s *naming.Service, published, effective *naming.Instance, protecte
 	if c := s.ClusterOf(i.Cluster); !i.Ephemeral || c.Checks(true) {
 		i.Health.Check = c.Checker.Type
 	}
-	switch {
-	case i.Override != nil && i.Override.Drain != nil:
-		i.State = api.InstanceDrained
-	case !i.Enabled:
-		i.State = api.InstanceDisabled
-	case !i.Health.Healthy:
-		i.State = api.InstanceUnhealthy
-	default:
-		i.State = api.InstanceHealthy
-	}
-	i.InTraffic = traffic.ReceivesIn(effective, protected)
+	i.State, i.InTraffic = stateOf(effective, s.OverrideOf(published)), traffic.ReceivesIn(effective, protected)
 	return i
+}
+
+func addressOf(i *naming.Instance) string { return selection.Address{IP: i.IP, Port: i.Port}.String() }
+
+func stateOf(effective *naming.Instance, o *naming.Override) string {
+	switch {
+	case o.Drain() != nil:
+		return api.InstanceDrained
+	case !effective.Enabled:
+		return api.InstanceDisabled
+	case !effective.Healthy:
+		return api.InstanceUnhealthy
+	}
+	return api.InstanceHealthy
 }
 
 func valuesOf(i *naming.Instance) api.InstanceValues {

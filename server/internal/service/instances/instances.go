@@ -51,38 +51,6 @@ func (d *Directory) Collect(ctx context.Context, svc naming.ServiceKey, f select
 	return found, d.Complete(ctx, svc, found)
 }
 
-// Select returns the instances that pass a filter, sorted by key, without the facts that
-// [Directory.Complete] adds. It asks no other node. exists is false for an unknown service.
-func (d *Directory) Select(svc naming.ServiceKey, f selection.Filter) (found []api.Instance, exists bool) {
-	s, exists := d.registry.Service(svc)
-	s.Key = svc
-	protected := naming.Filter{}.View(&s).ReachedProtection
-	for n, effective := range s.Effective() {
-		if i := describe(&s, s.Instances[n], effective, protected); f.Matches(&i) {
-			found = append(found, i)
-		}
-	}
-	return found, exists
-}
-
-// SelectAt is [Directory.Select] for the visible services that have an instance at an address of the filter. It looks in the
-// namespace and the group of a key; an empty one stands for all. It scans the instances of the namespace once for each address.
-func (d *Directory) SelectAt(within naming.ServiceKey, f selection.Filter, visible func(naming.ServiceKey) bool) (found []api.Instance) {
-	services := make(map[naming.ServiceKey]bool)
-	for _, a := range f.Addresses {
-		for _, datum := range d.registry.InstancesOfHost(within.Namespace, a.IP, max(a.Port, 0), visible) {
-			services[datum.Service] = within.Group == "" || within.Group == datum.Service.Group
-		}
-	}
-	for svc, wanted := range services {
-		if wanted {
-			of, _ := d.Select(svc, f)
-			found = append(found, of...)
-		}
-	}
-	return found
-}
-
 // Key returns the key of an instance.
 func Key(i *api.Instance) naming.InstanceKey {
 	return naming.InstanceKey{Cluster: i.Cluster, IP: i.IP, Port: i.Port}

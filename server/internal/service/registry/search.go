@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"iter"
 	"slices"
 	"strings"
 
@@ -19,6 +20,21 @@ func (r *Registry) Search(q naming.Search) []naming.ServiceKey {
 		}
 	}
 	return out
+}
+
+// ServicesFrom iterates over the sorted services of all namespaces that fit, from a key on. That key is among them even if
+// it is no longer listed.
+func (r *Registry) ServicesFrom(first naming.ServiceKey, fits func(naming.ServiceKey) bool) iter.Seq[naming.ServiceKey] {
+	return func(yield func(naming.ServiceKey) bool) {
+		if first.Name != "" && fits(first) && !yield(first) {
+			return
+		}
+		for e := range r.index.scan(r.index.all, scope{}, first) {
+			if fits(e.key()) && !yield(e.key()) {
+				return
+			}
+		}
+	}
 }
 
 // SearchPage returns one page of [Registry.Search], and the number of all matches. The first page
@@ -138,7 +154,7 @@ func (r *Registry) textFilter(text string) func(naming.ServiceKey) bool {
 		if isEntry && r.hasMetadata(k, key, value) {
 			return true
 		}
-		return at != nil && r.router.Matching(k, at) != nil
+		return at != nil && r.hasInstance(k, at)
 	}
 }
 
@@ -176,5 +192,14 @@ func (r *Registry) hasMetadata(k naming.ServiceKey, key, value string) bool {
 		s, _ := r.router.Service(k)
 		return slices.ContainsFunc(s.Effective(), inInstance)
 	}
-	return r.router.Matching(k, inInstance) != nil
+	return r.hasInstance(k, inInstance)
+}
+
+// hasInstance reports whether a published instance fits. It copies and sorts none.
+func (r *Registry) hasInstance(k naming.ServiceKey, fits func(*naming.Instance) bool) (found bool) {
+	r.router.Matching(k, func(i *naming.Instance) bool {
+		found = found || fits(i)
+		return false
+	})
+	return found
 }

@@ -113,16 +113,18 @@ func readListing(ctx context.Context, cl *admin.Client, s selector.Selected, hea
 		}
 	}
 	// Both lists keep only the instances that pass the filters of the other.
-	hostKey := func(h namingform.ListedInstance) string { return h.Cluster + " " + hostAddress(h) }
-	key := func(i api.Instance) string { return i.Cluster + " " + i.Address }
 	if healthy {
-		out.Instances = keepAmong(out.Instances, key, cli.NamesOf(out.Hosts, hostKey))
+		out.Instances = keepAmong(out.Instances, instanceKey, cli.NamesOf(out.Hosts, hostKey))
 	}
 	if isNarrowed(s) {
-		out.Hosts = keepAmong(out.Hosts, hostKey, cli.NamesOf(out.Instances, key))
+		out.Hosts = keepAmong(out.Hosts, hostKey, cli.NamesOf(out.Instances, instanceKey))
 	}
 	return out, nil
 }
+
+func hostKey(h namingform.ListedInstance) string { return h.Cluster + " " + hostAddress(h) }
+
+func instanceKey(i api.Instance) string { return i.Cluster + " " + i.Address }
 
 // keepAmong returns the items whose key is one of keys.
 func keepAmong[T any](items []T, key func(T) string, keys []string) []T {
@@ -155,7 +157,12 @@ func stateTable() cli.Table[api.Instance] {
 	}
 }
 
-func yesOrNo(b bool) string { return map[bool]string{true: "yes", false: "no"}[b] }
+func yesOrNo(b bool) string {
+	if b {
+		return "yes"
+	}
+	return "no"
+}
 
 func kindOf(i api.Instance) string {
 	switch {
