@@ -1,9 +1,11 @@
 package adminapi
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/hex"
 	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +17,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode/utf16"
 	"unicode/utf8"
 
@@ -60,7 +63,8 @@ func call[Q, B, R any](method, path string, permission access.Permission, summar
 		}
 		r.Serve = func(w http.ResponseWriter, sent *http.Request) {
 			q := &request{Request: sent, Params: web.Params{}, w: w}
-			var encoded []byte
+			encoded := answerBuffers.Get().(*bytes.Buffer)
+			defer release(encoded)
 			err := q.pass(g, &r, credentials(sent, nil, true), options, func() error {
 				var query Q
 				var body B
@@ -73,7 +77,7 @@ func call[Q, B, R any](method, path string, permission access.Permission, summar
 				result, err := handler(q, query, body)
 				if err == nil {
 					q.restrict(&result)
-					encoded, err = json.Marshal(result)
+					err = jsonv2.MarshalWrite(encoded, result, json.DefaultOptionsV1())
 				}
 				return err
 			})
@@ -84,10 +88,21 @@ func call[Q, B, R any](method, path string, permission access.Permission, summar
 			case r.Result == nil:
 				w.WriteHeader(http.StatusNoContent)
 			default:
-				writeJSON(w, http.StatusOK, encoded)
+				writeJSON(w, http.StatusOK, encoded.Bytes())
 			}
 		}
 		return r
+	}
+}
+
+// answerBuffers spares each page of a long list four times its size in garbage.
+var answerBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }} //nolint:gochecknoglobals // a pool
+
+func release(b *bytes.Buffer) {
+	const largest = 4 << 20 // a rare large answer must not stay in use for small ones
+	if b.Cap() <= largest {
+		b.Reset()
+		answerBuffers.Put(b)
 	}
 }
 
