@@ -189,6 +189,7 @@ func BenchmarkTenfold(b *testing.B) {
 	}
 }
 
+//nolint:thelper // the functions are the operations themselves
 func operations() []operation {
 	return slices.Concat(
 		scripted("cli", tenfoldCommands, runCommand),
@@ -276,6 +277,8 @@ func runRequest(b *testing.B, n *filledNode, prefix, step string, options ...HTT
 }
 
 // clientOperations returns those of gRPC, DNS and the Go SDK, and those that need a loop.
+//
+//nolint:thelper // the functions are the operations themselves
 func clientOperations() []operation {
 	call := func(kind string, body Fields) func(*testing.B, *filledNode) {
 		return func(b *testing.B, n *filledNode) { b.Helper(); require.NoError(b, succeed(n.conns[2], kind, body)) }

@@ -66,8 +66,10 @@ func TestList_AllNamespacesEqualsTheListsOfTheirServices(t *testing.T) {
 	t.Parallel()
 	sh, n := clitest.Start(t)
 	services := []naming.ServiceKey{
-		{Namespace: "a", Group: "g", Name: "fills-a-page"}, {Namespace: "a", Group: "g", Name: "spans-pages"},
-		{Namespace: "a", Group: "h", Name: "protected"}, {Namespace: "b", Group: "g", Name: "small"},
+		{Namespace: "a", Group: "g", Name: "fills-a-page"},
+		{Namespace: "a", Group: "g", Name: "spans-pages"},
+		{Namespace: "a", Group: "h", Name: "protected"},
+		{Namespace: "b", Group: "g", Name: "small"},
 	}
 	for k, count := range []int{api.MaxPageSize, api.MaxPageSize + 100, 3, 3} {
 		registerMany(t, n, services[k], count)
