@@ -71,9 +71,6 @@ func isPlain[T string | []byte](text T, layout bool) bool {
 }
 
 func escape(s, keep string) string {
-	if !strings.ContainsFunc(s, func(r rune) bool { return (r < ' ' || r > '~') && !strings.ContainsRune(keep, r) }) {
-		return s
-	}
 	var out strings.Builder
 	out.Grow(len(s))
 	for len(s) > 0 {

@@ -3,7 +3,6 @@ package appconfig
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
