@@ -66,6 +66,8 @@ func persistentWrites() []persistentWrite {
 		{"instance undrain db 127.0.0.9:2", 1, 0},
 		{"POST " + instance + "3", 1, 0},
 		{"DELETE " + instance + "3", 1, 0},
+		{"POST " + instance + "4", 1, 0},
+		{"instance deregister db 127.0.0.9:4", 1, 0},
 		{"POST " + v1Service + "?serviceName=empty", 1, 0},
 		{"service remove empty --yes", 1, 0},
 
@@ -153,6 +155,7 @@ func TestWrites_AtAFollowerThatIsBehind_DependOnWhatWasAcknowledged(t *testing.T
 	const (
 		publish  = "POST " + v1Configs + "?group=DEFAULT_GROUP&dataId=a&content="
 		instance = v1Instance + "?serviceName=db&ephemeral=false&ip=127.0.0.9&port=2"
+		stored   = "web 127.0.0.9:1"
 		restore  = "POST /rollcall/v1/appconfig/restore?group=DEFAULT_GROUP&dataId=a&version=1"
 	)
 	for name, c := range map[string]struct {
@@ -160,11 +163,16 @@ func TestWrites_AtAFollowerThatIsBehind_DependOnWhatWasAcknowledged(t *testing.T
 		succeeds        bool
 		check, shows    string // at the leader afterwards, and a part of its output
 	}{
-		"approval is on":       {"namespace set public --approvers ROLE_ADMIN", publish + "third", false, "appconfig get a", "second"},
-		"the content differs":  {publish + "third", publish + "second", true, "appconfig get a", "second"},
-		"a version is new":     {publish + "third", restore, true, "appconfig get a", "second"},
-		"it is removed":        {"appconfig remove a --yes", "appconfig remove a --yes", false, "appconfig history a", "removed"},
-		"an instance is new":   {"POST " + instance, "PUT " + instance + "&weight=7", true, "instance list db -o json", `"weight": 7`},
+		"approval is on":         {"namespace set public --approvers ROLE_ADMIN", publish + "third", false, "appconfig get a", "second"},
+		"the content differs":    {publish + "third", publish + "second", true, "appconfig get a", "second"},
+		"a version is new":       {publish + "third", restore, true, "appconfig get a", "second"},
+		"it is removed":          {"appconfig remove a --yes", "appconfig remove a --yes", false, "appconfig history a", "removed"},
+		"an instance is new":     {"POST " + instance, "PUT " + instance + "&weight=7", true, "instance list db -o json", `"weight": 7`},
+		"an instance is removed": {"instance deregister " + stored, "DELETE /rollcall/v1/instance?serviceName=web&ip=127.0.0.9&port=1", false, "instance list web", ":2"},
+		"its metadata differs": {
+			"instance register " + stored + " --ephemeral=false --metadata v=new", "DELETE /rollcall/v1/instances?service=web&selector=v=old", true,
+			"instance list web", "127.0.0.9:1",
+		},
 		"a service is in use":  {"POST " + instance, "service remove db --yes", false, "service get db", "team=shop"},
 		"a user is disabled":   {"user disable app", "POST /rollcall/v1/secrets?username=app", false, "user list", "app"},
 		"a namespace has data": {publish + "1&tenant=shop", "namespace remove shop --yes", false, "namespace list", "Shop"},
@@ -177,6 +185,8 @@ func TestWrites_AtAFollowerThatIsBehind_DependOnWhatWasAcknowledged(t *testing.T
 				pause(t, time.Minute)
 				for _, line := range []string{
 					publish + "first", publish + "second", "service set db --create --metadata team=shop", "namespace add shop --name Shop",
+					"switch set check false", "instance register " + stored + " --ephemeral=false --metadata v=old",
+					"instance register web 127.0.0.9:2 --ephemeral=false --metadata v=old",
 				} {
 					requirePerformed(t, behind, line)
 				}

@@ -84,7 +84,13 @@ func probeNow(q *request, filter api.InstanceFilter, _ none) (out api.List[api.P
 	if err := q.Require(access.ReadService, svc); err != nil {
 		return out, withHint(err, "a probe shows the health of instances, so it also needs the permission to read the service")
 	}
-	found, err := q.findInstances(svc, f)
+	found, err := q.selectInstances(svc, f)
+	if err != nil { // it needs a leader only to be sure that an instance is missing
+		if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil {
+			return out, err
+		}
+		found, err = q.selectInstances(svc, f)
+	}
 	if err != nil {
 		return out, err
 	}

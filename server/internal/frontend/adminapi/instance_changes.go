@@ -130,17 +130,29 @@ func deregisterInstances(q *request, target api.InstanceTarget, _ none) (out api
 	if err != nil {
 		return out, err
 	}
-	found, err := q.findInstances(svc, f)
-	if err != nil {
-		return out, err
+	remove := func() error {
+		found, err := q.selectInstances(svc, f)
+		if err != nil {
+			return err
+		}
+		directory := q.Backend.Instances
+		directory.Complete(q.Context(), svc, found)
+		failures, err := eachInstance(found, target.DryRun, func(i *api.Instance) error { return directory.Remove(q.Context(), svc, i) })
+		if err == nil {
+			out = q.instanceResults(svc, found, failures, target.DryRun)
+		}
+		return err
 	}
-	q.Backend.Instances.Complete(q.Context(), svc, found)
-	failures, err := eachInstance(found, target.DryRun, func(i *api.Instance) error { return q.Backend.Instances.Remove(q.Context(), svc, i) })
-	if err != nil {
-		return out, err
+	// Ephemeral instances can be removed without a leader.
+	if found, _ := q.selectInstances(svc, f); len(found) > 0 && !slices.ContainsFunc(found, isPersistent) {
+		err = remove()
+	} else {
+		err = q.decide(consistency.ServiceScope(svc), remove)
 	}
-	return q.instanceResults(svc, found, failures, target.DryRun), nil
+	return out, err
 }
+
+func isPersistent(i api.Instance) bool { return !i.Ephemeral }
 
 // checkTarget returns the filter of a change, if it names instances and the caller may use it.
 func (q *request) checkTarget(target api.InstanceTarget) (naming.ServiceKey, selection.Filter, error) {
@@ -175,17 +187,6 @@ func (q *request) requireRead(svc naming.ServiceKey) error {
 		return withHint(err, "without the permission to read the service, name each instance as IP:PORT, and use no selector, state or dry run")
 	}
 	return nil
-}
-
-// findInstances is selectInstances outside a decision. It needs a leader only to be sure that an instance is missing.
-func (q *request) findInstances(svc naming.ServiceKey, f selection.Filter) ([]api.Instance, error) {
-	if found, err := q.selectInstances(svc, f); err == nil {
-		return found, nil
-	}
-	if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil {
-		return nil, err
-	}
-	return q.selectInstances(svc, f)
 }
 
 // selectInstances returns the instances that a filter names: at least one, and one for each address.

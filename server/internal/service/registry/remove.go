@@ -15,13 +15,14 @@ func (r *Registry) Remove(ctx context.Context, svc naming.ServiceKey, k naming.I
 	if err := naming.CheckKey(svc); err != nil {
 		return err
 	}
-	i, connected := r.holder(svc, k)
-	if i == nil { // perhaps a persistent one that is new
-		if err := r.AwaitConsistent(ctx); err != nil {
-			return err
-		}
-		i, connected = r.holder(svc, k)
+	if i, _ := r.holder(svc, k); i != nil && i.Ephemeral { // it needs no leader
+		return r.remove(ctx, svc, k)
 	}
+	return r.router.Decide(ctx, consistency.ServiceScope(svc), func(ctx context.Context) error { return r.remove(ctx, svc, k) })
+}
+
+func (r *Registry) remove(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) error {
+	i, connected := r.holder(svc, k)
 	switch {
 	case i == nil:
 		return &naming.InvalidError{
