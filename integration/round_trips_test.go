@@ -173,7 +173,12 @@ func TestWrites_AtAFollowerThatIsBehind_DependOnWhatWasAcknowledged(t *testing.T
 			"instance register " + stored + " --ephemeral=false --metadata v=new", "DELETE /rollcall/v1/instances?service=web&selector=v=old", true,
 			"instance list web", "127.0.0.9:1",
 		},
-		"a service is in use":  {"POST " + instance, "service remove db --yes", false, "service get db", "team=shop"},
+		"a service is in use": {"POST " + instance, "service remove db --yes", false, "service get db", "team=shop"},
+		"a role is new":       {"role allow team r public:*:*", "POST /rollcall/v1/users?username=ann&roles=team", true, "user list", "team"},
+		"a role of Nacos is new": {
+			"POST /nacos/v1/auth/roles?username=app&role=team", "POST /nacos/v1/auth/permissions?role=team&resource=public:*:*&action=r", true, "role list", "team",
+		},
+		"a user is new":        {"POST /rollcall/v1/users?username=ann", "POST /nacos/v1/auth/roles?username=ann&role=team", true, "user list", "team"},
 		"a user is disabled":   {"user disable app", "POST /rollcall/v1/secrets?username=app", false, "user list", "app"},
 		"a namespace has data": {publish + "1&tenant=shop", "namespace remove shop --yes", false, "namespace list", "Shop"},
 	} {

@@ -155,12 +155,14 @@ func (a *Accounts) AddUser(ctx context.Context, name, password string, roles ...
 			return err
 		}
 	}
-	for _, role := range roles {
-		if err := a.CheckRole(role); err != nil {
-			return err
+	return a.router.Decide(ctx, consistency.Everything, func(ctx context.Context) error {
+		for _, role := range roles {
+			if err := a.CheckRole(role); err != nil {
+				return err
+			}
 		}
-	}
-	return a.add(ctx, name, u, roles)
+		return a.add(ctx, name, u, roles)
+	})
 }
 
 func checkHash(hash string) error {

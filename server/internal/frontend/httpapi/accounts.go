@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/consistency"
 	"rollcall/internal/account"
 
 	"rollcall/api"
@@ -141,10 +142,12 @@ func (s *Server) grant(q *request) (any, error) {
 	if role == account.RoleAdmin {
 		return nil, &naming.InvalidError{Fault: naming.FaultAccount, Field: "role", Text: "role '" + role + "' is not permitted to create!"}
 	}
-	if !slices.ContainsFunc(s.guard.Users(), func(u api.User) bool { return u.Name == name }) {
-		return nil, &naming.InvalidError{Fault: naming.FaultAccount, Field: "username", Text: "user '" + naming.Clip(name) + "' not found!"}
-	}
-	return "add role ok!", s.guard.Grant(q.Context(), name, role)
+	return "add role ok!", q.decide(consistency.Everything, func() error {
+		if s.guard.HasUser(q.Context(), name) != nil {
+			return &naming.InvalidError{Fault: naming.FaultAccount, Field: "username", Text: "user '" + naming.Clip(name) + "' not found!"}
+		}
+		return s.guard.Grant(q.Context(), name, role)
+	})
 }
 
 // revoke takes a role from a user, or without a user from all.
@@ -187,10 +190,12 @@ func (s *Server) searchRoles(q *request) (any, error) {
 
 func (s *Server) addPermission(q *request) (any, error) {
 	role := q.Text("role", "")
-	if err := s.guard.CheckRole(role); err != nil {
-		return nil, err
-	}
-	return "add permission ok!", s.guard.AddRule(q.Context(), role, q.Text("resource", ""), q.Text("action", ""))
+	return "add permission ok!", q.decide(consistency.Everything, func() error {
+		if err := s.guard.CheckRole(role); err != nil {
+			return err
+		}
+		return s.guard.AddRule(q.Context(), role, q.Text("resource", ""), q.Text("action", ""))
+	})
 }
 
 func (s *Server) removePermission(q *request) (any, error) {
