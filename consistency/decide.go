@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"sync/atomic"
 )
 
@@ -27,7 +26,7 @@ func (r *Router) Decide(ctx context.Context, scope Scope, decide func(context.Co
 		}
 		return decide(ctx)
 	}
-	first := &attempt{basis: Basis{scope, r.persistent.AppliedIndex()}}
+	first := &attempt{basis: Basis{scope, r.persistent.AppliedIndex()}, firstCh: make(chan struct{})}
 	ran, err := r.try(ctx, first, decide)
 	if ran && first.settles(err) {
 		return err
@@ -99,8 +98,9 @@ type attempt struct {
 	waited  atomic.Bool // it has made a consistent read
 	ended   atomic.Bool // a context that outlives the function no longer belongs to it
 
-	first   sync.Once // further writes wait for the first one
-	refusal error     // of the first write
+	begun   atomic.Bool   // its first write
+	firstCh chan struct{} // closed when that has ended; further writes wait for it
+	refusal error         // of that write
 }
 
 type attemptKey struct{}
@@ -126,7 +126,7 @@ func (a *attempt) covers(scope Scope) bool {
 	if !a.tentative() || a.basis.Scope == Everything || a.basis.Scope == scope {
 		return true
 	}
-	a.first.Do(func() { a.refusal = errWiderScope })
+	a.first(func() error { return errWiderScope })
 	return !a.tentative()
 }
 
@@ -135,15 +135,23 @@ func (a *attempt) write(ctx context.Context, write func(context.Context) error) 
 	if !a.tentative() {
 		return write(ctx)
 	}
-	isFirst := false
-	a.first.Do(func() {
-		isFirst, a.refusal = true, write(WithBasis(ctx, a.basis))
-		a.current.Store(a.refusal == nil) // this node has applied the write, and so all earlier ones
-	})
+	isFirst := a.first(func() error { return write(WithBasis(ctx, a.basis)) })
 	if isFirst || a.refusal != nil {
 		return a.refusal
 	}
 	return write(ctx)
+}
+
+// first makes the first write of a tentative attempt and returns true. If there is one already, it waits for its end.
+func (a *attempt) first(write func() error) bool {
+	if a.begun.Swap(true) {
+		<-a.firstCh
+		return false
+	}
+	defer close(a.firstCh)
+	a.refusal = write()
+	a.current.Store(a.refusal == nil) // this node has applied the write, and so all earlier ones
+	return true
 }
 
 // settles reports whether the result of an ended attempt is that of the decision.

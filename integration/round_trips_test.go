@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"rollcall/internal/testing/simulation"
@@ -123,7 +122,7 @@ func TestWrites_TakeOneRoundTripAtTheLeaderAndTwoAtAFollower(t *testing.T) {
 				for _, w := range persistentWrites() {
 					began := time.Now()
 					requirePerformed(t, at, strings.ReplaceAll(w.line, "FILE", file))
-					assert.LessOrEqual(t, int(time.Since(began)/roundTrip), w.writes*perWrite+w.asks, w.line)
+					require.LessOrEqual(t, int(time.Since(began)/roundTrip), w.writes*perWrite+w.asks, w.line)
 				}
 			})
 		})
@@ -137,16 +136,19 @@ func TestWrites_DoNotWaitForTheRoundTripOfAnother(t *testing.T) {
 		untilWritten(t, leader, "makes-the-key")
 		simulation.Current().Delay(roundTrip)
 		var writers sync.WaitGroup
-		for n := range 20 {
+		took := make([]time.Duration, 20)
+		for n := range took {
 			writers.Go(func() {
 				began := time.Now()
-				output, ok := perform(t, leader, "POST "+v1Configs+"?group=g&content=1&dataId="+strconv.Itoa(n))
-				assert.True(t, ok, output)
-				assert.Less(t, time.Since(began), roundTrip*5/4)
+				if _, ok := perform(t, leader, "POST "+v1Configs+"?group=g&content=1&dataId="+strconv.Itoa(n)); ok {
+					took[n] = time.Since(began)
+				}
 			})
 			pause(t, roundTrip/7)
 		}
 		writers.Wait()
+		require.NotContains(t, took, time.Duration(0), "a write has failed")
+		require.Less(t, slices.Max(took), roundTrip*5/4)
 	})
 }
 
@@ -173,8 +175,13 @@ func TestWrites_AtAFollowerThatIsBehind_DependOnWhatWasAcknowledged(t *testing.T
 			"instance register " + stored + " --ephemeral=false --metadata v=new", "DELETE /rollcall/v1/instances?service=web&selector=v=old", true,
 			"instance list web", "127.0.0.9:1",
 		},
-		"a service is in use": {"POST " + instance, "service remove db --yes", false, "service get db", "team=shop"},
-		"a role is new":       {"role allow team r public:*:*", "POST /rollcall/v1/users?username=ann&roles=team", true, "user list", "team"},
+		"an override differs": {
+			"instance set api 127.0.0.9:1 --metadata v=new", "DELETE /rollcall/v1/instances?service=api&selector=v=old", true,
+			"instance list api", "127.0.0.9:1",
+		},
+		"an application is new": {"token add shop --role reader", "token add shop --role reader", true, "token list", "shop"},
+		"a service is in use":   {"POST " + instance, "service remove db --yes", false, "service get db", "team=shop"},
+		"a role is new":         {"role allow team r public:*:*", "POST /rollcall/v1/users?username=ann&roles=team", true, "user list", "team"},
 		"a role of Nacos is new": {
 			"POST /nacos/v1/auth/roles?username=app&role=team", "POST /nacos/v1/auth/permissions?role=team&resource=public:*:*&action=r", true, "role list", "team",
 		},
@@ -192,6 +199,7 @@ func TestWrites_AtAFollowerThatIsBehind_DependOnWhatWasAcknowledged(t *testing.T
 					publish + "first", publish + "second", "service set db --create --metadata team=shop", "namespace add shop --name Shop",
 					"switch set check false", "instance register " + stored + " --ephemeral=false --metadata v=old",
 					"instance register web 127.0.0.9:2 --ephemeral=false --metadata v=old",
+					"instance register api 127.0.0.9:1 --metadata v=old", "instance register api 127.0.0.9:2 --metadata v=old",
 				} {
 					requirePerformed(t, behind, line)
 				}

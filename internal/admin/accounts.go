@@ -47,7 +47,7 @@ func wrongLogin(e *refusedError) bool { return strings.Contains(e.text, unknownU
 
 // Users returns all users.
 func (c *Client) Users(ctx context.Context) (list []api.User, err error) {
-	return list, c.call(ctx, http.MethodGet, pathUsers, nil, &list)
+	return list, c.call(ctx, http.MethodGet, pathUsers, url.Values{}, &list)
 }
 
 // AddUser creates a user. Without a password it is an application, which needs a secret. hash is a

@@ -13,6 +13,7 @@ import (
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
+	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/internal/request/panics"
 	"rollcall/server/internal/service/instances"
@@ -143,12 +144,17 @@ func deregisterInstances(q *request, target api.InstanceTarget, _ none) (out api
 		}
 		return err
 	}
-	// Ephemeral instances can be removed without a leader.
-	if found, _ := q.selectInstances(svc, f); len(found) > 0 && !slices.ContainsFunc(found, isPersistent) {
-		err = remove()
-	} else {
+	if found, _ := q.selectInstances(svc, f); len(found) == 0 || slices.ContainsFunc(found, isPersistent) {
 		err = q.decide(consistency.ServiceScope(svc), remove)
+		return out, err
 	}
+	// Ephemeral instances can be removed without a leader. If there is one, their overrides must be current.
+	if f.HasValues() {
+		ctx, cancel := context.WithTimeout(q.Context(), fanout.Timeout)
+		defer cancel()
+		_ = q.Backend.Registry.AwaitConsistent(ctx)
+	}
+	err = remove()
 	return out, err
 }
 

@@ -74,7 +74,7 @@ func newTokenAdd(t *cli.Tool) *cobra.Command {
 
 // ensureApplication creates an application, or grants an existing one the roles that it lacks.
 func ensureApplication(ctx context.Context, cl *admin.Client, name string, flags accountFlags) error {
-	users, err := cl.Users(ctx)
+	users, err := cl.Consistent().Users(ctx)
 	if err != nil {
 		return err
 	}
