@@ -97,7 +97,7 @@ const (
 	keptPerZipByte = 4        // so that a small upload cannot take much memory
 )
 
-// read checks the entries of a source whose groups are in the folder root. The metadata has room for a number of files,
+// read checks the entries of a source whose groups are in the directory root. The metadata may describe a number of files,
 // and contents of up to keep bytes stay in memory.
 func read(entries []entry, root string, files, keep int, o Options) (*Bundle, error) {
 	m, entries, err := takeMetadata(entries, root, files)

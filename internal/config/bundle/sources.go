@@ -69,7 +69,7 @@ func Read(r io.ReaderAt, size int64, o Options) (*Bundle, error) {
 	return readDump(raw, o)
 }
 
-// ReadZip reads a zip of either format, also one with parent folders around the groups. Large contents are
+// ReadZip reads a zip of either format, also one with parent directories around the groups. Large contents are
 // read from r on demand. The list of entries takes memory in proportion to size, which the caller limits.
 func ReadZip(r io.ReaderAt, size int64, o Options) (*Bundle, error) {
 	if size == 0 {

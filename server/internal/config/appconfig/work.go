@@ -7,7 +7,7 @@ import (
 	"rollcall/internal/config/syntax"
 )
 
-// contentWork holds the results of the expensive work on a content. Retries of a write and both phases of an import
+// contentWork holds the results of the syntax check and the compression. Retries of a write and both phases of an import
 // share it, so that the content is parsed and compressed once.
 type contentWork struct {
 	sum    [sha256.Size]byte

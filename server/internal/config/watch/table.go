@@ -5,7 +5,7 @@
 //
 //   - A notice has no content. The client compares checksums, so that a lost or repeated notice does no harm.
 //   - A client is told that its content differs only after the leader has confirmed that this node is up
-//     to date, or when a change arrives. One confirmation lasts until the client reports a content that it has not
+//     to date, or when a change arrives. One confirmation lasts until the client reports content that it has not
 //     read here, because until then it cannot be ahead of this node.
 //   - A client that reports checksums and may forget a notice is notified until it reports the current one.
 //   - A client may listen to what it may not read. Its notices are withheld until it gets the permission.
