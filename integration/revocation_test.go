@@ -19,7 +19,7 @@ import (
 
 const directoryPassword = "secret of the directory"
 
-// revocation is the checker of docs/operate/revocation.md. It changes data in rounds, and requires that no leaver
+// revocation checks "End access" in docs/operate/security.md. It changes data in rounds, and requires that no leaver
 // receives a round that began after its deadline.
 type revocation struct {
 	*Cluster

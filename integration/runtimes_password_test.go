@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestRuntimes_WrongPassword requires the messages that docs/reference/security.md lists for a wrong password.
+// TestRuntimes_WrongPassword requires the messages that docs/reference/permissions.md lists for a wrong password.
 func TestRuntimes_WrongPassword(t *testing.T) {
 	onlyAtFullSize(t)
 	for _, c := range []struct{ client, version, message string }{
