@@ -70,6 +70,17 @@ func (e *Engine) Dropped(
 	return out, complete
 }
 
+// LastDropped returns when a subscriber of a selected service was last closed. It is zero if none was since a time.
+func (e *Engine) LastDropped(since time.Time, selects func(naming.ServiceKey) bool) time.Time {
+	drops, _ := e.drops.since(since)
+	for _, d := range slices.Backward(drops) {
+		if selects(d.service) {
+			return d.until
+		}
+	}
+	return time.Time{}
+}
+
 func (l *dropLog) since(t time.Time) (drops []drop, complete bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

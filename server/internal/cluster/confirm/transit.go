@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// reconnectTime is how long an SDK needs to connect to another node and to subscribe again. The Java SDK
+	// ReconnectTime is how long an SDK needs to connect to another node and to subscribe again. The Java SDK
 	// repeats its subscriptions every 3 s.
-	reconnectTime = 5 * time.Second
+	ReconnectTime = 5 * time.Second
 	// queryInterval is the default time between two queries of a UDP subscriber, which notices no lost node.
 	queryInterval = 10 * time.Second
 )
@@ -116,11 +116,11 @@ func (t *Transit) Status(of Audience, keys ...naming.ServiceKey) Status {
 			s.Reconnecting = append(s.Reconnecting, r)
 		}
 	}
-	report(Reconnecting{Node: self, Event: "asked clients to move", Brief: true}, t.node.Moved().Add(reconnectTime))
+	report(Reconnecting{Node: self, Event: "asked clients to move", Brief: true}, t.node.Moved().Add(ReconnectTime))
 	report(Reconnecting{Node: self, Event: "closed connections", Brief: true}, t.node.Reconnected())
-	report(Reconnecting{Node: self, Event: "been paused", Brief: true, Abrupt: true}, t.node.Resumed().Add(reconnectTime))
+	report(Reconnecting{Node: self, Event: "been paused", Brief: true, Abrupt: true}, t.node.Resumed().Add(ReconnectTime))
 
-	returnTime := max(t.node.QueryInterval(), queryInterval) + reconnectTime
+	returnTime := max(t.node.QueryInterval(), queryInterval) + ReconnectTime
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	maps.DeleteFunc(t.disconnects, func(_ disconnect, at time.Time) bool { return expired(at.Add(returnTime)) })
@@ -133,7 +133,7 @@ func (t *Transit) Status(of Audience, keys ...naming.ServiceKey) Status {
 // AtResume reports whether a connection has ended just when this node continued after a pause. Its client may have
 // moved at any time during the pause, also before a wait began, so it gets only the time to reconnect.
 func (t *Transit) AtResume(ended time.Time) bool {
-	return ended.Sub(t.node.Resumed()).Abs() < reconnectTime
+	return ended.Sub(t.node.Resumed()).Abs() < ReconnectTime
 }
 
 // Undisturbed returns a node that never loses clients by itself, for tests.

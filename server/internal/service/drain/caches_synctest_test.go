@@ -9,6 +9,7 @@ import (
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/push"
+	"rollcall/server/internal/cluster/confirm"
 )
 
 // springMachine has a Spring Cloud instance at 10.0.0.1, of the connection "spring", and another instance at 10.0.0.2.
@@ -55,6 +56,7 @@ func TestCaches_CountsOnlyCallersOfSpringCloud(t *testing.T) {
 				require.Equal(t, c.want, count, "as a subscriber")
 
 				s.Close()
+				time.Sleep(confirm.ReconnectTime)
 				d.n2.changedAt = time.Now()
 				d.n2.engine.Polled(c.client, api.TransportHTTP, &naming.ServiceInfo{Key: db(), CacheMs: 10000})
 				count, _ = d.caches()

@@ -48,6 +48,7 @@ type holdersRequest struct {
 	Wait    time.Duration
 	Pending []confirm.Identity       // the subscriptions that were pending in the previous round; see subscriptionID
 	Absent  map[string]time.Duration // see Wait.Absent
+	Census  bool                     `json:",omitempty"` // see Wait.census
 }
 
 // holdersAnswer has all pending subscribers of a node.
@@ -86,6 +87,9 @@ func (wr *Waiter) localHolders(ctx context.Context, q holdersRequest) (holdersAn
 		progress[svc] = wr.engine.Follow(svc, ts.match)
 	}
 	a.Known = wr.known(services, q.Pending) // after Follow, which reports those that leave from now on
+	if !q.Census {
+		a.Reconnecting = append(a.Reconnecting, wr.returning(services)...)
+	}
 	var err error
 	a.Missed, err = wr.localMissed(services, q.Absent)
 	if err != nil {

@@ -120,7 +120,7 @@ func (d *Drainer) audiences(ctx context.Context, targets []Target) []audience {
 	if len(targets) == 0 {
 		return nil
 	}
-	var w Wait
+	w := Wait{census: true}
 	h := d.waiter.Await(ctx, &w, targets, 0)
 	if len(h.UnknownNodes) > 0 || ctx.Err() != nil {
 		for svc := range byService(targets) {

@@ -58,6 +58,18 @@ func (wr *Waiter) localMissed(services map[naming.ServiceKey]targets, absent map
 	return m, nil
 }
 
+// returning describes the subscribers that have lost their connection so recently that they may be reconnecting. They
+// keep their lists, but no node reports them.
+func (wr *Waiter) returning(services map[naming.ServiceKey]targets) []confirm.Reconnecting {
+	selects := func(svc naming.ServiceKey) bool { return services[svc] != nil }
+	last := wr.engine.LastDropped(time.Now().Add(-confirm.ReconnectTime), selects)
+	if last.IsZero() {
+		return nil
+	}
+	left := confirm.ReconnectTime - time.Since(last)
+	return []confirm.Reconnecting{{Node: wr.node, Event: "just lost a subscriber", Left: left, Brief: true}}
+}
+
 // noteAbsent records the nodes that have missed the round that began at a time.
 func (w *Wait) noteAbsent(failures []fanout.Failure, began time.Time) {
 	absent := make(map[string]time.Time)

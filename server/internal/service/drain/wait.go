@@ -65,6 +65,9 @@ type Wait struct {
 	Caches *caches              `json:",omitempty"` // nil until all subscribers have acknowledged
 	Drain  *Scope               `json:",omitempty"` // nil: each request names the instances
 
+	// census is set to find the present callers. A subscriber that has just left is then not expected back.
+	census bool
+
 	// Of the last round.
 	recent   []recentCaller
 	called   []audience
@@ -83,7 +86,7 @@ func (wr *Waiter) Await(ctx context.Context, w *Wait, instances []Target, timeou
 	h, index, first := merge(nil), wr.log.AppliedIndex(), true
 	confirm.Run(ctx, timeout, func(left time.Duration) bool {
 		// Short rounds keep the roster up to date, in case a node restarts.
-		q := holdersRequest{Targets: instances, Index: index, Wait: min(left, fanout.Timeout)}
+		q := holdersRequest{Targets: instances, Index: index, Wait: min(left, fanout.Timeout), Census: w.census}
 		if first {
 			q.Wait, first = 0, false
 		}

@@ -134,6 +134,23 @@ func TestAwait_ASubscriberThatLeavesInTheFirstRoundIsPending(t *testing.T) {
 	})
 }
 
+func TestAwait_ASubscriberThatLeftJustBeforeGetsTheTimeToReconnect(t *testing.T) {
+	for name, returns := range map[string]bool{"it returns": true, "it has stopped": false} {
+		t.Run(name, func(t *testing.T) {
+			withDuo(t, func(t *testing.T, d *duo) {
+				d.subscribe(d.n2).Close()
+				time.Sleep(time.Second)
+				require.Empty(t, New(nil, nil, d.n1.Waiter).audiences(t.Context(), []Target{{Service: db(), IP: "::1"}}))
+				require.False(t, d.await(3*time.Second).Complete)
+				if returns {
+					d.subscribe(d.n1)
+				}
+				require.Equal(t, !returns, d.await(2*time.Second).Complete)
+			})
+		})
+	}
+}
+
 // partition makes n2 miss the rounds of the wait before and after an event.
 func (d *duo) partition(event func()) {
 	d.t.Helper()
@@ -187,7 +204,7 @@ func TestAwait_ASubscriberCanReturnDuringThePartition(t *testing.T) {
 		})
 		require.Equal(t, 1, d.await(time.Second).Holding, "it may not have stored the answer")
 		d.confirm(s)
-		require.True(t, d.await(0).Complete)
+		require.True(t, d.await(confirm.ReconnectTime).Complete)
 	})
 }
 
