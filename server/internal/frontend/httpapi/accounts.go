@@ -15,6 +15,7 @@ import (
 	"rollcall/internal/wire"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
+	"rollcall/server/internal/frontend/nacos"
 	"rollcall/server/internal/frontend/web"
 )
 
@@ -45,6 +46,18 @@ func (q *request) selects(name, value string) bool {
 	want := q.Text(name, "")
 	blur := q.Word("search") == "blur" || q.isV3() && strings.EqualFold(q.Word("search"), "blur")
 	return want == "" || want == value || blur && naming.Matches(want, value)
+}
+
+// withdrawn returns the result of a removal of access once the other nodes have it too. Such a removal can be repeated.
+func (q *request) withdrawn(result error) error {
+	if result != nil {
+		return result
+	}
+	if lacking := access.AwaitRemoval(q.Context(), q.operator, 0); len(lacking) > 0 {
+		pending := &access.PendingError{Nodes: lacking}
+		return nacos.Answer{Status: http.StatusServiceUnavailable, Code: wire.CodeServerError, Text: pending.Error()}
+	}
+	return nil
 }
 
 func (s *Server) createAdmin(q *request) (any, error) {
@@ -106,11 +119,11 @@ func (s *Server) changePassword(q *request) (any, error) {
 		return nil, err
 	}
 	s.warnOfWeakPassword(q, name, q.params["newPassword"])
-	return "update user ok!", nil
+	return "update user ok!", q.withdrawn(nil)
 }
 
 func (s *Server) deleteUser(q *request) (any, error) {
-	return "delete user ok!", s.guard.DeleteUser(q.Context(), q.Text("username", ""))
+	return "delete user ok!", q.withdrawn(s.guard.DeleteUser(q.Context(), q.Text("username", "")))
 }
 
 func (s *Server) users(q *request) (any, error) {
@@ -159,7 +172,7 @@ func (s *Server) revoke(q *request) (any, error) {
 	} else {
 		err = s.guard.Revoke(q.Context(), name, role)
 	}
-	return "delete role of user " + name + " ok!", err
+	return "delete role of user " + name + " ok!", q.withdrawn(err)
 }
 
 // bound is a role of a user.
@@ -199,7 +212,8 @@ func (s *Server) addPermission(q *request) (any, error) {
 }
 
 func (s *Server) removePermission(q *request) (any, error) {
-	return "delete permission ok!", s.guard.RemoveRule(q.Context(), q.Text("role", ""), q.Text("resource", ""), q.Text("action", ""))
+	err := s.guard.RemoveRule(q.Context(), q.Text("role", ""), q.Text("resource", ""), q.Text("action", ""))
+	return "delete permission ok!", q.withdrawn(err)
 }
 
 // permission is a rule of a role.

@@ -96,6 +96,8 @@ func (operator) Nodes() []api.NodeState {
 	return []api.NodeState{{Name: "n1", Self: true}, {Name: "n2", Unreachable: "does not answer calls"}}
 }
 
+func (operator) AwaitApplied(context.Context) []string { return nil }
+
 func (operator) Machine() (load, memory float64) { return 0.5, 0.25 }
 
 func (operator) RemoteSubscribers(context.Context, naming.ServiceKey) []push.Subscription {

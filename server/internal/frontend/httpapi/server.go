@@ -82,6 +82,7 @@ type Backend struct {
 // Operator has the calls of operators that concern nodes instead of services. Packages peers
 // and grpcapi document them.
 type Operator interface {
+	access.Replicas
 	Nodes() []api.NodeState
 	Machine() (load, memory float64)
 	RemoteSubscribers(ctx context.Context, svc naming.ServiceKey) []push.Subscription
