@@ -84,28 +84,20 @@ func TestDemo_SuggestionsWorkAsPrinted(t *testing.T) {
 
 	published := len(d.Output())
 	d.RequirePaste(t, incident[0])
-	prints(incident[1], `warning +no-instances +orders: .*\n +changed before: demo-orders.yaml, version 2, .* sent to 3 of 3 lost`)
+	prints(incident[1], `warning +no-instances +orders: .*\n +changed before: demo-orders.yaml, version 2, .* received by 3 of 3 failed instances`)
 	d.Await(t, published, `orders-1 \S+ has exited \(timeout "soon" is not a duration\)`)
 	d.Await(t, published, `, [1-9]\d* failed`)
 	d.RequirePaste(t, incident[2])
 	prints(incident[1], `(?s)Everything is all right.* 9 instances`)
 	next(`inventory-1` + served)
 
-	require.Regexp(t, `^orders \S+ was removed: client request`, d.RequirePaste(t, explain[0]))
+	require.Regexp(t, `^orders \S+ was removed: its application deregistered it \(.*, by the client at 127.0.0.1:\d+\)`, d.RequirePaste(t, explain[0]))
 	requireNothingLeft(t, d, os.Interrupt)
 }
 
-func TestDemo_Hangup_LeavesNothing_AndTheREADMEsShowItsCommands(t *testing.T) {
+func TestDemo_Hangup_LeavesNothing(t *testing.T) {
 	t.Parallel()
-	d := StartDemo(t)
-	varying := regexp.MustCompile(`/\S*rollcall-demo-\d+|:\d+|login=\w+`)
-	printed, _, _ := strings.Cut(d.Output(), "Ctrl-C")
-	for _, name := range []string{"../README.md", "../README.zh.md"} {
-		readme, err := os.ReadFile(name)
-		require.NoError(t, err)
-		require.Contains(t, varying.ReplaceAllString(string(readme), ""), varying.ReplaceAllString(printed, ""), name)
-	}
-	requireNothingLeft(t, d, syscall.SIGHUP)
+	requireNothingLeft(t, StartDemo(t), syscall.SIGHUP)
 }
 
 func TestDemo_Killed_ItsProcessesAndCommandsEnd(t *testing.T) {

@@ -76,7 +76,7 @@ bench-tables: build ## measure clusters of this build, RNACOS and NACOS (files o
 	$(MAKE) bench-overload
 
 .PHONY: bench-overload
-bench-overload: build ## the part of bench-tables with starts, blackouts and a flood (PREVIOUS=binary, ONLY=regexp)
+bench-overload: build ## the part of bench-tables with starts, blackouts and a flood (ONLY=regexp, and with it PREVIOUS=binary)
 	$(GO) build -C integration -o ../bin/benchtables ./benchtables
 	exec bin/benchtables -overload -rollcall bin/rollcall -runs '$(or $(RUNS),3)' $(if $(ONLY),-only '$(value ONLY)') \
 	  -previous '$(call home,$(PREVIOUS))' -rnacos '$(call home,$(RNACOS))' -nacos '$(call home,$(NACOS))'
@@ -86,10 +86,10 @@ bench-baseline: ## save the results of the last `make bench` for comparisons
 	cp bin/bench.txt docs/reference/benchmarks/baseline.txt
 
 .PHONY: bench-growth
-bench-growth: ## cost of an operation by number of instances, drawn for docs/reference/benchmarks.md
+bench-growth: ## cost of an operation by number of instances, drawn in bin/growth.svg
 	$(GO) test ./server -run '^$$' -bench Growth -benchtime $(BENCHTIME) -timeout 30m | tee bin/growth.txt
-	cd integration && $(GO) run ./benchplot -json ../docs/reference/benchmarks/growth.json < ../bin/growth.txt && \
-	  $(GO) run ./benchplot -svg ../docs/reference/benchmarks/growth.svg < ../docs/reference/benchmarks/growth.json
+	cd integration && $(GO) run ./benchplot -json ../bin/growth.json < ../bin/growth.txt && \
+	  $(GO) run ./benchplot -svg ../bin/growth.svg < ../bin/growth.json
 
 .PHONY: bench-cluster
 bench-cluster: build ## benchmarks of three real processes (BENCH=regexp)

@@ -48,16 +48,3 @@ func TestRun_Refuses(t *testing.T) {
 	require.ErrorContains(t, run("", filepath.Join(t.TempDir(), "x"), strings.NewReader("{")), "read results")
 	require.ErrorContains(t, run("", filepath.Join(t.TempDir(), "x"), strings.NewReader("[]")), "two sizes")
 }
-
-// The page shows what is kept.
-func TestRun_ThePlotIsOfTheKeptResults(t *testing.T) {
-	kept, err := os.ReadFile("../../docs/reference/benchmarks/growth.json")
-	require.NoError(t, err)
-	drawn := filepath.Join(t.TempDir(), "growth.svg")
-	require.NoError(t, run("", drawn, bytes.NewReader(kept)))
-	want, err := os.ReadFile("../../docs/reference/benchmarks/growth.svg")
-	require.NoError(t, err)
-	got, err := os.ReadFile(drawn)
-	require.NoError(t, err)
-	require.Equal(t, string(want), string(got), "make bench-growth")
-}

@@ -49,7 +49,7 @@ func main() {
 	flag.StringVar(&o.nacos, "nacos", "", "nacos-server.jar of Nacos 2, or host:port of one or three nodes")
 	flag.StringVar(&o.nacosNoDelay, "nacos-no-delay", "", "host:port of three Nacos nodes without delays; a jar in -nacos provides them")
 	flag.BoolVar(&o.overload, "overload", false, "measure the overload scenes instead of the comparison")
-	flag.StringVar(&o.previous, "previous", "", "`binary` of the last release, for -overload")
+	flag.StringVar(&o.previous, "previous", "", "`binary` of the last release, for -overload with -only")
 	flag.IntVar(&o.runs, "runs", 3, "runs of each measurement")
 	flag.Func("only", "measure only what matches a `regexp`, such as 'gRPC.* at Rollcall', and change no file", func(s string) (err error) {
 		o.only, err = regexp.Compile(s)
@@ -76,6 +76,9 @@ func run(ctx context.Context, o options, progress io.Writer) error {
 	if o.measures && o.rollcall == "" {
 		return errors.New("a measurement needs the binary: add -rollcall bin/rollcall")
 	}
+	if o.previous != "" && o.only == nil {
+		return errors.New("the tables have no place for another release: add -only, such as -only .")
+	}
 	if o.rollcall != "" {
 		r, err := measure(ctx, o, progress)
 		if ctx.Err() != nil {
@@ -88,6 +91,11 @@ func run(ctx context.Context, o options, progress io.Writer) error {
 			_, err := io.WriteString(progress, "\n"+measured(r))
 			return err
 		}
+		earlier, err := load(path)
+		if err != nil {
+			return err
+		}
+		r.keep(earlier)
 		if err := r.save(path); err != nil {
 			return err
 		}
@@ -104,11 +112,7 @@ func writePages(o options, progress io.Writer) error {
 	if err := writePicture(filepath.Join(o.root, pictureFile), r); err != nil {
 		return err
 	}
-	overload, err := load(filepath.Join(o.root, overloadFile))
-	if err != nil {
-		return err
-	}
-	for _, p := range pages(overload) {
+	for _, p := range pages() {
 		path := filepath.Join(o.root, p.path)
 		text, err := os.ReadFile(path)
 		if err != nil {

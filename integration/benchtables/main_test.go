@@ -14,9 +14,7 @@ import (
 const root = "../.."
 
 func TestPages_HaveTheSavedResults(t *testing.T) {
-	overload, err := load(filepath.Join(root, overloadFile))
-	require.NoError(t, err)
-	for _, p := range pages(overload) {
+	for _, p := range pages() {
 		r, err := load(filepath.Join(root, p.results))
 		require.NoError(t, err)
 		text, err := os.ReadFile(filepath.Join(root, p.path))
@@ -50,8 +48,8 @@ func TestFill_RefusesAPartWithoutItsEnd(t *testing.T) {
 	}
 }
 
-func TestGrid_ShowsMediansAndFailedRuns(t *testing.T) {
-	m := measurement{single: true, figures: []figure{{"cpu", cpuTime}, {"rate", perSecond}, {"lost", count}}}
+func TestGrid_ShowsOnlyMediansOfAllRuns(t *testing.T) {
+	m := measurement{name: "load", single: true, figures: []figure{{"cpu", cpuTime}, {"rate", perSecond}, {"lost", count}}}
 	r := &results{Runs: 3, Values: make(map[string]map[string][]float64)}
 	for _, run := range [][]float64{{50, 10_000, 0}, {12.5, 40_000, 0}, {40.6, 12_345, 0}} {
 		r.add(m, &server{name: rollcall, program: "rollcall"}, run)
@@ -60,12 +58,29 @@ func TestGrid_ShowsMediansAndFailedRuns(t *testing.T) {
 	for _, run := range [][]float64{{0, 2, 2901}, {0, math.NaN(), 2901}, {0, 3, 7}} {
 		r.add(m, &server{name: nacos}, run) // known by its address, so without CPU time
 	}
-	require.Equal(t, `| | Rollcall | Nacos | Nacos, tuned |
-|---|--:|--:|--:|
-| cpu | 41 µs | – | (3 of 3 runs failed) |
-| rate | 12,300 | 2.5 (1 of 3 runs failed) | (3 of 3 runs failed) |
-| lost | 0 | 2,901 | (3 of 3 runs failed) |
-`, grid(r, []row{{m.figures[0], m}, {m.figures[1], m}, {m.figures[2], m}}, english))
+	require.Equal(t, `| | Rollcall | Nacos |
+|---|--:|--:|
+| cpu | 41 µs | – |
+| rate | 12,300 | – |
+| lost | 0 | 2,901 |
+`, fullGrid(r, []row{{m.figures[0], m}, {m.figures[1], m}, {m.figures[2], m}}))
+	require.Contains(t, build(r, []measurement{m}), `did not finish: "load" at Nacos; "load" at Nacos, tuned.`)
+}
+
+func TestKeep_AddsTheOtherPeersWithTheirDate(t *testing.T) {
+	const label = "memory without instances"
+	earlier := &results{
+		Date: "2027-01-05", Versions: map[string]string{rollcall: "1", rnacos: "1", nacos: "2.5.1"},
+		Values: map[string]map[string][]float64{label: {rollcall: {1}, rnacos: {2}, nacos: {3}}},
+	}
+	r := &results{
+		Versions: map[string]string{rollcall: "2", rnacos: "2"},
+		Values:   map[string]map[string][]float64{label: {rollcall: {4}, rnacos: {8}}},
+	}
+	r.keep(earlier)
+	require.Equal(t, map[string][]float64{rollcall: {4}, rnacos: {8}, nacos: {3}}, r.Values[label])
+	require.Contains(t, build(r, nil), "Rollcall 2, r-nacos 2, Nacos 2.5.1 (measured on 2027-01-05)")
+	require.Equal(t, []ratio{{label, map[string]float64{rnacos: 0.5}}}, ratios(r))
 }
 
 func TestRatios_AreOfCostsOnly(t *testing.T) {

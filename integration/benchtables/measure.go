@@ -64,7 +64,6 @@ func measure(ctx context.Context, o options, progress io.Writer) (_ *results, er
 			return nil, err
 		}
 	}
-	t.results.Minutes = int(time.Since(t.began).Round(time.Minute).Minutes())
 	return t.results, nil
 }
 

@@ -65,7 +65,7 @@ func TestTurns_OutlastFailuresOfAPeerOnly(t *testing.T) {
 	m := nodePlan()[0]
 	values, failure := m.run(t.Context(), &cluster{generator: failing})
 	require.NoError(t, turns.record(t.Context(), m, &server{name: rnacos}, values, failure))
-	require.Equal(t, "(1 of 1 runs failed)", cell(turns.results.Values[m.figures[1].label][rnacos], perSecond, 1, english))
+	require.True(t, turns.results.failed(m, rnacos))
 	err := turns.record(t.Context(), m, &server{name: rollcall}, values, failure)
 	require.ErrorContains(t, err, "at Rollcall: exit status 1: 7 calls failed")
 }

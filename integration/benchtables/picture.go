@@ -17,7 +17,7 @@ type ratio struct {
 
 func peers() []string { return []string{rnacos, nacos, nacosTuned} }
 
-// ratios returns the rows of all times and sizes.
+// ratios returns the rows of all times and sizes. The speed of a machine varies, so values of an earlier run have none.
 func ratios(r *results) (rows []ratio) {
 	for _, m := range plan() {
 		for _, f := range m.figures {
@@ -25,7 +25,7 @@ func ratios(r *results) (rows []ratio) {
 			for _, own := range []struct{ server, note string }{{rollcall, ""}, {unchecked, ", syntax check off"}} {
 				row := ratio{f.label + own.note, make(map[string]float64)}
 				for _, peer := range peers() {
-					if f.unit != perSecond && f.unit != count && len(values[own.server]) > 0 && len(values[peer]) > 0 {
+					if f.unit != perSecond && f.unit != count && len(values[own.server]) > 0 && len(values[peer]) > 0 && r.Earlier[peer] == "" {
 						row.to[peer] = median(values[own.server]) / median(values[peer])
 					}
 				}

@@ -3,10 +3,12 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math"
 	"os"
+	"slices"
 	"strconv"
 )
 
@@ -15,8 +17,9 @@ type results struct {
 	Date     string            `json:"date"`
 	Machine  string            `json:"machine"`
 	Runs     int               `json:"runs"`
-	Minutes  int               `json:"minutes"`  // that all runs took
 	Versions map[string]string `json:"versions"` // by server; empty: it does not report one
+	// Earlier has the date of each server whose values were kept from an earlier run.
+	Earlier map[string]string `json:"earlier,omitempty"`
 	// Values has the runs that did not fail, by figure and server.
 	Values map[string]map[string][]float64 `json:"values"`
 }
@@ -37,6 +40,32 @@ func (r *results) add(m measurement, s *server, run []float64) {
 		}
 		r.Values[f.label][s.name] = values
 	}
+}
+
+// keep adds the values of the peers that only an earlier run has measured.
+func (r *results) keep(earlier *results) {
+	r.Earlier = make(map[string]string)
+	for _, s := range peers() {
+		_, measured := r.Versions[s]
+		version, found := earlier.Versions[s]
+		if measured || !found {
+			continue
+		}
+		r.Versions[s], r.Earlier[s] = version, cmp.Or(earlier.Earlier[s], earlier.Date)
+		for label, values := range r.Values {
+			if kept := earlier.Values[label][s]; kept != nil {
+				values[s] = kept
+			}
+		}
+	}
+}
+
+// failed reports whether a run of a measurement has failed at a server.
+func (r *results) failed(m measurement, server string) bool {
+	return slices.ContainsFunc(m.figures, func(f figure) bool {
+		values := r.Values[f.label][server]
+		return values != nil && len(values) < r.runs(m, server)
+	})
 }
 
 // runs returns how often a measurement is made at a server.

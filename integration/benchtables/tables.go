@@ -17,17 +17,17 @@ type page struct {
 	parts   map[string]func(*results) string
 }
 
-// pages returns the generated pages. The READMEs add some rows of overload to their results.
-func pages(overload *results) []page {
-	parts := map[string]func(*results) string{"build": build, "picture": picture}
+// pages returns the generated pages.
+func pages() []page {
+	parts := map[string]func(*results) string{"build": func(r *results) string { return build(r, plan()) }, "picture": picture}
 	for _, m := range plan() {
 		parts[m.table] = func(r *results) string { return table(r, m.table) }
 	}
 	return []page{
 		{"docs/reference/benchmarks.md", resultsFile, parts},
 		{"docs/reference/benchmarks.md", overloadFile, map[string]func(*results) string{"overload": overloadTables}},
-		{"README.md", resultsFile, map[string]func(*results) string{"headlines": func(r *results) string { return headlines(r, overload, english) }}},
-		{"README.zh.md", resultsFile, map[string]func(*results) string{"headlines": func(r *results) string { return headlines(r, overload, chinese) }}},
+		{"README.md", resultsFile, map[string]func(*results) string{"headlines": func(r *results) string { return headlines(r, english) }}},
+		{"README.zh.md", resultsFile, map[string]func(*results) string{"headlines": func(r *results) string { return headlines(r, chinese) }}},
 	}
 }
 
@@ -45,17 +45,34 @@ func (p page) fill(text string, r *results) (string, error) {
 	return text, nil
 }
 
-func build(r *results) string {
+// build returns the facts of a run, and the measurements that have no figures.
+func build(r *results, measurements []measurement) string {
 	var names []string
-	for _, s := range []string{rollcall, previous, rnacos, nacos} {
+	for _, s := range []string{rollcall, rnacos, nacos} {
 		if version, measured := r.Versions[s]; measured {
-			names = append(names, strings.TrimSpace(strings.Replace(s, previous, rollcall, 1)+" "+version))
+			name := strings.TrimSpace(s + " " + version)
+			if date := r.Earlier[s]; date != "" {
+				name += " (measured on " + date + ")"
+			}
+			names = append(names, name)
 		}
 	}
 	text := fmt.Sprintf("| | |\n|---|---|\n| servers | %s |\n| machine | %s |\n| date | %s |\n| runs of each measurement | %d |\n",
 		strings.Join(names, ", "), r.Machine, r.Date, r.Runs)
-	if r.Minutes > 0 {
-		text += fmt.Sprintf("| duration | %d minutes |\n", r.Minutes)
+	var failures []string
+	for _, s := range peers() {
+		var failed []string
+		for _, m := range measurements {
+			if r.failed(m, s) {
+				failed = append(failed, `"`+m.name+`"`)
+			}
+		}
+		if len(failed) > 0 {
+			failures = append(failures, strings.Join(failed, ", ")+" at "+s)
+		}
+	}
+	if len(failures) > 0 {
+		text += "\nThese could not be measured, because a run did not finish: " + strings.Join(failures, "; ") + ".\n"
 	}
 	return text
 }
@@ -71,7 +88,7 @@ func picture(r *results) string {
 
 // table returns the figures of a table. Below those of single nodes, it lists the commands that have measured them.
 func table(r *results, name string) string {
-	text := grid(r, rows(func(m measurement, _ figure) bool { return m.table == name }), english)
+	text := fullGrid(r, rows(func(m measurement, _ figure) bool { return m.table == name }))
 	var commands strings.Builder
 	for _, m := range nodePlan() {
 		if m.table == name {
@@ -84,7 +101,7 @@ func table(r *results, name string) string {
 	return text
 }
 
-// overloadTables returns a row for each scene and server, the flood, and the facts of the run.
+// overloadTables returns a row for each scene and each server that has finished it, the flood, and the facts of the run.
 func overloadTables(r *results) string {
 	var b strings.Builder
 	b.WriteString("| scene | server |")
@@ -95,23 +112,23 @@ func overloadTables(r *results) string {
 	for _, m := range overloadPlan() {
 		name := m.name
 		for _, s := range m.servers {
-			if m.table != "overload" || r.Values[m.figures[0].label][s] == nil {
+			if m.table != "overload" || r.Values[m.figures[0].label][s] == nil || r.failed(m, s) {
 				continue
 			}
 			fmt.Fprintf(&b, "| %s | %s |", name, s)
 			for _, f := range m.figures {
-				fmt.Fprintf(&b, " %s |", cell(r.Values[f.label][s], f.unit, r.runs(m, s), english))
+				fmt.Fprintf(&b, " %s |", cell(r.Values[f.label][s], f.unit, r.runs(m, s)))
 			}
 			b.WriteString("\n")
 			name = ""
 		}
 	}
-	return b.String() + "\n" + table(r, "flood") + "\n" + build(r)
+	return b.String() + "\n" + table(r, "flood") + "\n" + build(r, overloadPlan())
 }
 
 // measured returns all figures that have a value as one table.
 func measured(r *results) string {
-	return grid(r, rows(func(_ measurement, f figure) bool { return r.Values[f.label] != nil }), english)
+	return fullGrid(r, rows(func(_ measurement, f figure) bool { return r.Values[f.label] != nil }))
 }
 
 // row is a figure and its measurement.
@@ -138,83 +155,57 @@ func english(s string) string { return s }
 
 func chinese(s string) string {
 	return map[string]string{
-		rollcall: rollcall, rnacos: rnacos, nacos: nacos, nacosTuned: "Nacos（调优后）",
-		"memory with 20,000 instances":                   "内存，20,000 个实例",
-		"push to another node: p50":                      "变更推送到另一节点的订阅者，p50",
-		"push in a rolling deployment: p50":              "滚动发布中的推送，p50",
-		"registration, gRPC: CPU time":                   "一次注册的 CPU 时间，gRPC",
-		"leader killed: until the next write":            "Leader 被强制终止：恢复写入的耗时",
-		"node paused: living instances lost":             "节点暂停：被误摘除的存活实例数",
-		"node paused: until no dead instance is listed":  "节点暂停：已终止实例全部摘除的耗时",
-		"start of 3,000: until all lists are right":      "同时启动 3,000 个应用：所有列表正确的耗时",
-		"blackout with 3,000: until all lists are right": "所有节点宕机后重启，3,000 个应用：所有列表正确的耗时",
-		"blackout with 3,000: short lists":               "所有节点宕机后重启，3,000 个应用：缺少存活实例的列表数",
+		rollcall: rollcall, rnacos: rnacos,
+		"memory with 20,000 instances":        "内存，20,000 个实例",
+		"push to another node: p50":           "变更推送到另一节点的订阅者，p50",
+		"push in a rolling deployment: p50":   "滚动发布中的推送，p50",
+		"registration, gRPC: CPU time":        "一次注册的 CPU 时间，gRPC",
+		"leader killed: until the next write": "Leader 被强制终止：恢复写入的耗时",
 
-		method:     "各服务端三节点集群的测量结果；节点与压测工具共用 CPU（%s）。CPU 时间和内存为三个节点之和。“–”表示未测量。",
-		failedRuns: "（%d/%d 次失败）",
+		method: "每项数据是 %d 次测量的中位数。集群有三个节点，与压测工具共用 CPU（%s）；CPU 时间和内存为三个节点之和。",
 	}[s]
 }
 
-const (
-	failedRuns = "(%d of %d runs failed)"
-	method     = "Three nodes of each server and the load generator share %s. " +
-		"CPU time and memory are sums of the nodes. A dash means not measured."
-)
+const method = "Each figure is the median of %d runs. Three nodes and the load generator share %s; CPU time and memory are sums of the nodes."
 
 // headlines returns the table of the README, which has the figures with a translation.
-func headlines(r, overload *results, in language) string {
-	translatedIn := func(r *results) []row {
-		return rows(func(_ measurement, f figure) bool { return chinese(f.label) != "" && r.Values[f.label] != nil })
-	}
-	first := translatedIn(r)
-	text := grid(r, first, in) + gridRows(overload, translatedIn(overload), serversOf(r, first), in)
-	return text + "\n" + fmt.Sprintf(in(method), r.Machine) + "\n"
+func headlines(r *results, in language) string {
+	translated := rows(func(_ measurement, f figure) bool { return chinese(f.label) != "" })
+	return grid(r, translated, []string{rollcall, rnacos}, in) + "\n" + fmt.Sprintf(in(method), r.Runs, r.Machine) + "\n"
 }
 
-// serversOf returns Rollcall, and each other server that has one of the figures.
-func serversOf(r *results, rows []row) []string {
-	return slices.DeleteFunc([]string{rollcall, previous, unchecked, rnacos, nacos, nacosTuned}, func(s string) bool {
-		return s != rollcall && !slices.ContainsFunc(rows, func(f row) bool { return r.Values[f.label][s] != nil })
+// fullGrid returns the rows with a column for Rollcall, and for each other server that has one of their figures.
+func fullGrid(r *results, rows []row) string {
+	servers := slices.DeleteFunc([]string{rollcall, previous, unchecked, rnacos, nacos, nacosTuned}, func(s string) bool {
+		return s != rollcall && !slices.ContainsFunc(rows, func(f row) bool { return len(r.Values[f.label][s]) > 0 })
 	})
+	return grid(r, rows, servers, english)
 }
 
-// grid returns the rows with a column for each of their servers.
-func grid(r *results, rows []row, in language) string {
-	servers := serversOf(r, rows)
+// grid returns the rows with a column for each server.
+func grid(r *results, rows []row, servers []string, in language) string {
 	var b strings.Builder
 	b.WriteString("| |")
 	for _, s := range servers {
 		fmt.Fprintf(&b, " %s |", in(s))
 	}
 	b.WriteString("\n|---|" + strings.Repeat("--:|", len(servers)) + "\n")
-	return b.String() + gridRows(r, rows, servers, in)
-}
-
-func gridRows(r *results, rows []row, servers []string, in language) string {
-	var b strings.Builder
 	for _, f := range rows {
 		fmt.Fprintf(&b, "| %s |", in(f.label))
 		for _, s := range servers {
-			fmt.Fprintf(&b, " %s |", cell(r.Values[f.label][s], f.unit, r.runs(f.of, s), in))
+			fmt.Fprintf(&b, " %s |", cell(r.Values[f.label][s], f.unit, r.runs(f.of, s)))
 		}
 		b.WriteString("\n")
 	}
 	return b.String()
 }
 
-// cell returns the median of the values; nil: the figure was not measured.
-func cell(values []float64, unit string, runs int, in language) string {
-	if values == nil {
+// cell returns the median of the values, or a dash unless all runs have one.
+func cell(values []float64, unit string, runs int) string {
+	if len(values) < runs {
 		return "–"
 	}
-	var text string
-	if len(values) > 0 {
-		text = amount(median(values), unit)
-	}
-	if len(values) < runs {
-		text += " " + fmt.Sprintf(in(failedRuns), runs-len(values), runs)
-	}
-	return strings.TrimSpace(text)
+	return amount(median(values), unit)
 }
 
 func median(values []float64) float64 {
@@ -222,13 +213,16 @@ func median(values []float64) float64 {
 	return (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2
 }
 
-// amount returns a count exactly. Other values have one decimal below 10, and otherwise at most three significant digits.
+// amount returns a count exactly. Other values have two decimals below 0.1, one below 10, and otherwise at most three
+// significant digits.
 func amount(v float64, unit string) string {
 	switch {
 	case math.IsNaN(v):
 		return "unknown"
 	case unit == count:
 		return whole(v)
+	case v < 0.095:
+		return strings.TrimSpace(strconv.FormatFloat(v, 'f', 2, 64) + " " + unit)
 	case v < 9.95:
 		return strings.TrimSpace(strconv.FormatFloat(v, 'f', 1, 64) + " " + unit)
 	}
