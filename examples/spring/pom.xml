@@ -5,25 +5,28 @@
   <parent>
     <groupId>org.springframework.boot</groupId>
     <artifactId>spring-boot-starter-parent</artifactId>
-    <version>3.2.9</version>
+    <version>4.0.10</version>
     <relativePath/>
   </parent>
   <groupId>example</groupId>
   <artifactId>greeter</artifactId>
   <version>1</version>
+  <properties>
+    <java.version>25</java.version>
+  </properties>
   <dependencyManagement>
     <dependencies>
       <dependency>
         <groupId>org.springframework.cloud</groupId>
         <artifactId>spring-cloud-dependencies</artifactId>
-        <version>2023.0.3</version>
+        <version>2025.1.5</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
       <dependency>
         <groupId>com.alibaba.cloud</groupId>
         <artifactId>spring-cloud-alibaba-dependencies</artifactId>
-        <version>2023.0.3.4</version>
+        <version>2025.1.0.0</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -32,7 +35,7 @@
   <dependencies>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter-web</artifactId>
+      <artifactId>spring-boot-starter-webmvc</artifactId>
     </dependency>
     <dependency>
       <groupId>org.springframework.cloud</groupId>
