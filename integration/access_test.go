@@ -285,7 +285,7 @@ func TestAccess_SecretsStaySecret(t *testing.T) {
 	written, err := os.ReadFile(audit)
 	require.NoError(t, err)
 	require.Contains(t, string(written), `"request":"login","caller":"anna"`)
-	require.Contains(t, string(written), `"caller":"operator of this machine"`)
+	require.Contains(t, string(written), `"caller":"local admin"`)
 	all := said.String() + n.last.cmd.String() + string(written) + n.Logs()
 	for _, secret := range secrets {
 		require.NotEmpty(t, secret)

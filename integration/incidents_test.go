@@ -266,7 +266,7 @@ func (s *incidentStory) past(t *testing.T, n *Node, before time.Time) (problem, 
 		problem += "; " + c.Text
 	}
 	if !s.heartbeats {
-		require.Contains(t, problem, fmt.Sprintf("sent to %d of", s.crashed), "%s at %s", s.service, n.name)
+		require.Contains(t, problem, fmt.Sprintf("received by %d of", s.crashed), "%s at %s", s.service, n.name)
 	}
 	require.Equal(t, len(s.running), line.Buckets[len(line.Buckets)-1].Last, "the timeline of %s at %s", s.service, n.name)
 	for k, b := range line.Buckets {

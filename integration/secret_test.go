@@ -182,7 +182,7 @@ func TestSecret_RecordedPacketsChangeNothing(t *testing.T) {
 	}
 }
 
-// A gossip key of 16 bytes stands for its SHA-256, as docs/reference/old-upgrades.md says.
+// A gossip key of 16 bytes stands for its SHA-256, as docs/operate/upgrade.md says.
 func TestSecret_GossipKeyOfTheLastRelease_ConvertsToAFile(t *testing.T) {
 	previous := PreviousBuild(t)
 	t.Parallel()

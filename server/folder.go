@@ -24,7 +24,7 @@ func convertFolder(cfg Config, log *slog.Logger) error {
 			"    rollcall snapshot export rollcall.backup --data-dir %s\n\n"+
 			"start the nodes with new, empty data directories, and run\n\n"+
 			"    rollcall snapshot restore rollcall.backup\n\n"+
-			"See docs/reference/old-upgrades.md", cfg.DataDir, err, hint.Quote(cfg.DataDir))
+			"See docs/operate/upgrade.md", cfg.DataDir, err, hint.Quote(cfg.DataDir))
 	}
 	if err != nil {
 		return fmt.Errorf("raftstore: %w", err)
@@ -42,7 +42,7 @@ func markLostData(cfg Config, log *slog.Logger) error {
 	}
 	next := "clients get 503: restore a backup with `rollcall snapshot restore`, or stop the node and put the directory back"
 	if cfg.clustered() {
-		next = "the leader sends the data. If a majority of the nodes has lost it, see docs/operate/backup.md#recover-from-a-lost-majority"
+		next = "the leader sends the data. If a majority of the nodes has lost it, see docs/operate/failures.md#recover-from-a-lost-majority"
 	}
 	problem.Passing(log, "the persistent data of the last run is missing", "folder", dir, "next", next)
 	if err := raftstore.MarkLost(dir); err != nil {

@@ -86,7 +86,7 @@ func TestIncident_KeepsTheReadersOfANodeThatStops(t *testing.T) {
 		require.NoError(t, nodes[2].Close())
 
 		p := awaitChange(t, nodes[0], api.ProblemNoInstances)
-		require.Contains(t, p.ChangedBefore.Items[0].Text, "sent to 1 of 1 lost")
+		require.Contains(t, p.ChangedBefore.Items[0].Text, "received by 1 of 1 failed instance")
 	})
 }
 
@@ -117,7 +117,7 @@ func TestIncident_JoinsTheConnectionsOfAProcessAcrossNodes(t *testing.T) {
 		for _, n := range nodes {
 			p := awaitChange(t, n, api.ProblemNoInstances)
 			require.Len(t, p.ChangedBefore.Items, 1)
-			require.Regexp(t, `^orders.yaml, version 2, by dev, \d+s earlier; sent to 1 of 1 lost \(at the same address\)$`, p.ChangedBefore.Items[0].Text)
+			require.Regexp(t, `^orders.yaml, version 2, by dev, \d+s earlier; received by 1 of 1 failed instance \(matched by IP address\)$`, p.ChangedBefore.Items[0].Text)
 			require.Contains(t, p.Remedy, "`rollcall appconfig rollback orders.yaml -n public --to 1 --if-number 2`")
 			require.Len(t, askAboutCallers[api.Timeline](t, n, "service/timeline?service=orders").Marks, 1)
 			require.Empty(t, askAboutCallers[api.Timeline](t, n, "service/timeline?service=gateway").Marks)

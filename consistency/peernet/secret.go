@@ -66,7 +66,7 @@ func ParseSecrets(file []byte) ([]Secret, error) {
 			out = append(out, Secret{})
 		case err != nil || len(b) != secretBytes:
 			return nil, fmt.Errorf("line %d is no secret: a secret is %d bytes in base64, as `rollcall secret new` prints it "+
-				"(for a shorter gossip key, see docs/reference/old-upgrades.md)", number, secretBytes)
+				"(for a shorter gossip key, see docs/operate/upgrade.md)", number, secretBytes)
 		default:
 			out = append(out, Secret{line})
 		}
@@ -183,7 +183,7 @@ func (c *credentials) by(authority *x509.Certificate) *keys {
 
 // ErrSecret means that two nodes could not agree on a secret.
 var ErrSecret = errors.New("the nodes may have different secrets: all nodes of a cluster need the same --secret-file; " +
-	"or the other node runs release 0.1.0: keep its data directory, and see docs/reference/old-upgrades.md")
+	"or the other node runs release 0.1.0: keep its data directory, and see docs/operate/upgrade.md")
 
 // Fingerprints names the secrets that Reveal accepts. Protect uses the first one.
 func (n *Network) Fingerprints() []string {

@@ -11,8 +11,9 @@ import (
 	"rollcall/naming"
 )
 
-// OperatorName is the name of the caller that can read the data directory of a node. No user can have it.
-const OperatorName = "operator of this machine"
+// OperatorName is the name of the caller that can read the data directory of a node. No user can have it,
+// because it has a space.
+const OperatorName = "local admin"
 
 // maxName is the length of the name of a user or role in bytes.
 const maxName = 128

@@ -63,7 +63,7 @@ var (
 )
 
 const revokedFix = "restore its permission, restart it with valid credentials, or stop it; " +
-	"see docs/operate/revocation.md"
+	"see docs/operate/security.md"
 
 // The other faults of clients.
 var (

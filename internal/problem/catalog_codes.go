@@ -214,17 +214,17 @@ var codes = []Code{
 	{
 		"no-instances", warning,
 		"a service with callers has [no instance in traffic](diagnostics.md#failing-services)",
-		"[find out what changed](../operate/failing-service.md), and bring an instance back; dismiss a retired service",
+		"[find out what changed](../operate/troubleshooting.md#a-service-is-failing), and bring an instance back; dismiss a retired service",
 	},
 	{
 		"instances-lost", warning,
 		"a service with callers has [lost most of its instances](diagnostics.md#failing-services); a notice if that may be a scale-down",
-		"[find out what changed](../operate/failing-service.md); after a scale-down, run `rollcall service dismiss`",
+		"[find out what changed](../operate/troubleshooting.md#a-service-is-failing); after a scale-down, run `rollcall service dismiss`",
 	},
 	{
 		"instances-restarting", warning,
 		"an instance of a service with callers [keeps ending and returning](diagnostics.md#failing-services)",
-		"[find out what changed](../operate/failing-service.md), and check the logs and the network of the process",
+		"[find out what changed](../operate/troubleshooting.md#a-service-is-failing), and check the logs and the network of the process",
 	},
 	{
 		"registration-refused", warning,
@@ -234,13 +234,13 @@ var codes = []Code{
 	},
 	{
 		"access-lost", warning,
-		"a connected client has [lost access](../operate/revocation.md#find-affected-clients): it receives no changes, or " +
+		"a connected client has [lost access](../operate/security.md#find-affected-clients): it receives no changes, or " +
 			"its instances are still registered",
 		"restore its permission, restart it with valid credentials and the current CA, or stop it",
 	},
 	{
 		"render-failed", warning,
-		"a [renderer](render.md) has been unable to write its file or to reload its program for a minute",
+		"a [renderer](../use/without-sdk.md) has been unable to write its file or to reload its program for a minute",
 		"find the cause in the output of `rollcall render` on the host that the problem names",
 	},
 	{
@@ -282,7 +282,7 @@ var codes = []Code{
 		"overloaded", warning,
 		"a node cannot keep up with its clients or health checks, or uses 80% of its limit of open files; late pushes are " +
 			"a notice",
-		"[find the bottleneck](../operate/troubleshooting.md#find-out-why-a-cluster-is-slow); for health checks, raise " +
+		"[find the bottleneck](../operate/failures.md#find-out-why-a-cluster-is-slow); for health checks, raise " +
 			"`check-rate`",
 	},
 	{

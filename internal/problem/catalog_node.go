@@ -163,7 +163,7 @@ var (
 	CallersRefused = define(Kind{
 		Name: "callers-refused", Code: "callers-refused", Log: "refused",
 		Text: "{nodes} refused callers in the last 15 minutes: {reason}",
-		Fix:  "if they are your clients, find their addresses with `rollcall auth report` or in the log",
+		Fix:  "if they are your clients, find their addresses in the log; `rollcall auth report` lists those with wrong or missing credentials",
 	})
 )
 

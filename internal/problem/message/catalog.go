@@ -19,7 +19,7 @@ var templates = sync.OnceValue(func() map[string]string {
 })
 
 // recovery is the section of the manual for a cluster that cannot regain its quorum.
-const recovery = "docs/operate/backup.md#recover-from-a-lost-majority"
+const recovery = "docs/operate/failures.md#recover-from-a-lost-majority"
 
 // catalog has the English templates by code. Clients translate by code: a template may be reworded, but one
 // with another meaning or other placeholders needs a new code.
@@ -151,17 +151,17 @@ var catalog = map[string]string{
 	"auth.observe-clients": "{setting}: everybody can read and change services and configurations through the calls of clients",
 
 	// The problems that are only counted.
-	"change.before":       "{config}[ in namespace {namespace}], {version}[, in a batch of {batch}][, by {author}], {lead} earlier; sent to {reach:, }[ ({match})][; {state}]",
+	"change.before":       "{config}[ in namespace {namespace}], {version}[, in a batch of {batch}][, by {author}], {lead} earlier; received by {reach:, }[ ({match})][; {state}]",
 	"change.version":      "version {version}[ (gray release {release})]",
 	"change.removal":      "removed as version {version}",
 	"change.stop":         "gray release {release} stopped as version {version}",
 	"change.promoted":     "since promoted as version {version}",
 	"change.kept":         "still in effect in version {version}",
 	"change.replaced":     "no longer live",
-	"change.lost":         "{sent} of {total} lost[ ({unknown} unknown)]",
-	"change.remaining":    "{sent} of {total} remaining[ ({unknown} unknown)]",
+	"change.lost":         "{sent} of {total} failed instance{total:s}[ ({unknown} unknown)]",
+	"change.remaining":    "{sent} of {total} running instance{total:s}[ ({unknown} unknown)]",
 	"change.healthy":      "{count} healthy service{count:s}",
-	"change.same-address": "at the same address",
+	"change.same-address": "matched by IP address",
 
 	"more":                "{subject}: {count} more",
 	"more.conditions":     "problems with this code",
@@ -248,7 +248,7 @@ var catalog = map[string]string{
 		"{removed} removed in the last hour[; only the latest {maxEvents} events were read]",
 	"explain.in-traffic":    "{service} {address} is healthy and in traffic[ for {client}][; {note}]",
 	"explain.stopped":       "{service} {address} {state}: {finding}[; {stored}]",
-	"explain.circumstances": "{finding} ([{time:clock}|on {node}|by {actor}|by node {byNode}|by nodes {byNodes} and {byLastNode}])",
+	"explain.circumstances": "{finding} ([{time:clock}|on {node}|by {actor}|by the client at {client}|by node {byNode}|by nodes {byNodes} and {byLastNode}])",
 	"actor.named":           "{name}",
 	"actor.operator":        "an operator",
 	"state.not-registered":  "is not registered",
@@ -270,6 +270,8 @@ var catalog = map[string]string{
 	"registered.never":            "no node has an event of it[ since {since:clock}][; {hint}]",
 	"registered.no-removal":       "no node has the event of its removal; the last event was {kind} at {time:clock}",
 	"registered.removed":          "{cause}[, {detail}][, last heartbeat at {lastHeartbeat:clock}]",
+	"registered.by-application":   "its application deregistered it",
+	"registered.by-operator":      "an operator deregistered it",
 	"registered.late":             "{removal}, some time before the node learned of it",
 	"hint.no-instances":           "it has no instances at all; rollcall events shows removed ones",
 	"hint.filtered":               "{address} is {state} and in cluster {cluster}: check cluster, state and selector",

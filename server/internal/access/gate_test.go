@@ -100,7 +100,7 @@ func TestGate_AuditsEachChangeOnceWithItsResult(t *testing.T) {
 func TestGate_NamesTheActorOfAWrite(t *testing.T) {
 	gate, _ := gateWithAudit(fixedReadiness{})
 	require.NoError(t, gate.Serve(t.Context(), gateRequest(WriteService, "op"), func(ctx context.Context, _ *Pass[string]) error {
-		require.Equal(t, "operator of this machine@127.0.0.1", consistency.ActorOf(ctx))
+		require.Equal(t, "local admin@127.0.0.1", consistency.ActorOf(ctx))
 		return nil
 	}))
 }

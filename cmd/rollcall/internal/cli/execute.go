@@ -30,6 +30,9 @@ func Root(root *cobra.Command, section string) {
 	help, _, _ := root.Find([]string{"help"})
 	help.Args = checkHelpTopic
 	group(root, "")
+	root.InitDefaultVersionFlag()
+	root.PersistentFlags().BoolP("help", "h", false, "show the help of a command")
+	root.PersistentFlags().Lookup("help").Hidden = true // a reader of the help has found it
 	readFlagsAsSettings(root)
 }
 

@@ -22,7 +22,7 @@ const (
 	Scope = Namespace | GroupName
 )
 
-// printUsage prints the usage of a command with the common options that it lists.
+// printUsage prints the usage of a command: its own flags, and then the common options that it lists.
 func (t *Tool) printUsage(c *cobra.Command) error {
 	var listed Options
 	for above := c; t.specs[above] != nil; above = above.Parent() {
@@ -33,9 +33,13 @@ func (t *Tool) printUsage(c *cobra.Command) error {
 		listed |= ServerAndCA | DataDir | contextName
 	}
 	common := t.command.PersistentFlags()
-	common.VisitAll(func(f *pflag.Flag) { f.Hidden = listed&t.options[f] == 0 })
 	defer common.VisitAll(func(f *pflag.Flag) { f.Hidden = false })
+	common.VisitAll(func(f *pflag.Flag) { f.Hidden = true }) // cobra would sort them among the flags of a top-level command
 	err := new(cobra.Command).UsageFunc()(c)
+	common.VisitAll(func(f *pflag.Flag) { f.Hidden = listed&t.options[f] == 0 })
+	if common.HasAvailableFlags() {
+		c.Print("\nGlobal Flags:\n", common.FlagUsages())
+	}
 	if online {
 		Printf(c.OutOrStderr(), "\nA flag overrides a variable, and a variable overrides the context.\n")
 		Printf(c.OutOrStderr(), "ROLLCALL_TOKEN or the token in ROLLCALL_TOKEN_FILE, if set, is sent instead of credentials.\n")

@@ -46,7 +46,7 @@ Who changed a configuration?                     rollcall appconfig history DATA
 Roll back a configuration                        rollcall appconfig rollback DATAID
 What waits for approval?                         rollcall proposal list -A
 Who changed anything else?                       rollcall audit
-What uses the memory?                            rollcall status
+What uses the memory?                            rollcall status -o wide
 
 Commands call the nodes of --server or ROLLCALL_SERVER, of the context, or the node of this machine.
 They authenticate with ROLLCALL_TOKEN, a saved token, or the data directory of that node.

@@ -14,5 +14,5 @@ func Removal(name string) string {
 	if !removed {
 		return ""
 	}
-	return "it was removed in 0.7.0; " + advice + ", see docs/reference/old-upgrades.md#replace-removed-settings"
+	return "it was removed in 0.7.0; " + advice + ", see docs/operate/upgrade.md#replace-removed-settings"
 }

@@ -32,7 +32,7 @@ func leaderless(s raftstore.State, answers func(raftstore.Server) bool) string {
 		return "no leader: this node is no member of a cluster yet; " + effect + ". Start all nodes of --bootstrap-expect, and check --join"
 	case voters-len(silent) < quorum:
 		return fmt.Sprintf("no quorum: %d of %d voting nodes are reachable and %d are needed; %s. Start or reconnect %s; "+
-			"if their data is lost, see docs/operate/backup.md#recover-from-a-lost-majority",
+			"if their data is lost, see docs/operate/failures.md#recover-from-a-lost-majority",
 			voters-len(silent), voters, quorum, effect, strings.Join(silent, ", "))
 	}
 	return "no leader: none is elected yet; " + effect + ". If this lasts, check the Raft ports and the disks of the nodes"

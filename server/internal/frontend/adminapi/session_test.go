@@ -20,7 +20,7 @@ func TestSession_DescribesTheCaller(t *testing.T) {
 		`{"user":"nobody","roles":[],"permissions":[],"rules":[],"enforced":true}`: n.login(t, "nobody"),
 		`{"user":"shop","roles":["shop"],"permissions":[` + data + `],"enforced":true,
 			"rules":[{"resource":"public:G:naming/orders","action":"r"},{"resource":"shop:*:*","action":"rw"}]}`: n.login(t, "shop"),
-		`{"user":"operator of this machine","roles":["ROLE_ADMIN"],"permissions":[` + data + `,"operator read","operator write","admin"],
+		`{"user":"local admin","roles":["ROLE_ADMIN"],"permissions":[` + data + `,"operator read","operator write","admin"],
 			"rules":[{"resource":"*:*:*","action":"rw"}],"enforced":true}`: {"Authorization": {"Bearer operator"}},
 	} {
 		require.JSONEq(t, want, n.do(t, get, header, nil).body)

@@ -90,7 +90,7 @@ func (c *conn) checkSilence() {
 	}
 	if !c.registered {
 		if !c.server.cfg.Admission.OverloadedSince(c.opened) { // otherwise the delay may be this node's
-			c.server.refusals.Add("no setup", c.from)
+			c.server.refusals.Add("gRPC connection without the handshake of a Nacos client", c.from)
 		}
 		_ = c.raw.Close()
 		return

@@ -3,6 +3,7 @@ package callers
 import (
 	"context"
 	"maps"
+	"net"
 	"regexp"
 	"slices"
 
@@ -11,7 +12,16 @@ import (
 )
 
 // connectionID matches the id of a gRPC connection: time_ip_port.
-var connectionID = regexp.MustCompile(`^\d+_.+_\d+$`)
+var connectionID = regexp.MustCompile(`^\d+_(.+)_(\d+)$`)
+
+// AddressOf returns the address of the client in the id of a gRPC connection. It is empty for another text.
+func AddressOf(id string) string {
+	parts := connectionID.FindStringSubmatch(id)
+	if parts == nil {
+		return ""
+	}
+	return net.JoinHostPort(parts[1], parts[2])
+}
 
 // Applications knows the applications behind the connections of all nodes. Safe for concurrent use.
 type Applications struct {

@@ -8,6 +8,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/problem/message"
 	"rollcall/naming"
+	"rollcall/server/internal/monitor/callers"
 )
 
 // outcome is the result of one step.
@@ -97,7 +98,11 @@ func withCircumstances(text *api.Message, why api.Finding) *api.Message {
 		byNode = why.Node
 		why.Node, why.Actor = "", ""
 	}
-	return message.New("explain.circumstances", "finding", text, "time", why.Time, "node", why.Node, "actor", why.Actor,
+	client := callers.AddressOf(why.Actor)
+	if client != "" {
+		why.Actor = ""
+	}
+	return message.New("explain.circumstances", "finding", text, "time", why.Time, "node", why.Node, "actor", why.Actor, "client", client,
 		"byNode", byNode, "byNodes", byNodes, "byLastNode", byLastNode)
 }
 

@@ -64,7 +64,7 @@ func TestExplain_FirstStopIsTheAnswer(t *testing.T) {
 		},
 		"deregistered by an operator": {
 			removed(api.Event{Kind: api.EventDeregistered, Cause: "operator request", Actor: "ops@h"}),
-			"registered", "deregistered", "was removed: operator request (10:05:00 UTC, on n2, by ops@h)",
+			"registered", "deregistered", "was removed: an operator deregistered it (10:05:00 UTC, on n2, by ops@h)",
 		},
 		"dead node": {
 			removed(api.Event{Kind: api.EventOrphanRemoved, Cause: "node lost", Text: "n1 stopped", Actor: "n2"}),

@@ -43,6 +43,12 @@ func absent(f *facts) outcome {
 		detail = ""
 	}
 	text := message.New("registered.removed", "cause", cause, "detail", detail, "lastHeartbeat", last.LastHeartbeat)
+	switch cause {
+	case consistency.CauseClient.String():
+		text = message.New("registered.by-application")
+	case consistency.CauseOperator.String():
+		text = message.New("registered.by-operator")
+	}
 	if last.Late {
 		text = message.New("registered.late", "removal", text)
 	}

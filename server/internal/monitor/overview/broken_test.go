@@ -68,7 +68,7 @@ func brokenOverviews() []api.Overview {
 		warning(api.ProblemCheckUnreachable, message.New("service.check-unreachable", "count", 1), message.New("fix.reach-instances", "command", command)),
 		warning(api.ProblemCheckDisputed, message.New("service.check-disputed", "count", 1), message.New("fix.check-network", "command", command)),
 		warning(api.ProblemOldDrain,
-			message.New("service.old-drain", "count", 1, "address", "10.0.0.7:80", "since", since, "actor", message.Actor("operator of this machine")),
+			message.New("service.old-drain", "count", 1, "address", "10.0.0.7:80", "since", since, "actor", message.Actor("local admin")),
 			message.New("fix.end-drain", "command", command)),
 		warning(api.ProblemDNSName, message.New("service.dns-name", "other", "Orders"), message.New("fix.rename-service", "command", command)),
 		warning(api.ProblemDNSNamespace, message.New("dns.unused", "namespace", "shop"), message.New("fix.correct-dns")),

@@ -107,7 +107,7 @@ func TestJudge_RecommendsRemovalOnlyWithAQuorum(t *testing.T) {
 	for _, p := range problems {
 		require.NotContains(t, p.Remedy, "node remove")
 	}
-	require.Contains(t, problems[0].Remedy, "docs/operate/backup.md#recover-from-a-lost-majority")
+	require.Contains(t, problems[0].Remedy, "docs/operate/failures.md#recover-from-a-lost-majority")
 }
 
 func TestJudge_RecommendsNoRemovalOfANodeThatGossipReaches(t *testing.T) {
@@ -141,7 +141,7 @@ func TestJudge_RefersToTheRecoveryWithoutAQuorum(t *testing.T) {
 		problems := overviewOf(all).Problems
 		require.Len(t, problems, 3+len(formerVoters))
 		for _, p := range problems {
-			require.Contains(t, p.Remedy, "docs/operate/backup.md#recover-from-a-lost-majority")
+			require.Contains(t, p.Remedy, "docs/operate/failures.md#recover-from-a-lost-majority")
 			require.NotContains(t, p.Remedy, "wait")
 		}
 	}

@@ -68,7 +68,7 @@ func noticeOf(l *api.AuditLine) notice {
 
 func actorText(l *api.AuditLine) string {
 	if l.Actor == account.OperatorName {
-		return "the operator of " + l.Node
+		return account.OperatorName + " on " + l.Node
 	}
 	return cmp.Or(l.Actor, "somebody")
 }

@@ -73,7 +73,7 @@ func loginSource(t *cli.Tool, s api.Session) string {
 	case file != "":
 		return origin
 	case s.User == account.OperatorName:
-		return "the operator's token in the data directory of the node"
+		return "the operator token in the data directory of the node"
 	case s.User != "":
 		path, _ := t.Profiles.LoginsFile() // the login was read from it
 		return "rollcall login, saved in " + path

@@ -30,9 +30,9 @@ func Status(env *cli.Env) *cobra.Command {
 	var wait *time.Duration
 	c := t.Top(cli.Spec{
 		Name:  "status",
-		Short: "Is everything all right? Show problems with their fixes, and what uses the most memory",
+		Short: "Is everything all right? Show problems with their fixes, and the state of the nodes",
 		Long: `Show the problems of the cluster and its services, worst first, each with its fix. Below them are
-the nodes, how many failures they can tolerate, and the namespaces and services that use the most memory.
+the nodes, and how many failures they can tolerate. -o wide adds the namespaces and services that use the most memory.
 The command needs no quorum. The exit code is 1 if there is a problem; a notice leaves it at 0.
 Without the role monitor, it shows only the problems of the services and configurations that you may see.
 
@@ -152,7 +152,9 @@ func printStatus(t *cli.Tool, c *cobra.Command, s api.Overview) error {
 		if len(s.Missing) > 0 {
 			cli.Printf(w, "Subscriptions and health checks of %s are not counted.\n", strings.Join(s.Missing, ", "))
 		}
-		statusUsage(w, s)
+		if t.Wide() {
+			statusUsage(w, s)
+		}
 	})
 }
 

@@ -85,7 +85,7 @@ shown to administrators only. Without --namespace, --data-id and SERVICE, all na
 	f.StringVar(&q.Actor, "actor", "", "only changes by this user, or from this IP address")
 	cli.StringFlag(f, input.Word, &q.Kind, "kind", "", "only this kind: "+strings.Join(api.AuditKinds(), ", "))
 	f.StringVar(&q.DataID, "data-id", "", "only changes of this configuration in --namespace and --group")
-	f.IntVar(&limit, "limit", 0, "only this number of the newest lines; 0: all")
+	f.IntVar(&limit, "limit", 0, "only this number of the newest entries; 0: all")
 	f.BoolVar(&operators, "operators", false, "leave out the routine changes of applications")
 	cli.CompleteFlag(c, "kind", cli.Words(api.AuditKinds()...))
 	t.Watchable(c)

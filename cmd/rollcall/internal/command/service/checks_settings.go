@@ -78,7 +78,7 @@ Ephemeral instances have no check until you set one. A failing check makes them 
 	f.Duration("interval", 0, "time between two probes, 500ms to 10m")
 	f.Duration("timeout", 0, "time limit of a probe, 100ms to 30s")
 	f.Int("rise", 0, "passed probes in a row that make an instance healthy")
-	f.Int("fall", 0, "failed probes in a row that make it unhealthy")
+	f.Int("fall", 0, "failed probes in a row that make it unhealthy; two suffice if they are definite, as a refused connection is")
 	f.Bool("strict", false, "an instance that was never reached becomes unhealthy too")
 	f.Bool("tls", false, "connect with TLS")
 	f.String("server-name", "", "host name for the TLS handshake, and for HTTP and gRPC requests")

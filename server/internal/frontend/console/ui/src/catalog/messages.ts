@@ -4,7 +4,7 @@ import { node } from './conditions/node'
 import { stores } from './conditions/stores'
 
 // The manual is in English, so a reference has the path beside the translated title.
-const recovery = '手册《备份与恢复》的“多数派丢失后的恢复”一节（`docs/operate/backup.md#recover-from-a-lost-majority`）'
+const recovery = '手册《故障与恢复》的“多数派丢失后的恢复”一节（`docs/operate/failures.md#recover-from-a-lost-majority`）'
 const failures = '手册《故障与恢复》（`docs/operate/failures.md`）'
 const lostData = '手册《故障与恢复》的“数据丢失”一节（`docs/operate/failures.md#lost-data`）'
 
@@ -227,7 +227,7 @@ export const templates: Record<string, string> = {
   'explain.in-traffic': '{service} {address} 健康，正在接收[来自 {client} 的]流量[；{note}]',
   'explain.stopped': '{service} {address} {state}：{finding}[；{stored}]',
   'explain.circumstances':
-    '{finding}（[{time}|节点 {node}|操作人 {actor:actor}|由节点 {byNode} 判定|由节点 {byNodes} 和 {byLastNode} 判定]）',
+    '{finding}（[{time}|节点 {node}|操作人 {actor:actor}|客户端 {client}|由节点 {byNode} 判定|由节点 {byNodes} 和 {byLastNode} 判定]）',
   'actor.named': '{name:actor}',
   'actor.operator': '运维人员',
   'state.not-registered': '未注册',
@@ -247,6 +247,8 @@ export const templates: Record<string, string> = {
   'registered.never': '[自 {since} 起，]所有节点都没有它的事件[；{hint}]',
   'registered.no-removal': '所有节点都没有它被移除的事件；最后一条事件是 {time} 的“{kind:cause}”',
   'registered.removed': '{cause:cause}[，{detail:detail}][，最后一次心跳在 {lastHeartbeat}]',
+  'registered.by-application': '应用主动注销',
+  'registered.by-operator': '运维人员手动注销',
   'registered.late': '{removal}，实际发生时间早于节点得知的时间',
   'hint.no-instances': '该服务没有任何实例；已移除的实例可在事件中查看',
   'hint.filtered': '{address} 的状态为“{state:word}”，位于集群 {cluster}：请检查集群、状态和选择器',

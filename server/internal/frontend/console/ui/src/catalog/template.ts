@@ -30,10 +30,9 @@ export function fill(template: string, textOf: (name: string, format: string) =>
 export const manualPages: Record<string, string> = {
   'docs/operate/backup.md': 'Back up and restore',
   'docs/operate/cluster.md': 'Operate a cluster',
-  'docs/operate/failing-service.md': 'A service is failing',
-  'docs/operate/failures.md': 'Failures and recovery',
+  'docs/operate/failures.md': 'Recover nodes and the cluster',
   'docs/operate/proxy.md': 'Run behind a proxy or load balancer',
-  'docs/operate/revocation.md': 'End access',
+  'docs/operate/security.md': 'Security',
   'docs/operate/sizing.md': 'Size a cluster',
   'docs/reference/limits.md': 'Limits and timeouts',
   'docs/use/health-checks.md': 'Health checks',

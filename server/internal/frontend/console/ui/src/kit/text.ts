@@ -27,7 +27,7 @@ export const common = messages({
   copied: ['Copied', '已复制'],
   details: ['Technical details', '技术详情'],
   uncertain: ['A change may or may not have been made.', '变更可能已生效，也可能未生效。'],
-  operator: [operatorName, '本机运维人员'],
+  operator: [operatorName, '本机管理员'],
   retry: ['Try again', '重试'],
   loading: ['Loading…', '加载中…'],
   all: ['All', '全部'],

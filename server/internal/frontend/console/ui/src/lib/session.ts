@@ -18,7 +18,7 @@ export const noLeader = atom(false)
 export const visit = atom(0)
 
 /** The user of a login by link: access.OperatorName. */
-export const operatorName = 'operator of this machine'
+export const operatorName = 'local admin'
 
 let logins = 0 // an answer from before a login or logout is outdated
 

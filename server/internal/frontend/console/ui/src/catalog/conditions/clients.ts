@@ -14,9 +14,9 @@ export const clients: Record<string, string> = {
   'fix.condition.registration-failed': '排除原因；若应用不会自动重试，请重启应用',
 
   'condition.subscriber-revoked': '[{user} 的]客户端 {client}[（{agent}）]不再收到变更：{detail:detail}',
-  'fix.condition.subscriber-revoked': '恢复其权限、使用有效凭据重启，或将其停止；参见 docs/operate/revocation.md',
+  'fix.condition.subscriber-revoked': '恢复其权限、使用有效凭据重启，或将其停止；参见 docs/operate/security.md',
   'condition.subscriber-refused': '客户端 {client}[（{agent}）]无法订阅：{detail:detail}',
-  'fix.condition.subscriber-refused': '恢复其权限、使用有效凭据重启，或将其停止；参见 docs/operate/revocation.md',
+  'fix.condition.subscriber-refused': '恢复其权限、使用有效凭据重启，或将其停止；参见 docs/operate/security.md',
   'condition.requests-refused': '客户端 {client}[（{agent}）]仍保持连接，但其请求被拒绝：{detail:detail}',
   'fix.condition.requests-refused': '在其日志中查找无法登录的原因；轮换 CA 之后，请为其提供新的 CA 并重启',
   'condition.render-failed': '{subject} 持续失败，其程序仍在使用过期的文件，摘流会一直等待它',

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-O4K2CQ4W.js";import"./chunk-56LKNWFC.js";import"./chunk-YNYH4L4M.js";import"./chunk-VYXBKHEL.js";import"./chunk-6ZJZV5VF.js";import"./chunk-RCBNSYVG.js";import"./chunk-XC27NPFI.js";import"./chunk-272YYXRC.js";import"./chunk-K6VB6BR5.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-3NZODUV2.js";import"./chunk-YAIUXWLH.js";import"./chunk-L55UW4P5.js";import"./chunk-IRG67KLM.js";import"./chunk-PJI5GBHE.js";import"./chunk-RCBNSYVG.js";import"./chunk-XC27NPFI.js";import"./chunk-272YYXRC.js";import"./chunk-PWP4NX6N.js";import"./chunk-K6VB6BR5.js";import"./app.js";export{o as Replace};
