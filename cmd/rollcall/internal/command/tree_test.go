@@ -39,6 +39,17 @@ func placeholders(c *cobra.Command) (names []string, required int) {
 	return names, required
 }
 
+func TestHelp_ListsTheFlagsOfTheCommandFirst(t *testing.T) {
+	t.Parallel()
+	sh := clitest.New(t)
+	for _, name := range []string{"status", "instance drain"} {
+		own, global, _ := strings.Cut(sh.Expect(name+" --help", 0, ""), "\nGlobal Flags:\n")
+		require.Contains(t, own, "  --wait duration")
+		require.NotContains(t, own, "  --server")
+		require.Regexp(t, `(?m)^ +--server string .*\)$`, global)
+	}
+}
+
 func TestCommandTree_MistakesExitWith2(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow with the race detector")

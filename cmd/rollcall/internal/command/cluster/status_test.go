@@ -16,7 +16,8 @@ func TestStatus_OutageFailsUntilDismissed_AndANoticeDoesNot(t *testing.T) {
 	sh, n := clitest.Start(t, func(cfg *server.Config) { cfg.Auth = "observe" }) // the notice
 	sh.Expect("instance register orders 127.0.0.1:80 "+
 		"--metadata preserved.heart.beat.timeout=600000,preserved.ip.delete.timeout=600000", 0, "")
-	sh.Expect("status", 0, "auth-observe")
+	require.NotContains(t, sh.Expect("status", 0, "auth-observe"), "LARGEST")
+	sh.Expect("status -o wide", 0, "LARGEST SERVICES")
 	sh.Expect("service dismiss orders", 1, "has no outage to dismiss")
 	sh.Expect("instance set orders 127.0.0.1:80 --weight 0", 0, "")
 	require.Regexp(t, `IN-TRAFFIC\n.* 1/1 .* 0\n$`, sh.Expect("service list -o wide", 0, ""))
