@@ -14,11 +14,12 @@ import (
 
 // breaks lists what the manual of the last release shows and no longer works, each with the beginning of its line in
 // the changelog. A key is a name as [referenceNames] returns it, or a command of a page, which is then skipped.
-// After "output of ", the command runs, and only its output is ignored.
+// After "output of ", the command runs, and only its output is ignored. After "text " stands a part of an output that is reworded.
 // Empty the list after a release.
 func breaks() map[string]string {
 	return map[string]string{
 		"output of rollcall role allow shop rw 'shop:*:*'": "`role allow` prints `created`",
+		"text sent to 1 of 1 lost, 1 of 1 remaining":       "Messages of `status` and `explain`",
 	}
 }
 
@@ -40,6 +41,15 @@ func TestLastRelease(t *testing.T) {
 	})
 	require.Empty(t, gone, "the reference of the last release has these names: restore them, or list them in breaks")
 
+	var replacements []string
+	for name := range breaks() {
+		if text, found := strings.CutPrefix(name, "text "); found {
+			replacements = append(replacements, text, "…")
+			delete(unused, name)
+		}
+	}
+	reworded := strings.NewReplacer(replacements...)
+
 	for name, path := range pages(t, source) {
 		if filepath.Base(filepath.Dir(path)) == "contribute" {
 			continue
@@ -55,6 +65,9 @@ func TestLastRelease(t *testing.T) {
 			for _, s := range steps {
 				s.compare = s.compare && s.mode != "" // output may change, but later steps depend on a wait for it
 				s.compare = s.compare && breaks()["output of "+s.command] == ""
+				for n, line := range s.output {
+					s.output[n] = reworded.Replace(line)
+				}
 				sh.do(t, s)
 			}
 		})
