@@ -14,6 +14,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/account"
 	"rollcall/internal/testing/simulation"
+	"rollcall/naming"
 	"rollcall/server/internal/access"
 )
 
@@ -192,6 +193,41 @@ func TestRestore_SnapshotNewerThanTheDisk_ReplacesAccess(t *testing.T) {
 	n = runNode(t, cfg)
 	require.False(t, restoreInto(t, n, file, api.RestoreOptions{}).KeepsAccess)
 	require.Equal(t, []string{"anna"}, userNames(t, n))
+}
+
+func TestRestore_OwnSnapshot_KeepsDrains_AndRestoresOtherOverrides(t *testing.T) {
+	t.Parallel()
+	n := runNode(t, lostConfig(t, access.AnonymousWrite))
+	const instance, drain = "/nacos/v1/ns/instance?serviceName=db&ephemeral=false&ip=127.0.0.1&port=", "/rollcall/v1/instances/drain?service=db&"
+	change := func(method string, ports ...string) {
+		for _, port := range ports {
+			requireStatuses(t, n, 200, method+" "+drain+"wait=0s&address=127.0.0.1:"+port)
+		}
+	}
+	states := func() (all []string) {
+		svc, _ := n.registry.Service(naming.ServiceKey{Namespace: "public", Group: naming.DefaultGroup, Name: "db"})
+		for _, i := range svc.Instances {
+			o := svc.Overrides[i.Key()]
+			all = append(all, fmt.Sprint(i.Port, " drained=", o.Drain() != nil, " weighted=", o != nil && o.Weight != nil))
+		}
+		return all
+	}
+	for port := range 5 {
+		requireStatuses(t, n, 200, fmt.Sprint("POST ", instance, port+1))
+	}
+	requireStatuses(t, n, 200, "PUT "+instance+"2&weight=5", "PUT "+instance+"3&weight=5")
+	change("POST", "1", "2")
+	file := snapshotOf(t, n)
+	change("DELETE", "1", "2")
+	change("POST", "3", "4")
+	require.Empty(t, restoreInto(t, n, file, api.RestoreOptions{DryRun: true}).Differences)
+
+	requireStatuses(t, n, 200, "PUT "+instance+"4&weight=7")
+	restoreInto(t, n, file, api.RestoreOptions{})
+	require.ElementsMatch(t, []string{
+		"1 drained=false weighted=false", "2 drained=false weighted=true", "3 drained=true weighted=true",
+		"4 drained=true weighted=false", "5 drained=false weighted=false",
+	}, states())
 }
 
 func TestRestore_WithoutABackupOfThePresentData_ChangesNothing(t *testing.T) {

@@ -82,6 +82,11 @@ func (b *Data) Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (
 		keys.Records = append(keys.Records, appconfig.Lost(names[0]))
 	}
 	file.SetContent(keys.Records)
+	if kept != nil {
+		if err := b.keepDrains(file); err != nil {
+			return api.Restored{}, err
+		}
+	}
 	if author := consistency.AuthorOf(ctx); author.Auditor != nil {
 		file.Note(author, b.node, consistency.Note{
 			Key: consistency.RecordKey{Collection: consistency.CollectionBackups}, Action: "restored", ID: rand.Text(),

@@ -11,7 +11,7 @@
 // after that, unless the directory is on the disk of Raft and that runs short of space.
 //
 // Before a restore that changes data, every node saves the present data. The restore goes on if one of them succeeds.
-// It keeps the present users and keys if they descend from those of the backup.
+// It keeps the present users and keys, and the present drains, if the users descend from those of the backup.
 //
 // # Goroutines
 //

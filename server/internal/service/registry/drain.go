@@ -122,6 +122,28 @@ func withoutDrain(o *naming.Override) []consistency.Field {
 	}
 }
 
+// WithDrainOf returns the record of an override that has the values of saved and the drain of present, either of which
+// may be nil. The result is nil if nothing is overridden.
+func WithDrainOf(present, saved []byte) ([]byte, error) {
+	value, err := (&consistency.Update{Set: withoutDrain(readOverride(saved))}).Apply(saved)
+	if err != nil {
+		return nil, err
+	}
+	rest, d := readOverride(value), readOverride(present).Drain()
+	switch {
+	case d == nil && rest.HasValues():
+		return value, nil
+	case d == nil:
+		return nil, nil
+	}
+	d.Enabled = rest.Enabled
+	u := consistency.Update{Set: []consistency.Field{field(false, "enabled"), field(d, "drained")}}
+	if !rest.HasValues() { // the author is that of the drain
+		value, u.Set = present, append(u.Set, removed("weight", "metadata", "until")...)
+	}
+	return u.Apply(value)
+}
+
 // publishedAs returns an instance as each of its publishers has registered it.
 func (r *Registry) publishedAs(svc naming.ServiceKey, k naming.InstanceKey) (all []*naming.Instance) {
 	for _, ephemeral := range []bool{true, false} {

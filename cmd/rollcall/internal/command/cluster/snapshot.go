@@ -51,7 +51,7 @@ func backupTable(w io.Writer, path string, b api.Backup) {
 	}
 	line("last write", "%s, log index %d", written, b.Index)
 	line("cluster", "%s", b.Cluster)
-	line("content", "%d services, %d instances, %d settings, %d settings of clusters, %d overrides, %d switches, %d recorded namespaces",
+	line("content", "%d services, %d instances, %d settings, %d settings of clusters, %d overrides, %d switches, %d namespaces",
 		b.Services, b.Instances, b.Settings, b.Clusters, b.Overrides, b.Switches, b.Recorded)
 	line("", "%d configurations, %d users, %d applications, %d tokens, %d roles, %d keys, %d health check results, %d other records",
 		b.Configurations, b.Users, b.Applications, b.Tokens, b.Roles, b.Keys, b.Verdicts, b.Other)
