@@ -37,7 +37,7 @@ func TestChinese_EachProblemIsTranslated(t *testing.T) {
 		api.ProblemIncomplete: "未收到 n1 的报告", api.ProblemSwitch: "订阅者只能通过轮询", api.ProblemLimit: "已用掉上限 --limit-services",
 		api.ProblemHistoryQuota: "配置共占用 5 MB", api.ProblemProtected: "客户端也会拿到不健康的实例", api.ProblemUnhealthy: "1 个不健康",
 		api.ProblemCheckMisconfigured: "无法检查 1 个实例", api.ProblemCheckUnreachable: "从未被探测到", api.ProblemCheckDisputed: "只有部分节点能探测到",
-		api.ProblemOldDrain: "由 本机运维人员 于", api.ProblemDNSName: "与 Orders 相同", api.ProblemDNSNamespace: "shop 自启动以来",
+		api.ProblemOldDrain: "由 本机管理员 于", api.ProblemDNSName: "与 Orders 相同", api.ProblemDNSNamespace: "shop 自启动以来",
 		api.ProblemCertificate: "证书会被客户端拒绝", api.ProblemAuditLog: "审计日志正在丢失记录", api.ProblemLocalSwitch: "使用本地值 23456",
 		api.ProblemMixedVersions: "各节点的版本不一致", api.ProblemAuthObserve: "任何人都能通过客户端接口",
 		api.ProblemNodeDraining:  "节点维护中",
