@@ -96,7 +96,7 @@ func TestChinese_EachProblemIsTranslated(t *testing.T) {
 	proxy.answer.Store(jsonResponse(t, brokenOverviews(t)[1]))
 	b.reopen("overview")
 	b.show(look{"en", "light", 1280})
-	b.sees("see the manual, page Back up and restore, section Recover from a lost majority")
+	b.sees("see the manual, page Recover nodes and the cluster, section Recover from a lost majority")
 	b.sees("No quorum, 1 of 3", "n1 is down", "Start or reconnect")
 	require.Equal(t, 1, strings.Count(b.text(), "see the manual"))
 	b.shoot("manual-reference")
