@@ -163,7 +163,7 @@ administer() {
     eventually grep -i switch /var/log/rollcall/audit.log
     prints '^$' logrotate --force /etc/logrotate.d/rollcall
   done
-  prints operator zcat /var/log/rollcall/audit.log.2.gz
+  prints 'local admin' zcat /var/log/rollcall/audit.log.2.gz
   prints '' systemctl reload rollcall
   eventually bash -c 'journalctl -u rollcall | grep "read only at the start"'
   prints '^600 rollcall$' stat -c '%a %U' /var/log/rollcall/audit.log
