@@ -77,7 +77,7 @@ func run(ctx context.Context, o options, progress io.Writer) error {
 		return errors.New("a measurement needs the binary: add -rollcall bin/rollcall")
 	}
 	if o.previous != "" && o.only == nil {
-		return errors.New("the tables have no place for another release: add -only, such as -only .")
+		return errors.New("the tables have no place for another release: select scenes with -only")
 	}
 	if o.rollcall != "" {
 		r, err := measure(ctx, o, progress)
