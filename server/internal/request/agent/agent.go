@@ -94,6 +94,7 @@ func Of(agent string) SDK {
 		sdk := SDK{
 			Tested: v.in(version{1}, version{4}), ReportsChecksum: true, KeepsNotices: true, MaxMessageBytes: 10 * mib,
 			NeedsDismissal: true, ConnectsWithin: 5 * s, SubscribesWithin: 5 * s, ListensWithin: 5 * s,
+			NoticesCloseWithin: 2 * s, // a busy JVM needs over half a second to reconnect
 		}
 		if v.in(version{2, 0, 4}, version{4}) {
 			sdk.FirstList, sdk.Move, sdk.Rebalanced = NamelessResponse, ByTargetedRequest, true

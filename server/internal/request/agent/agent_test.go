@@ -61,6 +61,10 @@ func TestOf_NodeJSIsExpectedBackAfterItsPause(t *testing.T) {
 	require.False(t, sdk.Tested)
 }
 
+func TestOf_ABusyJVMIsExpectedBack(t *testing.T) {
+	require.Greater(t, Of("Nacos-Java-Client:v2.5.1").NoticesCloseWithin, time.Second)
+}
+
 func TestAcceptsUDP(t *testing.T) {
 	for agent, want := range map[string]bool{
 		"Nacos-Java-Client:v1.4.2":                  true,
