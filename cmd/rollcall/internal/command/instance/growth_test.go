@@ -35,6 +35,9 @@ func registerMany(t *testing.T, n *clitest.Node, svc naming.ServiceKey, count in
 
 // The node runs in this process, so the count has the allocations of both sides. The test must not be parallel.
 func TestLists_CostNoMoreForEachRowOfALargeService(t *testing.T) {
+	if testing.Short() {
+		t.Skip("with the race detector, the pages outlast the time for which a node keeps their result")
+	}
 	sh, n := clitest.Start(t)
 	perRow := func(command string, rows int) float64 {
 		var before, after runtime.MemStats
