@@ -14,6 +14,11 @@ func TestRecent_ServesOnlyLaterPagesOfALongListForAMoment(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var r Recent[int, string]
 		has := func(k int, after string) bool { _, found := r.Get(k, after); return found }
+		count := func() int {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			return len(r.kept)
+		}
 		r.Keep(1, "long", api.MaxPageSize+1)
 		require.True(t, has(1, "a"))
 		require.False(t, has(1, ""), "the first page")
@@ -24,9 +29,9 @@ func TestRecent_ServesOnlyLaterPagesOfALongListForAMoment(t *testing.T) {
 			r.Keep(k, "long", api.MaxPageSize+1)
 			require.True(t, has(k, "a"))
 		}
-		require.Len(t, r.kept, maxRecent)
+		require.Equal(t, maxRecent, count())
 		time.Sleep(recentLife)
 		synctest.Wait()
-		require.Empty(t, r.kept)
+		require.Zero(t, count())
 	})
 }
