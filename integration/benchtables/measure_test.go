@@ -61,7 +61,7 @@ func TestTurns_IncludeARunningServerOnlyWhereNoProcessIsNeeded(t *testing.T) {
 func TestTurns_OutlastFailuresOfAPeerOnly(t *testing.T) {
 	failing := filepath.Join(t.TempDir(), "rollcall")
 	require.NoError(t, os.WriteFile(failing, []byte("#!/bin/sh\necho 7 calls failed >&2; exit 1\n"), 0o700))
-	turns := turns{results: &results{Values: make(map[string]map[string][]float64)}, progress: io.Discard}
+	turns := turns{results: &results{Runs: 1, Values: make(map[string]map[string][]float64)}, progress: io.Discard}
 	m := nodePlan()[0]
 	values, failure := m.run(t.Context(), &cluster{generator: failing})
 	require.NoError(t, turns.record(t.Context(), m, &server{name: rnacos}, values, failure))
