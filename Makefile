@@ -14,7 +14,7 @@ GO ?= go
 VERSION ?= $(shell packaging/version.sh)
 UI := server/internal/frontend/console/ui
 GOLANGCI := $(CURDIR)/bin/golangci-lint-v2.16.0
-NFPM := $(CURDIR)/bin/nfpm-v2.49.1
+NFPM := $(CURDIR)/bin/nfpm-v2.49.2
 
 .PHONY: help run demo build docs console proto fmt
 help: ## list the targets

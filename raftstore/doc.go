@@ -158,7 +158,7 @@
 // Storage:
 //
 //   - The log store is raft-boltdb, whose files public tools can read. Its release v2.3.1 does not
-//     compile with go-metrics v0.7.0, so raft stays at v1.7.3 and memberlist at v0.6.0.
+//     compile with go-metrics v0.7.0, so go.mod excludes that version.
 //   - Until there are two snapshots the whole log is kept, because it replaces the older
 //     one.
 //   - The store restores snapshots and committed entries itself, before the library runs.
