@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// LastRelease is the commit of release 0.6.0. Upgrade tests start from it, and its manual must still be valid.
-const LastRelease = "3fa0bae3"
+// LastRelease is the commit of release 0.7.0. Upgrade tests start from it, and its manual must still be valid.
+const LastRelease = "ac904b98"
 
 // PreviousBuild returns the path of the server of [LastRelease].
 func PreviousBuild(tb testing.TB) (path string) {
