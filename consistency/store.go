@@ -99,8 +99,6 @@ type Ephemeral interface {
 	// Life returns the life that a client would continue if it reconnected and registered an address now. Do not call
 	// it from a watcher or listener.
 	Life(svc naming.ServiceKey, k naming.InstanceKey) naming.Life
-	// HasLegacyPeer reports whether a peer runs release 0.6.0, which ignores [naming.Life].
-	HasLegacyPeer() bool
 	// MarkUnhealthy says that an HTTP client has sent no heartbeats for so long that its instance is
 	// to be marked unhealthy.
 	MarkUnhealthy(svc naming.ServiceKey, publisher string)

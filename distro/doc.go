@@ -75,7 +75,7 @@
 // Numbers are big-endian; a text has its length in one byte in front.
 //
 // Metadata of a node, below 256 bytes: a version byte, now 1; a byte of flags (1 draining, 2
-// leaving, 4 voter, 8 knows copies); the boot id in 8 bytes; the HTTP, gRPC, peer and Raft ports
+// leaving, 4 voter, 8 reserved); the boot id in 8 bytes; the HTTP, gRPC, peer and Raft ports
 // in 2 bytes each; the texts id and version of the program. Later releases may append fields.
 //
 // File of instances: a version byte, now 4; then records, each with its length in 4 bytes, its xxHash in 8, and a

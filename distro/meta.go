@@ -12,12 +12,11 @@ const (
 	envelopeVersion = 1
 )
 
-// Flags of a node's meta data.
+// Flags of a node's meta data. Release 0.7.0 also sets the next bit, which it does not read.
 const (
 	flagDraining = 1 << iota
 	flagLeaving
 	flagVoter
-	flagKnowsCopies // always set; without it, nodes of 0.6.0 refuse links
 )
 
 // encodeMeta writes what gossip carries of a member besides its name, its IP
@@ -27,7 +26,7 @@ func encodeMeta(m Member) []byte {
 	for _, f := range []struct {
 		set bool
 		bit byte
-	}{{m.Draining, flagDraining}, {m.Leaving, flagLeaving}, {m.Voter, flagVoter}, {true, flagKnowsCopies}} {
+	}{{m.Draining, flagDraining}, {m.Leaving, flagLeaving}, {m.Voter, flagVoter}} {
 		if f.set {
 			flags |= f.bit
 		}

@@ -24,9 +24,13 @@ func TestMeta_RoundTrip(t *testing.T) {
 	require.NoError(t, quick.Check(check, nil))
 }
 
-func TestMeta_HasTheFlagThatRelease060Needs(t *testing.T) {
+func TestMeta_IgnoresTheUnusedFlagOfRelease070(t *testing.T) {
 	t.Parallel()
-	require.EqualValues(t, 1<<3, encodeMeta(Member{})[1])
+	b := encodeMeta(Member{Voter: true})
+	b[1] |= 1 << 3
+	got, err := decodeMeta(b)
+	require.NoError(t, err)
+	require.Equal(t, Member{Voter: true}, got)
 }
 
 func TestMeta_LargestFits(t *testing.T) {

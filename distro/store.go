@@ -320,13 +320,6 @@ func (s *Store) Life(svc naming.ServiceKey, k naming.InstanceKey) naming.Life {
 	return s.core.Life(s.now(), svc, k)
 }
 
-// HasLegacyPeer implements [consistency.Ephemeral].
-func (s *Store) HasLegacyPeer() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.core.HasLegacyPeer()
-}
-
 // Lose implements [consistency.Ephemeral].
 func (s *Store) Lose(svc naming.ServiceKey, publisher string, loss consistency.Loss) {
 	_ = s.write(s.ctx, func(now time.Time) { s.core.Lose(now, svc, publisher, loss) })

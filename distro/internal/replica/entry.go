@@ -39,7 +39,6 @@ type entry struct {
 	listed   bool // the table has it
 	dirty    bool // the table lacks its last change
 	indexed  bool // at finds it
-	legacy   bool // a node of release 0.6.0 has written it
 }
 
 // http reports whether the client sends heartbeats over HTTP, to any node.

@@ -63,7 +63,8 @@ func (c *Core) merge(l *log, d *datum) {
 		if to == pending && e.state != pending {
 			e.touched = e.Time
 		}
-		e.Statement, e.cause, e.legacy = d.Statement, d.cause, d.legacy
+		e.Statement = d.Statement
+		e.cause = d.cause
 		if to == live {
 			e.reach = min(e.reach, reached) // a registration ends a mark
 		}

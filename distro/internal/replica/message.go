@@ -27,7 +27,6 @@ type Message struct {
 
 	clock      naming.Stamp
 	guessed    bool   // see clock.guessed
-	legacy     bool   // the sender runs release 0.6.0
 	position   uint64 // how far the receiver's log has arrived at the sender
 	question   bool   // the sender wants an answer
 	overloaded bool   // the sender makes clients wait
@@ -66,11 +65,10 @@ type datum struct {
 	publisher string
 	instance  *naming.Instance // see entry.instance
 	lifecycle.Statement
-	claims    []uint64 // see claimsOf
 	seq       uint64
 	cause     consistency.Cause
 	tombstone bool
-	legacy    bool
+	legacy    bool // it was read without stamps; see legacy.go
 }
 
 // datumSize is about what an entry takes in a message.
@@ -216,9 +214,8 @@ func each[T any](c *codec, list *[]T, size int, element func(*T)) {
 // message is everything but the parts, which follow.
 func (c *codec) message(m *Message) {
 	c.uints(&m.from, &m.to, &m.number, &m.echo, &m.length, &m.floor, (*uint64)(&m.clock), &m.position, &m.live, &m.digest)
-	current := !m.legacy
-	c.flags(&m.question, &m.overloaded, &m.guessed, &current)
-	m.legacy = !current
+	hasStamps := true // without this flag, a node of 0.7.0 takes the sender for one of 0.6.0
+	c.flags(&m.question, &m.overloaded, &m.guessed, &hasStamps)
 	each(c, &m.statuses, 4, c.status)
 	each(c, &m.requests, 3, func(r *request) {
 		c.text(&r.Node)
@@ -255,7 +252,8 @@ func (c *codec) part(p *part, data *[]byte) {
 func (c *codec) datum(d *datum, last uint64) {
 	i := d.instance
 	plain, named := i.Weight == 1 || d.tombstone, i.ID != ""
-	http, hasList := d.Kind == lifecycle.Heartbeat, !d.legacy || d.claims != nil
+	http := d.Kind == lifecycle.Heartbeat
+	hasList := true // only a legacy entry may lack it
 	same := len(i.Metadata) > 0 && maps.Equal(i.Metadata, c.metadata)
 	described := len(i.Metadata) > 0 && !same
 	c.flags(&d.tombstone, &http, &i.Healthy, &i.Enabled, &i.Ephemeral, &plain, &named, &same, &described, &hasList,
@@ -286,11 +284,10 @@ func (c *codec) datum(d *datum, last uint64) {
 	case same && c.reading:
 		i.Metadata = c.metadata
 	}
-	if hasList {
-		c.list(d, c.time)
-	}
-	if c.reading && (!hasList || d.legacy) {
-		d.Statement, d.legacy = legacyStatement(d, http, c.time), true
+	hasStamps := hasList && c.list(&d.Statement, c.time)
+	if !hasStamps {
+		d.Statement = legacyStatement(d, http, c.time)
+		d.legacy = true
 	}
 	if step == 0 || d.seq < last || c.time >= maxTime || math.IsNaN(i.Weight) || math.IsInf(i.Weight, 0) {
 		c.fail(errValue)

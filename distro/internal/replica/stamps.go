@@ -7,13 +7,13 @@ import (
 	"rollcall/naming"
 )
 
-// Format 3 gives each entry one time, and an optional list of numbers that release 0.6.0 stores and relays. The rest
-// of a statement travels at the start of that list, so that both releases can be in one cluster: a number with flags,
-// which is too small for a hash, and then the stamps.
+// This file has the encoding of a statement in format 3, as nodes of 0.7.0 read and write it. An entry has one time in
+// its head, and a list of numbers. The rest of the statement is the start of that list: a number with flags, and then
+// the stamps. Another encoding needs a new format, which all nodes must agree on first.
 
 const statementNumbers = 8 // in the list
 
-// headTime returns the time in the head of an entry. Release 0.6.0 orders HTTP clients by their heartbeats.
+// headTime returns the stamp that is in the head of an entry, and the one that is in the list instead.
 func headTime(s *lifecycle.Statement) (head, other *naming.Stamp) {
 	if s.Kind == lifecycle.Heartbeat {
 		return &s.Heard, &s.Time
@@ -21,28 +21,25 @@ func headTime(s *lifecycle.Statement) (head, other *naming.Stamp) {
 	return &s.Time, &s.Heard
 }
 
-// list is the list of an entry with the time head.
-func (c *codec) list(d *datum, head naming.Stamp) {
-	n := len(d.claims)
-	if !d.legacy {
-		n += statementNumbers
-	}
-	n = c.count(n, 1)
+// list is the list of an entry with the time head. It reports whether the list has a statement.
+//
+// A list in a stored file may also have hashes, which are skipped: after the statement, or in a legacy entry instead
+// of it. The flags of a statement take one byte, and a hash takes more.
+func (c *codec) list(s *lifecycle.Statement, head naming.Stamp) bool {
+	n := c.count(statementNumbers, 1)
+	hasStatement := true
 	if c.reading {
-		_, size := binary.Uvarint(c.b)
-		d.legacy = n < statementNumbers || size != 1
+		_, firstSize := binary.Uvarint(c.b)
+		hasStatement = n >= statementNumbers && firstSize == 1
 	}
-	if !d.legacy {
-		c.statement(&d.Statement, head)
+	if hasStatement {
+		c.statement(s, head)
 		n -= statementNumbers
 	}
-	for k := range n {
-		var claim uint64 // this release only writes them
-		if !c.reading {
-			claim = d.claims[k]
-		}
-		c.uint(&claim)
+	for range n {
+		c.uint(new(uint64))
 	}
+	return hasStatement
 }
 
 func (c *codec) statement(s *lifecycle.Statement, head naming.Stamp) {

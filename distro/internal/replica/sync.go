@@ -18,7 +18,6 @@ type peer struct {
 	name       string
 	boot       uint64
 	alive      bool
-	legacy     bool // its messages are those of release 0.6.0
 	lostAt     time.Time
 	reportedAt time.Time // it was last said that it runs, by itself or by another peer
 
@@ -110,7 +109,7 @@ func (c *Core) compose(p *peer, send bool) []byte {
 
 // statusesFor returns what this node has of the logs of third origins.
 func (c *Core) statusesFor(p *peer) (statuses []status) {
-	keepsEndedLogs := p.seen > 0 && !p.legacy
+	offerEnded := p.seen > 0 // not before the first message of the peer
 	for _, l := range c.ordered {
 		if l == c.own || l.outdated || l.Origin == (Origin{p.name, p.boot}) {
 			continue
@@ -118,7 +117,7 @@ func (c *Core) statusesFor(p *peer) (statuses []status) {
 		if l.ended != 0 && !l.alive {
 			statuses = append(statuses, status{Origin: l.Origin, ended: l.ended})
 		}
-		if l.ended == 0 || keepsEndedLogs {
+		if l.ended == 0 || offerEnded {
 			s := status{Origin: l.Origin, length: l.length, complete: l.complete(), alive: l.alive && l.ended == 0}
 			statuses = append(statuses, s)
 		}
@@ -149,7 +148,7 @@ func (c *Core) ownPart(from uint64) []byte {
 func (c *Core) encodePart(l *log, from uint64) ([]byte, uint64) {
 	data := writer(min(c.cfg.PartSize, 64+int(l.length-from)*datumSize)) //nolint:gosec // small or cut
 	p := part{Origin: l.Origin, from: from, to: l.length, length: l.length, floor: l.floor}
-	last, withClaims := &entry{seq: from}, c.HasLegacyPeer()
+	last := &entry{seq: from}
 	l.after(from, func(e *entry) bool {
 		// The entries of one publication have the same time.
 		maySplit := e.Time != last.Time || len(data.b) >= 16*c.cfg.PartSize
@@ -158,9 +157,6 @@ func (c *Core) encodePart(l *log, from uint64) ([]byte, uint64) {
 			return false
 		}
 		d := e.datum()
-		if withClaims {
-			d.claims = c.claimsOf(e)
-		}
 		data.datum(&d, last.seq)
 		last = e
 		return true
@@ -173,7 +169,7 @@ func (c *Core) encodePart(l *log, from uint64) ([]byte, uint64) {
 func (e *entry) datum() datum {
 	return datum{
 		service: e.service.key, publisher: e.publisher, instance: e.instance, Statement: e.Statement,
-		seq: e.seq, cause: e.cause, tombstone: e.state.tombstone(), legacy: e.legacy,
+		seq: e.seq, cause: e.cause, tombstone: e.state.tombstone(),
 	}
 }
 
@@ -195,7 +191,8 @@ func (c *Core) Handle(now time.Time, from string, m *Message) {
 	if m.to == c.own.Boot && m.echo >= p.flight {
 		p.flight = 0
 	}
-	p.seen, p.reportedAt, p.legacy = max(p.seen, m.number), now, m.legacy
+	p.seen = max(p.seen, m.number)
+	p.reportedAt = now
 	p.due = p.due || m.question || len(m.parts) > 0
 	p.wanted = append(p.wanted, m.requests...)
 	p.wanted = p.wanted[:min(len(p.wanted), maxRequests)]

@@ -44,7 +44,7 @@ func (e *entry) view() lifecycle.Entry {
 // shownStatement returns the statement by which an entry is judged. A pending removal still shows the last content that
 // has arrived, which a deregistration may have ended before the registration that the removal belongs to.
 func (e *entry) shownStatement() lifecycle.Statement {
-	s := e.trustedStatement()
+	s := e.Statement
 	if e.state == pending && e.http() {
 		s.Time, s.Since = e.touched, e.touched
 	}

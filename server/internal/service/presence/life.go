@@ -34,6 +34,3 @@ func (t *Tracker) Holder(svc naming.ServiceKey, k naming.InstanceKey) (*naming.I
 	}
 	return s.Instances[0], s.LifeAt(0)
 }
-
-// HasLegacyPeer is [consistency.Ephemeral.HasLegacyPeer].
-func (t *Tracker) HasLegacyPeer() bool { return t.store.HasLegacyPeer() }

@@ -78,7 +78,7 @@ func (r *Registry) dropOverrides(ctx context.Context, p consistency.Publication,
 		if i.IsCopy() || !r.hasOverride(s) {
 			continue
 		}
-		endsByStamp := ephemeral && r.override(s).Stamp != 0 && !r.clients.HasLegacyPeer()
+		endsByStamp := ephemeral && r.override(s).Stamp != 0
 		if endsByStamp || len(r.publishedAs(s.service, s.instance)) > 0 { // or another publisher still has it
 			continue
 		}
