@@ -19,7 +19,7 @@ type idleAuditor struct{}
 func (idleAuditor) Note(consistency.Author, consistency.Note) {}
 func (idleAuditor) Wrote()                                    {}
 
-// auditedWrite returns an operation of a request, as a leader writes it if all members read the audit.
+// auditedWrite returns an operation of a request, as a leader writes it.
 func auditedWrite(t *testing.T, routine bool, u consistency.Update) []byte {
 	t.Helper()
 	ctx := consistency.WithAuthor(t.Context(), consistency.Author{Actor: "ann@host", User: "ann", Routine: routine, Auditor: idleAuditor{}})

@@ -2,18 +2,13 @@ package raftstore
 
 import (
 	"context"
-	"slices"
 	"sync/atomic"
 
 	"rollcall/consistency"
 )
 
-const (
-	// scopeSlots is the number of services and configurations whose last changes a node tells apart.
-	scopeSlots = 1 << 12
-	// basisFormat is the first format whose programs check the basis of a write.
-	basisFormat = credentialsFormat
-)
+// scopeSlots is the number of services and configurations whose last changes a node tells apart.
+const scopeSlots = 1 << 12
 
 var errOutdatedBasis = refusal{consistency.ErrConflict, "nothing was written: the node had not seen the latest changes"}
 
@@ -74,10 +69,4 @@ func (s *Store) checkBasis(ctx context.Context, request string) error {
 		return errOutdatedBasis
 	}
 	return nil
-}
-
-// ignoresBasis reports whether a write has a basis, which the present leader may be too old to check.
-func (s *Store) ignoresBasis(ctx context.Context, leader string) bool {
-	_, ok := consistency.BasisOf(ctx)
-	return ok && !slices.ContainsFunc(s.view().peers, func(p Peer) bool { return p.Name == leader && p.Alive && p.Format >= basisFormat })
 }

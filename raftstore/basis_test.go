@@ -61,20 +61,3 @@ func TestWrite_WithBasis_AtTheNextLeader(t *testing.T) {
 		require.ErrorIs(t, err, consistency.ErrConflict)
 	})
 }
-
-func TestWrite_WithBasis_IsNotRedirectedToALeaderThatIgnoresIt(t *testing.T) {
-	simulation.Run(t, func(t *testing.T) {
-		c := startCluster(t, 3, patient)
-		lead, follower := c.leader(), c.follower()
-		ctx := consistency.WithBasis(t.Context(), consistency.Basis{Index: lead.AppliedIndex()})
-		var redirect *consistency.RedirectError
-		require.ErrorAs(t, follower.Update(ctx, settings(service(1), 0.5)), &redirect)
-
-		c.mu.Lock()
-		lead.format = oldestMemberFormat
-		c.mu.Unlock()
-		c.changed()
-		c.eventually(func() bool { return follower.view().formats[lead.ID()] == oldestMemberFormat })
-		require.ErrorIs(t, follower.Update(ctx, settings(service(1), 0.5)), consistency.ErrConflict)
-	})
-}

@@ -21,8 +21,8 @@ import (
 // command.proto. There is no format 3, because backups of the first release have that number.
 const newestFormat = 8
 
-// oldestMemberFormat is the newest format of release 0.6.0, the oldest one that can be in a cluster with this program.
-const oldestMemberFormat = 7
+// oldestMemberFormat is the newest format of release 0.7.0, the oldest one that can be in a cluster with this program.
+const oldestMemberFormat = 8
 
 // credentialsFormat is the first format with encrypted credentials of health checks.
 const credentialsFormat = 8

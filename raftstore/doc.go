@@ -40,9 +40,8 @@
 // and keeps the line if the operation has changed something. So a change and its line are one log entry.
 // The lines are state beside the table. A restore adds those of the backup to the present ones.
 //
-// Older programs skip the line, and their state would differ. So the FSM keeps it only in an operation
-// of format 5, and the leader sets that format once every member reads it. Until then changes succeed
-// without lines.
+// The FSM keeps the line only in an operation of format 5 or later, and the leader sets that format. A stored log can
+// have lines in older formats, which the programs of that time skipped.
 //
 // Each program masks every line by its own rules, also the lines of an older snapshot or backup. So what an older program
 // has revealed is gone from the next backup. During a rolling upgrade, nodes can differ in what they mask.

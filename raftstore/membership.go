@@ -3,13 +3,13 @@ package raftstore
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
+	"uuid"
 
 	"github.com/hashicorp/raft"
 
@@ -284,12 +284,7 @@ func (s *Store) nameCluster() error {
 	return s.submit(ctx, &Operation{Change: &Operation_SetCluster{id}})
 }
 
-func newUUID() string {
-	b := make([]byte, 16)
-	_, _ = rand.Read(b) // never fails
-	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
-	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
-}
+func newUUID() string { return uuid.NewV4().String() }
 
 // addPeers adds living peers to Raft's configuration, without a vote.
 func (s *Store) addPeers() {
@@ -358,19 +353,6 @@ func (s *Store) CheckFormat(operation []byte) error {
 		return err
 	}
 	return s.checkMembers(format)
-}
-
-// NeedsPlainCredentials reports whether a member has reported that it cannot read encrypted credentials of health
-// checks. A member without a report is no reason for plain text: the leader refuses the encrypted write, and names it.
-func (s *Store) NeedsPlainCredentials() bool {
-	if s.node() == nil || s.fsm.format.Load() >= credentialsFormat {
-		return false
-	}
-	formats := s.view().formats
-	return slices.ContainsFunc(s.servers(), func(server raft.Server) bool {
-		reads := formats[string(server.ID)]
-		return reads != 0 && reads < credentialsFormat
-	})
 }
 
 // replaced returns whether a dead server has a healthy successor: a living node with its

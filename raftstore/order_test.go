@@ -29,7 +29,7 @@ func TestBatcher_RefusesAPublicationThatALaterOneHasOvertaken(t *testing.T) {
 	require.NoError(t, submit("a", now.Add(-orderTolerance/2)), "it is concurrent")
 	require.ErrorIs(t, submit("a", now-1, new(naming.Instance)), consistency.ErrConflict, "it would undo the deregistration")
 	require.NoError(t, submit("b", now.Add(-time.Second)))
-	require.NoError(t, submit("a", 0), "a node of release 0.6.0 sends no stamp")
+	require.NoError(t, submit("a", 0), "a write without a stamp has no place in the order")
 }
 
 func TestOrder_RemembersAStampForALimitedTime(t *testing.T) {

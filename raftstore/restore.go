@@ -53,7 +53,7 @@ func (s *Store) Restore(ctx context.Context, r io.Reader, keep ...string) (Backu
 		"index", b.Index, "services", b.Services, "instances", b.Instances)
 	faultPoint("verified")
 	err = s.batcher.alone(ctx, func() error {
-		i.records = s.WithClosedAccess(s.withPresent(withoutClusterRecords(i.records), keep))
+		i.records = s.withClosedAccess(s.withPresent(withoutClusterRecords(i.records), keep))
 		return s.writeParts(ctx, i)
 	})
 	if errors.Is(err, errNotAccepted) {
@@ -72,8 +72,8 @@ func (s *Store) withPresent(records []consistency.Record, keep []string) []consi
 	return records
 }
 
-// WithClosedAccess adds the [consistency.ClosedAccessRecord] of the table, if any, to records that lack one.
-func (s *Store) WithClosedAccess(records []consistency.Record) []consistency.Record {
+// withClosedAccess adds the [consistency.ClosedAccessRecord] of the table, if any, to records that lack one.
+func (s *Store) withClosedAccess(records []consistency.Record) []consistency.Record {
 	closed := s.Record(consistency.ClosedAccessRecord())
 	if closed.Version == 0 || slices.ContainsFunc(records, func(r consistency.Record) bool { return r.RecordKey == closed.RecordKey }) {
 		return records

@@ -435,9 +435,6 @@ func (s *Store) tryWrite(ctx context.Context, operation []byte, request string) 
 	}
 	for {
 		if err := s.awaitLeader(ctx, true); err != nil {
-			if redirect, ok := errors.AsType[*consistency.RedirectError](err); ok && s.ignoresBasis(ctx, redirect.Node) {
-				return 0, errOutdatedBasis
-			}
 			return 0, err
 		}
 		format, err := formatOf(operation)
@@ -448,8 +445,8 @@ func (s *Store) tryWrite(ctx context.Context, operation []byte, request string) 
 			return 0, err
 		}
 		written := operation
-		if raised, ok := withAudit(operation); ok && format < auditFormat && s.checkMembers(auditFormat) == nil {
-			written = raised // otherwise the change is made without a line
+		if raised, ok := withAudit(operation); ok && format < auditFormat {
+			written = raised
 		}
 		if err = s.checkBasis(ctx, request); err == nil {
 			index, err = s.submitInOrder(ctx, marked(written, request))

@@ -100,15 +100,15 @@ func TestSeverity_OnlyANamespaceMarkedAsNotProductionIsQuiet(t *testing.T) {
 			require.Equal(t, want, outage().Severity)
 			require.Equal(t, c.Unmark, strings.Contains(outage().Remedy, "--production"))
 		}
-		// Release 0.6.0 sets only this field, and means "unmarked" by false.
-		markAsLastRelease := func(production bool) {
+		// A record that release 0.6.0 has stored has only this field, and means "unmarked" by false.
+		storeLegacyMark := func(production bool) {
 			key := consistency.RecordKey{Collection: "namespaces", Name: "bank"}
 			require.NoError(t, n.router.Set(t.Context(), key, nil, map[string]bool{"production": production}))
 			require.Equal(t, api.SeverityWarning, outage().Severity)
 		}
-		markAsLastRelease(false)
+		storeLegacyMark(false)
 		mark(api.NamespaceChange{Production: new(false)}, api.SeverityNotice)
-		markAsLastRelease(true)
+		storeLegacyMark(true)
 		mark(api.NamespaceChange{Production: new(false)}, api.SeverityNotice)
 		mark(api.NamespaceChange{Unmark: true}, api.SeverityWarning)
 		mark(api.NamespaceChange{Production: new(true)}, api.SeverityWarning)

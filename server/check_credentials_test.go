@@ -159,7 +159,7 @@ func TestCheckCredentials_OverTLS_GoOnlyToAVerifiedServer_UnlessTheOperatorSaysO
 	require.Contains(t, probeWeb(t, n), "certificate")
 
 	nacos(`,"verify":false`)
-	nacos("") // as a program repeats it for a check of release 0.6.0
+	nacos("") // as a program repeats it that does not know the field
 	require.False(t, setWebCheck(t, n, api.CheckChange{Rise: new(2)}).Verify)
 	require.Contains(t, probeWeb(t, n), `"passed"`)
 	require.Equal(t, "web", problemtest.Await(t, statusOf(t, n), "check-unverified").Service)

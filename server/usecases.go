@@ -57,7 +57,7 @@ func (n *Node) newUseCases(s *stores) (_ *useCases, err error) {
 	if s.cluster != nil {
 		cluster.Cluster, probing = s.cluster, s.cluster
 	}
-	u.vault = credentials.New(n.router, n.guard, n.persistent.NeedsPlainCredentials, n.log)
+	u.vault = credentials.New(n.router, n.guard, n.log)
 	n.registry = registry.New(n.cfg.registry(), n.router, n.presence, u.timers, &n.drain, u.push, cluster, u.vault, n.log, n.metrics)
 
 	u.checker = checks.New(n.cfg.checks(s.members), s.persistent, s.ephemeral, u.vault, probing, u.timers,

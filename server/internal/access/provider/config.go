@@ -71,7 +71,7 @@ func (c Config) withDefaults() Config {
 // fingerprint is equal on nodes that have the same settings.
 func (c Config) fingerprint() string {
 	if c.Type != api.ProviderLDAP && c.Timeout == issuerTimeout {
-		c.Timeout = 3 * time.Second // nodes of 0.6.0 hash this value, so a mixed cluster must too
+		c.Timeout = 3 * time.Second // nodes of 0.7.0 hash this value, so a mixed cluster must too
 	}
 	encoded, _ := json.Marshal(c) // plain values have no error
 	return fmt.Sprintf("%.6x", sha256.Sum256(encoded))

@@ -62,7 +62,6 @@ func (b *Data) chooseAccounts(file raftstore.Backup, keys openedBackup) (kept []
 	}
 	value, _ := json.Marshal(next) // it has only texts and numbers
 	keys.Records = append(keys.Records, consistency.Record{RecordKey: consistency.RestoredRecord(), Value: value})
-	keys.Records = b.persistent.WithClosedAccess(keys.Records) // a leader of release 0.6.0 does not do this
 	return kept, nil
 }
 

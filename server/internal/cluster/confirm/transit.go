@@ -89,8 +89,6 @@ type Status struct {
 	Run          uint64         `json:",omitempty"` // differs after a restart
 	Reconnecting []Reconnecting `json:",omitempty"`
 	Newcomers    []Newcomer     `json:",omitempty"`
-
-	ReportsNewcomers bool `json:",omitempty"` // always set; only nodes of 0.6.0 read it
 }
 
 // Reconnecting says that clients of a node may be on their way to another one.
@@ -107,7 +105,8 @@ type Reconnecting struct {
 // Status returns the status of this node for a wait. Call it before reading the subscribers or listeners.
 // keys are the configurations of a wait for listeners.
 func (t *Transit) Status(of Audience, keys ...naming.ServiceKey) Status {
-	s, self := Status{Run: t.run, Newcomers: newcomers(t.connections, of, keys...), ReportsNewcomers: true}, t.node.Name
+	s := Status{Run: t.run, Newcomers: newcomers(t.connections, of, keys...)}
+	self := t.node.Name
 	// An event is reported for as long as one of its clients can be a newcomer.
 	expired := func(by time.Time) bool { return time.Since(by) > lateness+agent.FullSyncInterval }
 	report := func(r Reconnecting, by time.Time) {

@@ -53,7 +53,7 @@ const (
 	restoreTimeout = 2 * time.Minute
 	restoreRetry   = 100 * time.Millisecond // while leadership moves
 	restoreChunk   = 256 << 10
-	keepHeader     = "restore-keeps" // the collections that stay; release 0.6.0 ignores it
+	keepHeader     = "restore-keeps" // the collections that stay
 )
 
 // Save writes a backup of all writes that any node has acknowledged before the call; with

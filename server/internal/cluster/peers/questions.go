@@ -67,7 +67,8 @@ func askError(ctx context.Context, node string, err error) error {
 	return fmt.Errorf("node %s: %s", node, answered.GRPCStatus().Message())
 }
 
-// ask gives every error a code, because nodes of 0.6.0 take the code Unknown for the answer of an older release.
+// ask gives every error a code. Without one, gRPC would report a timeout inside the handler as a timeout of the call,
+// and the caller would drop its text.
 func (s *Service) ask(ctx context.Context, q *peerpb.Question) (proto.Message, error) {
 	answer, err := s.Questions.Answer(ctx, q.GetName(), q.GetJson())
 	if err != nil && status.Code(statusOf(err)) == codes.Unknown {

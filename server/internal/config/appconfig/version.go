@@ -42,7 +42,8 @@ type Version struct {
 	Broken   bool      `json:"broken,omitempty"` // the check found a syntax error
 	Batch    api.Batch `json:"batch,omitzero"`   // zero unless a batch has written it
 	Live     bool      `json:"-"`                // clients get it
-	// Base is the main content that a gray release comes from; 0: there was none. Versions from 0.6.0 lack it.
+	// Base is the main content that a gray release comes from; 0: there was none.
+	// Versions that a release before 0.7.0 has stored lack it.
 	Base *int64 `json:"base,omitempty"`
 	// Approval is zero unless a proposal has written it.
 	Approval api.Approval `json:"approval,omitzero"`

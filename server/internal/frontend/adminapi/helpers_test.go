@@ -129,7 +129,7 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	wheel, state := timers.New(log.Logger), new(presence.DrainState)
 	tracker := presence.New(presence.Config{Grace: wait, MoveGrace: wait, Remember: wait}, router, ephemeral, wheel, state, log.Logger)
 	guard := access.New(cfg, router, peernet.New("", log), log, nil)
-	vault := checkcredentials.New(router, guard, func() bool { return false }, log)
+	vault := checkcredentials.New(router, guard, log)
 	reg := registry.New(registry.Config{
 		Address: "10.0.1.1:8848", BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second,
 		EmptyServiceExpiry: time.Hour, OverrideExpiry: time.Hour, MetadataLimit: naming.DefaultMetadataLimit,

@@ -123,7 +123,7 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 	wheel, state := timers.New(log.Logger), new(presence.DrainState)
 	tracker := presence.New(presence.Config{Grace: wait, MoveGrace: wait, Remember: wait}, router, ephemeral, wheel, state, log.Logger)
 	n.guard = access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", log), log, nil)
-	n.vault = credentials.New(router, n.guard, func() bool { return false }, log)
+	n.vault = credentials.New(router, n.guard, log)
 	n.registry = registry.New(registry.Config{
 		Address: "10.0.1.1:8848", BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second,
 		EmptyServiceExpiry: time.Hour, OverrideExpiry: time.Hour, MetadataLimit: naming.DefaultMetadataLimit,

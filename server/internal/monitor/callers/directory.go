@@ -59,7 +59,7 @@ type Directory struct {
 	frontEnds  []FrontEnd
 	listed     paging.Recent[clientsFilter, *listing]
 
-	askClients fanout.Question[clientsQuestion, clientsAnswer]
+	askClients fanout.Question[clientsQuestion, api.List[api.Client]]
 	askClient  fanout.Question[string, *api.ClientDetails]
 	askAgents  fanout.Question[struct{}, map[string]int]
 	askCalls   fanout.Question[callsQuestion, []calls]
@@ -102,11 +102,6 @@ type clientsQuestion struct {
 	IP                string
 }
 
-type clientsAnswer struct {
-	api.List[api.Client]
-	FiltersIP bool // always set; without it, a node of 0.6.0 asks again
-}
-
 func (q clientsQuestion) hasIP(ip string) bool { return q.IP == "" || naming.SameHost(q.IP, ip) }
 
 // ClientKey is unique in the cluster, and gives the order of clients.
@@ -142,8 +137,7 @@ type keyedSession struct {
 	Session
 }
 
-func (d *Directory) localClients(_ context.Context, q clientsQuestion) (list clientsAnswer, _ error) {
-	list.FiltersIP = true
+func (d *Directory) localClients(_ context.Context, q clientsQuestion) (list api.List[api.Client], _ error) {
 	if q.Node != "" && q.Node != d.callers.node {
 		return list, nil
 	}

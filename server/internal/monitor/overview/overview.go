@@ -62,14 +62,10 @@ type Reporter struct {
 	Latest *Latest
 
 	from     Sources
-	shares   fanout.Question[shareRequest, share]
+	shares   fanout.Question[struct{}, share]
 	switches fanout.Question[struct{}, map[string]string]
 	ports    fanout.Question[portTest, reached]
 	self     string
-}
-
-type shareRequest struct {
-	Conditions bool // always set; without it, a node of 0.6.0 leaves them out
 }
 
 // share has the facts that only one node knows.
@@ -83,9 +79,6 @@ type share struct {
 	Auth          string   // its --auth
 	Conditions    []problemapi.Condition
 	Incidents     []history.Incident `json:"Troubles"`
-
-	// These are always set. Only nodes of 0.6.0 read them, and would otherwise take this node for an older one.
-	TracksOutages, TestsRaft, KeepsHistory bool
 }
 
 // New returns a reporter, and registers its questions. Call it before the node starts.
@@ -100,14 +93,13 @@ func New(from Sources, questions *fanout.Nodes, log *slog.Logger) *Reporter {
 	return r
 }
 
-func (r *Reporter) share(_ context.Context, _ shareRequest) (share, error) {
+func (r *Reporter) share(_ context.Context, _ struct{}) (share, error) {
 	from := r.from
 	return share{
 		Subscriptions: from.Registry.Counts().Subscriptions, Recovering: from.Registry.ListsReady() != nil,
 		Checks: from.Checker.Troubles(), Switches: localSwitches(from.Registry), Outages: from.History.Reports(),
 		Unreached: Unreached(from.Nodes.Nodes()), Conditions: from.Conditions(),
 		Auth: from.Auth, Incidents: from.History.Incidents(),
-		TracksOutages: true, TestsRaft: true, KeepsHistory: true,
 	}, nil
 }
 
@@ -163,7 +155,7 @@ func (r *Reporter) gather(ctx context.Context, reader Reader, maxPortAge time.Du
 	var survey panics.WaitGroup
 	survey.Go(func() { g.nodes = r.from.Nodes.Survey(ctx) })
 	survey.Go(func() { gone = r.from.Links.Gone(ctx, visible) })
-	shares, failures := r.shares.Gather(ctx, fanout.Timeout, shareRequest{Conditions: true})
+	shares, failures := r.shares.Gather(ctx, fanout.Timeout, struct{}{})
 	g.missing = fanout.Names(failures)
 	survey.Wait()
 	exhausted := outOfFiles(shares)

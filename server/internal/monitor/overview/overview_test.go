@@ -20,8 +20,10 @@ func (faultyNodes) Survey(context.Context) []api.NodeState { panic("fault") }
 func TestReport_PanicOfTheSurvey_EndsOnlyTheRequest(t *testing.T) {
 	t.Parallel()
 	r := &Reporter{
-		from:   Sources{Nodes: faultyNodes{}},
-		shares: fanout.Register(fanout.New("n1", nil), "overview", func(context.Context, shareRequest) (share, error) { return share{}, nil }),
+		from: Sources{Nodes: faultyNodes{}},
+		shares: fanout.Register(fanout.New("n1", nil), "overview", func(context.Context, struct{}) (share, error) {
+			return share{}, nil
+		}),
 	}
 	err := panics.Catch(func() error { r.Report(t.Context(), Reader{}); return nil })
 	require.ErrorAs(t, err, new(*panics.Error))

@@ -3,8 +3,8 @@
 // The record of a cluster has the masked checker, which is all that readers need, and the masked fields once more as
 // ciphertext in [naming.Checker.Encrypted]. Only probes and changes of the check decrypt them.
 //
-// Release 0.6.0 stores credentials as plain text, and would send the masks. So they stay plain text while a member
-// runs that release. [Vault.Run] encrypts them afterwards, and again after the restore of an old backup.
+// Releases before 0.7.0 stored credentials as plain text. [Vault.Run] encrypts those that it finds in their data
+// directories and backups.
 //
 // # Goroutines
 //

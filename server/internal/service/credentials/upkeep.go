@@ -89,11 +89,8 @@ func (v *Vault) report() (plain bool) {
 	return plain
 }
 
-// Migrate encrypts all credentials that are stored as plain text, unless a member still needs them that way.
+// Migrate encrypts all credentials that are stored as plain text.
 func (v *Vault) Migrate(ctx context.Context) error {
-	if v.upgrading() {
-		return nil
-	}
 	ctx = consistency.WithActor(ctx, "") // no entry in the audit
 	return v.records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
 		for r, c := range checks(v.records) {

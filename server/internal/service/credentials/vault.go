@@ -21,16 +21,15 @@ type Records interface {
 
 // Vault encrypts and decrypts the credentials of checks. Safe for concurrent use.
 type Vault struct {
-	records   Records
-	keys      datakey.Keys
-	upgrading func() bool
-	log       *problem.Reporter
-	wakeCh    chan struct{} // of capacity 1
+	records Records
+	keys    datakey.Keys
+	log     *problem.Reporter
+	wakeCh  chan struct{} // of capacity 1
 }
 
-// New returns a vault that is not started. upgrading reports whether a member is known to need plain text.
-func New(records Records, keys datakey.Keys, upgrading func() bool, log *problem.Reporter) *Vault {
-	return &Vault{records, keys, upgrading, log.With("component", "checks"), make(chan struct{}, 1)}
+// New returns a vault that is not started.
+func New(records Records, keys datakey.Keys, log *problem.Reporter) *Vault {
+	return &Vault{records, keys, log.With("component", "checks"), make(chan struct{}, 1)}
 }
 
 func (v *Vault) ring() (*datakey.Ring, error) {
@@ -86,7 +85,7 @@ func (v *Vault) Encrypt(ctx context.Context, k consistency.RecordKey, stored, ne
 		return next, nil, nil
 	case unreadable != nil && next.HasMasks():
 		return next, nil, maskError(unreadable)
-	case !next.HasCredentials(), v.upgrading():
+	case !next.HasCredentials():
 		return next, nil, nil
 	}
 	ring, err := v.ringForWrite(ctx)

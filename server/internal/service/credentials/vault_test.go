@@ -17,13 +17,12 @@ import (
 // fixture keeps the data key as plain text.
 type fixture struct {
 	*consistency.Router
-	vault     *Vault
-	upgrading bool
+	vault *Vault
 }
 
 func newFixture() *fixture {
 	f := &fixture{Router: consistency.NewRouter(storetest.NewFake(), storetest.NewFake())}
-	f.vault = New(f, f, func() bool { return f.upgrading }, problem.NewReporter(nil))
+	f.vault = New(f, f, problem.NewReporter(nil))
 	return f
 }
 
@@ -64,16 +63,13 @@ func (f *fixture) read(service string) naming.Checker {
 	return f.vault.Decrypt(k.Service, k.Name, checkerOf(f.Record(k)))
 }
 
-func TestVault_DuringAnUpgrade_KeepsPlainText_AndMigratesAfterwards(t *testing.T) {
+func TestVault_StoredPlainText_IsEncrypted(t *testing.T) {
 	f := newFixture()
-	f.upgrading = true
-	u := f.write(t, "db", mysql())
-	require.False(t, u.EncryptsCredentials())
-	require.NoError(t, f.Update(t.Context(), u))
-	require.NoError(t, f.vault.Migrate(t.Context()))
-	require.Equal(t, mysql(), checkerOf(f.Record(key("db"))))
+	plain, err := json.Marshal(naming.Cluster{CheckPort: 81, Checker: mysql()})
+	require.NoError(t, err)
+	require.NoError(t, f.Update(t.Context(), consistency.Update{RecordKey: key("db"), Value: plain}))
+	require.Equal(t, mysql(), f.read("db"))
 
-	f.upgrading = false
 	require.NoError(t, f.vault.Migrate(t.Context()))
 	require.NotContains(t, string(f.Record(key("db")).Value), "h1dden")
 	require.Contains(t, string(f.Record(key("db")).Value), `"checkPort":81`)

@@ -3,10 +3,9 @@ package registry
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
-	"fmt"
+	"uuid"
 
 	"rollcall/api"
 	"rollcall/consistency"
@@ -27,8 +26,8 @@ type namespace struct {
 	mark
 }
 
-// mark is the production mark in a record. Release 0.6.0 writes production: false for an unmarked namespace, so the
-// third value has a field of its own. That release leaves Quiet as it is when it sets Production, which therefore wins.
+// mark is the production mark in a record. Records that release 0.6.0 has stored say production: false for an unmarked
+// namespace, so the third value has a field of its own. Production wins, because that release did not clear Quiet.
 type mark struct {
 	Production *bool `json:"production,omitempty"`
 	Quiet      *bool `json:"quiet,omitempty"`
@@ -125,10 +124,7 @@ func namespaceUnknown(id string) error {
 // CreateNamespace creates a namespace, with a random id if it has none.
 func (r *Registry) CreateNamespace(ctx context.Context, n naming.Namespace) error {
 	if n.ID == "" {
-		var err error
-		if n.ID, err = newUUID(); err != nil {
-			return err
-		}
+		n.ID = uuid.NewV4().String()
 	}
 	if err := checkNamespace(n); err != nil {
 		return err
@@ -231,14 +227,4 @@ func checkNamespace(n naming.Namespace) error {
 		return err
 	}
 	return naming.CheckNamespaceDescription(n.Description)
-}
-
-// newUUID returns a random UUID (RFC 9562, version 4).
-func newUUID() (string, error) {
-	var b [16]byte
-	if _, err := rand.Read(b[:]); err != nil {
-		return "", fmt.Errorf("make a namespace id: %w", err)
-	}
-	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
-	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:]), nil
 }
