@@ -228,6 +228,17 @@ linters:
           msg: only cmd writes to standard output; log with the injected slog.Logger
         - pattern: '^time\.Sleep$'
           msg: wait for the thing itself, with a deadline; sleeping belongs in *_synctest_test.go
+    # scripts/lint.sh enables these two, and applies them only to new lines.
+    gocritic:
+      disable-all: true
+      enabled-checks: [ruleguard]
+      settings:
+        ruleguard:
+          rules: ${config-path}/scripts/lint-rules.go
+          failOn: all
+    lll:
+      line-length: 120
+      tab-width: 1
     nolintlint:
       require-explanation: true
       require-specific: true

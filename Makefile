@@ -66,7 +66,7 @@ test: ## the light packages, and a cluster on simulated time
 check: test lint console-check test-node test-race-core test-integration test-browser ## everything that a commit must pass
 
 lint: $(GOLANGCI) ## linters and format of all Go modules
-	for module in . integration $(UI); do (cd $$module && $(GOLANGCI) run --config $(CURDIR)/.golangci.yml) || exit; done
+	for module in . integration $(UI); do scripts/lint.sh $(GOLANGCI) $$module || exit; done
 
 console-check: $(UI)/node_modules ## types, lint and unit tests of the console, and whether its bundle is current
 	GO='$(GO)' $(UI)/check.sh
