@@ -28,7 +28,7 @@ func registered(kind Kind, name string, second int) Entry {
 
 func (e Entry) heardAt(second int) Entry { e.Heard = at(second); return e }
 
-func (e Entry) being(s Standing) Entry { e.Standing = s; return e }
+func (e Entry) being(s Liveness) Entry { e.Liveness = s; return e }
 
 func (e Entry) with(change func(*Entry)) Entry { change(&e); return e }
 
@@ -52,7 +52,7 @@ func TestResolve(t *testing.T) {
 	t.Parallel()
 	first, second := registered(Connection, "a", 1), registered(Connection, "b", 5)
 	http, adopted := registered(Heartbeat, "a", 1), registered(Heartbeat, "b", 1).with(func(e *Entry) { e.Adopted = true })
-	expired := registered(Heartbeat, "c", 1).with(func(e *Entry) { e.Standing, e.Expired = Ended, true })
+	expired := registered(Heartbeat, "c", 1).with(func(e *Entry) { e.Liveness, e.Expired = Ended, true })
 	for name, c := range map[string]struct {
 		all    []Entry
 		listed []string
@@ -116,7 +116,7 @@ func TestResolve_CoversAsIfAllPairsWereCompared(t *testing.T) {
 		for n := range all {
 			second := random.IntN(8)
 			e := registered(Kind(random.IntN(3)), strconv.Itoa(n), second).heardAt(second + random.IntN(4))
-			all[n] = e.being(Standing(random.IntN(3) * random.IntN(3)))
+			all[n] = e.being(Liveness(random.IntN(3) * random.IntN(3)))
 			if random.IntN(4) == 0 {
 				all[n] = e.deregisteredAt(second + 4)
 			}
@@ -125,7 +125,7 @@ func TestResolve_CoversAsIfAllPairsWereCompared(t *testing.T) {
 		Resolve(all)
 		for n := range before {
 			e := &before[n]
-			want := e.Standing <= Leaving && anyOf(before, func(o *Entry) bool { return covers(o, e) })
+			want := e.listable() && anyOf(before, func(o *Entry) bool { return covers(o, e) })
 			require.Equal(t, want, all[n].Covered, "entry %d of %+v", n, before)
 		}
 	}
@@ -134,8 +134,8 @@ func TestResolve_CoversAsIfAllPairsWereCompared(t *testing.T) {
 // A node has two entries of one connection while it fetches a log again.
 func TestResolve_AnUnconfirmedRemovalOfTheSameConnectionCoversNothing(t *testing.T) {
 	all := []Entry{
-		{Statement: Statement{Time: 20, Heard: 20, Since: 20, Ends: 10}, Publisher: "c", Standing: Orphan},
-		{Statement: Statement{Time: 30, Heard: 30, Since: 20, Ends: 10}, Publisher: "c", Standing: Unconfirmed},
+		{Statement: Statement{Time: 20, Heard: 20, Since: 20, Ends: 10}, Publisher: "c", Liveness: Orphan},
+		{Statement: Statement{Time: 30, Heard: 30, Since: 20, Ends: 10}, Publisher: "c", Liveness: Unconfirmed},
 	}
 	Resolve(all)
 	require.True(t, all[0].Listed)

@@ -13,15 +13,19 @@ const (
 	Withdraw          // remove the entry, because the client is elsewhere or has deregistered there
 )
 
-// Respond returns the response for e, which is one of all. Call [Resolve] first. lastHeartbeat is that of an HTTP
-// client, which its node does not publish as long as nothing challenges the entry.
+// Respond returns the response for e, given the entries of its address. Call [Resolve] first. lastHeartbeat is that of
+// an HTTP client, which its node does not publish as long as nothing challenges the entry. See "Responses" in the
+// package comment.
 func Respond(e *Entry, lastHeartbeat naming.Stamp, all []Entry) Response {
 	switch {
 	case e.Kind == Heartbeat:
 		return respondForHeartbeat(e, lastHeartbeat, all)
-	case e.connected() && Challenged(e, all):
-		return Ask
-	case !e.connected() && e.Covered:
+	case e.connected():
+		// Even a covered entry is not withdrawn: its client may be a second process, which the answer will show.
+		if Challenged(e, all) {
+			return Ask
+		}
+	case e.Covered:
 		return Withdraw
 	}
 	return Keep
@@ -31,16 +35,14 @@ func respondForHeartbeat(e *Entry, lastHeartbeat naming.Stamp, all []Entry) Resp
 	current := *e
 	current.Heard = max(e.Heard, lastHeartbeat)
 	replaces := func(o *Entry) bool {
-		if o == e || o.Kind != Heartbeat {
-			return false
-		}
-		heardLater := o.Standing != Unconfirmed && supersedes(o, &current)
-		return deregisters(o, e) || heardLater || o.eligible() && outranks(o, &current)
+		listedInstead := o.eligible() && outranks(o, &current)
+		return deregisters(o, e) || supersedes(o, &current) || listedInstead
 	}
+	hasUnpublishedHeartbeat := current.Heard > e.Heard
 	switch {
-	case anyOf(all, replaces):
+	case anyRival(e, all, replaces):
 		return Withdraw
-	case current.Heard > e.Heard && Challenged(e, all):
+	case hasUnpublishedHeartbeat && Challenged(e, all):
 		return Refresh
 	}
 	return Keep
@@ -48,13 +50,13 @@ func respondForHeartbeat(e *Entry, lastHeartbeat naming.Stamp, all []Entry) Resp
 
 // Challenged reports whether another entry has a statement that the client of e is not known to have outlived.
 func Challenged(e *Entry, all []Entry) bool {
-	return anyOf(all, func(o *Entry) bool {
-		switch {
-		case o == e || o.Kind != e.Kind:
-			return false
-		case e.Kind == Heartbeat:
-			return o.Heard >= e.Heard
+	return anyRival(e, all, func(o *Entry) bool {
+		if e.Kind == Heartbeat {
+			return o.Heard >= e.Heard // an adoption has equal stamps
 		}
-		return supersedes(o, e) || deregisters(o, e) || o.Life.Left > e.Heard
+		// Even a deregistration that does not cover e needs an answer. Otherwise it would end the overrides of e at
+		// the next reconnect; see outlived.
+		deregisteredSince := o.Life.Left > e.Heard
+		return newer(o, e) || deregisters(o, e) || deregisteredSince
 	})
 }

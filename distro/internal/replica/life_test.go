@@ -207,7 +207,7 @@ func TestCore_APendingRemovalDoesNotRenewDeregisteredContent(t *testing.T) {
 	e := entry{state: pending, touched: 10, log: new(log), seq: 1}
 	e.Statement = lifecycle.Statement{Kind: lifecycle.Heartbeat, Time: 30, Heard: 30, Since: 30}
 	deregistration := lifecycle.Statement{Kind: lifecycle.Heartbeat, Time: 20, Heard: 20, Since: 20, Ends: 20}
-	all := []lifecycle.Entry{e.view(), {Statement: deregistration, Standing: lifecycle.Ended}}
+	all := []lifecycle.Entry{e.view(), {Statement: deregistration, Liveness: lifecycle.Ended}}
 	lifecycle.Resolve(all)
 	require.False(t, all[0].Listed)
 }

@@ -32,12 +32,12 @@ func (c *Core) viewsOf(all []*entry) []lifecycle.Entry {
 
 func (e *entry) view() lifecycle.Entry {
 	if e.seq == 0 && e.state == removed { // it is about to be written or dropped, and says nothing
-		return lifecycle.Entry{Statement: lifecycle.Statement{Kind: lifecycle.Probe}, Standing: lifecycle.Ended}
+		return lifecycle.Entry{Statement: lifecycle.Statement{Kind: lifecycle.Probe}, Liveness: lifecycle.Ended}
 	}
 	timedOut := e.cause == consistency.CauseHeartbeatExpired || e.cause == consistency.CauseNodeLost
 	return lifecycle.Entry{
 		Statement: e.shownStatement(), Publisher: e.publisher, Node: e.log.Node, Boot: e.log.Boot,
-		Standing: e.standing(), Expired: e.state.tombstone() && timedOut, Covered: e.covered,
+		Liveness: e.liveness(), Expired: e.state.tombstone() && timedOut, Covered: e.covered,
 	}
 }
 
@@ -51,7 +51,7 @@ func (e *entry) shownStatement() lifecycle.Statement {
 	return s
 }
 
-func (e *entry) standing() lifecycle.Standing {
+func (e *entry) liveness() lifecycle.Liveness {
 	switch {
 	case e.state == unseen || e.log.hearsay:
 		return lifecycle.Unconfirmed
