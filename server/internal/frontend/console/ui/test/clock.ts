@@ -1,4 +1,4 @@
-// Replaces the timers with fake ones. Those of node:test fire at wrong times in Node 18.
+// Replaces the timers with fake ones. Those of node:test run no promises between two timers of one step.
 
 const timers = new Map<number, { at: number; run: () => void; every?: number }>()
 let [now, lastId] = [0, 0]

@@ -1,4 +1,4 @@
-import type { Params } from './router'
+type Params = Record<string, string | false | undefined>
 
 /** Returns the page and the parameters that match a route of the Nacos console, 2.x or 3.x. */
 export function fromNacos(route: string, query: URLSearchParams): [page: string, params: Params] | undefined {

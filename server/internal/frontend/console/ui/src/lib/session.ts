@@ -8,6 +8,9 @@ export const session = atom<Session | undefined>(undefined)
 /** The login is no longer valid. The session keeps the former rights, so that the page and its input stay. */
 export const loginEnded = atom(false)
 
+/** The dialog that creates the first administrator is open. */
+export const offerAdministrator = atom(false)
+
 /** Reports whether the page gets no updates, so that it must not claim that something is all right. */
 export const useOutdated = () => [useAtom(offlineSince), useAtom(loginEnded)].some(Boolean)
 

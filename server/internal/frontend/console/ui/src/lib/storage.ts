@@ -58,4 +58,6 @@ visit.watch(() => {
   orNothing(() => sessionStorage.removeItem(lastUser))
   startOver()
 })
-orNothing(() => clear(localStorage)) // release 0.6.0 has left its drafts there
+
+// The console of 0.6.0 kept drafts in localStorage. They can hold secrets, and stay in a browser through any upgrade.
+orNothing(() => clear(localStorage))

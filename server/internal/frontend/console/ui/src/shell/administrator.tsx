@@ -4,8 +4,8 @@ import { Field, Input } from '../kit/form'
 import { toast } from '../kit/toast'
 import { Failure, failureOf, request } from '../lib/api'
 import { messages } from '../lib/i18n'
-import { logIn } from '../lib/session'
-import { offerAdministrator, startText } from './start'
+import { logIn, offerAdministrator } from '../lib/session'
+import { startText } from './text'
 
 const t = messages({
   effect: [

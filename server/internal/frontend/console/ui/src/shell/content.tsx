@@ -11,9 +11,9 @@ import { meantNamespace } from '../lib/nearest'
 import { defaultNamespace, href, hrefWith, redirect, usePlace } from '../lib/router'
 import { scopeOf, session } from '../lib/session'
 import type { Namespace } from '../lib/types.gen'
-import { loginText } from './login'
 import { hasData, UnknownNamespace } from './namespaces'
 import { firstSection, type Section, sectionLink, sectionOf, titles } from './pages'
+import { loginText } from './text'
 
 const t = messages({
   unknown: ['There is no such page', '页面不存在'],

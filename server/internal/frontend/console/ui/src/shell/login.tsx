@@ -1,6 +1,6 @@
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
 import { Button, Menu } from '../kit/button'
-import { Dialog, FormDialog } from '../kit/dialog'
+import { Dialog } from '../kit/dialog'
 import { Field, Input } from '../kit/form'
 import { Icon } from '../kit/icon'
 import { Card, Page } from '../kit/layout'
@@ -8,50 +8,26 @@ import { lazy } from '../kit/lazy'
 import { FailureText } from '../kit/message'
 import { FailureNotice, Notice } from '../kit/notice'
 import { common } from '../kit/text'
-import { toastFailure } from '../kit/toast'
 import { askForLogin, loginRequest } from '../lib/api'
 import { useAtom } from '../lib/atom'
-import { plural } from '../lib/format'
-import { messages } from '../lib/i18n'
 import { logInWith } from '../lib/oidc'
 import { useAction, useQuery } from '../lib/query'
 import { href, usePlace } from '../lib/router'
-import { isStranger, loadSession, logIn, loginEnded, logOut, logoutFailure, operatorName, session } from '../lib/session'
-import { countDrafts } from '../pages/configuration/draft'
+import {
+  isStranger,
+  loadSession,
+  logIn,
+  loginEnded,
+  logOut,
+  logoutFailure,
+  offerAdministrator,
+  operatorName,
+  session,
+} from '../lib/session'
+import { useLogOut } from './logout'
 import { ChangePassword, passwordText } from './password'
-import { LinkCommand, offerAdministrator, startText } from './start'
-
-export const loginText = messages({
-  logIn: ['Log in', '登录'],
-  logInWith: [(provider: string) => `Log in with ${provider}`, (provider) => `通过 ${provider} 登录`],
-  or: ['or', '或'],
-  logOut: ['Log out', '退出登录'],
-  drafts: [
-    (n: number) => `This tab has unpublished drafts of ${plural(n, 'configuration')}. Logging out discards them.`,
-    (n) => `此标签页中有 ${n} 个配置的草稿尚未发布，退出登录将丢弃这些草稿。`,
-  ],
-  discard: ['Discard and log out', '丢弃并退出登录'],
-  welcome: ['Welcome to Rollcall', '欢迎使用 Rollcall'],
-  noUsers: ['There are no users yet.', '目前还没有任何用户。'],
-  wrong: ['The user or the password is wrong', '用户名或密码错误'],
-  forgotten: [
-    'Check both. An administrator can set a new password, or enable a disabled user.',
-    '请检查后重试。管理员可以重设密码，或启用被禁用的用户。',
-  ],
-  ended: ['Your session has ended', '登录已失效'],
-  kept: ['Your input is kept. The page gets no updates until you log in.', '你的输入已保留。重新登录前，本页不会更新。'],
-  stillValid: ['The logout has not taken effect', '退出登录尚未生效'],
-  stillValidWhy: [
-    'Your session may still be accepted, also after you close the browser.',
-    '即使关闭浏览器，你的会话仍可能被接受。',
-  ],
-  noPassword: [
-    'No password? This command prints a login link on the machine of a node:',
-    '没有密码？在节点所在的机器上运行此命令可获得登录链接：',
-  ],
-  operator: ['Operator', '本机运维'],
-})
-const t = loginText
+import { LinkCommand } from './start'
+import { startText, loginText as t } from './text'
 
 const Unbound = lazy(() => import('./unbound').then((m) => m.Unbound))
 
@@ -179,17 +155,6 @@ export function LogoutNotice() {
       </Notice>
     </div>
   )
-}
-
-/** Returns the question before drafts are discarded, and the handler of a button that logs out. */
-export function useLogOut() {
-  const [asking, setAsking] = useState(false)
-  const question = asking && (
-    <FormDialog danger title={t.logOut} action={t.discard} onSubmit={logOut} onClose={() => setAsking(false)}>
-      <p>{t.drafts(countDrafts())}</p>
-    </FormDialog>
-  )
-  return [question, () => (countDrafts() ? setAsking(true) : logOut().catch(toastFailure))] as const
 }
 
 export function UserMenu() {

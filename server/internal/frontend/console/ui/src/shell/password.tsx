@@ -6,7 +6,7 @@ import { toast } from '../kit/toast'
 import { Failure } from '../lib/api'
 import { messages } from '../lib/i18n'
 import { changePassword } from '../lib/session'
-import { startText } from './start'
+import { startText } from './text'
 
 export const passwordText = messages({
   title: ['Change password', '修改密码'],

@@ -9,7 +9,8 @@ import { logInWith } from '../lib/oidc'
 import { useAction } from '../lib/query'
 import { loadSession, unboundIdentity } from '../lib/session'
 import type { ProviderIdentity } from '../lib/types.gen'
-import { loginText, useLogOut } from './login'
+import { useLogOut } from './logout'
+import { loginText } from './text'
 
 export const unboundText = messages({
   title: ['You have no access', '你没有访问权限'],

@@ -1,12 +1,8 @@
 import { Code, cli, curl } from '../../kit/commands'
-import { lazy } from '../../kit/lazy'
 import { shell } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { defaultGroup } from '../../lib/router'
 import type { ServiceName } from '../../lib/types.gen'
-import { Opener } from './dialogs'
-
-const Register = lazy(() => import('./registration').then((m) => m.Register))
 
 const t = messages({
   title: ['Register an instance', '注册实例'],
@@ -43,8 +39,4 @@ export interface Props {
   /** Without a name, the user enters name and group. */
   service: ServiceName
   kind?: string
-}
-
-export function RegisterButton({ primary, ...props }: Props & { primary?: boolean }) {
-  return <Opener kind={primary ? 'primary' : undefined} dialog={<Register {...props} />}>{`${t.title}…`}</Opener>
 }

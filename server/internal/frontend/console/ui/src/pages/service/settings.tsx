@@ -12,7 +12,7 @@ import type { Service, ServiceName } from '../../lib/types.gen'
 import { nameOf, saved } from './data'
 import { closeDialog, Opener } from './dialogs'
 import { useMetadata } from './metadata'
-import { RegisterButton } from './register'
+import { RegisterButton } from './registerbutton'
 import { words } from './text'
 
 const t = messages({

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-7EYS24NN.js";import"./chunk-HTGCGGUS.js";import"./chunk-BUEAWRDL.js";import"./chunk-4W7MNWCA.js";import"./chunk-LS42YELJ.js";import"./chunk-5AKZH77H.js";import"./chunk-4LVHCUYV.js";import"./chunk-LZSTQRTW.js";import"./chunk-CWSTCK3B.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-2GHKKQYE.js";import"./chunk-X2HSTJY3.js";import"./chunk-BFO4GCGJ.js";import"./chunk-374JBBED.js";import"./chunk-FM64H6GU.js";import"./chunk-5AKZH77H.js";import"./chunk-4LVHCUYV.js";import"./chunk-LZSTQRTW.js";import"./chunk-IUGU4WZU.js";import"./chunk-CWSTCK3B.js";import"./app.js";export{o as Replace};
