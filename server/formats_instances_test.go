@@ -2,6 +2,7 @@ package server
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"crypto/sha1"
 	"crypto/subtle"
@@ -9,61 +10,176 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/api"
 	"rollcall/internal/system/socket"
 	"rollcall/internal/testing/simulation"
 )
 
 // fixtureInstances is what the fixtures since release 0.6.0 record about ephemeral instances and health checks.
 type fixtureInstances struct {
-	Ephemeral map[string]any `json:"ephemeral"` // the instances of each service, as the file "instances" has them
-	Probes    struct {
-		HTTP  struct{ Address, Path, Authorization string } `json:"http"`
-		MySQL struct{ Address, User, Password string }      `json:"mysql"`
-	} `json:"probes"`
+	Ephemeral map[string][]any        `json:"ephemeral"` // the instances of each service, as the file "instances" has them
+	Probes    map[string]fixtureProbe `json:"probes"`    // by service; by "http" and "mysql" for release 0.6.0
 }
 
-func TestFormats_EphemeralInstancesOfRelease060_AreListed(t *testing.T) {
+// fixtureProbe is what a health check sends to an address.
+type fixtureProbe struct {
+	Address        string
+	Path           string
+	Authorization  string // release 0.6.0 records only this header
+	Headers        map[string]string
+	User, Password string // of a MySQL check
+}
+
+func TestFormats_EphemeralInstances_AreListed(t *testing.T) {
+	t.Parallel()
+	for commit, services := range map[string]int{"3fa0bae3": 2, "ac904b98": 3} {
+		t.Run(releases()[commit]+"/standalone", func(t *testing.T) {
+			simulation.Run(t, func(t *testing.T) {
+				f := readRelease(t, commit)
+				n := runNode(t, f.config(folderConfig(t, f.unpack(t, "standalone-15"))))
+				require.Len(t, f.Parts["standalone-15"].Ephemeral, services)
+				f.Parts["standalone-15"].checkEphemeral(t, n)
+			})
+		})
+		t.Run(releases()[commit]+"/cluster", func(t *testing.T) {
+			simulation.Run(t, func(t *testing.T) {
+				f := readRelease(t, commit)
+				require.Len(t, f.Parts["cluster"].Ephemeral, services)
+				for _, member := range []string{"cluster-n1", "cluster-n2", "cluster-n3"} {
+					n := f.startAlone(t, member)
+					f.Parts["cluster"].checkEphemeral(t, n)
+					require.NoError(t, n.Close())
+				}
+			})
+		})
+	}
+}
+
+// startAlone returns a standalone node with the data and the file of instances of a member. A member would ignore that
+// file because of its age.
+func (f *fixture) startAlone(t *testing.T, member string) *Node {
+	t.Helper()
+	dir := f.unpack(t, member)
+	var backup bytes.Buffer
+	_, err := ExportBackup(dir, false, &backup)
+	require.NoError(t, err)
+	restored := f.restoredNode(t, backup.Bytes(), f.secretFile(t, "cluster-secret"))
+	require.NoError(t, restored.Close())
+	require.NoError(t, os.Rename(filepath.Join(dir, "instances"), filepath.Join(restored.cfg.DataDir, "instances")))
+	return runNode(t, restored.cfg)
+}
+
+// The file of instances has the start marker of each process, so a node can still tell its successor from it.
+func TestFormats_DrainOfRelease070_EndsOnlyWithItsProcess(t *testing.T) {
 	simulation.Run(t, func(t *testing.T) {
-		f := readRelease(t, "3fa0bae3")
+		f := readRelease(t, "ac904b98")
 		n := runNode(t, f.config(folderConfig(t, f.unpack(t, "standalone-15"))))
-		services := f.Parts["standalone-15"].Ephemeral
-		require.Len(t, services, 2)
-		for service, want := range services {
-			status, _, body := auditCall(t, n, "GET /rollcall/v1/instances?service="+service, "",
-				"Authorization", "Bearer "+OperatorToken(n.cfg.DataDir, n.HTTPAddr()))
+		token := OperatorToken(n.cfg.DataDir, n.HTTPAddr())
+		register := func(marker string) {
+			status, body := request(t, n, "POST", "/nacos/v1/ns/instance", url.Values{
+				"serviceName": {"search"}, "ip": {"127.1.9.4"}, "port": {"8080"}, "weight": {"2"},
+				"metadata": {"rollcall.start=" + marker}, "accessToken": {token},
+			})
 			require.Equal(t, http.StatusOK, status, body)
-			var got struct{ Items any }
-			require.NoError(t, json.Unmarshal([]byte(body), &got))
-			require.Equal(t, want, withFieldsOf(want, got.Items), service)
 		}
+		listed := func() api.Instance {
+			var list api.List[api.Instance]
+			readInstances(t, n, "search", &list)
+			at := slices.IndexFunc(list.Items, func(i api.Instance) bool { return i.Address == "127.1.9.4:8080" })
+			require.GreaterOrEqual(t, at, 0)
+			return list.Items[at]
+		}
+
+		register("first")
+		<-time.After(5 * time.Second)
+		require.False(t, listed().InTraffic)
+		register("second")
+		wait(t, func() bool { return listed().InTraffic })
+		require.InDelta(t, 5, listed().Weight, 0, "the rest of the override stays")
+		require.Equal(t, "2", listed().Metadata["v"])
 	})
 }
 
 // The API masks the credentials of a check, so only its target can tell whether they were kept.
-func TestFormats_ChecksOfRelease060_SendTheirCredentials(t *testing.T) {
-	simulation.Run(t, func(t *testing.T) {
-		f := readRelease(t, "3fa0bae3")
-		runNode(t, f.config(folderConfig(t, f.unpack(t, "standalone-15"))))
-		f.Parts["standalone-15"].checkProbes(t)
-	})
+func TestFormats_ChecksOfReleases_SendTheirCredentials(t *testing.T) {
+	t.Parallel()
+	for _, commit := range []string{"3fa0bae3", "ac904b98"} {
+		run := func(part string, start func(*testing.T, *fixture)) {
+			t.Run(releases()[commit]+"/"+part, func(t *testing.T) {
+				simulation.Run(t, func(t *testing.T) {
+					f := readRelease(t, commit)
+					start(t, f)
+					f.Parts[part].checkProbes(t)
+				})
+			})
+		}
+		run("standalone-15", func(t *testing.T, f *fixture) {
+			runNode(t, f.config(folderConfig(t, f.unpack(t, "standalone-15"))))
+		})
+		run("backup", func(t *testing.T, f *fixture) {
+			f.restoredNode(t, readAll(t, f.unpack(t, "backup")), f.secretFile(t, "standalone-15/secret"))
+		})
+		run("cluster", func(t *testing.T, f *fixture) { f.startCluster(t, "cluster-n") })
+	}
+}
+
+// checkEphemeral compares the instances of a node that has just started. They expire without their clients.
+func (i fixtureInstances) checkEphemeral(t *testing.T, n *Node) {
+	t.Helper()
+	for service, want := range i.Ephemeral {
+		var got struct{ Items []any }
+		readInstances(t, n, service, &got)
+		want = slices.DeleteFunc(slices.Clone(want), hasOutlivedItsDrain)
+		require.Equal(t, want, withFieldsOf(want, slices.DeleteFunc(got.Items, hasOutlivedItsDrain)), service)
+	}
+}
+
+// hasOutlivedItsDrain reports whether an instance is the one whose drain has an end, and that end has come.
+func hasOutlivedItsDrain(instance any) bool {
+	fields, _ := instance.(map[string]any)
+	end := time.Date(2028, time.January, 6, 0, 0, 0, 0, time.UTC)
+	return fields["address"] == "127.1.9.6:8080" && time.Now().After(end)
+}
+
+// readInstances decodes the list of a service's instances.
+func readInstances(t *testing.T, n *Node, service string, list any) {
+	t.Helper()
+	status, _, body := auditCall(t, n, "GET /rollcall/v1/instances?service="+service, "",
+		"Authorization", "Bearer "+OperatorToken(n.cfg.DataDir, n.HTTPAddr()))
+	require.Equal(t, http.StatusOK, status, body)
+	require.NoError(t, json.Unmarshal([]byte(body), list))
 }
 
 // checkProbes listens at the addresses of the checks, and compares the credentials that arrive.
 func (i fixtureInstances) checkProbes(t *testing.T) {
 	t.Helper()
-	want := i.Probes
-	request, err := http.ReadRequest(bufio.NewReader(acceptProbe(t, want.HTTP.Address)))
-	require.NoError(t, err)
-	require.Equal(t, want.HTTP.Path, request.RequestURI)
-	require.Equal(t, want.HTTP.Authorization, request.Header.Get("Authorization"))
-
-	login, proof := mysqlLogin(t, acceptProbe(t, want.MySQL.Address), want.MySQL.Password)
-	require.Contains(t, login, want.MySQL.User+"\x00\x14"+proof)
+	require.NotEmpty(t, i.Probes)
+	for name, want := range i.Probes {
+		conn := acceptProbe(t, want.Address)
+		if want.User != "" {
+			login, proof := mysqlLogin(t, conn, want.Password)
+			require.Contains(t, login, want.User+"\x00\x14"+proof, name)
+			continue
+		}
+		request, err := http.ReadRequest(bufio.NewReader(conn))
+		require.NoError(t, err, name)
+		require.Equal(t, want.Path, request.RequestURI, name)
+		if want.Authorization != "" {
+			require.Equal(t, want.Authorization, request.Header.Get("Authorization"), name)
+		}
+		for header, value := range want.Headers {
+			require.Equal(t, value, request.Header.Get(header), name)
+		}
+	}
 }
 
 // acceptProbe returns the first connection to an address.

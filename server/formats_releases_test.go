@@ -4,6 +4,7 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
+	"go/version"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -31,8 +32,20 @@ type fixtureAccess struct {
 		Token    string         `json:"token"`
 		Statuses map[string]int `json:"statuses"` // by path
 	} `json:"monitor"`
-	Production  map[string]bool `json:"production"`  // by namespace
-	CAPublicKey string          `json:"caPublicKey"` // a node signs the certificate again at each start
+	Production  map[string]*bool `json:"production"`  // by namespace; nil: unmarked
+	CAPublicKey string           `json:"caPublicKey"` // a node signs the certificate again at each start
+}
+
+// releases returns the releases that have a fixture, by commit.
+func releases() map[string]string {
+	return map[string]string{
+		"8d5923b": "0.3.0", "5a62944": "0.4.0", "1b8ec5e": "0.5.0", "3fa0bae3": "0.6.0", "ac904b98": "0.7.0",
+	}
+}
+
+// releasedBefore reports whether the release of a commit is older than a version.
+func releasedBefore(commit, release string) bool {
+	return version.Compare("go"+releases()[commit], "go"+release) < 0
 }
 
 // readRelease returns the fixture of a release: data directories, a backup and a cache of the SDK that it has written,
@@ -48,6 +61,15 @@ func readRelease(t *testing.T, commit string) *fixture {
 	require.NoError(t, json.Unmarshal(readAll(t, filepath.Join(dir, "expected-standalone.json")), &standalone))
 	require.NoError(t, json.Unmarshal(readAll(t, filepath.Join(dir, "expected-cluster.json")), &cluster))
 	f.Parts = map[string]fixturePart{"standalone-15": standalone, "standalone-9": standalone, "backup": standalone, "cluster": cluster}
+	if releasedBefore(commit, "0.7.0") { // false meant that a namespace had no mark
+		for _, marks := range []map[string]*bool{standalone.Production, cluster.Production} {
+			for namespace, production := range marks {
+				if !*production {
+					marks[namespace] = nil
+				}
+			}
+		}
+	}
 	if time.Now().After(time.Date(2027, time.December, 25, 0, 0, 0, 0, time.UTC)) { // a drain and an override of web end
 		f.without = []string{"127.1.3.2", "127.1.3.3"}
 		for _, part := range f.Parts {
@@ -75,15 +97,15 @@ func withAbsolutePaths(t *testing.T, dir, name string) string {
 
 func TestFormats_Releases(t *testing.T) {
 	t.Parallel()
-	for version, commit := range map[string]string{"0.3.0": "8d5923b", "0.4.0": "5a62944", "0.5.0": "1b8ec5e", "0.6.0": "3fa0bae3"} {
+	for commit, release := range releases() {
 		run := func(name string, check func(*testing.T, *fixture)) {
-			t.Run(version+"/"+name, func(t *testing.T) {
+			t.Run(release+"/"+name, func(t *testing.T) {
 				simulation.Run(t, func(t *testing.T) { check(t, readRelease(t, commit)) })
 			})
 		}
 		run("after SIGTERM", func(t *testing.T, f *fixture) { f.checkStart(t, "standalone-15") })
 		run("after SIGKILL", func(t *testing.T, f *fixture) { f.checkStart(t, "standalone-9") })
-		if version != "0.6.0" { // it writes the cache as 0.5.0 does
+		if releasedBefore(commit, "0.6.0") { // later releases write the same cache, and their fixtures have none
 			run("sdk-cache", func(t *testing.T, f *fixture) { f.checkCache(t) })
 		}
 		run("backup", func(t *testing.T, f *fixture) {
@@ -91,7 +113,7 @@ func TestFormats_Releases(t *testing.T) {
 		})
 		run("cluster", func(t *testing.T, f *fixture) {
 			nodes := f.checkCluster(t, "cluster-n")
-			if version == "0.4.0" { // a fourth node was removed automatically
+			if release == "0.4.0" { // a fourth node was removed automatically
 				awaitProblem(t, nodes[0], api.ProblemNodeRemoved)
 			}
 		})
@@ -160,6 +182,39 @@ func TestFormats_ProposalsInADailyBackup_CanBeApproved(t *testing.T) {
 	}
 }
 
+func TestFormats_DailyBackupOfRelease070_IsRestored(t *testing.T) {
+	simulation.Run(t, func(t *testing.T) {
+		f := readRelease(t, "ac904b98")
+		daily := readAll(t, f.unpack(t, "standalone-15/backups/rollcall-2c3ce924-2027-01-08.snapshot"))
+		f.check(t, f.restoredNode(t, daily, f.secretFile(t, "standalone-15/secret")), "backup")
+	})
+}
+
+// The nodes of 0.7.0 made these backups while they took over the data of 0.6.0, so they have the content of that
+// fixture. In that of n1, the password of ledger is still plain text.
+func TestFormats_BackupsFromTheUpgradeToRelease070_AreRestored(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ backup, secret, part string }{
+		"before keys": {
+			"standalone-15/backups/rollcall-2c3ce924-2027-01-08-before-keys-68.snapshot", "standalone-15/secret", "backup",
+		},
+		"n1": {"cluster-n1/backups/rollcall-65fcc4fe-2027-01-08.snapshot", "cluster-secret", "cluster"},
+		"n2": {"cluster-n2/backups/rollcall-65fcc4fe-2027-01-08.snapshot", "cluster-secret", "cluster"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulation.Run(t, func(t *testing.T) {
+				f := readRelease(t, "ac904b98")
+				n := f.restoredNode(t, readAll(t, f.unpack(t, c.backup)), f.secretFile(t, c.secret))
+				wait(t, func() bool { return encryptedChecks(n, "guarded", "ledger") })
+				earlier := readRelease(t, "3fa0bae3")
+				earlier.Parts["backup"] = earlier.Parts[c.part]
+				earlier.check(t, n, "backup")
+				earlier.Parts["backup"].checkProbes(t)
+			})
+		})
+	}
+}
+
 func operatorOf(t *testing.T, n *Node) *admin.Client {
 	t.Helper()
 	admin, err := admin.New(n.HTTPAddr(), OperatorToken(n.cfg.DataDir, n.HTTPAddr()), "test")
@@ -201,10 +256,9 @@ func (f *fixture) checkAccess(t *testing.T, n *Node, want fixtureAccess) {
 	if want.Production != nil {
 		namespaces, err := operatorOf(t, n).Namespaces(t.Context())
 		require.NoError(t, err)
-		marks := make(map[string]bool)
+		marks := make(map[string]*bool)
 		for _, namespace := range namespaces.Items {
-			marks[namespace.ID] = namespace.Production != nil
-			require.NotEqual(t, new(false), namespace.Production, "no release before the third value has a quiet namespace")
+			marks[namespace.ID] = namespace.Production
 		}
 		require.Equal(t, want.Production, marks)
 	}

@@ -33,7 +33,7 @@ import (
 // firstRelease is the format of the first release.
 const firstRelease = "3"
 
-// passwordInURLs is in metadata of the fixture of release 0.6.0.
+// passwordInURLs is in metadata of the fixtures since release 0.6.0.
 const passwordInURLs = "Pv7-gtwe-25Ns"
 
 // fixtureAge keeps the previous versions and the replaced token keys of a fixture, whatever the date.
@@ -362,8 +362,17 @@ func (f *fixture) checkBackup(t *testing.T) {
 	}
 }
 
-// checkCluster starts the directories with the prefix and the numbers 1 to 3.
-func (f *fixture) checkCluster(t *testing.T, prefix string) (nodes []*Node) {
+func (f *fixture) checkCluster(t *testing.T, prefix string) []*Node {
+	t.Helper()
+	nodes := f.startCluster(t, prefix)
+	for _, n := range nodes {
+		f.check(t, n, "cluster")
+	}
+	return nodes
+}
+
+// startCluster starts the directories with the prefix and the numbers 1 to 3, and waits until the nodes are ready.
+func (f *fixture) startCluster(t *testing.T, prefix string) (nodes []*Node) {
 	t.Helper()
 	const network = "127.0.1."
 	secret := f.secretFile(t, "cluster-secret")
@@ -380,7 +389,6 @@ func (f *fixture) checkCluster(t *testing.T, prefix string) (nodes []*Node) {
 	}
 	for _, n := range nodes {
 		wait(t, func() bool { return n.Ready() == nil })
-		f.check(t, n, "cluster")
 	}
 	return nodes
 }

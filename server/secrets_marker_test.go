@@ -265,8 +265,9 @@ func TestSecrets_OfRelease060_AreAbsentFromABackupAfterTheMigration(t *testing.T
 			simulation.Run(t, func(t *testing.T) {
 				f := readRelease(t, "3fa0bae3")
 				n, part := start(t, f), f.Parts["backup"]
-				_, key, _ := strings.Cut(part.Probes.HTTP.Path, "=")
-				secrets := markers{"query": key, "header": part.Probes.HTTP.Authorization, "MySQL password": part.Probes.MySQL.Password}
+				web := part.Probes["http"]
+				_, key, _ := strings.Cut(web.Path, "=")
+				secrets := markers{"query": key, "header": web.Authorization, "MySQL password": part.Probes["mysql"].Password}
 				wait(t, func() bool { return encryptedChecks(n, "guarded", "ledger") })
 				pool, err := operatorOf(t, n).ReadConfig(t.Context(), naming.ServiceKey{Name: "pool.yaml"})
 				require.NoError(t, err)
