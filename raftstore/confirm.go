@@ -61,7 +61,7 @@ func (c *confirmations) majority(voters []raft.ServerID, self raft.ServerID, wan
 // confirmLeadership returns nil after a majority of the voters has accepted this node as the leader
 // of a term, in answers to requests that were sent after the call. One goroutine calls it.
 //
-// The library's VerifyLeader (v1.7.3) only triggers the heartbeats: it also counts servers without
+// The library's VerifyLeader (v1.8.0) only triggers the heartbeats: it also counts servers without
 // a vote, and answers to earlier requests.
 func (s *Store) confirmLeadership(term uint64) error {
 	c := s.transport.confirmations

@@ -162,7 +162,8 @@
 //     one.
 //   - The store restores snapshots and committed entries itself, before the library runs.
 //     The library falls back to an older snapshot without a check that the log continues
-//     there, and applies no entry before it has a leader.
+//     there, and applies no entry before it has a leader. Its RestoreCommittedLogs would, but needs a
+//     log store that tracks the commit index, which raft-boltdb does not.
 //   - While the disk fails, writes of terms and votes wait. The library panics on an error
 //     there. To the other nodes this one looks unreachable, which Raft can handle.
 //   - bbolt has no checksums for its pages, and crashes on some damaged ones. So the start checks
@@ -230,7 +231,7 @@
 //   - After an error, entries for a follower wait until it answers a heartbeat. The library
 //     would retry after increasing delays, and a node that comes back would wait for up to
 //     ten seconds.
-//   - A pipeline to a follower ends with the first refusal. The library (v1.7.3) leaves its
+//   - A pipeline to a follower ends with the first refusal. The library (v1.8.0) leaves its
 //     sender blocked if more entries follow a refused one.
 //   - Close aborts all connections, because Raft waits for the answers to its requests, and
 //     a frozen peer never answers.

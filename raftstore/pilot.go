@@ -34,7 +34,7 @@ type pilot struct {
 }
 
 // configuration is Raft's configuration with the index of its log entry. The library's
-// GetConfiguration (v1.7.3) returns 0 as the index.
+// GetConfiguration (v1.8.0) returns 0 as the index.
 type configuration struct {
 	raft.Configuration
 	index uint64
