@@ -18,10 +18,7 @@ import (
 // After "output of ", the command runs, and only its output is ignored. After "text " stands a part of an output that is reworded.
 // Empty the list after a release.
 func breaks() map[string]string {
-	return map[string]string{
-		"output of rollcall role allow shop rw 'shop:*:*'": "`role allow` prints `created`",
-		"text sent to 1 of 1 lost, 1 of 1 remaining":       "Messages of `status` and `explain`",
-	}
+	return map[string]string{}
 }
 
 // TestLastRelease checks that a program which follows the user manual of the last release still works.
