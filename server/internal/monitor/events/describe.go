@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"strings"
 	"time"
 
 	"rollcall/api"
@@ -129,7 +128,10 @@ func describeOverride(e *api.Event, c *consistency.Change, published *naming.Ins
 	case is != nil && (was == nil || !was.Since.Equal(is.Since) || !was.Until.Equal(is.Until) || was.Reason != is.Reason):
 		e.Kind, e.Text = api.EventDrained, is.Reason
 		if !is.Until.IsZero() {
-			e.Text = strings.TrimSuffix("until "+is.Until.UTC().Format(time.RFC3339)+": "+is.Reason, ": ")
+			e.Text = "until " + is.Until.UTC().Format(time.RFC3339)
+			if is.Reason != "" {
+				e.Text += ": " + is.Reason
+			}
 		}
 	case is == nil && was != nil:
 		e.Kind = api.EventUndrained

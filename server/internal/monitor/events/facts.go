@@ -7,6 +7,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem/message"
+	"rollcall/internal/text/printable"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/service/checks"
@@ -22,7 +23,7 @@ func (l *Log) PushFailed(f push.Failure) {
 	case f.Denied:
 		e.Kind = api.EventPushDenied
 	}
-	e.Text = message.Text(worded(e.Kind, cmp.Or(f.Client.Agent, "unknown"), ""))
+	setMessage(&e, cmp.Or(f.Client.Agent, "unknown"))
 	l.Record(e)
 }
 
@@ -32,37 +33,41 @@ func (l *Log) CheckNoticed(n checks.Notice) {
 	if !slices.Contains(api.EventKinds(), e.Kind) {
 		return
 	}
-	e.Cluster, e.Address, e.Actor, e.Text = n.Cluster, n.Address(), l.node, n.Why
-	if n.Result != "" {
-		e.Text += ": " + n.Result
-	}
+	e.Cluster = n.Cluster
+	e.Address = n.Address()
+	e.Actor = l.node
+	setMessage(&e, n.Result)
 	l.Record(e)
 }
 
-// messageOf returns the text of an event as a message, or nil. Nodes store and exchange only the text.
-func messageOf(e *api.Event) *api.Message {
-	_, agent, _ := strings.Cut(e.Text, "; its agent is ")
-	_, result, _ := strings.Cut(e.Text, ": ")
-	return worded(e.Kind, agent, result)
+// setMessage gives the event of a push or a check its message, and the text of that message. It shortens the value,
+// not the text, so that the two agree within [maxText].
+func setMessage(e *api.Event, value string) {
+	value = strings.ToValidUTF8(value, "?")
+	wording := len(message.Text(messageOf(e.Kind, value))) - len(value)
+	m := messageOf(e.Kind, printable.Clip(value, maxText-wording))
+	e.Text = message.Text(m)
+	e.TextMessage = m.Encode()
 }
 
-// worded returns the message of a push event with its agent, or of a check event with its result; nil for other kinds.
-func worded(kind api.EventKind, agent, result string) *api.Message {
+// messageOf returns the message of a kind, or nil if it has none. value is the agent of a subscriber, or the result of
+// a check.
+func messageOf(kind api.EventKind, value string) *api.Message {
 	switch kind {
 	case api.EventPushFailed:
-		return message.New("event.push-failed", "agent", agent)
+		return message.New("event.push-failed", "agent", value)
 	case api.EventPushDenied:
-		return message.New("event.push-denied", "agent", agent)
+		return message.New("event.push-denied", "agent", value)
 	case api.EventSubscriberDropped:
-		return message.New("event.subscriber-dropped", "agent", agent)
+		return message.New("event.subscriber-dropped", "agent", value)
 	case api.EventCheckDisputed:
-		return message.New("event.check-disputed", "detail", result)
+		return message.New("event.check-disputed", "detail", value)
 	case api.EventCheckUnreachable:
-		return message.New("event.check-unreachable", "detail", result)
+		return message.New("event.check-unreachable", "detail", value)
 	case api.EventCheckMisconfigured:
-		return message.New("event.check-misconfigured", "detail", result)
+		return message.New("event.check-misconfigured", "detail", value)
 	case api.EventCheckFlapping:
-		return message.New("event.check-flapping", "detail", result)
+		return message.New("event.check-flapping", "detail", value)
 	default:
 		return nil
 	}

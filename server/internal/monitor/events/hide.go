@@ -5,7 +5,6 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/internal/problem/message"
 	"rollcall/naming"
 )
 
@@ -21,9 +20,15 @@ func HideClient(e *api.Event, identified func(naming.ServiceKey) bool) {
 	switch {
 	case e.Kind == api.EventConnectionLost:
 		e.Text = "its connection ended, and its client did not return"
-	case slices.Contains([]api.EventKind{api.EventPushFailed, api.EventPushDenied, api.EventSubscriberDropped}, e.Kind):
-		e.Address, e.Text = api.Hidden, message.Text(worded(e.Kind, api.Hidden, ""))
+	case isOfPush(e.Kind):
+		e.Address = api.Hidden
+		setMessage(e, api.Hidden)
 	}
+}
+
+// isOfPush reports whether the events of a kind have the address and the agent of a subscriber.
+func isOfPush(kind api.EventKind) bool {
+	return kind == api.EventPushFailed || kind == api.EventPushDenied || kind == api.EventSubscriberDropped
 }
 
 // hasPublicActor reports whether the actor of an event is certainly an operator or a node.

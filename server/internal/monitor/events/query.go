@@ -36,8 +36,8 @@ func (l *Log) QueryWithConfigs(ctx context.Context, q api.EventQuery, reader Rea
 	return l.query(ctx, q, reader, nil)
 }
 
-// Newest is [Log.Query] for the newest events up to any limit, without a total and without TextMessage. It ignores the
-// page of the query. Next is set if there are more.
+// Newest is [Log.Query] for the newest events up to any limit, without a total. It ignores the page of the query.
+// Next is set if there are more.
 func (l *Log) Newest(ctx context.Context, q api.EventQuery, visible func(naming.ServiceKey) bool, limit int) (api.Events, error) {
 	f, err := filterOf(q)
 	if err != nil {
@@ -62,7 +62,9 @@ func (l *Log) query(ctx context.Context, q api.EventQuery, reader Reader, onlyCo
 	s := search{log: l, filter: f}
 	out, err := s.run(ctx, q, reader, size, before)
 	for n := range out.Items {
-		out.Items[n].TextMessage = messageOf(&out.Items[n]).Encode()
+		if e := &out.Items[n]; e.TextMessage == "" {
+			e.TextMessage = legacyMessage(e).Encode()
+		}
 	}
 	return out, err
 }

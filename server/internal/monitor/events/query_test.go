@@ -151,8 +151,7 @@ func TestQuery_TextsOfPushesAndChecks_HaveMessages(t *testing.T) {
 	n := alone(t)
 	n.PushFailed(push.Failure{Service: key("a"), Client: push.Client{IP: "127.0.0.1", Agent: "sdk: 1"}})
 	n.CheckNoticed(checks.Notice{
-		Instance: checks.Instance{Service: key("a")}, State: api.CheckUnreachable,
-		Why: "an instance was never reached; it is shown as registered", Result: "dial: no answer",
+		Instance: checks.Instance{Service: key("a")}, State: api.CheckUnreachable, Result: "dial: no answer",
 	})
 	var events []api.Event
 	require.Eventually(t, func() bool {
@@ -160,6 +159,7 @@ func TestQuery_TextsOfPushesAndChecks_HaveMessages(t *testing.T) {
 		return len(events) == 2
 	}, time.Minute, time.Millisecond)
 	require.Equal(t, "the subscriber refused a push or did not acknowledge it; its agent is sdk: 1", events[1].Text)
+	require.Equal(t, "an instance was never reached; it is shown as registered: dial: no answer", events[0].Text)
 	for _, e := range events {
 		require.Equal(t, e.Text, message.Text(e.TextMessage.Decode()))
 	}

@@ -26,15 +26,18 @@ type facts string
 const separator = "\xff" // never part of valid UTF-8
 
 // texts returns the fields that facts consist of. Those of the service and the instance are first.
-func texts(e *api.Event) [11]*string {
-	return [...]*string{&e.Namespace, &e.Group, &e.Service, &e.Cluster, &e.Address, (*string)(&e.Kind), &e.Cause, &e.Actor, &e.Text, &e.Old, &e.New}
+func texts(e *api.Event) [12]*string {
+	return [...]*string{
+		&e.Namespace, &e.Group, &e.Service, &e.Cluster, &e.Address,
+		(*string)(&e.Kind), &e.Cause, &e.Actor, &e.Text, (*string)(&e.TextMessage), &e.Old, &e.New,
+	}
 }
 
 // The number of texts that name a service, and an instance.
 const serviceTexts, instanceTexts = 3, 5
 
 func factsOf(e *api.Event) facts {
-	var parts [11]string
+	var parts [12]string
 	for n, text := range texts(e) {
 		parts[n] = strings.ToValidUTF8(*text, "?")
 	}

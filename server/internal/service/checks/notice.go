@@ -4,7 +4,6 @@ package checks
 type Notice struct {
 	Instance
 	State  string // such as api.CheckDisputed
-	Why    string // the meaning of the state
 	Result string // of this node's last probe
 }
 
@@ -15,7 +14,7 @@ func (c *Checker) Listen(fn func(Notice)) { c.listeners = append(c.listeners, fn
 func (c *Checker) noticeLocked(t *target, e event, result string) {
 	for _, fn := range c.listeners {
 		for _, u := range t.uses {
-			fn(Notice{u.name(), events[e].state, events[e].why, result})
+			fn(Notice{u.name(), events[e].state, result})
 		}
 	}
 }
