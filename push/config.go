@@ -1,8 +1,9 @@
 package push
 
 import (
-	"fmt"
 	"time"
+
+	"rollcall/internal/setting"
 )
 
 // Config holds the timing of pushes.
@@ -46,11 +47,11 @@ func (c Config) Validate() error {
 		{"udp-lease", c.UDPLease},
 	} {
 		if f.d <= 0 {
-			return fmt.Errorf("push.%s is %v: it must be above zero", f.name, f.d)
+			return setting.Errorf("push-"+f.name, "push.%s is %v: it must be above zero", f.name, f.d)
 		}
 	}
 	if c.CPU < 1 || c.CPU > 100 {
-		return fmt.Errorf("push.cpu is %d: it must be a percentage from 1 to 100", c.CPU)
+		return setting.Errorf("push-cpu", "push.cpu is %d: it must be a percentage from 1 to 100", c.CPU)
 	}
 	return nil
 }

@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"slices"
 	"strings"
 	"time"
 
+	"rollcall/internal/setting"
 	"rollcall/internal/text/address"
-
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/access"
@@ -248,66 +247,81 @@ func (c Config) onThisMachine() bool {
 
 // Validate returns an error that names every invalid value.
 func (c Config) Validate() error {
+	given := c
 	c = c.withDerived()
 	var errs []error
-	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
+	bad := func(names, format string, args ...any) { errs = append(errs, setting.Errorf(names, format, args...)) }
 	if c.DataDir == "" {
-		bad("data-dir is empty: name a directory for persistent data")
+		bad("data-dir", "data-dir is empty: name a directory for persistent data")
 	}
 	if net.ParseIP(c.Bind) == nil {
-		bad("bind is %q: it must be an IP address, such as 0.0.0.0 or 127.0.0.1", c.Bind)
+		bad("bind", "bind is %q: it must be an IP address, such as 0.0.0.0 or 127.0.0.1", c.Bind)
 	}
 	if c.Advertise != "" && net.ParseIP(c.Advertise) == nil {
-		bad("advertise is %q: it must be an IP address or empty", c.Advertise)
+		bad("advertise", "advertise is %q: it must be an IP address or empty", c.Advertise)
 	}
 	if alone := (Config{Bind: "localhost", Join: c.Join}); net.ParseIP(c.Advertise).IsUnspecified() && !alone.onThisMachine() {
-		bad("advertise is %q: it must be an address at which the other nodes reach this one, or empty", c.Advertise)
+		bad("advertise join", "advertise is %q: it must be an address at which the other nodes reach this one, or empty",
+			c.Advertise)
 	}
 	type named struct {
-		name string
-		port int
+		name     string
+		port     int
+		settings string // that decide the port
 	}
-	ports := []named{{"port", c.Port}, {"grpc-port", c.GRPCPort}}
+	// Unless it is set, a further port follows from the main one.
+	further := func(name string, set, port int) named {
+		if set == 0 {
+			return named{name, port, name + " port"}
+		}
+		return named{name, port, name}
+	}
+	ports := []named{{"port", c.Port, "port"}, further("grpc-port", given.GRPCPort, c.GRPCPort)}
 	if c.clustered() {
-		ports = append(ports, named{"raft-port", c.RaftPort}, named{"peer-port", c.PeerPort}, named{"gossip-port", c.GossipPort})
+		ports = append(ports, further("raft-port", given.RaftPort, c.RaftPort),
+			further("peer-port", given.PeerPort, c.PeerPort), further("gossip-port", given.GossipPort, c.GossipPort))
 	}
 	if _, port, ok := hostAndPort(c.Console); ok && !strings.HasSuffix(c.Console, ":") {
-		ports = append(ports, named{"console", port})
+		ports = append(ports, named{"console", port, "console"})
 	} else if c.consoleOnOwnPort() {
-		bad("console is %q: it must be on, off or host:port, such as 127.0.0.1:8080", c.Console)
+		bad("console", "console is %q: it must be on, off or host:port, such as 127.0.0.1:8080", c.Console)
 	}
 	if _, port, ok := hostAndPort(c.DNS); ok {
-		ports = append(ports, named{"dns", port})
+		ports = append(ports, named{"dns", port, "dns"})
 	}
 	errs = append(errs, c.dns().Validate())
 	for n, p := range ports {
 		if same := slices.IndexFunc(ports[:n], func(o named) bool { return o.port == p.port }); same >= 0 && p.port != 0 {
-			bad("%s and %s are both %d: each needs its own port", ports[same].name, p.name, p.port)
+			bad(ports[same].settings+" "+p.settings, "%s and %s are both %d: each needs its own port",
+				ports[same].name, p.name, p.port)
 		}
 		if p.port < 0 || p.port > 65535 {
-			bad("%s is %d: it must be from 0 to 65535; set it, or choose another --port", p.name, p.port)
+			bad(p.settings, "%s is %d: it must be from 0 to 65535; set it, or choose another --port", p.name, p.port)
 		}
 	}
 	if _, err := web.ParseContextPath(c.ContextPath); err != nil {
-		bad("context-path is %q: %w", c.ContextPath, err)
+		bad("context-path", "context-path is %q: %w", c.ContextPath, err)
 	}
 	if c.BootstrapExpect < 0 || c.BootstrapExpect > 9 {
-		bad("bootstrap-expect is %d: it must be from 0 to 9", c.BootstrapExpect)
+		bad("bootstrap-expect", "bootstrap-expect is %d: it must be from 0 to 9", c.BootstrapExpect)
 	}
 	if len(c.Cluster) > maxClusterName {
-		bad("cluster has %d bytes: it must have at most %d", len(c.Cluster), maxClusterName)
+		bad("cluster", "cluster has %d bytes: it must have at most %d", len(c.Cluster), maxClusterName)
 	}
 	for _, address := range c.joins() {
 		if host, port, ok := hostAndPort(address); !ok || host == "" || port == 0 {
-			bad("join has %q: it must be host:port with the gossip port of a node, which is 7847 by default", address)
+			bad("join", "join has %q: it must be host:port with the gossip port of a node, which is 7847 by default", address)
 		}
 	}
 	if c.clustered() && c.Port == 0 {
-		bad("port is 0: a node with others needs ports that they can know")
+		bad("port join bootstrap-expect", "port is 0: a node with others needs ports that they can know")
 	}
 	if c.clustered() && c.SecretFile == "" && !c.InsecurePeers && !c.onThisMachine() {
-		bad("secret-file is empty, and this node has others on other machines: make a secret with `rollcall secret new --file secret`, " +
-			"copy the file to every node, and start each with --secret-file secret. In a network that only the nodes can reach, --insecure-peers does without")
+		bad("secret-file insecure-peers join bootstrap-expect",
+			"secret-file is empty, and this node has others on other machines: "+
+				"make a secret with `rollcall secret new --file secret`, copy the file to every node, "+
+				"and start each with --secret-file secret. "+
+				"In a network that only the nodes can reach, --insecure-peers does without")
 	}
 	for _, d := range []struct {
 		name string
@@ -323,72 +337,79 @@ func (c Config) Validate() error {
 		{"shutdown-timeout", c.ShutdownTimeout},
 	} {
 		if d.d <= 0 {
-			bad("%s is %v: it must be above zero", d.name, d.d)
+			bad(d.name, "%s is %v: it must be above zero", d.name, d.d)
 		} else if d.d < time.Millisecond && (d.name == "beat-interval" || d.name == "cache-time") {
-			bad("%s is %v: it must be at least 1ms, because clients get it in milliseconds", d.name, d.d)
+			bad(d.name, "%s is %v: it must be at least 1ms, because clients get it in milliseconds", d.name, d.d)
 		}
 	}
 	if c.Auth != authEnforce && c.Auth != authObserve && c.Auth != authObserveClients {
-		bad("auth is %q: it must be enforce, observe-clients or observe", c.Auth)
+		bad("auth", "auth is %q: it must be enforce, observe-clients or observe", c.Auth)
 	}
 	if !slices.Contains([]string{access.AnonymousAuto, access.AnonymousNone, access.AnonymousRead, access.AnonymousWrite}, c.Anonymous) {
-		bad("anonymous is %q: it must be auto, none, read or write", c.Anonymous)
+		bad("anonymous", "anonymous is %q: it must be auto, none, read or write", c.Anonymous)
 	}
 	for _, list := range []struct{ name, value string }{{"anonymous-from", c.AnonymousFrom}, {"trusted-proxies", c.TrustedProxies}, {"check-allow", c.CheckAllow}, {"check-deny", c.CheckDeny}} {
 		if _, err := address.ParsePrefixes(list.value); err != nil {
-			bad("%s: %w", list.name, err)
+			bad(list.name, "%s: %w", list.name, err)
 		}
 	}
 	errs = append(errs, c.validateProxies())
 	for _, l := range c.Limit.flags() {
 		if l.value < 0 || l.value > maxLimit {
-			bad("%s is %d: it must be 0 for no limit, or up to %d", l.name, l.value, maxLimit)
+			bad(l.name, "%s is %d: it must be 0 for no limit, or up to %d", l.name, l.value, maxLimit)
 		}
 	}
 	if _, err := transfer.ParseSources(c.AppConfigSeed); err != nil {
-		bad("%v", err)
+		bad("appconfig-seed", "%v", err)
 	}
 	if c.AppConfigLimit <= 0 {
-		bad("appconfig-limit is %d: it must be above zero", c.AppConfigLimit)
+		bad("appconfig-limit", "appconfig-limit is %d: it must be above zero", c.AppConfigLimit)
 	}
 	if c.AppConfigVersions < 0 || c.AppConfigVersions > appconfig.MaxVersions {
-		bad("appconfig-versions is %d: it must be from 1 to %d", c.AppConfigVersions, appconfig.MaxVersions)
+		bad("appconfig-versions", "appconfig-versions is %d: it must be from 1 to %d",
+			c.AppConfigVersions, appconfig.MaxVersions)
 	}
 	if c.AppConfigVersionAge < 0 {
-		bad("appconfig-version-age is %s: it must be above zero, or never", c.AppConfigVersionAge)
+		bad("appconfig-version-age", "appconfig-version-age is %s: it must be above zero, or never", c.AppConfigVersionAge)
 	}
 	if c.CheckRate <= 0 || c.CheckInFlight <= 0 {
-		bad("check-rate is %d and check-in-flight is %d: they must be above zero; the switch check turns health checks off", c.CheckRate, c.CheckInFlight)
+		bad("check-rate check-in-flight", "check-rate is %d and check-in-flight is %d: they must be above zero; "+
+			"the switch check turns health checks off", c.CheckRate, c.CheckInFlight)
 	}
 	if !slices.Contains([]string{access.TLSOptional, access.TLSRequire, access.TLSOff}, c.TLS) {
-		bad("tls is %q: it must be optional, require or off", c.TLS)
+		bad("tls", "tls is %q: it must be optional, require or off", c.TLS)
 	}
 	if c.TLSClientCA != "" && c.TLS == access.TLSOff {
-		bad("tls-client-ca is %q and tls is off: client certificates need TLS; remove one of the two", c.TLSClientCA)
+		bad("tls-client-ca tls", "tls-client-ca is %q and tls is off: client certificates need TLS; remove one of the two",
+			c.TLSClientCA)
 	}
 	if (c.TLSCert == "") != (c.TLSKey == "") {
-		bad("tls-cert is %q and tls-key is %q: set both, or none", c.TLSCert, c.TLSKey)
+		bad("tls-cert tls-key", "tls-cert is %q and tls-key is %q: set both, or none", c.TLSCert, c.TLSKey)
 	}
 	if c.TokenTTL < minTokenTTL {
-		bad("token-ttl is %v: it must be at least %v, because clients renew tokens some seconds before their end", c.TokenTTL, minTokenTTL)
+		bad("token-ttl", "token-ttl is %v: it must be at least %v, "+
+			"because clients renew tokens some seconds before their end", c.TokenTTL, minTokenTTL)
 	}
 	if c.Linger < 0 || c.MoveLinger < 0 || c.SetupWait < 0 {
-		bad("linger is %v, move-linger is %v and setup-wait is %v: they must not be negative", c.Linger, c.MoveLinger, c.SetupWait)
+		bad("linger move-linger setup-wait", "linger is %v, move-linger is %v and setup-wait is %v: "+
+			"they must not be negative", c.Linger, c.MoveLinger, c.SetupWait)
 	}
 	if c.MoveRate < 0 {
-		bad("move-rate is %d: it must not be negative; 0 moves none", c.MoveRate)
+		bad("move-rate", "move-rate is %d: it must not be negative; 0 moves none", c.MoveRate)
 	}
 	if c.MaxConnections < 0 || c.MaxConnectionsPerIP < 0 {
-		bad("max-connections is %d and max-connections-per-ip is %d: they must not be negative; 0 is no limit", c.MaxConnections, c.MaxConnectionsPerIP)
+		bad("max-connections max-connections-per-ip", "max-connections is %d and max-connections-per-ip is %d: "+
+			"they must not be negative; 0 is no limit", c.MaxConnections, c.MaxConnectionsPerIP)
 	}
 	if c.FuzzyPatterns < 0 || c.FuzzyMatches <= 0 {
-		bad("fuzzy-patterns is %d and fuzzy-matches is %d: the first must not be negative, the second must be above zero", c.FuzzyPatterns, c.FuzzyMatches)
+		bad("fuzzy-patterns fuzzy-matches", "fuzzy-patterns is %d and fuzzy-matches is %d: "+
+			"the first must not be negative, the second must be above zero", c.FuzzyPatterns, c.FuzzyMatches)
 	}
 	if c.MetadataLimit <= 0 || c.MetadataLimit > maxMetadataLimit {
-		bad("metadata-limit is %d: it must be from 1 to %d", c.MetadataLimit, maxMetadataLimit)
+		bad("metadata-limit", "metadata-limit is %d: it must be from 1 to %d", c.MetadataLimit, maxMetadataLimit)
 	}
 	if _, _, ok := hostAndPort(c.Pprof); c.Pprof != "" && !ok {
-		bad("pprof is %q: it must be host:port, such as 127.0.0.1:6060", c.Pprof)
+		bad("pprof", "pprof is %q: it must be host:port, such as 127.0.0.1:6060", c.Pprof)
 	}
 	if err := c.Push.Validate(); err != nil {
 		errs = append(errs, err)

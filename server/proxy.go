@@ -2,9 +2,9 @@ package server
 
 import (
 	"errors"
-	"fmt"
 	"regexp"
 
+	"rollcall/internal/setting"
 	"rollcall/internal/text/address"
 
 	"rollcall/server/internal/access"
@@ -33,22 +33,26 @@ func (c Config) requiresProxyProtocol() bool {
 // validateProxies checks the settings that say how trusted proxies give the address of a client.
 func (c Config) validateProxies() error {
 	var errs []error
-	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
+	bad := func(names, format string, args ...any) { errs = append(errs, setting.Errorf(names, format, args...)) }
 	noProxies := len(splitList(c.TrustedProxies)) == 0
 	switch required := c.requiresProxyProtocol(); {
 	case !required && c.ProxyProtocol != proxyOptional && c.ProxyProtocol != "":
-		bad("proxy-protocol is %q: it must be optional, require-grpc or require", c.ProxyProtocol)
+		bad("proxy-protocol", "proxy-protocol is %q: it must be optional, require-grpc or require", c.ProxyProtocol)
 	case required && noProxies:
-		bad("proxy-protocol is %q, but trusted-proxies is empty: add the addresses of the proxies", c.ProxyProtocol)
+		bad("proxy-protocol trusted-proxies",
+			"proxy-protocol is %q, but trusted-proxies is empty: add the addresses of the proxies", c.ProxyProtocol)
 	}
 	switch name := c.ClientAddressHeader; {
 	case name == "":
 	case !headerName.MatchString(name):
-		bad("client-address-header is %q: it must be the name of one HTTP header, such as X-Forwarded-For", name)
+		bad("client-address-header",
+			"client-address-header is %q: it must be the name of one HTTP header, such as X-Forwarded-For", name)
 	case noProxies:
-		bad("client-address-header is %q, but trusted-proxies is empty: add the addresses of the proxies", name)
+		bad("client-address-header trusted-proxies",
+			"client-address-header is %q, but trusted-proxies is empty: add the addresses of the proxies", name)
 	case c.ProxyProtocol == proxyRequire:
-		bad("client-address-header is %q, but no header applies with proxy-protocol require: remove it, or use require-grpc", name)
+		bad("client-address-header proxy-protocol", "client-address-header is %q, but no header applies with "+
+			"proxy-protocol require: remove it, or use require-grpc", name)
 	}
 	return errors.Join(errs...)
 }

@@ -1,10 +1,10 @@
 package settings
 
 import (
-	"fmt"
 	"io"
 	"log/slog"
 
+	"rollcall/internal/setting"
 	"rollcall/internal/text/printable"
 )
 
@@ -12,7 +12,7 @@ import (
 func NewLogger(w io.Writer, level, format string) (*slog.Logger, error) {
 	var l slog.Level
 	if err := l.UnmarshalText([]byte(level)); err != nil {
-		return nil, fmt.Errorf("log-level is %q: it must be debug, info, warn or error", level)
+		return nil, setting.Errorf("log-level", "log-level is %q: it must be debug, info, warn or error", level)
 	}
 	opts := &slog.HandlerOptions{Level: l}
 	switch format {
@@ -21,5 +21,5 @@ func NewLogger(w io.Writer, level, format string) (*slog.Logger, error) {
 	case "json":
 		return slog.New(slog.NewJSONHandler(printable.Writer(w), opts)), nil
 	}
-	return nil, fmt.Errorf("log-format is %q: it must be text or json", format)
+	return nil, setting.Errorf("log-format", "log-format is %q: it must be text or json", format)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"rollcall/cmd/rollcall/internal/input"
+	"rollcall/internal/setting"
 	"rollcall/server"
 )
 
@@ -95,7 +96,7 @@ func Changed(cfg server.Config) (attributes []any) {
 	return attributes
 }
 
-// FlagError is a fault of the configuration that its flags cause.
+// FlagError is a fault of the configuration in which a setting from a flag takes part.
 type FlagError struct{ error }
 
 func (e FlagError) Unwrap() error { return e.error }
@@ -112,13 +113,12 @@ func Load(path string, flags *pflag.FlagSet, environment input.Variables) (cfg s
 	if err := errors.Join(errFile, errVariables); err != nil {
 		return server.DefaultConfig(), nil, err
 	}
-	cfg, warnings, err = mergeSettings(environment, file, variables, flagValues(flags))
-	if err != nil {
-		_, _, without := mergeSettings(environment, file, variables, nil)
-		for fault := range strings.SplitSeq(err.Error(), "\n") {
-			if without == nil || !strings.Contains(without.Error(), fault) {
-				return cfg, warnings, FlagError{err}
-			}
+	given := flagValues(flags)
+	cfg, warnings, err = mergeSettings(environment, file, variables, given)
+	atFault := setting.Names(err)
+	for _, s := range All() {
+		if given[s.Key] != nil && slices.Contains(atFault, s.flag()) {
+			return cfg, warnings, FlagError{err}
 		}
 	}
 	return cfg, warnings, err
@@ -142,7 +142,10 @@ func mergeSettings(environment input.Variables, file, variables, flags givenValu
 		}
 		if s.isText() {
 			value, doubts, err := s.Kind().Resolve(s.Key, field.String())
-			warnings, errs = append(warnings, doubts...), append(errs, err)
+			warnings = append(warnings, doubts...)
+			if err != nil {
+				errs = append(errs, &setting.Error{Names: []string{s.flag()}, Err: err})
+			}
 			field.SetString(value)
 		}
 	}
