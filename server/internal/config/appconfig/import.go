@@ -307,5 +307,19 @@ func (o Outcome) failure(k naming.ServiceKey) error {
 	if o.Err == nil {
 		return nil
 	}
-	return fmt.Errorf("%s/%s: %w", naming.Clip(k.Group), naming.Clip(k.Name), o.Err)
+	return &itemError{k, o.Err}
+}
+
+// itemError is the failure of one configuration of an import.
+type itemError struct {
+	key   naming.ServiceKey
+	cause error
+}
+
+func (e *itemError) Error() string { return e.text(e.cause.Error()) }
+
+func (e *itemError) Unwrap() error { return e.cause }
+
+func (e *itemError) text(cause string) string {
+	return fmt.Sprintf("%s/%s: %s", naming.Clip(e.key.Group), naming.Clip(e.key.Name), cause)
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 
 	"rollcall/consistency"
 	"rollcall/internal/config/syntax"
@@ -26,23 +25,32 @@ const (
 
 // SyntaxError refuses a content. It is a [*naming.InvalidError] too.
 type SyntaxError struct {
-	Fault   *syntax.Error
-	invalid error
+	Fault *syntax.Error
+	next  string // the next step
 }
 
 // Error names the format, the line and the column, and nothing of the content. See [ForAuthor].
-func (e *SyntaxError) Error() string { return e.invalid.Error() }
+func (e *SyntaxError) Error() string { return e.text(e.Fault.Place()) }
 
 // Unwrap returns the [*naming.InvalidError].
-func (e *SyntaxError) Unwrap() error { return e.invalid }
+func (e *SyntaxError) Unwrap() error { return invalid("content", "%s", e.Error()) }
 
-// ForAuthor adds the parser's message to a text about err, if that is a [*SyntaxError]. The message may quote
+func (e *SyntaxError) text(fault string) string {
+	return "content is not valid " + fault + ". " + e.next
+}
+
+// ForAuthor returns the text of a [*SyntaxError] with the parser's message; false: err is none. The message may quote
 // the content: write it into the answer only, and never into another error, which could reach a log.
-func ForAuthor(text string, err error) string {
-	if e, ok := errors.AsType[*SyntaxError](err); ok {
-		return strings.Replace(text, e.Fault.Place(), e.Fault.Error(), 1)
+func ForAuthor(err error) (string, bool) {
+	e, ok := errors.AsType[*SyntaxError](err)
+	if !ok {
+		return "", false
 	}
-	return text
+	text := e.text(e.Fault.Error())
+	if item, ok := errors.AsType[*itemError](err); ok {
+		return item.text(text), true
+	}
+	return text, true
 }
 
 // settings is the record of a namespace.
@@ -113,7 +121,7 @@ func (s *Store) checkSyntax(ctx context.Context, k naming.ServiceKey, c, before 
 	if w.Syntax == "" {
 		next = fmt.Sprintf("Correct it: the namespace %s refuses syntax errors, see rollcall appconfig syntax -n %[1]s", k.Namespace)
 	}
-	return nil, &SyntaxError{fault, invalid("content", "content is not valid %s. %s", fault.Place(), next)}
+	return nil, &SyntaxError{fault, next}
 }
 
 // warn reports a publication with a syntax error. It leaves out the message, which may quote the content.

@@ -23,7 +23,9 @@ import (
 func writeError(w http.ResponseWriter, err error, query web.Params) {
 	e := *translate(err)
 	e.Value = cmp.Or(e.Value, naming.Clip(query[e.Field]))
-	e.Text = appconfig.ForAuthor(e.Text, err)
+	if text, ok := appconfig.ForAuthor(err); ok {
+		e.Text = text
+	}
 	if e.Code == api.CodeNotFound {
 		e.Reason = cmp.Or(e.Reason, string(naming.RuleUnknown))
 	}

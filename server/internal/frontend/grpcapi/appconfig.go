@@ -133,7 +133,10 @@ func (s *Server) refuseConfig(c *call, err error) *wire.Payload {
 	if r.Param {
 		r.Text = "Param check invalid:" + r.Text
 	}
-	return wire.ConfigRefused(c.answer, r.Status, appconfig.ForAuthor(r.Text, err))
+	if text, ok := appconfig.ForAuthor(err); ok {
+		r.Text = text
+	}
+	return wire.ConfigRefused(c.answer, r.Status, r.Text)
 }
 
 func (c *conn) ip() string {

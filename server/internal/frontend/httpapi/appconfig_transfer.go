@@ -3,7 +3,6 @@ package httpapi
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -229,9 +228,9 @@ func (s *Server) transferError(q *request, err error, outcomes []appconfig.Outco
 		state += "; further writes may still take effect. Repeat the call with the policy SKIP or OVERWRITE"
 	}
 	r.Param, r.Text = false, fmt.Sprintf("%v. %s.", err, state)
-	if _, quotes := errors.AsType[*appconfig.SyntaxError](err); quotes {
+	if text, quotes := appconfig.ForAuthor(err); quotes {
 		audited := r.Text
-		r.Text = appconfig.ForAuthor(r.Text, err)
+		r.Text = fmt.Sprintf("%s. %s.", text, state)
 		return &answerError{s.refuse(q.dialect, r, q.Request), audited}
 	}
 	return r

@@ -97,15 +97,20 @@ func (q *request) configTags() (string, error) {
 // publicationFault is configFault for a publication.
 func (q *request) publicationFault(err error) error {
 	a := nacos.Refusal(err)
-	if a.Wrapped = a.Text; q.version == 1 {
-		a = a.Thrown()
+	shown := a
+	text, broken := appconfig.ForAuthor(err)
+	if broken {
+		shown.Text = text
+	}
+	a.Wrapped = shown.Text // the audit gets only a.Text
+	if q.version == 1 {
+		a.Wrapped = shown.Thrown().Wrapped
 	}
 	if errors.Is(err, appconfig.ErrChanged) {
 		a.Status, a.Code = http.StatusConflict, wire.CodeConflict
 		return a
 	}
-	if _, broken := errors.AsType[*appconfig.SyntaxError](err); broken {
-		a.Wrapped = appconfig.ForAuthor(a.Wrapped, err) // the audit gets only Text
+	if broken {
 		return a
 	}
 	return q.configFault(err)

@@ -2,7 +2,6 @@ package nacos
 
 import (
 	"errors"
-	"strings"
 
 	"rollcall/naming"
 	"rollcall/server/internal/access"
@@ -15,26 +14,34 @@ const changed = "Cas publish fail, server md5 may have changed."
 // refusals has the answer for each reason of package access. Clients log these words.
 var refusals = map[access.Reason]string{ //nolint:gochecknoglobals // a constant table
 	access.ReasonLogin:     "user not found!",
-	access.ReasonAddress:   "user not found! {text}",
+	access.ReasonAddress:   "user not found!",
 	access.ReasonToken:     "token invalid!",
 	access.ReasonSignature: "Invalid signature",
 	access.ReasonExpired:   "token expired!",
 	access.ReasonRights:    "authorization failed!",
 }
 
-// Text returns the text of an error for a client of Nacos. An error for which Nacos has no
-// sentence keeps its own.
+// Text returns the text of an error for a client of Nacos: the sentence that Nacos has for its cause, or else its own.
 func Text(err error) string {
-	own, sentence := "", ""
+	if sentence := sentenceOf(err); sentence != "" {
+		return sentence
+	}
+	return err.Error()
+}
+
+// sentenceOf returns the sentence of Nacos for the cause of an error; empty if there is none.
+func sentenceOf(err error) string {
 	if invalid, ok := errors.AsType[*naming.InvalidError](err); ok {
-		own, sentence = invalid.Text, nacostext.Of(invalid)
-	} else if why, ok := access.Refused(err); ok {
-		own, sentence = why.Text, strings.Replace(refusals[why.Reason], "{text}", why.Text, 1)
-	} else if errors.Is(err, appconfig.ErrChanged) {
-		own, sentence = appconfig.ErrChanged.Error(), changed
+		return nacostext.Of(invalid)
 	}
-	if sentence == "" {
-		return err.Error()
+	if why, ok := access.Refused(err); ok {
+		if why.Reason == access.ReasonAddress { // the text has the next step
+			return refusals[why.Reason] + " " + why.Text
+		}
+		return refusals[why.Reason]
 	}
-	return strings.Replace(err.Error(), own, sentence, 1) // keeps the words of wrapping errors
+	if errors.Is(err, appconfig.ErrChanged) {
+		return changed
+	}
+	return ""
 }

@@ -38,7 +38,11 @@ func TestText(t *testing.T) {
 		{naming.CheckNamespace("a b"), "Param 'namespaceId/tenant' is illegal, illegal characters should not appear in the param."},
 		{config(strings.Repeat("a", 257)), "Param 'dataId' is illegal, the param length should not exceed 256."},
 		{config(""), "invalid dataId : "},
-		{fmt.Errorf("register: %w", naming.CheckWeight(-1)), "register: instance format invalid: The weights range from 0.0 to 10000.0"},
+		{
+			fmt.Errorf("register: %w", naming.CheckWeight(-1)),
+			"instance format invalid: The weights range from 0.0 to 10000.0",
+		},
+		{fmt.Errorf("register: %w", &naming.InvalidError{Text: "own"}), "register: own"},
 		{&naming.InvalidError{Rule: naming.RuleRequired, Field: "ip", Element: "instances[2]", Text: "own (instances[2])"}, "Param 'ip' is required. (instances[2])"},
 		{&naming.InvalidError{Field: "ip", Element: "instances[2]", Text: "own (instances[2])"}, "own (instances[2])"},
 		{idle("defaultCacheMillis", "x"), `For input string: "x"`},

@@ -81,8 +81,8 @@ var sentences = map[check]string{ //nolint:gochecknoglobals // a constant table
 	{naming.RuleCount, "releases"}:     "gray config version is over max count :{detail}",
 }
 
-// Of returns the sentence of Nacos for an error, or the error's own text if Nacos has none.
-func Of(e *naming.InvalidError) string { return cmp.Or(fill(template(e), e), e.Text) }
+// Of returns the sentence of Nacos for an error; empty if Nacos has none.
+func Of(e *naming.InvalidError) string { return fill(template(e), e) }
 
 // Templates yields the sentences with their placeholders, in any order.
 func Templates() iter.Seq[string] { return maps.Values(sentences) }
