@@ -8,7 +8,7 @@ import (
 const (
 	refusedLog   = "a registration was refused"
 	refusedEnded = "a refused registration is no longer reported"
-	refusedText  = "{count} registration{count:s} refused; client {client}[ ({agent})][, instance {instance}]: {detail}"
+	refusedText  = "{count} registration{count:s} refused; client {client}[ ({agent})][, instance {instance}][: {detail}]"
 )
 
 // The refused registrations, by their reason.
@@ -40,24 +40,24 @@ var (
 var (
 	SubscriberRevoked = define(Kind{
 		Name: "subscriber-revoked", Code: "access-lost", Log: "a client has lost access, and receives no changes",
-		Text: "client {client}[ ({agent})][ of {user}] no longer receives changes: {detail}",
+		Text: "client {client}[ ({agent})][ of {user}] no longer receives changes[: {detail}]",
 		Fix:  revokedFix,
 	})
 	SubscriberRefused = define(Kind{
 		Name: "subscriber-refused", Code: "access-lost", Notice: true, Delay: 10 * time.Second, // an SDK may log in again
 		Log:  "a client cannot subscribe with its credentials",
-		Text: "client {client}[ ({agent})] cannot subscribe: {detail}",
+		Text: "client {client}[ ({agent})] cannot subscribe[: {detail}]",
 		Fix:  revokedFix,
 	})
 	RequestsRefused = define(Kind{
 		Name: "requests-refused", Code: "access-lost", Delay: 10 * time.Second, // an SDK may log in again
 		Log:  "the requests of a connected client keep being refused",
-		Text: "client {client}[ ({agent})] is connected, but its requests are refused: {detail}",
+		Text: "client {client}[ ({agent})] is connected, but its requests are refused[: {detail}]",
 		Fix:  "find out from its log why it cannot log in; after a rotation of the CA, give it the new CA and restart it",
 	})
 	PublisherRevoked = define(Kind{
 		Name: "publisher-revoked", Code: "access-lost", Log: "the publisher of an instance has lost access",
-		Text: "{instance} is still registered, but its publisher[ {user}] has lost access: {detail}",
+		Text: "{instance} is still registered, but its publisher[ {user}] has lost access[: {detail}]",
 		Fix:  "restore the access of the application, or remove the instance with `{command}`",
 	})
 )
@@ -75,7 +75,7 @@ var (
 	})
 	TimeIgnored = define(Kind{
 		Name: "time-ignored", Code: "client-mistake", Log: "a time in the metadata is ignored",
-		Text: "a time in the metadata of {instance} is ignored: {detail}",
+		Text: "a time in the metadata of {instance} is ignored[: {detail}]",
 		Fix:  "correct the metadata in the application",
 	})
 	DatagramTooLarge = define(Kind{
@@ -87,7 +87,7 @@ var (
 	ListenerInvalid = define(Kind{
 		Name: "listener-invalid", Code: "client-mistake",
 		Log:  "a client listens to an invalid name, and will never be notified of it",
-		Text: "client {client} listens to this invalid name: {detail}",
+		Text: "client {client} listens to this invalid name[: {detail}]",
 		Fix:  "correct the name in the application",
 	})
 	ConfigUnknown = define(Kind{
@@ -169,7 +169,7 @@ var (
 		Name: "credentials-unencrypted", Code: "write-failed", Delay: time.Minute,
 		Unless: append([]string{"undecryptable", "node-secret"}, withoutWrites...),
 		Log:    "the credentials of health checks are not encrypted yet",
-		Text:   "{nodes} cannot encrypt the credentials of health checks: {detail}", Fix: checkWrites,
+		Text:   "{nodes} cannot encrypt the credentials of health checks[: {detail}]", Fix: checkWrites,
 	})
 )
 
@@ -178,13 +178,13 @@ var (
 	NamespaceUnreadable = define(Kind{
 		Name: "namespace-unreadable", Code: "record-unreadable", Unless: []string{"mixed-versions"},
 		Log:  "namespace cannot be read",
-		Text: "the settings of namespace {namespace} cannot be read: {detail}",
+		Text: "the settings of namespace {namespace} cannot be read[: {detail}]",
 		Fix:  "set its name, description and production mark again; its services and configurations are not affected",
 	})
 	SwitchUnreadable = define(Kind{
 		Name: "switch-unreadable", Code: "record-unreadable", Unless: []string{"mixed-versions"},
 		Log:  "stored switch is not understood",
-		Text: "the stored switch {subject} is ignored on {nodes}: {detail}",
+		Text: "the stored switch {subject} is ignored on {nodes}[: {detail}]",
 		Fix:  "run `rollcall switch reset {subject}`; an unknown switch needs the release that has set it",
 	})
 	ConfigUnreadable = define(Kind{
@@ -217,7 +217,7 @@ var (
 		Name: "configs-unmaintained", Code: "write-failed", Delay: 5 * time.Minute,
 		Unless: append([]string{"undecryptable", "node-secret"}, withoutWrites...),
 		Log:    "maintenance of configurations failed, and is repeated within an hour",
-		Text:   "{nodes} cannot drop or encrypt previous versions of configurations: {detail}",
+		Text:   "{nodes} cannot drop or encrypt previous versions of configurations[: {detail}]",
 		Fix:    checkWrites,
 	})
 )
@@ -227,17 +227,17 @@ var (
 	CheckUnstored = define(Kind{
 		Name: "check-unstored", Code: "write-failed", Notice: true, Delay: time.Minute, Unless: withoutWrites,
 		Log:  "check result is not stored yet",
-		Text: "{nodes} could not store the results of health checks: {detail}", Fix: checkWrites,
+		Text: "{nodes} could not store the results of health checks[: {detail}]", Fix: checkWrites,
 	})
 	OverrideUnended = define(Kind{
 		Name: "override-unended", Code: "write-failed", Notice: true, Delay: time.Minute, Unless: withoutWrites,
 		Log:  "end a drain or an override",
-		Text: "{nodes} could not end a drain or an override: {detail}", Fix: checkWrites,
+		Text: "{nodes} could not end a drain or an override[: {detail}]", Fix: checkWrites,
 	})
 	ExpiredUndeleted = define(Kind{
 		Name: "expired-undeleted", Code: "write-failed", Notice: true, Delay: time.Minute, Unless: withoutWrites,
 		Log:  "delete expired records",
-		Text: "{nodes} could not delete expired services or overrides: {detail}", Fix: checkWrites,
+		Text: "{nodes} could not delete expired services or overrides[: {detail}]", Fix: checkWrites,
 	})
 )
 

@@ -8,13 +8,13 @@ var (
 	LinkSideDown = define(Kind{
 		Name: "link-side-down", Code: "link-failing", Delay: time.Second, // a reconnect takes less
 		Log:  "a registry does not answer",
-		Text: "{subject} does not answer the link[ at {link}]: {reason}",
+		Text: "{subject} does not answer the link[ at {link}][: {reason}]",
 		Fix:  "start that registry, or repair the network to it; the copies of its instances last until {until:clock}",
 	})
 	LinkCallsFail = define(Kind{
 		Name: "link-calls-fail", Code: "link-failing", Delay: time.Second, // a new token takes less
 		Log:  "calls of the link fail",
-		Text: "calls of the link[ at {link}] keep failing: {reason}",
+		Text: "calls of the link[ at {link}] keep failing[: {reason}]",
 		Fix:  "check the credentials and permissions at both sides of the link to {subject}",
 	})
 	LinkReportRefused = define(Kind{
@@ -24,18 +24,18 @@ var (
 	})
 	LinkInstanceRefused = define(Kind{
 		Name: "link-instance-refused", Code: "link-incomplete", Log: "an instance is left out",
-		Text: "the link[ at {link}] cannot copy {instance} to {registry}: {reason}",
+		Text: "the link[ at {link}] cannot copy {instance} to {registry}[: {reason}]",
 		Fix:  "correct the instance, or raise the limit that it exceeds; the link tries again every 30 seconds",
 	})
 	LinkCopyMasked = define(Kind{
 		Name: "link-copy-masked", Code: "link-incomplete", Delay: 10 * time.Second, // a push takes less
 		Log:  "a copy is overridden",
-		Text: "{registry} masks the copy of {instance} from the link[ at {link}]: {reason}",
+		Text: "{registry} masks the copy of {instance} from the link[ at {link}][: {reason}]",
 		Fix:  "clear the override in that registry, and change the instance only where it is registered",
 	})
 	LinkNameInvalid = define(Kind{
 		Name: "link-name-invalid", Code: "link-incomplete", Log: "a service or namespace is left out",
-		Text: "the link[ at {link}] leaves out {subject:quoted}: {reason}",
+		Text: "the link[ at {link}] leaves out {subject:quoted}[: {reason}]",
 		Fix:  "rename it, or limit the link with --service or --namespace",
 	})
 	LinkPersistent = define(Kind{
@@ -50,7 +50,7 @@ var (
 	})
 	LinkConfigRefused = define(Kind{
 		Name: "link-config-refused", Code: "link-incomplete", Log: "a configuration is left out",
-		Text: "the link[ at {link}] cannot copy it ({reason})",
+		Text: "the link[ at {link}] cannot copy it[ ({reason})]",
 		Fix:  "correct or remove the configuration, or the limit or permission that refuses it",
 	})
 	LinkSourceLost = define(Kind{
@@ -66,12 +66,12 @@ var (
 	})
 	LinkGrayUnknown = define(Kind{
 		Name: "link-gray-unknown", Code: "link-incomplete", Notice: true, Log: "gray releases could not be listed",
-		Text: "the link[ at {link}] could not list the gray releases of the namespace {subject}: {reason}",
+		Text: "the link[ at {link}] could not list the gray releases of the namespace {subject}[: {reason}]",
 		Fix:  "look for gray releases at the source; the link copies none",
 	})
 	LinkDubboMetadata = define(Kind{
 		Name: "link-dubbo-metadata", Code: "link-incomplete", Log: "Dubbo metadata is left out",
-		Text: "the link[ at {link}] cannot copy the Dubbo metadata of revision {subject}: {reason}",
+		Text: "the link[ at {link}] cannot copy the Dubbo metadata of revision {subject}[: {reason}]",
 		Fix:  "use one namespace for Dubbo's registry and metadata center, or set its metadata-type to local",
 	})
 )

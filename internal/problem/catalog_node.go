@@ -16,18 +16,18 @@ var (
 		Name: "certificate-unread", Code: "reload-failed", Delay: replaceTime,
 		Log: "the certificate stays as it was", Level: slog.LevelError,
 		Text: "{nodes} cannot use the files of --tls-cert and --tls-key, and would fail after a restart",
-		Fix:  "correct the files; the previous certificate stays in use until then ({detail})",
+		Fix:  "correct the files; the previous certificate stays in use until then[ ({detail})]",
 	})
 	ClientCAUnread = define(Kind{
 		Name: "client-ca-unread", Code: "reload-failed", Delay: replaceTime,
 		Log: "the CAs of client certificates stay as they were", Level: slog.LevelError,
 		Text: "{nodes} cannot use the file of --tls-client-ca, and would fail after a restart",
-		Fix:  "correct the file; the previous CAs stay in use until then ({detail})",
+		Fix:  "correct the file; the previous CAs stay in use until then[ ({detail})]",
 	})
 	AuditUnopened = define(Kind{
 		Name: "audit-unopened", Code: "reload-failed", Delay: replaceTime,
 		Log: "the audit log stays in its previous file", Level: slog.LevelError,
-		Text: "{nodes} cannot open the file of --audit-log, and would not start again: {detail}",
+		Text: "{nodes} cannot open the file of --audit-log, and would not start again[: {detail}]",
 		Fix:  "let the node write that file; entries go to the previous one until then",
 	})
 	SettingsUnread = define(Kind{
@@ -54,27 +54,27 @@ var (
 		Name: "webhooks-unread", Code: "reload-failed", Delay: replaceTime,
 		Log: "the webhooks stay as they were", Level: slog.LevelError,
 		Text: "{nodes} cannot use --webhooks-file or a file that it names, and would not start again",
-		Fix:  "correct the file; the previous webhooks stay in use until then ({detail})",
+		Fix:  "correct the file; the previous webhooks stay in use until then[ ({detail})]",
 	})
 	WebhooksDiffer = define(Kind{
 		Name: "webhooks-differ", Code: "webhooks-differ", Delay: 30 * time.Second, // to copy a file to each node
 		Log:  "the nodes have different webhooks",
-		Text: "the webhook {subject} is not the same on all nodes: {detail}",
+		Text: "the webhook {subject} is not the same on all nodes[: {detail}]",
 		Fix:  "give all nodes the same --webhooks-file, URLs and secrets; until then, messages depend on which node leads",
 	})
 	WebhookSelectsNothing = define(Kind{
 		Name: "webhook-selects-nothing", Code: "webhook-failing", Log: "a webhook selects a namespace that cannot exist",
-		Text: "the webhook {subject} selects a namespace that cannot exist: {detail}",
+		Text: "the webhook {subject} selects a namespace that cannot exist[: {detail}]",
 		Fix:  "correct --webhooks-file on {nodes}",
 	})
 	WebhookFailing = define(Kind{
 		Name: "webhook-failing", Code: "webhook-failing", Log: "a webhook keeps failing",
-		Text: "the webhook {subject} has been failing for over five minutes: {detail}",
+		Text: "the webhook {subject} has been failing for over five minutes[: {detail}]",
 		Fix:  "repair the receiver or correct its URL, and then run `rollcall webhook test {subject}`, which resumes the deliveries",
 	})
 	CertificateInvalid = define(Kind{
 		Name: "certificate-invalid", Code: "certificate", Log: "clients refuse the certificate",
-		TextCode: "node.certificate", Text: "{node} has a certificate that clients refuse: {detail}",
+		TextCode: "node.certificate", Text: "{node} has a certificate that clients refuse[: {detail}]",
 		FixCode: "fix.renew-certificate", Fix: fixRenew,
 	})
 	CertificateExpiring = define(Kind{
@@ -95,7 +95,7 @@ var (
 	BackupFailed = define(Kind{
 		Name: "backup-failed", Code: "backup-old", Log: "the daily backup has failed", Level: slog.LevelError,
 		Ended: "the directory of the backups works again",
-		Text:  "the daily backup of {nodes} fails: {detail}",
+		Text:  "the daily backup of {nodes} fails[: {detail}]",
 		Fix: "make sure that {subject} exists on {nodes}, has free space, and belongs to the node's user; if it is " +
 			"read-only under systemd, list it in ReadWritePaths and restart the node",
 	})
@@ -103,7 +103,7 @@ var (
 		Name: "backup-overdue", Code: "backup-old", Delay: time.Minute, // for the start of a cluster, or a large snapshot
 		Unless: []string{"no-quorum", "no-leader", "data-lost", "undecryptable"},
 		Log:    "the daily backup is overdue", Level: slog.LevelError,
-		Text: "the daily backup of {nodes} is overdue: {detail}",
+		Text: "the daily backup of {nodes} is overdue[: {detail}]",
 		Fix:  "repair the other problems of `rollcall status`, or the volume of {subject}; the node keeps trying",
 	})
 	BackupSpace = define(Kind{
@@ -121,7 +121,7 @@ var (
 	AuditLost = define(Kind{
 		Name: "audit-lost", Code: "audit-log",
 		Log: "entries of the audit log are lost until it can be written again", Level: slog.LevelError,
-		TextCode: "node.audit-log", Text: "{node} loses entries of its audit log: {detail}",
+		TextCode: "node.audit-log", Text: "{node} loses entries of its audit log[: {detail}]",
 		FixCode: "fix.free-audit-log",
 		Fix:     "free space for the file of --audit-log; the next written entry ends this warning",
 	})
@@ -148,21 +148,21 @@ var (
 var (
 	HTTPEnded = define(Kind{
 		Name: "http-ended", Code: "port-closed", Log: "HTTP server ended", Level: slog.LevelError,
-		Text: "{nodes} stopped accepting HTTP connections: {detail}", Fix: "restart {nodes}",
+		Text: "{nodes} stopped accepting HTTP connections[: {detail}]", Fix: "restart {nodes}",
 	})
 	GRPCEnded = define(Kind{
 		Name: "grpc-ended", Code: "port-closed", Log: "gRPC server ended", Level: slog.LevelError,
-		Text: "{nodes} stopped accepting gRPC connections: {detail}", Fix: "restart {nodes}",
+		Text: "{nodes} stopped accepting gRPC connections[: {detail}]", Fix: "restart {nodes}",
 	})
 	DNSPortClosed = define(Kind{
 		Name: "dns-port-closed", Code: "port-closed",
 		Log: "cannot open the UDP port of DNS; retrying", Level: slog.LevelError,
-		Text: "{nodes} cannot open the UDP port of DNS: {detail}",
+		Text: "{nodes} cannot open the UDP port of DNS[: {detail}]",
 		Fix:  "free the port; the node keeps trying",
 	})
 	CallersRefused = define(Kind{
 		Name: "callers-refused", Code: "callers-refused", Log: "refused",
-		Text: "{nodes} refused callers in the last 15 minutes: {reason}",
+		Text: "{nodes} refused callers in the last 15 minutes[: {reason}]",
 		Fix:  "if they are your clients, find their addresses in the log; `rollcall auth report` lists those with wrong or missing credentials",
 	})
 )
@@ -240,24 +240,24 @@ var (
 // Writes of a node in the background.
 var (
 	EventsUnwritten = fileWrite(Kind{
-		Name: "events-unwritten", Text: "{nodes} cannot store events, so a restart loses them: {detail}",
+		Name: "events-unwritten", Text: "{nodes} cannot store events, so a restart loses them[: {detail}]",
 		Log: "events are kept only in memory until they can be written again", Ended: "events are written again",
 	})
 	ProviderKeysUnwritten = fileWrite(Kind{
 		Name: "provider-keys-unwritten", Log: "cannot store the keys of an identity provider",
-		Text: "{nodes} cannot store the keys of the identity provider {provider}: {detail}",
+		Text: "{nodes} cannot store the keys of the identity provider {provider}[: {detail}]",
 	})
 	HistoryUnwritten = fileWrite(Kind{
 		Name: "history-unwritten", Log: "save the history of services",
-		Text: "{nodes} cannot store the history of services: {detail}",
+		Text: "{nodes} cannot store the history of services[: {detail}]",
 	})
 	OutagesUnwritten = recordWrite(Kind{
 		Name: "outages-unwritten", Log: "store outages",
-		Text: "{nodes} cannot store which services have lost their instances: {detail}",
+		Text: "{nodes} cannot store which services have lost their instances[: {detail}]",
 	})
 	KeysUnrenewed = recordWrite(Kind{
 		Name: "keys-unrenewed", Log: "renew the keys",
-		Text: "{nodes} cannot renew the stored keys, or encrypt them with a new secret: {detail}",
+		Text: "{nodes} cannot renew the stored keys, or encrypt them with a new secret[: {detail}]",
 	})
 )
 

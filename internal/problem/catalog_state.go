@@ -10,13 +10,13 @@ var (
 		Name: "no-leader", Code: "node-no-leader", Delay: 3 * time.Second, // an election takes less
 		Unless: []string{"node-no-leader", "no-leader", "no-quorum", "node-read-only"},
 		Log:    "this node has no leader", Ended: "this node has a leader again",
-		Text: "no contact with a leader on {nodes}: {detail}",
+		Text: "no contact with a leader on {nodes}[: {detail}]",
 		Fix:  "check the Raft ports and the disks of the nodes",
 	})
 	LogUnusable = define(Kind{
 		Name: "log-unusable", Code: "node-read-only", Unless: []string{"node-read-only"},
 		Log: "this node cannot use its log", Ended: "this node can use its log again",
-		Text: "{nodes} cannot write to the log: {detail}",
+		Text: "{nodes} cannot write to the log[: {detail}]",
 		Fix:  "free disk space on {nodes}; for a damaged log, see docs/operate/failures.md",
 	})
 	Undecryptable = define(Kind{
@@ -28,7 +28,7 @@ var (
 	SecretFaulty = define(Kind{
 		Name: "secret-faulty", Code: "node-secret", Unless: []string{"node-secret"},
 		Log: "the secrets need attention", Ended: "the secrets are in order again",
-		Text: "{nodes}: {detail}",
+		Text: "{nodes}[: {detail}]",
 		Fix:  "correct the secret file on {nodes}",
 	})
 )

@@ -18,51 +18,51 @@ var (
 	RaftStalled = define(Kind{
 		Name: "raft-stalled", Code: "node-stalled", Delay: 3 * time.Second,
 		Log: "the node cannot lead until it continues", Ended: "the node continues", Level: slog.LevelError,
-		Text: "persistent data makes no progress on {nodes}: {detail}",
+		Text: "persistent data makes no progress on {nodes}[: {detail}]",
 		Fix:  "check the disk of {nodes}; if it works, restart the node",
 	})
 	RaftReadOnly = define(Kind{
 		Name: "raft-read-only", Code: "node-read-only", Unless: []string{"node-read-only"},
 		Log: "persistent data is read-only", Ended: "persistent data is writable again", Level: slog.LevelError,
-		Text: "persistent data is read-only on {nodes}: {detail}",
+		Text: "persistent data is read-only on {nodes}[: {detail}]",
 		Fix:  fixDataDirectory,
 	})
 	SnapshotFailed = define(Kind{
 		Name: "snapshot-failed", Code: "write-failed", Unless: []string{"node-read-only"},
 		Delay: time.Minute, // Raft refuses a snapshot while its members change
 		Log:   "snapshot failed", Level: slog.LevelError,
-		Text: "{nodes} cannot take a snapshot, so the Raft log keeps growing: {detail}",
+		Text: "{nodes} cannot take a snapshot, so the Raft log keeps growing[: {detail}]",
 		Fix:  fixDataDirectory,
 	})
 	LogNotShrunk = define(Kind{
 		Name: "log-not-shrunk", Code: "write-failed", Unless: []string{"node-read-only"},
 		Delay: time.Minute, // it needs snapshots
 		Log:   "the space of the log was not returned to the disk", Level: slog.LevelError,
-		Text: "{nodes} cannot shrink the Raft log: {detail}",
+		Text: "{nodes} cannot shrink the Raft log[: {detail}]",
 		Fix:  fixDataDirectory,
 	})
 	BootstrapFailed = define(Kind{
 		Name: "bootstrap-failed", Code: "write-failed", Unless: []string{"node-read-only"},
 		Log: "raft cluster was not created", Level: slog.LevelError,
-		Text: "{nodes} cannot create the cluster: {detail}",
+		Text: "{nodes} cannot create the cluster[: {detail}]",
 		Fix:  fixDataDirectory,
 	})
 	ClockUnsaved = define(Kind{
 		Name: "clock-unsaved", Code: "write-failed", Unless: []string{"node-read-only"},
 		Log:  "if this node restarts with another clock, clients may ignore changes for a while",
-		Text: "{nodes} cannot store the time, so clients may ignore changes after a restart: {detail}",
+		Text: "{nodes} cannot store the time, so clients may ignore changes after a restart[: {detail}]",
 		Fix:  fixDataDirectory + "; the write is repeated every minute",
 	})
 	InstancesUnsaved = define(Kind{
 		Name: "instances-unsaved", Code: "write-failed", Unless: []string{"node-read-only"},
 		Log:  "if all nodes crash, lists may be incomplete until clients have registered again",
-		Text: "{nodes} cannot store the instances, so lists may be incomplete after a crash of all nodes: {detail}",
+		Text: "{nodes} cannot store the instances, so lists may be incomplete after a crash of all nodes[: {detail}]",
 		Fix:  fixDataDirectory,
 	})
 	PeersUnsaved = define(Kind{
 		Name: "peers-unsaved", Code: "write-failed", Unless: []string{"node-read-only"},
 		Log:  "addresses of other nodes were not stored",
-		Text: "{nodes} cannot store the addresses of the other nodes: {detail}",
+		Text: "{nodes} cannot store the addresses of the other nodes[: {detail}]",
 		Fix:  fixDataDirectory,
 	})
 )
@@ -86,12 +86,12 @@ var (
 		Name: "raft-unreached", Code: "node-unreachable", Delay: peerDelay,
 		Unless: unlessUnreachable("node-no-leader", "node-read-only", "node-stalled"),
 		Log:    "raft does not reach a node", Ended: "raft reaches a node again",
-		Text: "{subject} does not answer the leader {nodes} at its Raft port: {detail}",
+		Text: "{subject} does not answer the leader {nodes} at its Raft port[: {detail}]",
 		Fix:  "open the Raft port of {subject} for all nodes",
 	})
 	RaftTimeouts = define(Kind{
 		Name: "raft-timeouts", Code: "setting", Log: "raft rejects its timeouts", Level: slog.LevelError,
-		Text: "Raft rejects its timeouts on {nodes}, so elections may take longer: {detail}",
+		Text: "Raft rejects its timeouts on {nodes}, so elections may take longer[: {detail}]",
 		Fix:  "restart {nodes}, and report the error",
 	})
 	ChangesUnsent = define(Kind{
@@ -99,19 +99,19 @@ var (
 		Unless: unlessUnreachable("nodes-disagree"),
 		Log:    "a node is alive, but changes do not reach it; check that its gossip port is open for TCP",
 		Ended:  "changes reach a node again",
-		Text:   "the ephemeral instances of {nodes} do not reach {subject}: {detail}",
+		Text:   "the ephemeral instances of {nodes} do not reach {subject}[: {detail}]",
 		Fix:    "open the gossip port of {subject} for TCP",
 	})
 	PeerSilent = define(Kind{
 		Name: "peer-silent", Code: "node-unreachable", Delay: peerDelay, Unless: unlessUnreachable("port-closed"),
 		Log:   "node is alive but does not answer calls; check that its peer port is reachable",
 		Ended: "node answers calls again",
-		Text:  "{subject} does not answer {nodes} at its peer port: {detail}",
+		Text:  "{subject} does not answer {nodes} at its peer port[: {detail}]",
 		Fix:   "open the peer port of {subject} for all nodes",
 	})
 	PeerPortClosed = define(Kind{
 		Name: "peer-port-closed", Code: "port-closed", Log: "the service for other nodes has ended", Level: slog.LevelError,
-		Text: "the peer port of {nodes} is closed: {detail}",
+		Text: "the peer port of {nodes} is closed[: {detail}]",
 		Fix:  "restart {nodes}",
 	})
 )
@@ -138,26 +138,26 @@ var (
 	JoinUnanswered = define(Kind{
 		Name: "join-unanswered", Code: "join-refused", Delay: joinDelay,
 		Log:  "an address to join does not answer",
-		Text: "{nodes} has not joined a cluster, and {subject} does not answer: {detail}",
+		Text: "{nodes} has not joined a cluster, and {subject} does not answer[: {detail}]",
 		Fix:  "start the node there, open its gossip port for TCP and UDP, or correct `--join`",
 	})
 	JoinWrongPort = define(Kind{
 		Name: "join-wrong-port", Code: "join-refused",
 		Log:  "an address to join has the wrong port",
-		Text: "{nodes} cannot join {subject}: {detail}",
+		Text: "{nodes} cannot join {subject}[: {detail}]",
 		Fix:  "correct `--join` on {nodes}",
 	})
 	JoinOtherCluster = define(Kind{
 		Name: "join-other-cluster", Code: "join-refused", Delay: joinDelay,
 		Unless: []string{"other-cluster"},
 		Log:    "an address to join belongs to another cluster",
-		Text:   "{nodes} cannot join {subject}: {detail}",
+		Text:   "{nodes} cannot join {subject}[: {detail}]",
 		Fix:    "remove the address from `--join` on {nodes}, or stop the node there",
 	})
 	JoinWrongSecret = define(Kind{
 		Name: "join-wrong-secret", Code: "join-refused", Delay: joinDelay,
 		Log:  "a node refused this one",
-		Text: "{nodes} cannot join {subject}: {detail}",
+		Text: "{nodes} cannot join {subject}[: {detail}]",
 		Fix:  "give all nodes the same secret, or correct `--join` on {nodes}",
 	})
 )

@@ -50,6 +50,16 @@ func TestTextAt_RendersAMessageFromItsJSON(t *testing.T) {
 	}
 }
 
+// Webhooks render a message without its details.
+func TestTemplates_HaveDetailsInOptionalClauses(t *testing.T) {
+	t.Parallel()
+	optional := regexp.MustCompile(`\[[^]]*\]`)
+	for code, template := range templates() {
+		required := optional.ReplaceAllString(template, "")
+		require.NotRegexp(t, `.\{(detail|reason|advice)\}|\{(detail|reason|advice)\}.`, required, code)
+	}
+}
+
 // inspectModule visits the syntax of the files, without tests, that may build messages or their texts.
 func inspectModule(t *testing.T, visit func(at string, n ast.Node)) {
 	t.Helper()

@@ -1,10 +1,10 @@
 package webhook
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"rollcall/api"
@@ -261,12 +261,7 @@ func (b *bookmark) enqueue(kind, key string, d data, now time.Time) {
 func withoutDetails(encoded api.EncodedMessage, now time.Time) string {
 	m := encoded.Decode()
 	removeDetails(m)
-	text := strings.NewReplacer(" ()", "", ": ;", ";").Replace(message.TextAt(m, now))
-	text = strings.TrimRight(text, ": ")
-	if text == "" {
-		return "see `rollcall status`"
-	}
-	return text
+	return cmp.Or(message.TextAt(m, now), "see `rollcall status`")
 }
 
 func removeDetails(m *api.Message) {
@@ -274,9 +269,12 @@ func removeDetails(m *api.Message) {
 		delete(m.Params, name)
 	}
 	delete(m.Parts, "causes")
-	for _, parts := range m.Parts {
+	for name, parts := range m.Parts {
 		for _, part := range parts {
 			removeDetails(part)
+		}
+		if len(parts) == 1 && message.Text(parts[0]) == "" { // it was only a detail, so its clause is left out
+			delete(m.Parts, name)
 		}
 	}
 }
