@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"rollcall/internal/protocol/clienthook"
 )
 
 // connector keeps the client connected: its goroutine looks for a server, checks the
@@ -135,7 +137,7 @@ func (k *connector) login(ctx context.Context, to server) {
 // use makes conn the current connection and sends all registrations and subscriptions
 // over it.
 func (k *connector) use(conn connection) {
-	k.client.log.Info("connected", "server", conn.state().server.String(), "conn", conn.state().id)
+	k.client.log.Info(clienthook.LogConnected, "server", conn.state().server.String(), "conn", conn.state().id)
 	k.client.metrics.connects.Inc()
 	k.set(conn)
 	k.client.redo.connected(conn)

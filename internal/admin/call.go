@@ -49,7 +49,7 @@ func (c *Client) call(ctx context.Context, method, path string, q url.Values, in
 	}
 	answer, err := httpcall.Form(ctx, c.http, c.agent, c.currentToken(), method, *c.url(path), q, headers...)
 	if err != nil {
-		return err
+		return c.unanswered(err)
 	}
 	text := answer.Body
 	if answer.Status != http.StatusOK {
@@ -115,7 +115,7 @@ func (c *Client) stream(ctx context.Context, method, path string, q url.Values, 
 	unlimited.Timeout = 0
 	answer, err := redirect.Do(&unlimited, r)
 	if err != nil {
-		return nil, &httpcall.NoAnswerError{Host: c.base.Host, Err: err}
+		return nil, c.unanswered(&httpcall.NoAnswerError{Host: c.base.Host, Err: err})
 	}
 	if answer.StatusCode != http.StatusOK && answer.StatusCode != http.StatusNoContent {
 		text, _ := io.ReadAll(io.LimitReader(answer.Body, maxRefusal))

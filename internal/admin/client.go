@@ -27,6 +27,7 @@ type Client struct {
 	token      string
 	file       *httpcall.TokenFile // replaces token; nil: none
 	consistent bool                // see Consistent
+	forPeople  bool                // see ForPeople
 	confirmed  *atomic.Bool        // see confirmSuccess; shared by the copies of a client
 }
 

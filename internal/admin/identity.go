@@ -51,7 +51,7 @@ func (c *Client) Identify(ctx context.Context) (Identity, error) {
 	at, query := *c.url(ownAPI + "proof"), url.Values{"nonce": {i.nonce}}
 	answer, err := httpcall.Form(ctx, c.http, c.agent, c.currentToken(), http.MethodGet, at, query)
 	if err != nil || answer.Status != http.StatusOK || json.Unmarshal(answer.Body, &i.proof) != nil {
-		return Identity{}, err
+		return Identity{}, c.unanswered(err)
 	}
 	if i.proof.Signed(i.nonce) {
 		i.Cluster = i.proof.Key

@@ -15,6 +15,9 @@ import (
 // is the naming.ServiceKey.
 const Withheld = "RollcallPushWithheld"
 
+// LogConnected is the message that the SDK logs for each new connection.
+const LogConnected = "connected"
+
 // Hooks connects one client to its owner.
 type Hooks struct {
 	// Abilities are added to the setup of each gRPC connection.

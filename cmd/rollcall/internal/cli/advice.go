@@ -4,6 +4,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net"
 	"net/http"
@@ -15,7 +16,6 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/admin"
-	"rollcall/internal/protocol/httpcall"
 	"rollcall/internal/system/neterr"
 	"rollcall/internal/text/address"
 )
@@ -65,7 +65,7 @@ func (t *Tool) explain(s *Spec, err error) error {
 	return t.explainSilence(s, err)
 }
 
-// transportAdvice recognizes a wrong port, scheme or CA. net/http has only texts for some of these errors.
+// transportAdvice recognizes a wrong port, scheme or CA.
 func transportAdvice(s *Spec, err error) string {
 	_, untrusted := errors.AsType[x509.UnknownAuthorityError](err)
 	request, unanswered := errors.AsType[*url.Error](err)
@@ -83,7 +83,7 @@ func transportAdvice(s *Spec, err error) string {
 	case ChangeCutOff(err):
 		return "The connection ended without an answer. The change may have been made: look before you repeat it. " +
 			"If this is the gRPC port (9848 by default), name the main port, which is 1000 lower (8848)"
-	case unanswered && (connectionEnded(request) || strings.Contains(request.Error(), "malformed HTTP")):
+	case unanswered && (connectionEnded(request) || isMalformed(request)):
 		return "The port gave no HTTP answer. If it is the gRPC port (9848 by default), name the main port, which is 1000 lower (8848)"
 	}
 	return ""
@@ -95,8 +95,13 @@ func ChangeCutOff(err error) bool {
 	return ok && !strings.EqualFold(request.Op, http.MethodGet) && connectionEnded(request)
 }
 
-func connectionEnded(request *url.Error) bool {
-	return strings.HasSuffix(request.Error(), "EOF") || strings.Contains(request.Error(), "connection reset by peer")
+func connectionEnded(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || neterr.Is(err, syscall.ECONNRESET)
+}
+
+// isMalformed reports whether the answer to a request is not HTTP. net/http has only a text for that.
+func isMalformed(request *url.Error) bool {
+	return strings.Contains(request.Err.Error(), "malformed HTTP") //nolint:gocritic // a text of net/http
 }
 
 // refusalReason returns why Rollcall has refused the credentials; empty for other errors, and for those of a Nacos server.
@@ -139,17 +144,20 @@ func (t *Tool) dataDirAdvice(err error) string {
 	return fmt.Sprintf("You may not read the data directory %s. With sudo, the command finds its node and needs no credentials", t.DataDir)
 }
 
-// explainSilence replaces the words of net/http for an unanswered request by its cause and the next step.
+// explainSilence adds the next step to the error of an unanswered request.
 func (t *Tool) explainSilence(s *Spec, err error) error {
 	request, ok := errors.AsType[*url.Error](err)
-	if !ok || silence(request) == "" {
+	if !ok || admin.Silence(request) == "" {
 		return err
 	}
 	u, invalid := url.Parse(request.URL)
 	if invalid != nil {
 		return err
 	}
-	text := fmt.Sprintf("no answer from %s (%s).", u.Host, silence(request))
+	text := err.Error() + "."
+	if _, named := errors.AsType[*admin.SilenceError](err); !named { // the SDK has made the request
+		text = fmt.Sprintf("%v\n%v.", err, &admin.SilenceError{Host: u.Host, Err: request})
+	}
 	if op, ok := errors.AsType[*net.OpError](request); (!ok || op.Op != "dial") && !strings.EqualFold(request.Op, http.MethodGet) {
 		text += " The change may have been made: look before you repeat it."
 	}
@@ -161,9 +169,5 @@ func (t *Tool) explainSilence(s *Spec, err error) error {
 	default:
 		text += " Is the node up?" + t.originNote() + " Name other nodes with --server HOST:PORT,HOST:PORT"
 	}
-	var cause error = request
-	if unanswered, ok := errors.AsType[*httpcall.NoAnswerError](err); ok {
-		cause = unanswered
-	}
-	return errors.New(strings.Replace(err.Error(), cause.Error(), text, 1))
+	return errors.New(text)
 }

@@ -56,10 +56,13 @@ func Execute(ctx context.Context, root *cobra.Command) error {
 	return cmp.Or(err, noTopic)
 }
 
+// ErrorPrefix begins the error of a command line. The demo reads it from the logs of its children.
+const ErrorPrefix = "rollcall: "
+
 // Report prints the error of a command line, and returns the exit code.
 func (e *Env) Report(err error) int {
 	if err != nil && !errors.Is(err, context.Canceled) {
-		_, _ = fmt.Fprintln(printable.Writer(e.Err), "rollcall:", err)
+		_, _ = fmt.Fprintf(printable.Writer(e.Err), "%s%v\n", ErrorPrefix, err)
 	}
 	return ExitCode(err)
 }

@@ -42,6 +42,10 @@ func (t *Tool) Print(w io.Writer, v any, fill func(io.Writer)) error {
 
 // PrintTable aligns and prints what fill writes. If fill fails, it prints no row of an unfinished table.
 func (t *Tool) PrintTable(w io.Writer, fill func(io.Writer) error) error {
+	watched, isWatched := w.(*listOutput)
+	if isWatched {
+		w = &watched.shown
+	}
 	var text strings.Builder // states are colored after the alignment, which would count the escapes
 	out := bufio.NewWriterSize(w, 64<<10)
 	var aligned io.Writer = out
@@ -49,7 +53,11 @@ func (t *Tool) PrintTable(w io.Writer, fill func(io.Writer) error) error {
 		aligned = &text
 	}
 	table := tabwriter.NewWriter(aligned, 0, 4, 2, ' ', 0)
-	if err := fill(printable.Writer(table)); err != nil {
+	cells := printable.Writer(table)
+	if isWatched {
+		cells = watchedTable{shown: cells, content: &watched.content}
+	}
+	if err := fill(cells); err != nil {
 		return err
 	}
 	if err := table.Flush(); err != nil {

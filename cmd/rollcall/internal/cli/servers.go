@@ -5,11 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/url"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"rollcall/api"
@@ -17,7 +15,6 @@ import (
 	"rollcall/cmd/rollcall/internal/profile"
 	"rollcall/cmd/rollcall/internal/settings"
 	"rollcall/internal/admin"
-	"rollcall/internal/system/neterr"
 	"rollcall/internal/text/address"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
@@ -275,10 +272,10 @@ func (t *Tool) selectServer(ctx context.Context) error {
 	}
 	var silent []string
 	for n, err := range results {
-		if silence(err) == "" {
+		if admin.Silence(err) == "" {
 			return err // such as a certificate that is not trusted
 		}
-		silent = append(silent, fmt.Sprintf("%s (%s)", order[n], silence(err)))
+		silent = append(silent, fmt.Sprintf("%s (%s)", order[n], admin.Silence(err)))
 	}
 	return fmt.Errorf("no answer from %s. Are the nodes up?%s", strings.Join(silent, ", "), t.originNote())
 }
@@ -290,27 +287,10 @@ func IsTransportError(err error) bool {
 }
 
 func skipReason(server string, err error) string {
-	if why := silence(err); why != "" {
+	if why := admin.Silence(err); why != "" {
 		return fmt.Sprintf("no answer from %s (%s)", server, why)
 	}
 	return err.Error()
-}
-
-// silence returns in a word or two why a server gave no answer; empty: that is not the error.
-func silence(err error) string {
-	_, unresolved := errors.AsType[*net.DNSError](err)
-	timeout, ok := errors.AsType[net.Error](err)
-	switch {
-	case unresolved:
-		return "unknown host"
-	case neterr.Is(err, syscall.ECONNREFUSED):
-		return "refused"
-	case neterr.Is(err, syscall.ENETUNREACH, syscall.EHOSTUNREACH):
-		return "no route"
-	case ok && timeout.Timeout():
-		return "timeout"
-	}
-	return ""
 }
 
 func (t *Tool) originNote() string {

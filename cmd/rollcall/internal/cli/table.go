@@ -5,6 +5,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -22,6 +23,18 @@ type Column[T any] struct {
 	Omit   bool        // it does not apply to this list
 }
 
+// Elapsed is a cell with the [AgeOrDash] of a time. A watched list is not printed again because of its value.
+type Elapsed time.Time
+
+func (e Elapsed) String() string { return AgeOrDash(time.Time(e)) }
+
+// watchedTable receives the cells of a table for both parts of a [listOutput].
+type watchedTable struct{ shown, content io.Writer }
+
+func (w watchedTable) Write(p []byte) (int, error) {
+	return io.MultiWriter(w.content, w.shown).Write(p)
+}
+
 // Write writes the header and a row for each item. w must align the cells, as that of [Tool.Print] does.
 func (table Table[T]) Write(w io.Writer, wide bool, items []T) {
 	var headers []string
@@ -35,23 +48,43 @@ func (table Table[T]) Write(w io.Writer, wide bool, items []T) {
 // WriteRows continues [Table.Write] with further items.
 func (table Table[T]) WriteRows(w io.Writer, wide bool, items []T) {
 	columns := table.shown(wide)
+	watched, isWatched := w.(watchedTable)
+	if isWatched {
+		w = watched.shown
+	}
+	cells := make([]any, len(columns))
 	var row []byte
 	for _, item := range items {
-		row = row[:0]
 		for n, c := range columns {
-			if n > 0 {
-				row = append(row, '\t')
-			}
-			value := c.Cell(item)
-			text, isText := value.(string)
-			if !isText {
-				text = fmt.Sprint(value)
-			}
-			row = append(row, printable.Text(text)...)
+			cells[n] = c.Cell(item)
 		}
-		row = append(row, '\n')
+		row = appendRow(row[:0], cells)
 		_, _ = w.Write(row)
+		if isWatched {
+			row = appendRow(row[:0], slices.DeleteFunc(cells, grows))
+			_, _ = watched.content.Write(row)
+		}
 	}
+}
+
+// grows reports whether a cell changes with the time alone.
+func grows(cell any) bool {
+	since, ok := cell.(Elapsed)
+	return ok && !time.Time(since).IsZero()
+}
+
+func appendRow(row []byte, cells []any) []byte {
+	for n, value := range cells {
+		if n > 0 {
+			row = append(row, '\t')
+		}
+		text, isText := value.(string)
+		if !isText {
+			text = fmt.Sprint(value)
+		}
+		row = append(row, printable.Text(text)...)
+	}
+	return append(row, '\n')
 }
 
 func (table Table[T]) shown(wide bool) []Column[T] {

@@ -52,7 +52,7 @@ func (e *Env) Progress(c *cobra.Command, format string, values ...any) {
 // without its full stop, such as "This deletes the namespace test".
 func (t *Tool) ConfirmFirst(c *cobra.Command, consequence string) error {
 	if !t.Yes && (!t.OnTerminal() || !t.Terminals.In) {
-		return Usagef("%s. There is no terminal to ask for confirmation: add --yes", strings.TrimSuffix(consequence, "."))
+		return Usagef("%s. There is no terminal to ask for confirmation: add --yes", consequence)
 	}
 	return t.ConfirmOnTerminal(c, consequence)
 }
@@ -62,7 +62,7 @@ func (t *Tool) ConfirmOnTerminal(c *cobra.Command, consequence string) error {
 	if t.Yes || !t.OnTerminal() || !t.Terminals.In {
 		return nil
 	}
-	Printf(c.ErrOrStderr(), "%s. Continue? [y/N] ", strings.TrimSuffix(consequence, "."))
+	Printf(c.ErrOrStderr(), "%s. Continue? [y/N] ", consequence)
 	answer, err := awaitLine(c, plainLine(c.InOrStdin()))
 	if err == nil && !strings.EqualFold(answer, "y") && !strings.EqualFold(answer, "yes") {
 		return errors.New("not confirmed: nothing was changed")

@@ -139,7 +139,7 @@ func (t *Tool) Admin(address string) (*admin.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	cl = cl.WithTLS(trusted)
+	cl = cl.WithTLS(trusted).ForPeople()
 	if t.consistent {
 		cl = cl.Consistent()
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"iter"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -23,9 +22,6 @@ const (
 	// watchPause is the shortest time between two runs.
 	watchPause = 100 * time.Millisecond
 )
-
-// ageCell matches a result of [Age] in a later column of a table, with the padding around it.
-var ageCell = regexp.MustCompile(`(?m)  +(?:\d+[smhd](?: ago)?(?:  +|$))*`)
 
 // Watchable adds --watch to a list whose RunE is set: the command runs again after a change of one of the
 // topics of the server's stream, or after [watchInterval], and prints its output if that differs.
@@ -74,20 +70,34 @@ func (t *Tool) Watchable(c *cobra.Command, topics ...string) {
 // listRun is the result of one run of a list.
 type listRun struct {
 	out, notes string
+	content    string // see [listOutput]
 	err        error
 }
 
+// listOutput collects the standard output of one run of a list.
+type listOutput struct {
+	shown strings.Builder
+	// content is the same, but has the cells of tables without alignment, and no [Elapsed] times.
+	content strings.Builder
+}
+
+func (o *listOutput) Write(p []byte) (int, error) {
+	o.content.Write(p)
+	return o.shown.Write(p)
+}
+
 func captureList(c *cobra.Command, run func() error) listRun {
-	var out, notes strings.Builder
+	var out listOutput
+	var notes strings.Builder
 	defer c.SetOut(c.OutOrStdout())
 	defer c.SetErr(c.ErrOrStderr())
 	c.SetOut(&out)
 	c.SetErr(&notes)
 	err := run()
-	if err != nil && out.Len() > 0 {
+	if err != nil && out.shown.Len() > 0 {
 		Printf(&notes, "warning: %s\n", err)
 	}
-	return listRun{out.String(), notes.String(), err}
+	return listRun{out: out.shown.String(), notes: notes.String(), content: out.content.String(), err: err}
 }
 
 // showList prints the difference to the last run, and returns the text now shown. A table on a terminal
@@ -101,7 +111,10 @@ func (t *Tool) showList(c *cobra.Command, last, now listRun) listRun {
 	}
 	table := t.Output == "table" || t.Wide()
 	redraw := table && t.OnTerminal()
-	same := last.out == now.out || table && !redraw && ageCell.ReplaceAllString(last.out, "\t") == ageCell.ReplaceAllString(now.out, "\t")
+	same := last.content == now.content
+	if redraw {
+		same = last.out == now.out
+	}
 	if !same {
 		var separator string
 		switch {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"rollcall/internal/protocol/clienthook"
 	"rollcall/internal/text/printable"
 )
 
@@ -73,7 +74,7 @@ func (o *output) Handle(_ context.Context, r slog.Record) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if r.Level < slog.LevelWarn {
-		if r.Message == "connected" && o.offline {
+		if r.Message == clienthook.LogConnected && o.offline {
 			o.offline = false
 			clear(o.logged)
 			writeLine(o.err, "connected")

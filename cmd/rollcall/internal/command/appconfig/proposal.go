@@ -82,7 +82,7 @@ func proposalTable(t *cli.Tool) cli.Table[api.Proposal] {
 		{Header: "NAMESPACE", Omit: !t.AllNamespaces, Cell: func(p api.Proposal) any { return p.Namespace }},
 		{Header: "STATE", Cell: func(p api.Proposal) any { return proposalState(p) }},
 		{Header: "AUTHOR", Cell: func(p api.Proposal) any { return p.Author }},
-		{Header: "AGE", Cell: func(p api.Proposal) any { return cli.AgeOrDash(p.Created) }},
+		{Header: "AGE", Cell: func(p api.Proposal) any { return cli.Elapsed(p.Created) }},
 		{Header: "CHANGES", Cell: func(p api.Proposal) any {
 			names := strings.Join(p.DataIDs, ", ")
 			if more := p.Size - len(p.DataIDs); more > 0 {

@@ -93,7 +93,7 @@ func (r *rollbackCommand) run(c *cobra.Command, cl *admin.Client, args []string)
 		cli.Printf(c.ErrOrStderr(), "note: version %d came from files. Revert it there too, or the next apply is refused\n", live.Number)
 	}
 	if err := r.wait.end(c, cl, versionOf(result)...); err != nil {
-		return fmt.Errorf("%w\nTo wait again, use %s", err, hint.Config("listeners --wait", k))
+		return cli.WithNextStep(err, "To wait again, use "+hint.Config("listeners --wait", k))
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/system/pause"
 )
 
@@ -149,7 +150,7 @@ func (p *process) end() string {
 	if p.cmd.ProcessState.ExitCode() > 0 {
 		log, _ := os.ReadFile(p.logFile())
 		lines := strings.Split(strings.TrimSpace(string(log)), "\n")
-		how = strings.TrimPrefix(lines[len(lines)-1], "rollcall: ")
+		how = strings.TrimPrefix(lines[len(lines)-1], cli.ErrorPrefix)
 	}
 	return fmt.Sprintf("%s has exited (%s)", strings.TrimSpace(p.Name+" "+p.address), how)
 }

@@ -74,9 +74,9 @@ func clientTable() cli.Table[api.Client] {
 		}},
 		{Header: "CONFIGURATIONS", Wide: true, Cell: func(c api.Client) any { return c.Listens }},
 		{Header: "TRANSPORT", Wide: true, Cell: func(c api.Client) any { return c.Transport }},
-		{Header: "AGE", Wide: true, Cell: func(c api.Client) any { return cli.AgeOrDash(c.Since) }},
-		{Header: "IDLE", Wide: true, Cell: func(c api.Client) any { return cli.AgeOrDash(c.LastActive) }},
-		{Header: "LAST ACK", Wide: true, Cell: func(c api.Client) any { return cli.AgeOrDash(c.LastAck) }},
+		{Header: "AGE", Wide: true, Cell: func(c api.Client) any { return cli.Elapsed(c.Since) }},
+		{Header: "IDLE", Wide: true, Cell: func(c api.Client) any { return cli.Elapsed(c.LastActive) }},
+		{Header: "LAST ACK", Wide: true, Cell: func(c api.Client) any { return cli.Elapsed(c.LastAck) }},
 	}
 }
 

@@ -85,8 +85,8 @@ func subscriberTable() cli.Table[api.Subscriber] {
 		{Header: "LIST", Cell: func(s api.Subscriber) any { return subscriptionState(s) }},
 		{Header: "TRANSPORT", Wide: true, Cell: func(s api.Subscriber) any { return s.Transport }},
 		{Header: "CLUSTERS", Wide: true, Cell: func(s api.Subscriber) any { return cmp.Or(s.Clusters, "all") }},
-		{Header: "AGE", Wide: true, Cell: func(s api.Subscriber) any { return cli.AgeOrDash(s.Since) }},
-		{Header: "LAST ACK", Wide: true, Cell: func(s api.Subscriber) any { return cli.AgeOrDash(s.LastAck) }},
+		{Header: "AGE", Wide: true, Cell: func(s api.Subscriber) any { return cli.Elapsed(s.Since) }},
+		{Header: "LAST ACK", Wide: true, Cell: func(s api.Subscriber) any { return cli.Elapsed(s.LastAck) }},
 		{Header: "REFUSALS", Wide: true, Cell: func(s api.Subscriber) any { return s.Refusals }},
 	}
 }

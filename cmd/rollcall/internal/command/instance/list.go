@@ -148,10 +148,10 @@ func stateTable() cli.Table[api.Instance] {
 		{Header: "TRAFFIC", Cell: func(i api.Instance) any { return yesOrNo(i.InTraffic) }},
 		{Header: "WEIGHT", Cell: func(i api.Instance) any { return weightText(i) }},
 		{Header: "KIND", Cell: func(i api.Instance) any { return kindOf(i) }},
-		{Header: "AGE", Cell: func(i api.Instance) any { return cli.AgeOrDash(i.Registered) }},
+		{Header: "AGE", Cell: func(i api.Instance) any { return cli.Elapsed(i.Registered) }},
 		{Header: "NODE", Wide: true, Cell: func(i api.Instance) any { return cmp.Or(i.Node, "-") }},
 		{Header: "CONNECTION", Wide: true, Cell: func(i api.Instance) any { return cmp.Or(i.Connection, "-") }},
-		{Header: "HEARTBEAT", Wide: true, Cell: func(i api.Instance) any { return cli.AgeOrDash(i.LastHeartbeat) }},
+		{Header: "HEARTBEAT", Wide: true, Cell: func(i api.Instance) any { return cli.Elapsed(i.LastHeartbeat) }},
 		{Header: "METADATA", Cell: func(i api.Instance) any { return cmp.Or(selector.MetadataText(i.Metadata), "-") }},
 		{Header: "REASON", Cell: func(i api.Instance) any { return cmp.Or(i.Reason, "-") }},
 	}

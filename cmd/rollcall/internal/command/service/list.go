@@ -201,7 +201,7 @@ func (l *lister) table(list *listing) cli.Table[api.ServiceRow] {
 		}},
 		{Header: "SUBSCRIBERS", Cell: func(s api.ServiceRow) any { return dashUnless(counted, s.Subscribers) }},
 		{Header: "STATE", Cell: func(s api.ServiceRow) any { return dashUnless(counted, stateOf(s)) }},
-		{Header: "CHANGED", Cell: func(s api.ServiceRow) any { return cli.AgeOrDash(s.Changed) }},
+		{Header: "CHANGED", Cell: func(s api.ServiceRow) any { return cli.Elapsed(s.Changed) }},
 		{Header: "DISABLED", Wide: true, Cell: func(s api.ServiceRow) any { return dashUnless(counted, s.Disabled) }},
 		{Header: "IN-TRAFFIC", Wide: true, Cell: func(s api.ServiceRow) any {
 			if s.InTraffic == nil {

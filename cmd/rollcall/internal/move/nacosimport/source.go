@@ -38,8 +38,12 @@ func (s *Source) Open(t *cli.Tool, c *cobra.Command, server string) (*admin.Clie
 		return nil, err
 	}
 	nacos, err := admin.New(server, "", t.Version)
-	if err != nil || s.User == "" {
-		return nacos, err
+	if err != nil {
+		return nil, err
+	}
+	nacos = nacos.ForPeople()
+	if s.User == "" {
+		return nacos, nil
 	}
 	password, err := t.ReadPassword(c, s.PasswordFile, "password of "+s.User+" at "+server+": ")
 	if err != nil {
