@@ -8,13 +8,13 @@ import (
 	"fmt"
 	"maps"
 	"net"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/protocol/httpcall"
 	"rollcall/internal/text/address"
 	"rollcall/naming"
@@ -128,23 +128,35 @@ func (w *drainWait) done(ctx context.Context) bool {
 // ask continues the wait on the server by one round.
 func (w *drainWait) ask(ctx context.Context) (api.Holders, error) {
 	name := api.ServiceNameOf(w.svc)
-	query := httpcall.Query(api.HoldersQuery{ServiceName: name, Address: strings.Join(w.addresses, ",")})
-	var raw rawCall
-	raw.json, _ = json.Marshal(api.Wait{Continue: w.state}) // strings have no error
-	err := w.client.request(ctx, func(ctx context.Context, conn connection) error {
-		s := conn.state().server
-		s.path = address.Server{Path: s.path}.Root()
-		return w.client.call(ctx, s, http.MethodPost, "/rollcall/v1/holders/wait", query, &raw)
-	})
+	query := api.HoldersQuery{ServiceName: name, Address: strings.Join(w.addresses, ",")}
+	p, err := w.client.callOwnAPI(ctx, endpoint.WaitForHolders, query, api.Wait{Continue: w.state})
 	if err != nil {
 		return api.Holders{}, err
 	}
-	var p api.HoldersProgress
-	if err := json.Unmarshal(raw.Body, &p); err != nil {
-		return api.Holders{}, fmt.Errorf("decode the callers: %w", err)
-	}
 	w.state = p.Continue
 	return p.Holders, nil
+}
+
+// callOwnAPI calls an endpoint of Rollcall's own API at the connected server.
+func (c *Client) callOwnAPI[Q, B, R any](
+	ctx context.Context, e endpoint.Endpoint[Q, B, R], query Q, body B,
+) (result R, err error) {
+	var raw rawCall
+	if raw.json, err = json.Marshal(body); err != nil {
+		return result, fmt.Errorf("encode the request: %w", err)
+	}
+	err = c.request(ctx, func(ctx context.Context, conn connection) error {
+		s := conn.state().server
+		s.path = address.Server{Path: s.path}.Root()
+		return c.call(ctx, s, e.Method, e.FullPath(), httpcall.Query(query), &raw)
+	})
+	if err != nil {
+		return result, err
+	}
+	if err := json.Unmarshal(raw.Body, &result); err != nil {
+		return result, fmt.Errorf("decode the answer to %s: %w", e, err)
+	}
+	return result, nil
 }
 
 // callers returns an error with the obstacles and the callers in an answer, nil if none is waited for.

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 func TestTokenFile_IsReadAgain_AndKeepsTheLastToken(t *testing.T) {
@@ -52,10 +53,10 @@ func TestTokenFile_IsReadAgain_AndKeepsTheLastToken(t *testing.T) {
 		valid.Store(step.valid)
 		_, err = hooked{c}.Get(t.Context(), "/any", nil)
 		require.NoError(t, err, step)
-		_, err = cl.Session(t.Context())
+		_, err = cl.Call(t.Context(), endpoint.GetSession, nil, nil)
 		require.NoError(t, err, step)
 	}
-	_, err = cl.WithToken("other").Session(t.Context())
+	_, err = cl.WithToken("other").Call(t.Context(), endpoint.GetSession, nil, nil)
 	require.Error(t, err, "a token replaces the file")
 
 	write("fourth") // without a refusal

@@ -13,6 +13,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
 )
@@ -144,6 +145,7 @@ func (n *Node) adminWith(t *testing.T, token string) *admin.Client {
 // setApprovers turns approval on in the default namespace, or off with an empty role.
 func (n *Node) setApprovers(t *testing.T, role string) error {
 	t.Helper()
-	_, err := n.adminWith(t, n.OperatorToken()).ChangeNamespace(t.Context(), naming.DefaultNamespace, api.NamespaceChange{Approvers: &role})
+	_, err := n.adminWith(t, n.OperatorToken()).Call(t.Context(), endpoint.ChangeNamespace,
+		api.NamespaceQuery{Namespace: naming.DefaultNamespace}, api.NamespaceChange{Approvers: &role})
 	return err
 }

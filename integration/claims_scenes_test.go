@@ -16,6 +16,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 )
 
@@ -95,7 +96,8 @@ func (*claimScene) sdk(t *testing.T, node *Node, labels map[string]string) (*cli
 func (s *claimScene) subscriber(t *testing.T, previous string) (id string) {
 	t.Helper()
 	awaitClaims(t, func() error {
-		all, err := s.admin.Subscribers(t.Context(), api.ServiceName{Service: sceneName})
+		all, err := s.admin.All(t.Context(), endpoint.ListSubscribers,
+			api.SubscribersQuery{ServiceName: api.ServiceName{Service: sceneName}, Sort: api.SubscribersByAddress})
 		if err != nil || len(all.Items) != 1 || all.Items[0].Client == previous {
 			return errors.Join(err, fmt.Errorf("the subscribers are %+v", all.Items))
 		}

@@ -12,6 +12,7 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	adminclient "rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/internal/testing/simulation"
 	"rollcall/internal/wire"
@@ -28,7 +29,8 @@ func TestMute_NamesItsSubject_AndAddsUp(t *testing.T) {
 			}
 		}
 		mute := func(subject, lasts string) error {
-			_, err := admin.Mute(t.Context(), api.MuteRequest{Code: api.ProblemNoInstances, Subject: subject, For: lasts})
+			_, err := admin.Call(t.Context(), endpoint.Mute, nil,
+				api.MuteRequest{Code: api.ProblemNoInstances, Subject: subject, For: lasts})
 			return err
 		}
 		warned := func() (names string) {
@@ -82,19 +84,21 @@ func TestSeverity_OnlyANamespaceMarkedAsNotProductionIsQuiet(t *testing.T) {
 	simulation.Run(t, func(t *testing.T) {
 		n := runNode(t, nodeConfig(t))
 		admin := adminOf(t, n)
-		_, err := admin.CreateNamespace(t.Context(), "prod", api.NamespaceChange{Production: new(true)})
+		_, err := admin.Call(t.Context(), endpoint.CreateNamespace, api.NamespaceQuery{Namespace: "prod"},
+			api.NamespaceChange{Production: new(true)})
 		require.NoError(t, err)
 		breakService(t, n, "bank", "pay")
 		outage := func() api.Problem { return problemtest.Await(t, statusOf(t, n), api.ProblemNoInstances) }
 		require.Equal(t, api.SeverityWarning, outage().Severity)
 		require.Contains(t, outage().Remedy, "`rollcall namespace add bank --production=false`")
-		_, err = admin.CreateNamespace(t.Context(), "bank", api.NamespaceChange{})
+		_, err = admin.Call(t.Context(), endpoint.CreateNamespace, api.NamespaceQuery{Namespace: "bank"},
+			api.NamespaceChange{})
 		require.NoError(t, err)
 		require.Contains(t, outage().Remedy, "`rollcall namespace set bank --production=false`")
 
 		mark := func(c api.NamespaceChange, want api.Severity) {
 			t.Helper()
-			changed, err := admin.ChangeNamespace(t.Context(), "bank", c)
+			changed, err := admin.Call(t.Context(), endpoint.ChangeNamespace, api.NamespaceQuery{Namespace: "bank"}, c)
 			require.NoError(t, err)
 			require.Equal(t, c.Production, changed.Production)
 			require.Equal(t, want, outage().Severity)
@@ -112,7 +116,8 @@ func TestSeverity_OnlyANamespaceMarkedAsNotProductionIsQuiet(t *testing.T) {
 		mark(api.NamespaceChange{Production: new(false)}, api.SeverityNotice)
 		mark(api.NamespaceChange{Unmark: true}, api.SeverityWarning)
 		mark(api.NamespaceChange{Production: new(true)}, api.SeverityWarning)
-		_, err = admin.ChangeNamespace(t.Context(), "bank", api.NamespaceChange{Production: new(true), Unmark: true})
+		_, err = admin.Call(t.Context(), endpoint.ChangeNamespace, api.NamespaceQuery{Namespace: "bank"},
+			api.NamespaceChange{Production: new(true), Unmark: true})
 		require.ErrorContains(t, err, "unmark cannot be combined")
 	})
 }
@@ -125,11 +130,12 @@ func TestMute_WriterOfAService_SeesAndMutesOnlyItsProblems(t *testing.T) {
 		admin, team := adminOf(t, n), userWithRule(t, n, "team", "public:*:naming/read")
 		require.NoError(t, admin.AddRule(t.Context(), "team", api.Rule{Resource: "public:*:naming/own", Action: "w"}))
 		mute := func(by *adminclient.Client, subject, lasts string) error {
-			_, err := by.Mute(t.Context(), api.MuteRequest{Code: api.ProblemNoInstances, Subject: subject, For: lasts})
+			_, err := by.Call(t.Context(), endpoint.Mute, nil,
+				api.MuteRequest{Code: api.ProblemNoInstances, Subject: subject, For: lasts})
 			return err
 		}
 		warned := func(by *adminclient.Client) (names []string) {
-			o, err := by.Overview(t.Context())
+			o, err := by.Call(t.Context(), endpoint.GetOverview, nil, nil)
 			require.NoError(t, err)
 			require.Equal(t, by == team, o.Partial)
 			for _, p := range o.Problems {
@@ -140,7 +146,7 @@ func TestMute_WriterOfAService_SeesAndMutesOnlyItsProblems(t *testing.T) {
 			slices.Sort(names)
 			return names
 		}
-		o, err := team.Overview(t.Context())
+		o, err := team.Call(t.Context(), endpoint.GetOverview, nil, nil)
 		require.NoError(t, err)
 		require.Contains(t, o.Summary, "nothing was checked")
 		require.False(t, o.Safe)
@@ -189,7 +195,8 @@ func TestMute_OfANamespace_LeavesTheOthersAlarming(t *testing.T) {
 		breakService(t, n, "dev", "orders")
 		breakService(t, n, "prod", "orders")
 		wait(t, func() bool { return len(outagesAt(t, n)) == 2 })
-		_, err := adminOf(t, n).Mute(t.Context(), api.MuteRequest{Code: api.ProblemNoInstances, Namespace: "dev", For: "1h"})
+		_, err := adminOf(t, n).Call(t.Context(), endpoint.Mute, nil,
+			api.MuteRequest{Code: api.ProblemNoInstances, Namespace: "dev", For: "1h"})
 		require.NoError(t, err)
 		left := outagesAt(t, n)
 		require.Len(t, left, 1)

@@ -14,6 +14,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/admin"
 	"rollcall/internal/admin/admintest"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
 )
@@ -88,12 +89,13 @@ func TestConfigEvents_NeedTheRightToTheConfiguration(t *testing.T) {
 		user *admin.Client
 		q    api.EventQuery
 	}{{ofService, byDataID}, {ofService, api.EventQuery{DataID: api.AllConfigs}}, {ofConfig, byService}, {ofConfig, api.EventQuery{DataID: "other"}}} {
-		_, err := c.user.Events(ctx, c.q)
+		_, err := c.user.Call(ctx, endpoint.ListEvents, c.q, nil)
 		var refusal *api.Error
 		require.ErrorAs(t, err, &refusal)
 		require.Equal(t, api.CodeForbidden, refusal.Code)
 	}
-	_, err := operator.Events(ctx, api.EventQuery{ServiceName: byService.ServiceName, DataID: "shop"})
+	_, err := operator.Call(ctx, endpoint.ListEvents, api.EventQuery{ServiceName: byService.ServiceName, DataID: "shop"},
+		nil)
 	require.ErrorContains(t, err, "exclude each other")
 }
 
@@ -103,16 +105,16 @@ func TestSyntaxMode_OnlyAdministratorsSetIt_AndTheAuditShowsIt(t *testing.T) {
 	cfg.Auth = DefaultConfig().Auth
 	n := runNode(t, cfg)
 	admin, reader := adminOf(t, n), userWithRule(t, n, "anna", "public:*:*")
-	_, err := reader.SetSyntaxMode(t.Context(), "", api.SyntaxOff)
+	_, err := reader.Call(t.Context(), endpoint.SetSyntaxMode, api.SyntaxQuery{}, api.SyntaxChange{Mode: api.SyntaxOff})
 	require.ErrorContains(t, err, "no role of this user")
-	_, err = reader.SyntaxMode(t.Context(), "prod")
+	_, err = reader.Call(t.Context(), endpoint.GetSyntaxMode, api.SyntaxQuery{Namespace: "prod"}, nil)
 	require.ErrorContains(t, err, "no role of this user")
-	_, err = admin.SetSyntaxMode(t.Context(), "", "strict")
+	_, err = admin.Call(t.Context(), endpoint.SetSyntaxMode, api.SyntaxQuery{}, api.SyntaxChange{Mode: "strict"})
 	require.ErrorContains(t, err, "off, warn or refuse")
 	for _, mode := range []string{api.SyntaxWarn, api.SyntaxRefuse} {
-		_, err = admin.SetSyntaxMode(t.Context(), "", mode)
+		_, err = admin.Call(t.Context(), endpoint.SetSyntaxMode, api.SyntaxQuery{}, api.SyntaxChange{Mode: mode})
 		require.NoError(t, err)
-		setting, err := reader.SyntaxMode(t.Context(), "")
+		setting, err := reader.Call(t.Context(), endpoint.GetSyntaxMode, api.SyntaxQuery{}, nil)
 		require.NoError(t, err)
 		require.Equal(t, api.SyntaxSetting{Namespace: "public", Mode: mode}, setting)
 	}
@@ -125,11 +127,11 @@ func TestSyntaxMode_OnlyAdministratorsSetIt_AndTheAuditShowsIt(t *testing.T) {
 		{DataID: "a.yml", Type: "html", Content: "a: ["}: {},
 		{Type: "json", Content: "[1,\n]"}:                {Format: "json", Broken: true, Line: 1, Column: 3, Message: "a comma cannot follow the last entry"},
 	} {
-		verdict, err := reader.CheckSyntax(t.Context(), text)
+		verdict, err := reader.Call(t.Context(), endpoint.CheckSyntax, nil, text)
 		require.NoError(t, err)
 		require.Equal(t, want, verdict)
 	}
-	_, err = reader.CheckSyntax(t.Context(), api.SyntaxText{Type: "jsno", Content: "{"})
+	_, err = reader.Call(t.Context(), endpoint.CheckSyntax, nil, api.SyntaxText{Type: "jsno", Content: "{"})
 	require.ErrorContains(t, err, `"jsno"`)
 }
 
@@ -183,11 +185,14 @@ func TestConfigChanges_GrayReleasesAreRecorded_AndHousekeepingIsNot(t *testing.T
 	must(admin.ChangeConfig(ctx, k, api.ConfigChange{Content: new("2"), ConfigWrite: api.ConfigWrite{DryRun: true}}))
 	must(admin.SetRelease(ctx, k, release("[")))
 	must(admin.SetRelease(ctx, k, release("2")))
-	must(admin.PromoteRelease(ctx, k, "tag_a", api.ConfigWrite{}))
+	must(admin.Call(ctx, endpoint.PromoteRelease, api.ConfigReleaseEnd{ConfigName: api.ConfigNameOf(k), Release: "tag_a"},
+		nil))
 	must(admin.SetRelease(ctx, k, release("1")))
-	require.NoError(t, admin.ReplaceConfigKey(ctx))
-	must(admin.StopRelease(ctx, k, "tag_a", api.ConfigWrite{}))
-	must(admin.DeleteConfig(ctx, k, api.ConfigWrite{Note: "unused"}))
+	require.NoError(t, admin.Do(ctx, endpoint.ReplaceConfigKey, nil, nil))
+	must(admin.Call(ctx, endpoint.StopRelease, api.ConfigReleaseEnd{ConfigName: api.ConfigNameOf(k), Release: "tag_a"},
+		nil))
+	must(admin.Call(ctx, endpoint.DeleteConfig,
+		api.ConfigRemoval{ConfigName: api.ConfigNameOf(k), ConfigWrite: api.ConfigWrite{Note: "unused"}}, nil))
 	require.NoError(t, n.Close())
 	n = runNode(t, cfg) // it replays its log
 

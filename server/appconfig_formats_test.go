@@ -18,6 +18,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency/peernet"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/config/appconfig"
 )
@@ -179,7 +180,7 @@ func TestReplaceConfigKey(t *testing.T) {
 	backup, _ := backupOf(t, n)
 	former := dataKeyOf(t, n)
 
-	require.NoError(t, adminOf(t, n).ReplaceConfigKey(t.Context()))
+	require.NoError(t, adminOf(t, n).Do(t.Context(), endpoint.ReplaceConfigKey, nil, nil))
 	require.Equal(t, history, versionsOf(t, n, "app.yaml"))
 	require.Len(t, dataKeyOf(t, n), len(former), "the previous key is dropped")
 	records := slices.Concat(n.persistent.Records(naming.ServiceKey{}, appconfig.Collection), n.persistent.Records(naming.ServiceKey{}, appconfig.CollectionVersions))

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/testing/simulation"
 )
 
@@ -40,7 +41,7 @@ func auditCall(t *testing.T, n *Node, line, body string, headers ...string) (sta
 func auditOf(t *testing.T, n *Node, q api.AuditQuery) (lines []api.AuditLine) {
 	t.Helper()
 	for q.Size = 7; ; {
-		page, err := adminOf(t, n).Audit(t.Context(), q)
+		page, err := adminOf(t, n).Call(t.Context(), endpoint.ListAudit, q, nil)
 		require.NoError(t, err)
 		if lines, q.After = append(lines, page.Items...), page.Next; q.After == "" {
 			require.Len(t, lines, page.Total)

@@ -11,13 +11,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 )
 
 func TestRotateCA_BackupDuringARotation_ContinuesIt(t *testing.T) {
 	t.Parallel()
 	source, target := runNode(t, folderConfig(t, t.TempDir())), runNode(t, folderConfig(t, t.TempDir()))
-	require.NoError(t, adminOf(t, source).RotateCA(t.Context(), api.CAPrepare))
-	require.NoError(t, adminOf(t, source).RotateCA(t.Context(), api.CASwitch))
+	require.NoError(t, adminOf(t, source).Do(t.Context(), endpoint.RotateCA, nil, api.CARotation{Step: api.CAPrepare}))
+	require.NoError(t, adminOf(t, source).Do(t.Context(), endpoint.RotateCA, nil, api.CARotation{Step: api.CASwitch}))
 	backup, _ := backupOf(t, source)
 	options := api.RestoreOptions{SecretFile: readAll(t, filepath.Join(source.cfg.DataDir, "secret"))}
 	done, err := adminOf(t, target).RestoreSnapshotWith(t.Context(), bytes.NewReader(backup), options)
@@ -27,7 +28,7 @@ func TestRotateCA_BackupDuringARotation_ContinuesIt(t *testing.T) {
 	require.Contains(t, string(shown), "a CA that TLS clients must trust")
 	var bundles []string
 	for _, n := range []*Node{source, target} {
-		require.NoError(t, adminOf(t, n).RotateCA(t.Context(), api.CADrop))
+		require.NoError(t, adminOf(t, n).Do(t.Context(), endpoint.RotateCA, nil, api.CARotation{Step: api.CADrop}))
 		bundle, err := adminOf(t, n).Authority(t.Context())
 		require.NoError(t, err)
 		bundles = append(bundles, bundle)
@@ -40,7 +41,7 @@ func TestRotateCA_KeepsConfigurationsThatTheOldCAProtects(t *testing.T) {
 	cfg := folderConfig(t, readFixture(t, lastRelease).unpack(t, "snapshot"))
 	n := runNode(t, cfg)
 	history := versionsOf(t, n, "app.yaml")
-	require.NoError(t, adminOf(t, n).RotateCA(t.Context(), api.CANow))
+	require.NoError(t, adminOf(t, n).Do(t.Context(), endpoint.RotateCA, nil, api.CARotation{Step: api.CANow}))
 	require.NoError(t, n.Close())
 	require.Equal(t, history, versionsOf(t, runNode(t, cfg), "app.yaml"))
 }
@@ -58,7 +59,7 @@ func TestRotateCA_WithOwnCertificate_ReplacesTheProof(t *testing.T) {
 
 	require.NoError(t, n.guard.MakeAuthority(t.Context()))
 	before := n.guard.Prove("", "").Key
-	require.NoError(t, adminOf(t, n).RotateCA(t.Context(), api.CANow))
+	require.NoError(t, adminOf(t, n).Do(t.Context(), endpoint.RotateCA, nil, api.CARotation{Step: api.CANow}))
 	require.NotEqual(t, before, n.guard.Prove("", "").Key)
 	lines := auditOf(t, n, api.AuditQuery{Kind: api.AuditKey})
 	require.Len(t, lines, 1)

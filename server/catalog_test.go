@@ -11,6 +11,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/problem"
 	"rollcall/naming"
 )
@@ -36,14 +37,16 @@ func TestCatalog_CountsSubscribersAndReportsLimits(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, []int{list.Items[0].Subscribers, list.Items[1].Subscribers}, sort)
 	}
-	list, err := admin.Namespaces(t.Context())
+	list, err := admin.All(t.Context(), endpoint.ListNamespaces, api.Page{})
 	require.NoError(t, err)
 	require.Equal(t, "limit-services", list.Items[0].Limit)
 	require.InDelta(t, 0.5, list.Items[0].LimitUsed, 0)
 
-	_, err = admin.CreateNamespace(t.Context(), "first", api.NamespaceChange{})
+	_, err = admin.Call(t.Context(), endpoint.CreateNamespace, api.NamespaceQuery{Namespace: "first"},
+		api.NamespaceChange{})
 	require.NoError(t, err)
-	_, err = admin.CreateNamespace(t.Context(), "second", api.NamespaceChange{})
+	_, err = admin.Call(t.Context(), endpoint.CreateNamespace, api.NamespaceQuery{Namespace: "second"},
+		api.NamespaceChange{})
 	var refused *api.Error
 	require.ErrorAs(t, err, &refused)
 	require.Equal(t, api.CodeLimit, refused.Code)

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
@@ -54,7 +55,8 @@ func registerWeb(t *testing.T, n *Node, serverURL string) {
 
 func changeWebCheck(t *testing.T, n *Node, change api.CheckChange) (api.CheckSettings, error) {
 	t.Helper()
-	return adminOf(t, n).ChangeCheck(t.Context(), api.ClusterName{ServiceName: api.ServiceNameOf(publicService("web"))}, change)
+	return adminOf(t, n).Call(t.Context(), endpoint.ChangeCheckSettings,
+		api.ClusterName{ServiceName: api.ServiceNameOf(publicService("web"))}, change)
 }
 
 func setWebCheck(t *testing.T, n *Node, change api.CheckChange) api.CheckSettings {
@@ -85,7 +87,7 @@ func TestCheckCredentials_SurviveRotationsAndRestores(t *testing.T) {
 		require.Equal(t, 8, described.Format)
 
 		changes := len(auditOf(t, n, api.AuditQuery{Service: "web"}))
-		require.NoError(t, admin.ReplaceConfigKey(t.Context()))
+		require.NoError(t, admin.Do(t.Context(), endpoint.ReplaceConfigKey, nil, nil))
 		preview, err := admin.RestoreSnapshot(t.Context(), bytes.NewReader(backup.Bytes()), true)
 		require.NoError(t, err)
 		require.Empty(t, preview.Differences, "the check has only another key")

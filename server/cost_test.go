@@ -97,7 +97,7 @@ func checkAllocation(t *testing.T, what, input string, send func() string) {
 	t.Errorf("%s = %.12q allocates %d MB: %.80q", what, input, (after.TotalAlloc-before.TotalAlloc)>>20, answer)
 }
 
-func (w *costWalk) walkBodies(t *testing.T, e *endpoint, values map[string]string) {
+func (w *costWalk) walkBodies(t *testing.T, e *describedEndpoint, values map[string]string) {
 	t.Helper()
 	if e.method == "GET" {
 		return
@@ -110,7 +110,7 @@ func (w *costWalk) walkBodies(t *testing.T, e *endpoint, values map[string]strin
 }
 
 // walkValues replaces one parameter or field of a valid request.
-func (w *costWalk) walkValues(t *testing.T, e *endpoint, values map[string]string, name string) {
+func (w *costWalk) walkValues(t *testing.T, e *describedEndpoint, values map[string]string, name string) {
 	t.Helper()
 	const mark = "@costly@"
 	values[name], values["body."+name] = mark, mark

@@ -14,6 +14,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
@@ -185,7 +186,7 @@ func TestDNS_StatusShowsNamesThatFail(t *testing.T) {
 	admin, err := admin.New(n.HTTPAddr(), "", "test")
 	require.NoError(t, err)
 	problems := func() (out []string) {
-		o, err := admin.Overview(t.Context())
+		o, err := admin.Call(t.Context(), endpoint.GetOverview, nil, nil)
 		require.NoError(t, err)
 		for _, p := range o.Problems {
 			require.NotEmpty(t, p.Remedy)

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/testing/simulation"
 )
 
@@ -41,7 +42,7 @@ func (o fixtureOperation) checkApprovers(t *testing.T, n *Node) {
 	if o.Approvers == nil {
 		return
 	}
-	namespaces, err := operatorOf(t, n).Namespaces(t.Context())
+	namespaces, err := operatorOf(t, n).All(t.Context(), endpoint.ListNamespaces, api.Page{})
 	require.NoError(t, err)
 	got := make(map[string]api.Namespace)
 	for _, namespace := range namespaces.Items {
@@ -62,7 +63,7 @@ func (o fixtureOperation) checkMutes(t *testing.T, n *Node, restored bool) {
 			return string(p.Code) == code && p.MutedUntil.Equal(end) && (subject == "" || subject == p.Service || subject == p.Subject)
 		}
 		wait(t, func() bool {
-			overview, err := admin.Overview(t.Context())
+			overview, err := admin.Call(t.Context(), endpoint.GetOverview, nil, nil)
 			return err == nil && slices.ContainsFunc(overview.Notices, muted)
 		})
 	}

@@ -18,6 +18,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/testing/simulation"
 )
 
@@ -156,7 +157,8 @@ func TestFormats_EventsOfRelease050_AreKept(t *testing.T) {
 	t.Parallel()
 	admin := operatorOf(t, runNode(t, folderConfig(t, readRelease(t, "1b8ec5e").unpack(t, "standalone-15"))))
 	wait(t, func() bool {
-		events, err := admin.Events(t.Context(), api.EventQuery{Address: "127.1.0.1:5432", Kind: "registered"})
+		events, err := admin.Call(t.Context(), endpoint.ListEvents,
+			api.EventQuery{Address: "127.1.0.1:5432", Kind: "registered"}, nil)
 		return err == nil && slices.ContainsFunc(events.Items, func(e api.Event) bool { return e.ID == "7eb101e14a5d0c1b" })
 	})
 }
@@ -226,7 +228,7 @@ func awaitProblem(t *testing.T, n *Node, code api.ProblemCode) {
 	t.Helper()
 	admin := operatorOf(t, n)
 	wait(t, func() bool {
-		o, err := admin.Overview(t.Context())
+		o, err := admin.Call(t.Context(), endpoint.GetOverview, nil, nil)
 		return err == nil && slices.ContainsFunc(o.Problems, func(p api.Problem) bool { return p.Code == code })
 	})
 }
@@ -254,7 +256,7 @@ func (f *fixture) checkAccess(t *testing.T, n *Node, want fixtureAccess) {
 		require.Equal(t, status, got, "%s: %s", path, body)
 	}
 	if want.Production != nil {
-		namespaces, err := operatorOf(t, n).Namespaces(t.Context())
+		namespaces, err := operatorOf(t, n).All(t.Context(), endpoint.ListNamespaces, api.Page{})
 		require.NoError(t, err)
 		marks := make(map[string]*bool)
 		for _, namespace := range namespaces.Items {

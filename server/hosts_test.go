@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 )
 
@@ -130,6 +131,6 @@ func TestServices_FailingOrder_KeepsAnExpiredServiceUntilItsOutageIsDismissed(t 
 	require.Equal(t, []string{"NEW", "OLD"}, list.Groups)
 	require.Equal(t, 1, list.Items[0].Subscribers)
 
-	require.NoError(t, adminOf(t, n).DismissOutage(t.Context(), api.ServiceNameOf(lost)))
+	require.NoError(t, adminOf(t, n).Do(t.Context(), endpoint.DismissOutage, api.ServiceNameOf(lost), nil))
 	require.Equal(t, []string{"kept"}, names("sort=failing"))
 }

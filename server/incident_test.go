@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/internal/testing/simulation"
 	"rollcall/internal/wire"
@@ -156,14 +157,16 @@ func TestIncident_FollowsAGrayReleaseThroughItsEnd(t *testing.T) {
 		publishOrdersYAML(t, n, "pool: 0", canary)
 		crash()
 		awaitChange(t, n, api.ProblemNoInstances)
-		_, err := admin.PromoteRelease(t.Context(), ordersYAML(), "", api.ConfigWrite{})
+		_, err := admin.Call(t.Context(), endpoint.PromoteRelease,
+			api.ConfigReleaseEnd{ConfigName: api.ConfigNameOf(ordersYAML())}, nil)
 		require.NoError(t, err)
 		p := awaitChange(t, n, api.ProblemNoInstances)
 		require.Contains(t, p.ChangedBefore.Items[0].Text, "; since promoted as version 3")
 		require.Contains(t, p.Remedy, "--to 1 --if-number 3`")
 
 		publishOrdersYAML(t, n, "pool: 7", canary)
-		_, err = admin.StopRelease(t.Context(), ordersYAML(), "", api.ConfigWrite{})
+		_, err = admin.Call(t.Context(), endpoint.StopRelease,
+			api.ConfigReleaseEnd{ConfigName: api.ConfigNameOf(ordersYAML())}, nil)
 		require.NoError(t, err)
 		crash()
 		wait(t, func() bool {
@@ -413,7 +416,7 @@ func TestIncident_ACrashLoopIsListedFirst_AndItsChangeIsShownOnlyToReaders(t *te
 
 		require.NoError(t, n.registry.ChangeNamespace(t.Context(), naming.DefaultNamespace, api.NamespaceChange{Production: new(false)}))
 		require.Equal(t, api.SeverityNotice, problemtest.Await(t, status, api.ProblemInstancesRestarting).Severity)
-		require.NoError(t, admin.DismissOutage(t.Context(), api.ServiceName{Service: "orders"}))
+		require.NoError(t, admin.Do(t.Context(), endpoint.DismissOutage, api.ServiceName{Service: "orders"}, nil))
 		problemtest.AwaitEnd(t, status, api.ProblemInstancesRestarting)
 	})
 }

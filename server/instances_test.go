@@ -11,6 +11,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/consistency"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/system/socket"
 	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
@@ -57,7 +58,8 @@ func TestInstances_FactsAndRemovalsReachOtherNodes(t *testing.T) {
 		}
 		i := find("connected", 2).Items[0]
 		require.Equal(t, []string{holder.cfg.Node, api.HealthConnection}, []string{i.Node, i.Health.Cause})
-		_, err = admin.RemoveInstances(t.Context(), api.InstanceTarget{InstanceFilter: api.InstanceFilter{ServiceName: i.ServiceName, Address: i.Address}})
+		_, err = admin.Call(t.Context(), endpoint.RemoveInstances,
+			api.InstanceTarget{InstanceFilter: api.InstanceFilter{ServiceName: i.ServiceName, Address: i.Address}}, nil)
 		require.NoError(t, err)
 		require.Equal(t, "127.0.0.1:2", find("connected", 1).Items[0].Address, "the rest of the batch stays")
 		wait(t, func() bool { return removals.Load() == 3 })
@@ -69,7 +71,7 @@ func TestInstances_FactsAndRemovalsReachOtherNodes(t *testing.T) {
 		_, err = admin.AddInstance(t.Context(), db, api.Registration{Address: listener.Addr().String(), Ephemeral: new(false)})
 		require.NoError(t, err)
 		wait(t, func() bool {
-			probes, err := admin.Probe(t.Context(), api.InstanceFilter{ServiceName: db})
+			probes, err := admin.Call(t.Context(), endpoint.Probe, api.InstanceFilter{ServiceName: db}, nil)
 			return err == nil && len(probes.Items) == 3 && !slices.ContainsFunc(probes.Items, func(p api.Probe) bool { return p.Result != api.ProbePassed })
 		})
 	})

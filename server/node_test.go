@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/internal/system/socket"
@@ -56,7 +57,7 @@ func statusOf(t *testing.T, n *Node) problemtest.Status {
 	t.Helper()
 	admin := adminOf(t, n)
 	return func() api.Overview {
-		o, err := admin.Overview(t.Context())
+		o, err := admin.Call(t.Context(), endpoint.GetOverview, nil, nil)
 		require.NoError(t, err)
 		return o
 	}

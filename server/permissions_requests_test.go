@@ -25,8 +25,8 @@ import (
 	"rollcall/server/internal/config/appconfig"
 )
 
-// endpoint is an operation of /openapi.yaml.
-type endpoint struct {
+// describedEndpoint is an operation of /openapi.yaml.
+type describedEndpoint struct {
 	method, path string
 	attempts     []attempt
 	Parameters   []struct {
@@ -43,12 +43,12 @@ type endpoint struct {
 	} `yaml:"requestBody"`
 }
 
-func (e *endpoint) String() string { return e.method + " " + e.path }
+func (e *describedEndpoint) String() string { return e.method + " " + e.path }
 
-func endpointsOf(t *testing.T, n *Node) (all []*endpoint) {
+func endpointsOf(t *testing.T, n *Node) (all []*describedEndpoint) {
 	t.Helper()
 	var doc struct {
-		Paths map[string]map[string]*endpoint
+		Paths map[string]map[string]*describedEndpoint
 	}
 	_, text := request(t, n, "GET", "/openapi.yaml", nil)
 	require.NoError(t, yaml.Unmarshal([]byte(text), &doc))
@@ -59,7 +59,7 @@ func endpointsOf(t *testing.T, n *Node) (all []*endpoint) {
 			all = append(all, e)
 		}
 	}
-	slices.SortFunc(all, func(a, b *endpoint) int { return cmp.Compare(a.String(), b.String()) })
+	slices.SortFunc(all, func(a, b *describedEndpoint) int { return cmp.Compare(a.String(), b.String()) })
 	return all
 }
 
@@ -190,7 +190,7 @@ func valuesOf(text string) map[string]string {
 }
 
 // names returns the parameters and fields that an endpoint reads, also those that its description lacks.
-func (e *endpoint) names() []string {
+func (e *describedEndpoint) names() []string {
 	names := slices.Collect(maps.Keys(e.RequestBody.Content["application/json"].Schema.Properties))
 	for _, p := range e.Parameters {
 		names = append(names, p.Name)
@@ -202,7 +202,7 @@ func (e *endpoint) names() []string {
 }
 
 // undescribed returns the parameters that select another call on the path of an endpoint.
-func (e *endpoint) undescribed() []string {
+func (e *describedEndpoint) undescribed() []string {
 	return map[string][]string{
 		"GET /nacos/v1/cs/configs":  {"export", "exportV2", "ids"},
 		"POST /nacos/v1/cs/configs": {"import", "clone", "namespace"},
@@ -210,7 +210,7 @@ func (e *endpoint) undescribed() []string {
 }
 
 // addAttempts makes the different requests that the guesses and the keys give.
-func (e *endpoint) addAttempts(t *testing.T) {
+func (e *describedEndpoint) addAttempts(t *testing.T) {
 	t.Helper()
 	names, seen := e.names(), make(map[string]bool)
 	for guess := range strings.SplitSeq(guesses, "\n") {
@@ -230,7 +230,7 @@ func (e *endpoint) addAttempts(t *testing.T) {
 	}
 }
 
-func (e *endpoint) attempt(t *testing.T, k naming.ServiceKey, values map[string]string) attempt {
+func (e *describedEndpoint) attempt(t *testing.T, k naming.ServiceKey, values map[string]string) attempt {
 	t.Helper()
 	fill := strings.NewReplacer("NS", k.Namespace, "GROUP", k.Group, "NAME", k.Name, "ID", fmt.Sprint(appconfig.ID(k))).Replace
 	a, query := attempt{method: e.method, target: e.path, key: k, dryRun: values["dryRun"] != ""}, url.Values{}

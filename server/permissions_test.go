@@ -166,7 +166,7 @@ func (p *worldPair) compare(t *testing.T, endpoint string, request any, a, b str
 }
 
 // compareEndpoints sends the writes last.
-func (p *worldPair) compareEndpoints(t *testing.T, endpoints []*endpoint) {
+func (p *worldPair) compareEndpoints(t *testing.T, endpoints []*describedEndpoint) {
 	t.Helper()
 	for _, writes := range []bool{false, true} {
 		for _, e := range endpoints {
@@ -181,7 +181,7 @@ func (p *worldPair) compareEndpoints(t *testing.T, endpoints []*endpoint) {
 
 // worthGuessing is false if all plain requests to an endpoint of Nacos have got 403: the user lacks its permission, so no
 // handler reads the parameters.
-func (p *worldPair) worthGuessing(e *endpoint) bool {
+func (p *worldPair) worthGuessing(e *describedEndpoint) bool {
 	seen := p.statuses[e.String()]
 	return len(seen) != 1 || !seen["403"] || strings.HasPrefix(e.path, "/rollcall/") && len(p.a.user) > 0
 }

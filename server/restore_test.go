@@ -13,6 +13,7 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/internal/account"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
@@ -41,7 +42,7 @@ func undo(t *testing.T, n *Node, done api.Restored) api.Restored {
 
 func userNames(t *testing.T, n *Node) (names []string) {
 	t.Helper()
-	users, err := operatorOf(t, n).Users(t.Context())
+	users, err := operatorOf(t, n).CallForm(t.Context(), endpoint.ListUsers, endpoint.AccountsQuery{})
 	require.NoError(t, err)
 	for _, u := range users {
 		names = append(names, u.Name)
@@ -78,9 +79,9 @@ func TestRestore_OwnSnapshot_KeepsAccessAndKeys_AndCanBeUndone(t *testing.T) {
 
 		require.NoError(t, operatorOf(t, n).RemoveUser(ctx, "anna"))
 		addWriter(t, n, "ben")
-		require.NoError(t, operatorOf(t, n).RotateCA(ctx, api.CANow))
+		require.NoError(t, operatorOf(t, n).Do(ctx, endpoint.RotateCA, nil, api.CARotation{Step: api.CANow}))
 		require.NoError(t, n.guard.ReplaceKeys(ctx))
-		require.NoError(t, operatorOf(t, n).ReplaceConfigKey(ctx))
+		require.NoError(t, operatorOf(t, n).Do(ctx, endpoint.ReplaceConfigKey, nil, nil))
 		requireStatuses(t, n, 200, lostPublish+"0")
 		ca := authorityOf(t, n)
 		dataKey, _, err := n.guard.DataKey()

@@ -10,6 +10,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/internal/testing/simulation"
 	"rollcall/naming"
@@ -59,7 +60,8 @@ func TestOverview_OutageIsTheSameAtAllNodes_AndSurvivesARollingRestart(t *testin
 			wait(t, func() bool { return slices.Equal(want, outagesAt(t, n)) })
 		}
 
-		require.NoError(t, adminOf(t, nodes[2]).DismissOutage(t.Context(), api.ServiceName{Service: "orders"}))
+		require.NoError(t,
+			adminOf(t, nodes[2]).Do(t.Context(), endpoint.DismissOutage, api.ServiceName{Service: "orders"}, nil))
 		problemtest.AwaitEnd(t, statusOf(t, nodes[0]), api.ProblemNoInstances)
 		lines := auditOf(t, nodes[2], api.AuditQuery{Service: "orders", Kind: api.AuditService})
 		require.Len(t, lines, 1)

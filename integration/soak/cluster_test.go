@@ -19,6 +19,7 @@ import (
 	"rollcall/client"
 	"rollcall/integration"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/testing/providertest"
 	"rollcall/naming"
 )
@@ -86,8 +87,10 @@ func startCluster(t *testing.T) *cluster {
 		t.Cleanup(func() { _ = n.resident.Close() })
 		c.nodes = append(c.nodes, n)
 	}
-	require.NoError(t, c.nodes[0].admin.Bind(ctx, "writer", api.Binding{Provider: workloads, Subject: "job-*"}))
-	require.NoError(t, errorOf(c.nodes[0].admin.CreateNamespace(ctx, reviewed, api.NamespaceChange{Approvers: new("writer")})))
+	require.NoError(t, c.nodes[0].admin.Do(ctx, endpoint.Bind,
+		api.BindingQuery{Role: "writer", Binding: api.Binding{Provider: workloads, Subject: "job-*"}}, nil))
+	require.NoError(t, errorOf(c.nodes[0].admin.Call(ctx, endpoint.CreateNamespace,
+		api.NamespaceQuery{Namespace: reviewed}, api.NamespaceChange{Approvers: new("writer")})))
 	c.site = c.startLink(t, token)
 	return c
 }

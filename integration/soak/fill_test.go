@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 )
 
 // store is something bounded in a node, which grows until it is full.
@@ -103,7 +104,7 @@ func (c *cluster) anyAudited() round {
 // those of applications.
 func auditFull(setUp time.Time) func(context.Context, *node) error {
 	return func(ctx context.Context, n *node) error {
-		lines, err := n.admin.Audit(ctx, api.AuditQuery{Until: setUp})
+		lines, err := n.admin.Call(ctx, endpoint.ListAudit, api.AuditQuery{Until: setUp}, nil)
 		if err == nil && len(lines.Items) > 0 {
 			err = errors.New("it still has the lines of the set-up")
 		}

@@ -17,6 +17,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/integration"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 )
 
@@ -173,7 +174,8 @@ func (c *cluster) check(ctx context.Context) error {
 		settings := api.CheckChange{Type: new("HTTP"), Path: new("/"), IntervalMs: new(int32(500)), Rise: new(1), Fall: new(1), Strict: new(true)}
 		err := steps(
 			func() error {
-				return errorOf(c.any().admin.ChangeCheck(ctx, api.ClusterName{ServiceName: nameOf(svc)}, settings))
+				return errorOf(c.any().admin.Call(ctx, endpoint.ChangeCheckSettings, api.ClusterName{ServiceName: nameOf(svc)},
+					settings))
 			},
 			count.becomes(ctx, 0))
 		if failing.Store(false); err != nil {

@@ -11,19 +11,23 @@ import (
 
 	"rollcall/api"
 	"rollcall/integration"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 )
 
 // changeSettings creates and deletes a namespace, and a service in it.
 func (c *cluster) changeSettings(ctx context.Context) error {
 	admin, svc := c.any().admin, api.ServiceName{Namespace: c.name("namespace"), Group: c.name("group"), Service: c.name("service")}
-	defer cleanUp(func(ctx context.Context) error { return admin.DeleteNamespace(ctx, svc.Namespace) })
+	namespace := api.NamespaceQuery{Namespace: svc.Namespace}
+	defer cleanUp(func(ctx context.Context) error { return admin.Do(ctx, endpoint.DeleteNamespace, namespace, nil) })
 	return steps(
-		func() error { return errorOf(admin.CreateNamespace(ctx, svc.Namespace, api.NamespaceChange{})) },
+		func() error {
+			return errorOf(admin.Call(ctx, endpoint.CreateNamespace, namespace, api.NamespaceChange{}))
+		},
 		func() error {
 			return errorOf(admin.ChangeService(ctx, svc, api.ServiceChange{Create: true, ProtectThreshold: new(0.5)}))
 		},
-		func() error { return admin.DeleteService(ctx, svc) })
+		func() error { return admin.Do(ctx, endpoint.DeleteService, svc, nil) })
 }
 
 // logIn begins and ends a session as a browser does. The ended one is refused.

@@ -18,6 +18,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/integration"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 )
 
@@ -90,7 +91,7 @@ func (c *cluster) crash(ctx context.Context) error {
 			return accepted(conn.TryCall("ConfigQueryRequest", integration.Fields{"group": svc.Group, "dataId": svc.Name}))
 		}
 		reported := func() error {
-			o, err := n.admin.Overview(ctx)
+			o, err := n.admin.Call(ctx, endpoint.GetOverview, nil, nil)
 			if err == nil && !slices.ContainsFunc(o.Problems, named) {
 				err = fmt.Errorf("%s has no problem", svc.Name)
 			}

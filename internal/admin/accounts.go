@@ -7,17 +7,10 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
 	"rollcall/api"
-)
-
-// Paths of Rollcall's own API for accounts.
-const (
-	pathUsers   = "/rollcall/v1/users"
-	pathRoles   = "/rollcall/v1/roles"
-	pathSecrets = "/rollcall/v1/secrets"
+	"rollcall/internal/endpoint"
 )
 
 // Login returns a token for a name and a password, and its lifetime in seconds.
@@ -45,96 +38,48 @@ func (c *Client) Login(ctx context.Context, name, password string) (token string
 
 func wrongLogin(e *refusedError) bool { return strings.Contains(e.text, unknownUser) }
 
-// Users returns all users.
-func (c *Client) Users(ctx context.Context) (list []api.User, err error) {
-	return list, c.call(ctx, http.MethodGet, pathUsers, url.Values{}, &list)
-}
-
 // AddUser creates a user. Without a password it is an application, which needs a secret. hash is a
 // password hash of Nacos instead of a password. The first user must be forced if clients without a
 // login use the server.
 func (c *Client) AddUser(ctx context.Context, name, password, hash string, roles []string, force bool) error {
-	return c.call(ctx, http.MethodPost, pathUsers, url.Values{
-		"username": {name}, "password": {password}, "hash": {hash}, "roles": {strings.Join(roles, ",")}, "force": {strconv.FormatBool(force)},
-	}, nil)
-}
-
-// ChangeUser changes a user: its password, or whether it is disabled, or it ends its logins.
-func (c *Client) ChangeUser(ctx context.Context, name string, change url.Values) error {
-	return c.call(ctx, http.MethodPut, pathUsers+"/"+url.PathEscape(name), change, nil)
+	u := endpoint.NewUser{Name: name, Password: password, Hash: hash, Roles: strings.Join(roles, ","), Force: force}
+	return c.DoForm(ctx, endpoint.AddUser, u)
 }
 
 // RemoveUser deletes a user with its secrets.
 func (c *Client) RemoveUser(ctx context.Context, name string) error {
-	return c.call(ctx, http.MethodDelete, pathUsers+"/"+url.PathEscape(name), nil, nil)
+	return c.DoForm(ctx, endpoint.RemoveUser, endpoint.UserPath{User: name})
 }
 
 // Grant gives a role to a user; with false it takes it.
 func (c *Client) Grant(ctx context.Context, name, role string, on bool) error {
-	method := http.MethodPut
+	e := endpoint.GrantRole
 	if !on {
-		method = http.MethodDelete
+		e = endpoint.RevokeRole
 	}
-	return c.call(ctx, method, pathUsers+"/"+url.PathEscape(name)+"/roles/"+url.PathEscape(role), nil, nil)
-}
-
-// Roles returns all roles with their rules.
-func (c *Client) Roles(ctx context.Context) (list []api.Role, err error) {
-	return list, c.call(ctx, http.MethodGet, pathRoles, nil, &list)
+	return c.DoForm(ctx, e, endpoint.GrantPath{User: name, Role: role})
 }
 
 // AddRule adds a rule to a role, which it creates if needed.
 func (c *Client) AddRule(ctx context.Context, role string, r api.Rule) error {
-	return c.call(ctx, http.MethodPut, pathRoles+"/"+url.PathEscape(role), ruleQuery(r), nil)
+	return c.DoForm(ctx, endpoint.AddRule, endpoint.NewRule{Role: role, Resource: r.Resource, Action: r.Action})
 }
 
 // RemoveRule removes a rule of a role, or the whole role if the rule is empty.
 func (c *Client) RemoveRule(ctx context.Context, role string, r api.Rule) error {
-	return c.call(ctx, http.MethodDelete, pathRoles+"/"+url.PathEscape(role), ruleQuery(r), nil)
-}
-
-func ruleQuery(r api.Rule) url.Values {
-	return url.Values{"resource": {r.Resource}, "action": {r.Action}}
-}
-
-// Secrets returns the secrets of all applications without their texts.
-func (c *Client) Secrets(ctx context.Context) (list []api.Secret, err error) {
-	return list, c.call(ctx, http.MethodGet, pathSecrets, nil, &list)
+	return c.DoForm(ctx, endpoint.RemoveRule, endpoint.RuleRemoval{Role: role, Resource: r.Resource, Action: r.Action})
 }
 
 // AddSecret makes a secret with which an application logs in.
 func (c *Client) AddSecret(ctx context.Context, name string) (string, error) {
-	var answer struct {
-		Secret string `json:"secret"`
-	}
-	err := c.call(ctx, http.MethodPost, pathSecrets, url.Values{"username": {name}}, &answer)
+	answer, err := c.CallForm(ctx, endpoint.AddSecret, endpoint.SecretOwner{User: name})
 	return answer.Secret, err
-}
-
-// RemoveSecret removes the secret with an id that begins with a text.
-func (c *Client) RemoveSecret(ctx context.Context, id string) error {
-	return c.call(ctx, http.MethodDelete, pathSecrets+"/"+url.PathEscape(id), nil, nil)
-}
-
-// ReplaceKey replaces the key that signs tokens. With now all logins end.
-func (c *Client) ReplaceKey(ctx context.Context, now bool) error {
-	return c.call(ctx, http.MethodPost, "/rollcall/v1/keys", url.Values{"now": {strconv.FormatBool(now)}}, nil)
-}
-
-// Refusals returns the callers that all nodes have refused.
-func (c *Client) Refusals(ctx context.Context) (api.List[api.Refusal], error) {
-	return callAPI[api.List[api.Refusal]](ctx, c, http.MethodGet, "refusals", nil, nil)
-}
-
-// Session returns the user, the roles and the permissions that the server sees for this client.
-func (c *Client) Session(ctx context.Context) (api.Session, error) {
-	return callAPI[api.Session](ctx, c, http.MethodGet, "session", nil, nil)
 }
 
 // ConsoleLink returns a URL that logs one browser in to the web console as the operator. It needs the
 // operator's token of the server.
 func (c *Client) ConsoleLink(ctx context.Context) (string, error) {
-	link, err := callAPI[api.ConsoleLink](ctx, c, http.MethodPost, "console/link", nil, nil)
+	link, err := c.Call(ctx, endpoint.NewConsoleLink, nil, nil)
 	if err != nil {
 		return "", err
 	}
@@ -149,9 +94,4 @@ func (c *Client) ConsoleLink(ctx context.Context) (string, error) {
 		console.Host, console.Path = net.JoinHostPort(host, port), "/console/"
 	}
 	return link.URL(console.String()), nil
-}
-
-// Audit returns one page of the audit, the newest line first.
-func (c *Client) Audit(ctx context.Context, q api.AuditQuery) (api.List[api.AuditLine], error) {
-	return callAPI[api.List[api.AuditLine]](ctx, c, http.MethodGet, "audit", q, nil)
 }

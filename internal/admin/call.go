@@ -1,11 +1,8 @@
 package admin
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
-	"encoding/json/jsontext"
-	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -13,15 +10,12 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"time"
 
+	"rollcall/internal/endpoint"
 	"rollcall/internal/protocol/httpcall"
 	"rollcall/internal/system/redirect"
 	"rollcall/internal/text/address"
 )
-
-// ownAPI begins the paths that only a Rollcall node serves.
-const ownAPI = "/rollcall/v1/"
 
 // url returns the URL of an escaped path. The context path of the server replaces /nacos.
 func (c *Client) url(path string) *url.URL {
@@ -44,7 +38,7 @@ func (c *Client) url(path string) *url.URL {
 
 // call makes one request and decodes the answer into into, unless it is nil. headers are names and values.
 func (c *Client) call(ctx context.Context, method, path string, q url.Values, into any, headers ...string) error {
-	if c.consistent && method == http.MethodGet && q != nil {
+	if c.consistent && method == http.MethodGet && q != nil && !strings.HasPrefix(path, endpoint.Prefix) {
 		q.Set("consistent", "true")
 	}
 	answer, err := httpcall.Form(ctx, c.http, c.agent, c.currentToken(), method, *c.url(path), q, headers...)
@@ -56,7 +50,7 @@ func (c *Client) call(ctx context.Context, method, path string, q url.Values, in
 		return c.refusalOf(path, answer.Status, answer.Header, text)
 	}
 	raw, undecoded := into.(*[]byte)
-	if !undecoded && isPage(text) && strings.HasPrefix(path, ownAPI) {
+	if !undecoded && isPage(text) && strings.HasPrefix(path, endpoint.Prefix) {
 		return c.notRollcall(answer.Status, "a web page")
 	}
 	if err := c.confirmSuccess(ctx, path); err != nil {
@@ -98,10 +92,13 @@ const maxRefusal = 64 << 20
 
 // stream makes a call of Rollcall's own API and leaves its answer to the caller, without the time limit of other
 // calls. The caller closes the body.
-func (c *Client) stream(ctx context.Context, method, path string, q url.Values, header http.Header, body io.Reader) (*http.Response, error) {
+func (c *Client) stream(
+	ctx context.Context, route endpoint.Route, q url.Values, header http.Header, body io.Reader,
+) (*http.Response, error) {
+	path := route.FullPath()
 	u := c.url(path)
 	u.RawQuery = q.Encode()
-	r, err := http.NewRequestWithContext(ctx, method, u.String(), body)
+	r, err := http.NewRequestWithContext(ctx, route.Method, u.String(), body)
 	if err != nil {
 		return nil, err
 	}
@@ -131,50 +128,4 @@ func (c *Client) stream(ctx context.Context, method, path string, q url.Values, 
 		return nil, err
 	}
 	return answer, nil
-}
-
-// apiTimeout limits a call of [callAPI] whose context has no deadline.
-const apiTimeout = 10 * time.Second
-
-// callAPI calls a route below /rollcall/v1/. query is a struct of package api with `query` tags; it and
-// body may be nil. A refusal wraps an [*api.Error].
-func callAPI[R any](ctx context.Context, c *Client, method, path string, query, body any) (result R, err error) {
-	if _, limited := ctx.Deadline(); !limited {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, apiTimeout)
-		defer cancel()
-	}
-	var sent io.Reader
-	header := make(http.Header)
-	if body != nil {
-		encoded, err := json.Marshal(body)
-		if err != nil {
-			return result, fmt.Errorf("encode the request: %w", err)
-		}
-		sent = bytes.NewReader(encoded)
-		header.Set("Content-Type", "application/json")
-	}
-	answer, err := c.stream(ctx, method, ownAPI+path, httpcall.Query(query), header, sent)
-	if err != nil {
-		return result, err
-	}
-	defer answer.Body.Close()
-	if answer.StatusCode == http.StatusNoContent {
-		return result, nil
-	}
-	// The errors of v1 take two further passes over the text, which is half of the time of a long list.
-	options := jsonv2.JoinOptions(json.DefaultOptionsV1(), json.ReportErrorsWithLegacySemantics(false))
-	if err := jsonv2.UnmarshalDecode(jsontext.NewDecoder(answer.Body, options), &result, options); err != nil {
-		return result, fmt.Errorf("decode the answer of %s: %w; %s", c.base.Host, err, c.pathAdvice())
-	}
-	return result, nil
-}
-
-// bulkTimeout limits a call that writes or probes many instances, or waits for an identity provider.
-const bulkTimeout = time.Minute
-
-func callBulk[R any](ctx context.Context, c *Client, method, path string, query, body any) (R, error) {
-	ctx, cancel := context.WithTimeout(ctx, bulkTimeout)
-	defer cancel()
-	return callAPI[R](ctx, c, method, path, query, body)
 }

@@ -2,23 +2,18 @@ package admin
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 )
-
-// ConfigListenersPage returns one page of the listeners of a configuration, with the counts of all.
-func (c *Client) ConfigListenersPage(ctx context.Context, q api.ConfigListenersQuery) (api.ConfigListeners, error) {
-	return callAPI[api.ConfigListeners](ctx, c, http.MethodGet, "config/listeners", q, nil)
-}
 
 // ConfigListeners returns the listeners of a configuration from all pages. The counts are those of the last one.
 func (c *Client) ConfigListeners(ctx context.Context, q api.ConfigListenersQuery) (api.ConfigListeners, error) {
 	all := api.ConfigListeners{List: api.List[api.ConfigListener]{Items: []api.ConfigListener{}}, Complete: true}
 	read := func(after string) (api.ConfigListeners, string, error) {
 		q.Page = pageAfter(after, 0, 0)
-		page, err := c.ConfigListenersPage(ctx, q)
+		page, err := c.Call(ctx, endpoint.ListListeners, q, nil)
 		return page, page.Next, err
 	}
 	for page, err := range pages("", read) {
@@ -38,13 +33,5 @@ func (c *Client) WaitForListeners(ctx context.Context, w api.ConfigWait) (api.Co
 	timeout, _ := time.ParseDuration(w.Timeout) // the server refuses an invalid one
 	ctx, cancel := context.WithTimeout(ctx, min(max(timeout, 0), api.MaxWaitTimeout)+apiTimeout)
 	defer cancel()
-	return callAPI[api.ConfigProgress](ctx, c, http.MethodPost, "configs/wait", nil, w)
-}
-
-// AddressListeners returns what the clients at an address listen to, from all pages.
-func (c *Client) AddressListeners(ctx context.Context, q api.AddressListenersQuery) (api.List[api.ConfigListener], error) {
-	return everyPage[api.ConfigListener](ctx, c, "configs/listeners", func(p api.Page) any {
-		q.Page = p
-		return q
-	})
+	return c.Call(ctx, endpoint.WaitForListeners, nil, w)
 }

@@ -8,16 +8,16 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/url"
+	"path"
 
 	"rollcall/api"
-	"rollcall/internal/protocol/httpcall"
+	"rollcall/internal/endpoint"
 )
 
 // ExportConfigs writes configurations to w as a zip that Nacos can import too. It blocks until the zip is
 // complete. After an error the written data is incomplete.
 func (c *Client) ExportConfigs(ctx context.Context, s api.ConfigSelection, w io.Writer) error {
-	answer, err := c.stream(ctx, http.MethodGet, "/rollcall/v1/configs/export", httpcall.Query(s), nil, nil)
+	answer, err := c.open(ctx, endpoint.ExportConfigs, s, nil, nil)
 	if err != nil {
 		return err
 	}
@@ -32,31 +32,28 @@ func (c *Client) ExportConfigs(ctx context.Context, s api.ConfigSelection, w io.
 // one. If it refuses some or stops in the middle, the error comes with a result that lists the written configurations.
 // If it refuses [api.ImportOptions.Plan], the result is the present plan.
 func (c *Client) ImportConfigs(ctx context.Context, q api.ImportQuery, zip io.Reader) (api.Imported, error) {
-	return c.transfer(ctx, "import", httpcall.Query(q), q.DryRun, zip)
+	return c.transfer(ctx, endpoint.ImportConfigs, q, q.DryRun, zip)
 }
 
 // CloneConfigs copies configurations into another namespace. See [Client.ImportConfigs] for errors.
 func (c *Client) CloneConfigs(ctx context.Context, q api.CloneQuery) (api.Imported, error) {
-	return c.transfer(ctx, "clone", httpcall.Query(q), q.DryRun, nil)
+	return c.transfer(ctx, endpoint.CloneConfigs, q, q.DryRun, nil)
 }
 
-// ConfigBatches returns the newest imports, clones, bulk removals and undos of a namespace.
-func (c *Client) ConfigBatches(ctx context.Context, namespace string) (api.List[api.RecentBatch], error) {
-	return callBulk[api.List[api.RecentBatch]](ctx, c, http.MethodGet, "configs/batches", api.BatchesQuery{Namespace: namespace}, nil)
-}
-
-// UndoBatch undoes a batch that [Client.ConfigBatches] lists. See [Client.ImportConfigs] for errors.
+// UndoBatch undoes a batch that [endpoint.ListBatches] lists. See [Client.ImportConfigs] for errors.
 func (c *Client) UndoBatch(ctx context.Context, q api.UndoQuery) (api.Imported, error) {
-	return c.transfer(ctx, "undo", httpcall.Query(q), q.DryRun, nil)
+	return c.transfer(ctx, endpoint.UndoBatch, q, q.DryRun, nil)
 }
 
-func (c *Client) transfer(ctx context.Context, route string, q url.Values, dryRun bool, zip io.Reader) (result api.Imported, err error) {
+func (c *Client) transfer[Q, B any](
+	ctx context.Context, e endpoint.Endpoint[Q, B, api.Imported], q Q, dryRun bool, zip io.Reader,
+) (result api.Imported, err error) {
 	header := make(http.Header)
 	if zip != nil {
-		header.Set("Content-Type", "application/zip")
+		header.Set("Content-Type", endpoint.Zip{}.MediaType())
 		header.Set("Expect", "100-continue") // a refusal arrives before a large body can break the connection
 	}
-	answer, err := c.stream(ctx, http.MethodPost, "/rollcall/v1/configs/"+route, q, header, zip)
+	answer, err := c.open(ctx, e, q, header, zip)
 	if refused, ok := errors.AsType[*refusedError](err); ok {
 		var stopped api.ImportError
 		_ = json.Unmarshal(refused.body, &stopped) // other refusals have no result
@@ -69,7 +66,8 @@ func (c *Client) transfer(ctx context.Context, route string, q url.Values, dryRu
 		}
 	}
 	if op, ok := errors.AsType[*net.OpError](err); err != nil && !dryRun && (!ok || op.Op != "dial") {
-		err = fmt.Errorf("outcome unknown: some configurations may be written. A dry run shows the rest, and it is safe to repeat the %s: %w", route, err)
+		err = fmt.Errorf("outcome unknown: some configurations may be written. "+
+			"A dry run shows the rest, and it is safe to repeat the %s: %w", path.Base(e.Path), err)
 	}
 	return result, err
 }

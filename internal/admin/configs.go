@@ -13,6 +13,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/config/attribute"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/hint"
 	"rollcall/internal/wire"
 	"rollcall/naming"
@@ -20,38 +21,33 @@ import (
 
 // FindConfigs returns all configurations of a query without their contents, from as many pages as that takes.
 func (c *Client) FindConfigs(ctx context.Context, q api.ConfigsQuery) ([]api.ConfigState, error) {
-	all, err := everyPage[api.ConfigState](ctx, c, "configs", func(p api.Page) any {
-		q.Page = p
-		return q
-	})
+	all, err := c.All(ctx, endpoint.ListConfigs, q)
 	return all.Items, err
 }
 
 // ReadConfig returns a configuration with its content and attributes, and describes its gray releases. A
 // missing one is an [*api.Error] with [api.CodeNotFound].
 func (c *Client) ReadConfig(ctx context.Context, k naming.ServiceKey) (api.Config, error) {
-	return callAPI[api.Config](ctx, c, http.MethodGet, "config", api.ConfigNameOf(k), nil)
+	return c.Call(ctx, endpoint.GetConfig, api.ConfigQuery{ConfigName: api.ConfigNameOf(k)}, nil)
 }
 
 // ReadContents returns the main contents of some configurations GROUP/DATAID. It may leave out any of them; see
 // [api.ConfigContentsQuery].
 func (c *Client) ReadContents(ctx context.Context, namespace string, names []string) ([]api.ConfigState, error) {
 	q := api.ConfigContentsQuery{Namespace: namespace, Configs: strings.Join(names, ",")}
-	list, err := callAPI[api.List[api.ConfigState]](ctx, c, http.MethodGet, "configs/contents", q, nil)
+	list, err := c.Call(ctx, endpoint.GetContents, q, nil)
 	return list.Items, err
 }
 
 // ReadConfigVersion is [Client.ReadConfig] for the version with a number. The mark of a removal has no content.
 func (c *Client) ReadConfigVersion(ctx context.Context, k naming.ServiceKey, number int64) (api.Config, error) {
-	return callAPI[api.Config](ctx, c, http.MethodGet, "config", api.ConfigQuery{ConfigName: api.ConfigNameOf(k), Number: &number}, nil)
+	return c.Call(ctx, endpoint.GetConfig, api.ConfigQuery{ConfigName: api.ConfigNameOf(k), Number: &number}, nil)
 }
 
 // ConfigHistory returns all versions of a configuration without their contents, the newest first: live and
 // former ones, those of gray releases, and the marks of removals.
 func (c *Client) ConfigHistory(ctx context.Context, k naming.ServiceKey) ([]api.ConfigState, error) {
-	all, err := everyPage[api.ConfigState](ctx, c, "config/history", func(p api.Page) any {
-		return api.ConfigHistoryQuery{ConfigName: api.ConfigNameOf(k), Page: p}
-	})
+	all, err := c.All(ctx, endpoint.ListVersions, api.ConfigHistoryQuery{ConfigName: api.ConfigNameOf(k)})
 	return all.Items, err
 }
 
@@ -65,7 +61,7 @@ func (c *Client) ChangeConfig(ctx context.Context, k naming.ServiceKey, change a
 	if err != nil {
 		return api.ConfigChanged{}, err
 	}
-	return callBulk[api.ConfigChanged](ctx, c, http.MethodPatch, "config", api.ConfigNameOf(k), change)
+	return c.Call(ctx, endpoint.ChangeConfig, api.ConfigNameOf(k), change)
 }
 
 // checkUTF8 refuses a text that the encoding as JSON would change silently. The text may be nil.
@@ -81,12 +77,7 @@ func (c *Client) RestoreConfigVersion(ctx context.Context, k naming.ServiceKey, 
 	if err := checkUTF8("note", &r.Note); err != nil {
 		return api.ConfigChanged{}, err
 	}
-	return callAPI[api.ConfigChanged](ctx, c, http.MethodPost, "config/restore", api.ConfigNameOf(k), r)
-}
-
-// DeleteConfig removes a configuration with its gray releases, and fails if there is none.
-func (c *Client) DeleteConfig(ctx context.Context, k naming.ServiceKey, w api.ConfigWrite) (api.ConfigChanged, error) {
-	return callAPI[api.ConfigChanged](ctx, c, http.MethodDelete, "config", api.ConfigRemoval{ConfigName: api.ConfigNameOf(k), ConfigWrite: w}, nil)
+	return c.Call(ctx, endpoint.RestoreVersion, api.ConfigNameOf(k), r)
 }
 
 // SearchConfigs yields the contents that have a text, and asks for one page at a time. An error is the last item.
@@ -99,7 +90,7 @@ func (c *Client) SearchConfigs(ctx context.Context, in api.ConfigSearchQuery, se
 		read := func(after string) ([]api.ConfigMatch, string, error) {
 			q := in
 			q.After = after
-			page, err := callBulk[api.ConfigMatches](ctx, c, http.MethodPost, "configs/search", q, search)
+			page, err := c.Call(ctx, endpoint.SearchConfigs, q, search)
 			return page.Items, page.Next, err
 		}
 		for matches, err := range pages(in.After, read) {
@@ -158,29 +149,4 @@ func publicationQuery(k naming.ServiceKey, content string, holder any) url.Value
 func isMissing(err error) bool {
 	refused, ok := errors.AsType[*refusedError](err)
 	return ok && refused.code == wire.CodeNotFound
-}
-
-// SyntaxMode returns what happens to a configuration with a syntax error in a namespace.
-func (c *Client) SyntaxMode(ctx context.Context, namespace string) (api.SyntaxSetting, error) {
-	return callAPI[api.SyntaxSetting](ctx, c, http.MethodGet, "appconfig/syntax", api.SyntaxQuery{Namespace: namespace}, nil)
-}
-
-// SetSyntaxMode sets the mode of a namespace to [api.SyntaxOff], [api.SyntaxWarn] or [api.SyntaxRefuse].
-func (c *Client) SetSyntaxMode(ctx context.Context, namespace, mode string) (api.SyntaxSetting, error) {
-	return callAPI[api.SyntaxSetting](ctx, c, http.MethodPut, "appconfig/syntax", api.SyntaxQuery{Namespace: namespace}, api.SyntaxChange{Mode: mode})
-}
-
-// CheckSyntax checks a text without storing it. A syntax error is in the verdict, and is no error of the call.
-func (c *Client) CheckSyntax(ctx context.Context, text api.SyntaxText) (api.SyntaxVerdict, error) {
-	return callAPI[api.SyntaxVerdict](ctx, c, http.MethodPost, "appconfig/check", nil, text)
-}
-
-// ReplaceConfigKey replaces the data key that encrypts configurations. It returns when all of them and
-// their versions have the new key, and the former one is dropped. If the call is interrupted after the
-// new key was made, the nodes complete the work. Only Rollcall supports it.
-func (c *Client) ReplaceConfigKey(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, api.MaxKeyReplacement)
-	defer cancel()
-	_, err := callAPI[struct{}](ctx, c, http.MethodPost, "configs/key", nil, nil)
-	return err
 }

@@ -1,7 +1,9 @@
 // Package admin makes single calls to one server over HTTP, for the command line and for client.Admin. It starts no
 // goroutines.
 //
-// Most methods of [Client] call Rollcall's own API, and use the types of package api. Their errors are:
+// [Client.Call] calls any endpoint of Rollcall's own API, as package endpoint declares it; [Client.Do] is for one
+// without a result, and [Client.All] for a list. An endpoint has a method of its own only if its call needs more, such
+// as a check of the input, a deadline or a stream. The errors are:
 //
 //	*api.Error               a node has refused the request
 //	*httpcall.NoAnswerError  there was no response

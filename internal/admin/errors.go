@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/address"
 	"rollcall/internal/text/printable"
 )
@@ -49,7 +50,8 @@ func (c *Client) refusalOf(path string, status int, header http.Header, text []b
 	if _, coded := errors.AsType[*api.Error](err); coded || strings.HasPrefix(path, address.DefaultPath+"/") {
 		return err
 	}
-	if notServed(err) || status == http.StatusForbidden && strings.HasPrefix(path, ownAPI) {
+	forbidsOwnAPI := status == http.StatusForbidden && strings.HasPrefix(path, endpoint.Prefix)
+	if notServed(err) || forbidsOwnAPI {
 		return c.notRollcall(status, fmt.Sprint(status, " ", http.StatusText(status)))
 	}
 	return err

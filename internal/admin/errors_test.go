@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/protocol/httpcall"
 	"rollcall/naming"
 )
@@ -53,7 +54,7 @@ func TestAdmin_WithoutAResponse_ReportsTheHost(t *testing.T) {
 	c, err := New(server.URL, "", "1")
 	require.NoError(t, err)
 	_, streamed := c.Authority(t.Context())
-	for _, err := range []error{c.Ready(t.Context()), streamed} {
+	for _, err := range []error{c.DoForm(t.Context(), endpoint.Readyz, nil), streamed} {
 		var unanswered *httpcall.NoAnswerError
 		require.ErrorAs(t, err, &unanswered)
 		require.Equal(t, server.Listener.Addr().String(), unanswered.Host)
@@ -84,7 +85,7 @@ func TestClient_OnlyAnAnswerWithoutACodeIsNotRollcall(t *testing.T) {
 		t.Cleanup(server.Close)
 		cl, err := New(server.URL, "", "test")
 		require.NoError(t, err)
-		_, ofJSON := cl.Overview(t.Context())
+		_, ofJSON := cl.Call(t.Context(), endpoint.GetOverview, nil, nil)
 		_, ofForm := cl.Nodes(t.Context())
 		_, ofDownload := cl.Authority(t.Context())
 		errs := []error{ofJSON, ofForm, ofDownload}

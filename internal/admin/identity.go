@@ -9,10 +9,10 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"net/netip"
-	"net/url"
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/protocol/httpcall"
 	"rollcall/internal/text/address"
 )
@@ -48,8 +48,7 @@ func (c *Client) Identify(ctx context.Context) (Identity, error) {
 		}
 	}})
 	i := Identity{nonce: rand.Text()}
-	at, query := *c.url(ownAPI + "proof"), url.Values{"nonce": {i.nonce}}
-	answer, err := httpcall.Form(ctx, c.http, c.agent, c.currentToken(), http.MethodGet, at, query)
+	answer, err := c.askProof(ctx, i.nonce)
 	if err != nil || answer.Status != http.StatusOK || json.Unmarshal(answer.Body, &i.proof) != nil {
 		return Identity{}, c.unanswered(err)
 	}
@@ -61,10 +60,17 @@ func (c *Client) Identify(ctx context.Context) (Identity, error) {
 	return i, nil
 }
 
+// askProof returns the answer to [endpoint.Prove], whatever its status and content.
+func (c *Client) askProof(ctx context.Context, nonce string) (httpcall.Answer, error) {
+	query := httpcall.Query(endpoint.ProofQuery{Nonce: nonce})
+	at := c.url(endpoint.Prove.FullPath())
+	return httpcall.Form(ctx, c.http, c.agent, c.currentToken(), endpoint.Prove.Method, *at, query)
+}
+
 // CheckRollcall returns [ErrNotRollcall], or the error for a missing response. It is for callers that use only the
 // Nacos API, which another server would serve too. It leaves the refusal of a node to their own calls.
 func (c *Client) CheckRollcall(ctx context.Context) error {
-	err := c.WithToken("").call(ctx, http.MethodGet, ownAPI+"proof", url.Values{"nonce": {rand.Text()}}, nil)
+	err := c.WithToken("").sendForm(ctx, endpoint.Prove, endpoint.ProofQuery{Nonce: rand.Text()}, nil)
 	if _, unanswered := errors.AsType[*httpcall.NoAnswerError](err); unanswered || errors.Is(err, ErrNotRollcall) {
 		return err
 	}
@@ -78,7 +84,7 @@ func (c *Client) confirmSuccess(ctx context.Context, path string) error {
 		return nil
 	}
 	var proof api.Proof
-	answer, err := httpcall.Form(ctx, c.http, c.agent, "", http.MethodGet, *c.url(ownAPI + "proof"), url.Values{"nonce": {rand.Text()}})
+	answer, err := c.WithToken("").askProof(ctx, rand.Text())
 	if err == nil && answer.Status == http.StatusOK && (json.Unmarshal(answer.Body, &proof) != nil || proof.Address == "") {
 		return c.notRollcall(answer.Status, "200 OK for every path")
 	}

@@ -5,9 +5,11 @@ import (
 	"context"
 	"iter"
 	"net/http"
+	"strconv"
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/protocol/namingform"
 	"rollcall/naming"
 )
@@ -37,9 +39,12 @@ func (c *Client) Register(ctx context.Context, svc naming.ServiceKey, i naming.I
 }
 
 // RemoveHTTPInstance removes an instance that was registered over HTTP, and fails if there is none. Unlike
-// [Client.RemoveInstances], it accepts a stored ip that is invalid, and never removes the instance of a gRPC client.
+// [endpoint.RemoveInstances], it accepts a stored ip that is invalid, and never removes the instance of a gRPC client.
 func (c *Client) RemoveHTTPInstance(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) error {
-	return c.call(ctx, http.MethodDelete, "/rollcall/v1/instance", namingform.Address(svc, k), nil)
+	return c.DoForm(ctx, endpoint.RemoveHTTPInstance, endpoint.InstanceAddress{
+		Namespace: svc.Namespace, Group: svc.Group, Service: svc.Grouped(),
+		IP: k.IP, Port: endpoint.Decimal(strconv.Itoa(k.Port)), Cluster: k.Cluster,
+	})
 }
 
 // Beat sends a heartbeat for an ephemeral instance, which also registers an unknown one. It
@@ -60,16 +65,12 @@ func (c *Client) Beat(ctx context.Context, svc naming.ServiceKey, i naming.Insta
 // FindInstances returns the instances of a service that pass a filter, from all pages, also disabled and
 // drained ones. An unknown service is an [*api.Error] with [api.CodeNotFound]. Only Rollcall supports it.
 func (c *Client) FindInstances(ctx context.Context, f api.InstanceFilter) (api.List[api.Instance], error) {
-	return everyPage[api.Instance](ctx, c, "instances", c.instanceQuery(f))
+	return c.All(ctx, endpoint.ListInstances, api.InstanceQuery{InstanceFilter: f, Consistent: c.consistent})
 }
 
 // InstancePages is [Client.FindInstances] for a caller that need not hold all instances. An error is the last item.
 func (c *Client) InstancePages(ctx context.Context, f api.InstanceFilter) iter.Seq2[api.List[api.Instance], error] {
-	return listPages[api.Instance](ctx, c, "instances", c.instanceQuery(f))
-}
-
-func (c *Client) instanceQuery(f api.InstanceFilter) func(api.Page) any {
-	return func(p api.Page) any { return api.InstanceQuery{InstanceFilter: f, Page: p, Consistent: c.consistent} }
+	return c.listPages(ctx, endpoint.ListInstances, api.InstanceQuery{InstanceFilter: f, Consistent: c.consistent})
 }
 
 // AddInstance registers an instance like [Client.Register], and returns it with the override that it has.
@@ -78,7 +79,7 @@ func (c *Client) AddInstance(ctx context.Context, svc api.ServiceName, r api.Reg
 	if err := namingform.CheckEncoding(r.Metadata); err != nil {
 		return api.InstanceResult{}, err
 	}
-	return callAPI[api.InstanceResult](ctx, c, http.MethodPost, "instances", svc, r)
+	return c.Call(ctx, endpoint.AddInstance, svc, r)
 }
 
 // ChangeInstances changes instances. A change that is invalid for one changes none. If only some writes
@@ -87,12 +88,7 @@ func (c *Client) ChangeInstances(ctx context.Context, t api.InstanceTarget, chan
 	if err := checkKeyEncoding(change.Metadata); err != nil {
 		return api.InstanceResults{}, err
 	}
-	return callBulk[api.InstanceResults](ctx, c, http.MethodPatch, "instances", t, change)
-}
-
-// Overrides returns the overrides of a service, those of absent instances included. Only Rollcall supports it.
-func (c *Client) Overrides(ctx context.Context, svc api.ServiceName) (api.List[api.AddressOverride], error) {
-	return callAPI[api.List[api.AddressOverride]](ctx, c, http.MethodGet, "overrides", svc, nil)
+	return c.Call(ctx, endpoint.ChangeInstances, t, change)
 }
 
 // ReplaceOverride replaces the override of an address. If no instance is registered there, the override waits for one.
@@ -101,8 +97,7 @@ func (c *Client) ReplaceOverride(ctx context.Context, svc api.ServiceName, o api
 	if err := namingform.CheckEncoding(o.Override.Metadata); err != nil {
 		return err
 	}
-	_, err := callAPI[struct{}](ctx, c, http.MethodPut, "overrides", svc, o)
-	return err
+	return c.Do(ctx, endpoint.ReplaceOverride, svc, o)
 }
 
 // checkKeyEncoding refuses texts that JSON would alter.
@@ -112,11 +107,6 @@ func checkKeyEncoding(metadata map[string]*string) error {
 		texts[key] = *cmp.Or(value, new(string))
 	}
 	return namingform.CheckEncoding(texts)
-}
-
-// RemoveInstances deregisters instances of any kind. If only some removals fail, their results have the errors.
-func (c *Client) RemoveInstances(ctx context.Context, t api.InstanceTarget) (api.InstanceResults, error) {
-	return callBulk[api.InstanceResults](ctx, c, http.MethodDelete, "instances", t, nil)
 }
 
 // DrainInstances takes instances out of traffic, and waits until no subscriber has them or the waiting time
@@ -129,7 +119,7 @@ func (c *Client) DrainInstances(ctx context.Context, q api.DrainQuery) (api.Drai
 	settle, _ := time.ParseDuration(q.Settle) // the server refuses invalid durations
 	ctx, cancel := context.WithTimeout(ctx, min(max(wait, 0), api.MaxDrainWait)+min(max(settle, 0), api.MaxDrainWait)+3*apiTimeout)
 	defer cancel()
-	return callAPI[api.DrainResult](ctx, c, http.MethodPost, "instances/drain", q, nil)
+	return c.Call(ctx, endpoint.DrainInstances, q, nil)
 }
 
 // UndrainInstances ends the drains of instances. The result lists only those that were drained.
@@ -137,7 +127,7 @@ func (c *Client) UndrainInstances(ctx context.Context, q api.UndrainQuery) (api.
 	wait, _ := time.ParseDuration(q.Wait) // the server refuses an invalid one
 	ctx, cancel := context.WithTimeout(ctx, min(max(wait, 0), api.MaxDrainWait)+3*apiTimeout)
 	defer cancel()
-	return callAPI[api.UndrainResult](ctx, c, http.MethodDelete, "instances/drain", q, nil)
+	return c.Call(ctx, endpoint.UndrainInstances, q, nil)
 }
 
 // WaitForHolders continues a wait until no caller uses some instances.
@@ -145,5 +135,5 @@ func (c *Client) WaitForHolders(ctx context.Context, q api.HoldersQuery, w api.W
 	timeout, _ := time.ParseDuration(w.Timeout) // the server refuses an invalid one
 	ctx, cancel := context.WithTimeout(ctx, min(max(timeout, 0), api.MaxWaitTimeout)+apiTimeout)
 	defer cancel()
-	return callAPI[api.HoldersProgress](ctx, c, http.MethodPost, "holders/wait", q, w)
+	return c.Call(ctx, endpoint.WaitForHolders, q, w)
 }

@@ -8,6 +8,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/config/attribute"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/protocol/nacos"
 	"rollcall/internal/protocol/quirks"
 	"rollcall/naming"
@@ -41,7 +42,7 @@ func (c *Client) CopyConfig(ctx context.Context, k naming.ServiceKey, from Nacos
 func (c *Client) copyWithNote(ctx context.Context, k naming.ServiceKey, from NacosConfig, here int64) (err error) {
 	w := api.ConfigWrite{Note: from.Note, IfNumber: &here}
 	if from.Content == "" {
-		_, err = c.DeleteConfig(ctx, k, w)
+		_, err = c.Call(ctx, endpoint.DeleteConfig, api.ConfigRemoval{ConfigName: api.ConfigNameOf(k), ConfigWrite: w}, nil)
 		return err
 	}
 	change := api.ConfigChange{Content: &from.Content, ConfigWrite: w, NamespaceMode: true}
@@ -68,7 +69,7 @@ func (c *Client) WouldCopyConfig(ctx context.Context, k naming.ServiceKey, from 
 
 // planCopy is [Client.WouldCopyConfig] that also returns the number of the main content here; 0: there is none.
 func (c *Client) planCopy(ctx context.Context, k naming.ServiceKey, from NacosConfig, before string) (int64, bool, error) {
-	here, err := c.ReadConfig(ctx, k)
+	here, err := c.Call(ctx, endpoint.GetConfig, api.ConfigQuery{ConfigName: api.ConfigNameOf(k)}, nil)
 	switch e, refused := errors.AsType[*api.Error](err); {
 	case err != nil && (!refused || e.Code != api.CodeNotFound):
 		return 0, false, configFault(err)

@@ -3,10 +3,11 @@ package admin
 import (
 	"context"
 	"iter"
-	"net/http"
+	"reflect"
 	"slices"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 )
 
 // pages yields the pages of a list, from the one at a cursor on. read returns a page and the cursor of the next one,
@@ -44,22 +45,39 @@ func appendPage[T any](all *api.List[T], page api.List[T]) {
 	all.Missing = slices.Compact(slices.Sorted(slices.Values(append(all.Missing, page.Missing...))))
 }
 
-// listPages yields the pages of a list. query returns the query of a page.
-func listPages[T any](ctx context.Context, c *Client, path string, query func(api.Page) any) iter.Seq2[api.List[T], error] {
-	return pages("", func(after string) (api.List[T], string, error) {
-		page, err := callAPI[api.List[T]](ctx, c, http.MethodGet, path, query(pageAfter(after, 0, 0)), nil)
-		return page, page.Next, err
-	})
-}
-
-// everyPage reads a whole list; see [listPages].
-func everyPage[T any](ctx context.Context, c *Client, path string, query func(api.Page) any) (api.List[T], error) {
+// All returns a whole list, from as many pages as that takes. It ignores the page of the query.
+func (c *Client) All[Q, T any](
+	ctx context.Context, e endpoint.Endpoint[Q, endpoint.None, api.List[T]], query Q,
+) (api.List[T], error) {
 	all := api.List[T]{Items: []T{}}
-	for page, err := range listPages[T](ctx, c, path, query) {
+	for page, err := range c.listPages(ctx, e, query) {
 		if err != nil {
 			return all, err
 		}
 		appendPage(&all, page)
 	}
 	return all, nil
+}
+
+// listPages yields the pages of a list. An error is the last item.
+func (c *Client) listPages[Q, T any](
+	ctx context.Context, e endpoint.Endpoint[Q, endpoint.None, api.List[T]], query Q,
+) iter.Seq2[api.List[T], error] {
+	return pages("", func(after string) (api.List[T], string, error) {
+		paged := query
+		setPage(&paged, pageAfter(after, 0, 0))
+		page, err := c.Call(ctx, e, paged, nil)
+		return page, page.Next, err
+	})
+}
+
+// setPage sets the page of a query, which it gets as a pointer. A list whose query has no page is always whole.
+func setPage(query any, p api.Page) {
+	v := reflect.ValueOf(query).Elem()
+	if v.Kind() == reflect.Struct && v.Type() != reflect.TypeFor[api.Page]() {
+		v = v.FieldByName("Page")
+	}
+	if v.Kind() == reflect.Struct {
+		v.Set(reflect.ValueOf(p))
+	}
 }

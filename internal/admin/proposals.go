@@ -2,26 +2,17 @@ package admin
 
 import (
 	"context"
-	"net/http"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 )
-
-// Proposals returns the proposals of a query without their changes, from all pages. A write with the option Propose,
-// such as [Client.ChangeConfig] or [Client.ImportConfigs], creates one.
-func (c *Client) Proposals(ctx context.Context, q api.ProposalsQuery) (api.List[api.Proposal], error) {
-	return everyPage[api.Proposal](ctx, c, "proposals", func(p api.Page) any {
-		q.Page = p
-		return q
-	})
-}
 
 // ReadProposal returns a proposal with its changes and their diffs, from all pages. The state is that of the last page.
 func (c *Client) ReadProposal(ctx context.Context, q api.ProposalQuery) (api.ProposalReview, error) {
 	all := api.ProposalReview{Changes: api.List[api.ProposedChange]{Items: []api.ProposedChange{}}}
 	read := func(after string) (api.ProposalReview, string, error) {
 		q.Page = pageAfter(after, 0, 0)
-		page, err := callBulk[api.ProposalReview](ctx, c, http.MethodGet, "proposal", q, nil)
+		page, err := c.Call(ctx, endpoint.GetProposal, q, nil)
 		return page, page.Changes.Next, err
 	}
 	for page, err := range pages("", read) {
@@ -40,7 +31,7 @@ func (c *Client) ApproveProposal(ctx context.Context, id string, a api.ProposalA
 	if err := checkUTF8("emergency", &a.Emergency); err != nil {
 		return api.ProposalReview{}, err
 	}
-	return callBulk[api.ProposalReview](ctx, c, http.MethodPost, "proposal/approve", api.ProposalName{ID: id}, a)
+	return c.Call(ctx, endpoint.ApproveProposal, api.ProposalName{ID: id}, a)
 }
 
 // RejectProposal rejects a proposal, or withdraws it if the caller is its author.
@@ -48,5 +39,5 @@ func (c *Client) RejectProposal(ctx context.Context, id string, r api.ProposalRe
 	if err := checkUTF8("reason", &r.Reason); err != nil {
 		return api.ProposalReview{}, err
 	}
-	return callBulk[api.ProposalReview](ctx, c, http.MethodPost, "proposal/reject", api.ProposalName{ID: id}, r)
+	return c.Call(ctx, endpoint.RejectProposal, api.ProposalName{ID: id}, r)
 }

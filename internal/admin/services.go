@@ -3,10 +3,10 @@ package admin
 import (
 	"context"
 	"net/http"
-	"net/url"
 	"slices"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/protocol/namingform"
 	"rollcall/naming"
 )
@@ -19,7 +19,7 @@ func (c *Client) FindServices(ctx context.Context, q api.ServicesQuery, limit in
 	list, seen := api.List[api.ServiceRow]{Items: []api.ServiceRow{}}, make(map[api.ServiceName]bool)
 	read := func(after string) (api.ServiceList, string, error) {
 		q.Page = pageAfter(after, len(list.Items), limit)
-		page, err := callAPI[api.ServiceList](ctx, c, http.MethodGet, "services", q, nil)
+		page, err := c.Call(ctx, endpoint.ListServices, q, nil)
 		return page, page.Next, err
 	}
 	for page, err := range pages(q.After, read) {
@@ -73,59 +73,23 @@ func (c *Client) NacosServices(ctx context.Context, namespace string) ([]api.Ser
 	return rows, nil
 }
 
-// Service returns the settings, the protection and the clusters of a service.
-func (c *Client) Service(ctx context.Context, svc api.ServiceName) (api.Service, error) {
-	return callAPI[api.Service](ctx, c, http.MethodGet, "service", svc, nil)
-}
-
 // ChangeService changes single settings of a service, and returns the result.
 func (c *Client) ChangeService(ctx context.Context, svc api.ServiceName, change api.ServiceChange) (api.Service, error) {
 	if err := checkKeyEncoding(change.Metadata); err != nil {
 		return api.Service{}, err
 	}
-	return callAPI[api.Service](ctx, c, http.MethodPatch, "service", svc, change)
-}
-
-// DeleteService deletes a service without instances.
-func (c *Client) DeleteService(ctx context.Context, svc api.ServiceName) error {
-	_, err := callAPI[struct{}](ctx, c, http.MethodDelete, "service", svc, nil)
-	return err
-}
-
-// DismissOutage ends the problem [api.ProblemNoInstances] of a retired service. It is reported again after the service
-// has had an instance in traffic.
-func (c *Client) DismissOutage(ctx context.Context, svc api.ServiceName) error {
-	_, err := callAPI[struct{}](ctx, c, http.MethodPost, "service/dismiss", svc, nil)
-	return err
-}
-
-// CheckSettings returns the check settings of one or all clusters of a service.
-func (c *Client) CheckSettings(ctx context.Context, name api.ClusterName) (api.List[api.CheckSettings], error) {
-	return callAPI[api.List[api.CheckSettings]](ctx, c, http.MethodGet, "checks/settings", name, nil)
-}
-
-// ChangeCheck changes single check settings of a cluster, and returns the result.
-func (c *Client) ChangeCheck(ctx context.Context, name api.ClusterName, change api.CheckChange) (api.CheckSettings, error) {
-	return callAPI[api.CheckSettings](ctx, c, http.MethodPatch, "checks/settings", name, change)
-}
-
-// Probe has each node probe persistent instances once.
-func (c *Client) Probe(ctx context.Context, f api.InstanceFilter) (api.List[api.Probe], error) {
-	return callBulk[api.List[api.Probe]](ctx, c, http.MethodPost, "checks/probe", f, nil)
+	return c.Call(ctx, endpoint.ChangeService, svc, change)
 }
 
 // Checks returns the state of the health checks. An empty name
 // selects all services of a namespace, an empty key all. Only Rollcall supports it.
 func (c *Client) Checks(ctx context.Context, svc naming.ServiceKey) (api.Checks, error) {
-	q := url.Values{}
+	q := endpoint.ChecksQuery{Namespace: svc.Namespace}
 	if svc.Name != "" {
-		q = namingform.Service(svc)
-	} else if svc.Namespace != "" {
-		q.Set("namespaceId", svc.Namespace)
+		q.Group = svc.Group
+		q.Service = svc.Grouped()
 	}
-	var out api.Checks
-	err := c.call(ctx, http.MethodGet, "/rollcall/v1/checks", q, &out)
-	return out, err
+	return c.CallForm(ctx, endpoint.ListChecks, q)
 }
 
 // Services returns one page of the names of a group's services, and the total number of

@@ -2,26 +2,23 @@ package admin
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 )
-
-const pathSnapshot = "/rollcall/v1/snapshot"
 
 // SaveSnapshot writes a snapshot of all persistent data to w. With stale it is the data of
 // this node, which needs no leader. It blocks until the snapshot is complete. After an error
 // the written data is incomplete.
 func (c *Client) SaveSnapshot(ctx context.Context, w io.Writer, stale bool) error {
-	answer, err := c.stream(ctx, http.MethodGet, pathSnapshot, url.Values{"stale": {strconv.FormatBool(stale)}}, nil, nil)
+	answer, err := c.openForm(ctx, endpoint.SaveSnapshot, endpoint.SaveQuery{Stale: stale}, nil, nil)
 	if err != nil {
 		return err
 	}
@@ -42,14 +39,12 @@ func (c *Client) RestoreSnapshot(ctx context.Context, r io.Reader, dryRun bool) 
 // RestoreSnapshotWith is [Client.RestoreSnapshot] for a snapshot that may be sealed with another secret than
 // that of the cluster. The secrets are sent in a header: use TLS, or a node on this machine.
 func (c *Client) RestoreSnapshotWith(ctx context.Context, r io.Reader, o api.RestoreOptions) (done api.Restored, err error) {
-	q, header := url.Values{"dryRun": {strconv.FormatBool(o.DryRun)}}, make(http.Header)
-	if o.WithoutSealed {
-		q.Set("withoutSealed", "true")
-	}
+	q := endpoint.RestoreQuery{DryRun: o.DryRun, WithoutSealed: o.WithoutSealed}
+	header := make(http.Header)
 	if o.SecretFile != nil {
 		header.Set(api.BackupSecretHeader, secretLines(o.SecretFile))
 	}
-	answer, err := c.stream(ctx, http.MethodPost, pathSnapshot, q, header, r)
+	answer, err := c.openForm(ctx, endpoint.RestoreSnapshot, q, header, r)
 	if _, unanswered := errors.AsType[*url.Error](err); unanswered && !o.DryRun {
 		if op, ok := errors.AsType[*net.OpError](err); !ok || op.Op != "dial" {
 			err = fmt.Errorf("outcome unknown: the cluster has either the snapshot or its previous data, so repeat the restore: %w", err)
@@ -59,10 +54,7 @@ func (c *Client) RestoreSnapshotWith(ctx context.Context, r io.Reader, o api.Res
 		return done, err
 	}
 	defer func() { _ = answer.Body.Close() }()
-	if err := json.NewDecoder(answer.Body).Decode(&done); err != nil {
-		return done, fmt.Errorf("decode the answer of %s: %w", c.base.Host, err)
-	}
-	return done, nil
+	return c.decodeForm(endpoint.RestoreSnapshot, answer.Body)
 }
 
 // secretLines returns the lines of a secret file without its comments, separated by commas.

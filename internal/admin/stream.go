@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/protocol/httpcall"
+	"rollcall/internal/endpoint"
 )
 
 // ErrInterrupted says that the connection of [Client.Stream] was lost. The stream continues.
@@ -90,7 +90,7 @@ func (c *Client) readStream(ctx context.Context, query api.StreamQuery, receive 
 	defer cancel(nil)
 	idle := time.AfterFunc(streamTimeout, func() { cancel(fmt.Errorf("no data for %v", streamTimeout)) })
 	defer idle.Stop()
-	answer, err := c.stream(ctx, http.MethodGet, "/rollcall/v1/stream", httpcall.Query(query), http.Header{"Accept": {"text/event-stream, */*"}}, nil)
+	answer, err := c.open(ctx, endpoint.Stream, query, http.Header{"Accept": {"text/event-stream, */*"}}, nil)
 	if err != nil {
 		return err
 	}

@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// Query returns the fields of a struct that have a `query` tag and are not zero.
+// Query returns the fields of a struct that have a `query` tag and are not zero. Other types have none.
 func Query(query any) url.Values {
 	values := make(url.Values)
-	if query == nil {
+	if reflect.ValueOf(query).Kind() != reflect.Struct {
 		return values
 	}
 	for _, f := range reflect.VisibleFields(reflect.TypeOf(query)) {

@@ -7,6 +7,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/admin"
 	"rollcall/internal/config/approval"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 )
 
@@ -19,7 +20,7 @@ type Approval api.Namespace
 // ReadApproval returns the settings of a namespace. If the caller cannot list the namespace, the result requires no
 // approval, although the server may still refuse a write.
 func ReadApproval(ctx context.Context, cl *admin.Client, namespace string) Approval {
-	list, _ := cl.Namespaces(ctx) // the calls that follow report a server that fails
+	list, _ := cl.All(ctx, endpoint.ListNamespaces, api.Page{}) // the calls that follow report a server that fails
 	for _, n := range list.Items {
 		if n.ID == cmp.Or(namespace, naming.DefaultNamespace) {
 			return Approval(n)

@@ -11,6 +11,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/printable"
 	"rollcall/naming"
 )
@@ -57,7 +58,7 @@ func (t *Tool) ServiceArg() Arg {
 func (t *Tool) readService(ctx context.Context, cl *admin.Client, name string) error {
 	svc, err := t.Service(name)
 	if err == nil {
-		_, err = cl.Service(ctx, api.ServiceNameOf(svc))
+		_, err = cl.Call(ctx, endpoint.GetService, api.ServiceNameOf(svc), nil)
 	}
 	return err
 }
@@ -106,7 +107,7 @@ func (t *Tool) addresses(ctx context.Context, cl *admin.Client, args []string, _
 }
 
 func namespaceIDs(ctx context.Context, cl *admin.Client, _ []string, _ string) ([]string, error) {
-	all, err := cl.Namespaces(ctx)
+	all, err := cl.All(ctx, endpoint.ListNamespaces, api.Page{})
 	if errors.Is(err, admin.ErrNotRollcall) {
 		return cl.NacosNamespaces(ctx)
 	}

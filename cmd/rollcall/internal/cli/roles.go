@@ -6,6 +6,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/account"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 // adminAlias is the name of [account.RoleAdmin] on the command line.
@@ -14,7 +15,7 @@ const adminAlias = "admin"
 // RoleArg returns the argument ROLE.
 func (t *Tool) RoleArg() Arg {
 	return Arg{Name: "ROLE", Complete: t.Completion(func(ctx context.Context, cl *admin.Client, _ []string, _ string) ([]string, error) {
-		roles, err := cl.Roles(ctx)
+		roles, err := cl.CallForm(ctx, endpoint.ListRoles, endpoint.AccountsQuery{})
 		return NamesOf(roles, func(r api.Role) string {
 			if r.Name == account.RoleAdmin {
 				return adminAlias

@@ -15,6 +15,7 @@ import (
 	"rollcall/cmd/rollcall/internal/profile"
 	"rollcall/cmd/rollcall/internal/settings"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/address"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
@@ -250,7 +251,7 @@ func (t *Tool) selectServer(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			go func(n int) { done <- result{n, cl.Ready(ctx)} }(started)
+			go func(n int) { done <- result{n, cl.DoForm(ctx, endpoint.Readyz, nil)} }(started)
 			results[started] = context.DeadlineExceeded
 			started, next = started+1, time.After(pause)
 		}

@@ -14,6 +14,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/account"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/problem"
 	"rollcall/internal/testing/providertest"
 	"rollcall/server"
@@ -75,7 +76,7 @@ func MockNode(t *testing.T, handler http.HandlerFunc) string {
 	t.Helper()
 	routes := http.NewServeMux()
 	routes.Handle("/", handler)
-	routes.HandleFunc("/rollcall/v1/proof", func(w http.ResponseWriter, r *http.Request) {
+	routes.HandleFunc(endpoint.Prove.FullPath(), func(w http.ResponseWriter, r *http.Request) {
 		_ = json.NewEncoder(w).Encode(api.Proof{Address: r.Host})
 	})
 	s := httptest.NewServer(routes)

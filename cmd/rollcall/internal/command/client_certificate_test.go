@@ -18,6 +18,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/internal/testing/certtest"
 	"rollcall/naming"
@@ -160,7 +161,7 @@ func TestClientCertificate_CAIsReadAgain(t *testing.T) {
 	old, next := presenting(n.clientCA.Issue(t, x509.Certificate{})), presenting(nextCA.Issue(t, x509.Certificate{}))
 	operator := n.Admin.WithToken(server.OperatorToken(n.DataDir, n.HTTPAddr()))
 	status := func() api.Overview {
-		overview, _ := operator.Overview(t.Context())
+		overview, _ := operator.Call(t.Context(), endpoint.GetOverview, nil, nil)
 		return overview
 	}
 	require.NoError(t, os.WriteFile(n.clientCA.Cert, nil, 0o600))

@@ -11,38 +11,37 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 )
 
 func accountRoutes() []route {
-	const grant = prefix + "users/{user}/roles/{role}"
 	return []route{
-		formStyle(inForm, "GET", prefix+"users", access.Admin, "All users", accountList((*access.Guard).Users)),
-		formStyle(inForm, "POST", prefix+"users", access.Admin, "Create a user; without a password for an application", addUser),
-		formStyle(inForm, "PUT", prefix+"users/{user}", access.Admin, "Change the password of a user, disable it, or end its sessions", changeUser),
-		formStyle(inForm, "DELETE", prefix+"users/{user}", access.Admin, "Delete a user with its secrets", dropUser),
-		formStyle(inForm, "PUT", grant, access.Admin, "Give a role to a user", grantRole),
-		formStyle(inForm, "DELETE", grant, access.Admin, "Take a role from a user", revokeRole),
-		formStyle(inForm, "GET", prefix+"secrets", access.Admin, "Secrets of applications, without their texts", accountList((*access.Guard).Secrets)),
-		formStyle(inForm, "POST", prefix+"secrets", access.Admin, "Make a secret with which an application logs in", addSecret),
-		formStyle(inForm, "DELETE", prefix+"secrets/{id}", access.Admin, "Remove the secret of an application", removeSecret),
-		formStyle(inForm, "GET", prefix+"roles", access.Admin, "All roles with their rules", listRoles),
-		formStyle(inForm, "PUT", prefix+"roles/{role}", access.Admin, "Add a rule to a role", addRule),
-		formStyle(inForm, "DELETE", prefix+"roles/{role}", access.Admin, "Remove a rule of a role, or the role", removeRules),
-		formStyle(inForm, "POST", prefix+"keys", access.Admin, "Replace the key for tokens; with now=true all sessions end", newKey),
-		formStyle(inForm, "GET", prefix+"refused", access.ReadOperator,
+		formStyle(inForm, endpoint.ListUsers, access.Admin, "All users", accountList((*access.Guard).Users)),
+		formStyle(inForm, endpoint.AddUser, access.Admin, "Create a user; without a password for an application", addUser),
+		formStyle(inForm, endpoint.ChangeUser, access.Admin,
+			"Change the password of a user, disable it, or end its sessions", changeUser),
+		formStyle(inForm, endpoint.RemoveUser, access.Admin, "Delete a user with its secrets", dropUser),
+		formStyle(inForm, endpoint.GrantRole, access.Admin, "Give a role to a user", grantRole),
+		formStyle(inForm, endpoint.RevokeRole, access.Admin, "Take a role from a user", revokeRole),
+		formStyle(inForm, endpoint.ListSecrets, access.Admin,
+			"Secrets of applications, without their texts", accountList((*access.Guard).Secrets)),
+		formStyle(inForm, endpoint.AddSecret, access.Admin, "Make a secret with which an application logs in", addSecret),
+		formStyle(inForm, endpoint.RemoveSecret, access.Admin, "Remove the secret of an application", removeSecret),
+		formStyle(inForm, endpoint.ListRoles, access.Admin, "All roles with their rules", listRoles),
+		formStyle(inForm, endpoint.AddRule, access.Admin, "Add a rule to a role", addRule),
+		formStyle(inForm, endpoint.RemoveRule, access.Admin, "Remove a rule of a role, or the role", removeRules),
+		formStyle(inForm, endpoint.ReplaceTokenKey, access.Admin,
+			"Replace the key for tokens; with now=true all sessions end", newKey),
+		formStyle(inForm, endpoint.ListRefused, access.ReadOperator,
 			"Callers that this node refused, or would refuse if it did not only observe", accountList((*access.Guard).Report)),
 	}
 }
 
-type accountListQuery struct {
-	Consistent bool `query:"consistent"`
-}
-
 // accountList returns the handler of a list, which waits for a consistent read if the request asks for one.
-func accountList[T any](list func(*access.Guard) []T) func(*request, accountListQuery) ([]T, error) {
-	return func(q *request, query accountListQuery) ([]T, error) {
+func accountList[T any](list func(*access.Guard) []T) func(*request, endpoint.AccountsQuery) ([]T, error) {
+	return func(q *request, query endpoint.AccountsQuery) ([]T, error) {
 		if query.Consistent {
 			if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil {
 				return nil, err
@@ -52,17 +51,9 @@ func accountList[T any](list func(*access.Guard) []T) func(*request, accountList
 	}
 }
 
-type newUser struct {
-	Name     string `query:"username,required"`
-	Password string `query:"password"`
-	Hash     string `query:"hash"`
-	Roles    string `query:"roles"` // separated by commas
-	Force    bool   `query:"force"`
-}
-
 // addUser creates a user. The first one locks out the clients on this machine that have no credentials,
 // so it must be forced while there are some.
-func addUser(q *request, u newUser) (plainText, error) {
+func addUser(q *request, u endpoint.NewUser) (plainText, error) {
 	accounts, c := q.Backend.Accounts, q.Backend.Registry.Counts()
 	if !u.Force && !accounts.ObservesClients() && accounts.ServesAnonymous() && c.Connections+c.EphemeralPublishers > 0 {
 		text := "clients without credentials use this server, and will be refused from the first user on: repeat the command with " +
@@ -81,20 +72,8 @@ func addUser(q *request, u newUser) (plainText, error) {
 	return done, accounts.AddUser(q.Context(), u.Name, u.Password, roles...)
 }
 
-type userPath struct {
-	User string `path:"user"`
-}
-
-type userChange struct {
-	userPath
-	Password *string `query:"password"`
-	Hash     string  `query:"hash"`
-	Logout   bool    `query:"logout"`
-	Disabled *bool   `query:"disabled"`
-}
-
 // changeUser changes only what the request has.
-func changeUser(q *request, c userChange) (plainText, error) {
+func changeUser(q *request, c endpoint.UserChange) (plainText, error) {
 	accounts := q.Backend.Accounts
 	switch {
 	case c.Password != nil && *c.Password == "":
@@ -104,7 +83,9 @@ func changeUser(q *request, c userChange) (plainText, error) {
 	case c.Password == nil && c.Hash == "" && !c.Logout && c.Disabled == nil:
 		return "", noChange("nothing to change: set password, disabled or logout=true")
 	}
-	if err := q.decide(consistency.Everything, func() error { return c.apply(q.Context(), accounts) }); err != nil {
+	if err := q.decide(consistency.Everything, func() error {
+		return applyUserChange(q.Context(), accounts, c)
+	}); err != nil {
 		return "", err
 	}
 	if onlyEnables := c.Password == nil && c.Hash == "" && !c.Logout && !*c.Disabled; onlyEnables {
@@ -113,7 +94,7 @@ func changeUser(q *request, c userChange) (plainText, error) {
 	return done, q.awaitWithdrawal(c.User, nil)
 }
 
-func (c userChange) apply(ctx context.Context, accounts *access.Guard) error {
+func applyUserChange(ctx context.Context, accounts *access.Guard, c endpoint.UserChange) error {
 	if err := accounts.HasUser(ctx, c.User); err != nil {
 		return err
 	}
@@ -165,7 +146,7 @@ func noChange(text string) error {
 	return &naming.InvalidError{Fault: naming.FaultAccount, Rule: naming.RuleRequired, Field: "password", Text: text}
 }
 
-func dropUser(q *request, at userPath) (plainText, error) {
+func dropUser(q *request, at endpoint.UserPath) (plainText, error) {
 	return done, q.withdraw(at, func() error {
 		if err := q.Backend.Accounts.HasUser(q.Context(), at.User); err != nil {
 			return err
@@ -174,12 +155,7 @@ func dropUser(q *request, at userPath) (plainText, error) {
 	})
 }
 
-type grantPath struct {
-	User string `path:"user"`
-	Role string `path:"role"`
-}
-
-func grantRole(q *request, at grantPath) (plainText, error) {
+func grantRole(q *request, at endpoint.GrantPath) (plainText, error) {
 	return done, q.decide(consistency.Everything, func() error {
 		if err := q.Backend.Accounts.HasUser(q.Context(), at.User); err != nil {
 			return err
@@ -191,7 +167,7 @@ func grantRole(q *request, at grantPath) (plainText, error) {
 	})
 }
 
-func revokeRole(q *request, at grantPath) (plainText, error) {
+func revokeRole(q *request, at endpoint.GrantPath) (plainText, error) {
 	return done, q.withdraw(at, func() error {
 		if err := q.Backend.Accounts.HasGrant(q.Context(), at.User, at.Role); err != nil {
 			return err
@@ -200,32 +176,16 @@ func revokeRole(q *request, at grantPath) (plainText, error) {
 	})
 }
 
-type secretOwner struct {
-	User string `query:"username,required"`
-}
-
-type newSecret struct {
-	Secret string `json:"secret"`
-}
-
-func addSecret(q *request, owner secretOwner) (newSecret, error) {
+func addSecret(q *request, owner endpoint.SecretOwner) (endpoint.NewSecret, error) {
 	secret, err := q.Backend.Accounts.AddSecret(q.Context(), owner.User)
-	return newSecret{secret}, err
+	return endpoint.NewSecret{Secret: secret}, err
 }
 
-type secretPath struct {
-	ID string `path:"id"`
-}
-
-func removeSecret(q *request, at secretPath) (plainText, error) {
+func removeSecret(q *request, at endpoint.SecretPath) (plainText, error) {
 	return done, q.withdraw(at, func() error { return q.Backend.Accounts.RemoveSecret(q.Context(), at.ID) })
 }
 
-type keyRotation struct {
-	Now bool `query:"now"`
-}
-
-func newKey(q *request, rotation keyRotation) (plainText, error) {
+func newKey(q *request, rotation endpoint.KeyRotation) (plainText, error) {
 	if rotation.Now {
 		return done, q.withdraw("", func() error { return q.Backend.Accounts.ReplaceKeys(q.Context()) })
 	}

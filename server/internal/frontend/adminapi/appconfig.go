@@ -9,6 +9,7 @@ import (
 	"net/http"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/wire"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
@@ -19,25 +20,19 @@ import (
 
 func formConfigRoutes() []route {
 	return []route{
-		formStyle(inQuery, "GET", prefix+"appconfig", access.ReadConfig, "Configurations of applications, without their contents", listConfigs),
-		formStyle(inQuery, "DELETE", prefix+"appconfig", access.WriteConfig, "Remove a configuration, or fail if there is none", dropConfig),
-		formStyle(inQuery, "GET", prefix+"appconfig/versions", access.ReadConfig, "Previous versions of a configuration", configVersions),
-		formStyle(inForm, "POST", prefix+"appconfig/restore", access.WriteConfig,
+		formStyle(inQuery, endpoint.ListConfigsByForm, access.ReadConfig,
+			"Configurations of applications, without their contents", listConfigs),
+		formStyle(inQuery, endpoint.DeleteConfigByForm, access.WriteConfig,
+			"Remove a configuration, or fail if there is none", dropConfig),
+		formStyle(inQuery, endpoint.ListVersionsByForm, access.ReadConfig,
+			"Previous versions of a configuration", configVersions),
+		formStyle(inForm, endpoint.RestoreVersionByForm, access.WriteConfig,
 			"Publish a previous version of a configuration again; 1 is the newest", restoreConfig),
 	}
 }
 
-// formConfigName identifies a configuration in a form-style route.
-type formConfigName struct {
-	DataID    string `query:"dataId,required"`
-	Group     string `query:"group,required"`
-	Namespace string `query:"namespaceId"`
-	GroupName string `query:"groupName"` // overrides Group
-	Tenant    string `query:"tenant"`    // overrides Namespace
-}
-
 // formConfigKey returns the key of a configuration, and checks the caller's permission for it.
-func (q *request) formConfigKey(n formConfigName) (naming.ServiceKey, error) {
+func (q *request) formConfigKey(n endpoint.FormConfigName) (naming.ServiceKey, error) {
 	k := naming.ServiceKey{Namespace: cmp.Or(n.Tenant, n.Namespace, naming.DefaultNamespace), Group: cmp.Or(n.GroupName, n.Group), Name: n.DataID}
 	if err := appconfig.CheckKey(k); err != nil {
 		return k, err
@@ -55,7 +50,7 @@ func (q *request) author() appconfig.Write {
 const formVersions = 5
 
 // configVersions returns the former versions of a configuration, the newest first.
-func configVersions(q *request, name formConfigName) (api.Configs, error) {
+func configVersions(q *request, name endpoint.FormConfigName) (api.Configs, error) {
 	k, err := q.formConfigKey(name)
 	if err != nil {
 		return api.Configs{}, err
@@ -75,12 +70,8 @@ func configVersions(q *request, name formConfigName) (api.Configs, error) {
 	return out, err
 }
 
-type formNamespace struct {
-	Namespace string `query:"namespaceId"`
-}
-
 // listConfigs returns the configurations of a namespace, without their contents.
-func listConfigs(q *request, query formNamespace) (api.Configs, error) {
+func listConfigs(q *request, query endpoint.FormNamespace) (api.Configs, error) {
 	namespace := orDefault(query.Namespace, naming.DefaultNamespace)
 	out := api.Configs{Configs: []api.ConfigState{}}
 	lists := q.Backend.Accounts.ListedConfigs(q.Caller(), namespace)
@@ -92,7 +83,7 @@ func listConfigs(q *request, query formNamespace) (api.Configs, error) {
 }
 
 // dropConfig removes a configuration. Unlike Nacos's calls, it fails if there is none.
-func dropConfig(q *request, name formConfigName) (plainText, error) {
+func dropConfig(q *request, name endpoint.FormConfigName) (plainText, error) {
 	k, err := q.formConfigKey(name)
 	if err != nil {
 		return "", err
@@ -101,18 +92,13 @@ func dropConfig(q *request, name formConfigName) (plainText, error) {
 	return configChanged(k, err)
 }
 
-type formConfigVersion struct {
-	formConfigName
-	Version decimal `query:"version,required"`
-}
-
 // restoreConfig publishes a former version again.
-func restoreConfig(q *request, query formConfigVersion) (plainText, error) {
-	k, err := q.formConfigKey(query.formConfigName)
+func restoreConfig(q *request, query endpoint.FormConfigVersion) (plainText, error) {
+	k, err := q.formConfigKey(query.FormConfigName)
 	if err != nil {
 		return "", err
 	}
-	version, err := query.Version.parse("version")
+	version, err := web.Params{"version": string(query.Version)}.Integer("version", 0)
 	if err != nil {
 		return "", err
 	}

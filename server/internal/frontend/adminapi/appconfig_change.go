@@ -12,6 +12,7 @@ import (
 	"rollcall/internal/config/approval"
 	"rollcall/internal/config/attribute"
 	"rollcall/internal/config/bundle"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/appconfig"
@@ -88,7 +89,8 @@ func restoreVersion(q *request, name api.ConfigName, asked api.ConfigRestore) (o
 	case err != nil:
 		return out, err
 	case (asked.Number == nil) == (asked.Position == nil):
-		return out, conflictingValue("number", "GET "+prefix+"config/history shows both", "the body must have either number or position")
+		return out, conflictingValue("number", endpoint.ListVersions.String()+" shows both",
+			"the body must have either number or position")
 	case asked.Number != nil:
 		result, err = q.Backend.Configs.RestoreNumber(q.Context(), k, *asked.Number, w)
 	default:
@@ -206,7 +208,8 @@ func (q *request) configConflict(k naming.ServiceKey, w appconfig.Write) error {
 
 func configKeyRoutes() []route {
 	return []route{
-		call("POST", "configs/key", access.Admin, "Replace the data key, and encrypt all configurations and their versions with the new one", replaceConfigKey),
+		call(endpoint.ReplaceConfigKey, access.Admin,
+			"Replace the data key, and encrypt all configurations and their versions with the new one", replaceConfigKey),
 	}
 }
 

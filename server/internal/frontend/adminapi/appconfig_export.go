@@ -8,6 +8,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/config/bundle"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/appconfig"
@@ -17,23 +18,25 @@ import (
 
 func configFileRoutes() []route {
 	uploads := transfer.NewUploads()
-	importZip := func(q *request, query api.ImportQuery, _ web.Zip) (api.Imported, error) {
+	importZip := func(q *request, query api.ImportQuery, _ endpoint.Zip) (api.Imported, error) {
 		return importConfigs(q, query, uploads)
 	}
 	return []route{
-		call("GET", "configs/export", access.ReadConfig, "Configurations of a namespace as a zip", exportConfigs),
-		call("POST", "configs/import", access.WriteConfig, "Check all configurations of a zip, and then publish them", importZip),
-		call("POST", "configs/clone", access.WriteConfig, "Copy configurations into another namespace, or under other names", cloneConfigs),
+		call(endpoint.ExportConfigs, access.ReadConfig, "Configurations of a namespace as a zip", exportConfigs),
+		call(endpoint.ImportConfigs, access.WriteConfig,
+			"Check all configurations of a zip, and then publish them", importZip),
+		call(endpoint.CloneConfigs, access.WriteConfig,
+			"Copy configurations into another namespace, or under other names", cloneConfigs),
 	}
 }
 
-func exportConfigs(q *request, s api.ConfigSelection, _ none) (web.Zip, error) {
+func exportConfigs(q *request, s api.ConfigSelection, _ none) (endpoint.Zip, error) {
 	keys, err := q.selectConfigs(s)
 	if err != nil {
-		return web.Zip{}, err
+		return endpoint.Zip{}, err
 	}
 	out := bundle.NewZipWriter(zipDownload{q, keys[0].Namespace}, bundle.FormatNew)
-	return web.Zip{}, transfer.Export(q.Context(), q.Backend.Configs, keys, out, q.clusterID())
+	return endpoint.Zip{}, transfer.Export(q.Context(), q.Backend.Configs, keys, out, q.clusterID())
 }
 
 // clusterID returns the ID of this node's cluster.

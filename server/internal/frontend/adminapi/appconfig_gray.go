@@ -12,6 +12,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/config/bundle"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
@@ -25,12 +26,15 @@ import (
 
 func releaseRoutes() []route {
 	return []route{
-		call("GET", "configs/releases", access.ReadConfig, "Gray releases with the numbers of their listeners; namespace=* lists all namespaces", listReleases),
-		call("GET", "config/release", access.ReadConfig, "A gray release with its content", readRelease),
-		call("GET", "config/release/match", access.ReadConfig, "Count the listeners that a gray release with a rule would get, or pick a share of them", matchRelease),
-		call("PUT", "config/release", access.WriteConfig, "Publish content for the clients that a rule selects", publishRelease, withContent),
-		call("DELETE", "config/release", access.WriteConfig, "Stop a gray release; its clients get the main content", stopRelease),
-		call("POST", "config/release/promote", access.WriteConfig, "Make a gray release the main content, and end it", promoteRelease),
+		call(endpoint.ListReleases, access.ReadConfig,
+			"Gray releases with the numbers of their listeners; namespace=* lists all namespaces", listReleases),
+		call(endpoint.GetRelease, access.ReadConfig, "A gray release with its content", readRelease),
+		call(endpoint.MatchRelease, access.ReadConfig,
+			"Count the listeners that a gray release with a rule would get, or pick a share of them", matchRelease),
+		call(endpoint.SetRelease, access.WriteConfig,
+			"Publish content for the clients that a rule selects", publishRelease, withContent),
+		call(endpoint.StopRelease, access.WriteConfig, "Stop a gray release; its clients get the main content", stopRelease),
+		call(endpoint.PromoteRelease, access.WriteConfig, "Make a gray release the main content, and end it", promoteRelease),
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/config/bundle"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/appconfig"
@@ -21,7 +22,8 @@ import (
 const importTimeout = time.Hour // for the answer
 
 func configRemovalRoutes() []route {
-	return []route{call("DELETE", "configs", access.WriteConfig, "Remove several configurations with their gray releases", removeConfigs)}
+	return []route{call(endpoint.DeleteConfigs, access.WriteConfig,
+		"Remove several configurations with their gray releases", removeConfigs)}
 }
 
 func importConfigs(q *request, query api.ImportQuery, uploads *transfer.Uploads) (api.Imported, error) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/delivery"
@@ -15,9 +16,12 @@ import (
 
 func listenerRoutes() []route {
 	return []route{
-		call("GET", "config/listeners", access.ReadConfig, "Listeners of a configuration on all nodes, and whether each has its content", listListeners),
-		call("GET", "configs/listeners", access.ReadConfig, "Configurations that the clients at an address listen to; namespace=* lists all namespaces", listListened),
-		call("POST", "configs/wait", access.ReadConfig, "Wait until every listener has confirmed some configurations", waitForListeners),
+		call(endpoint.ListListeners, access.ReadConfig,
+			"Listeners of a configuration on all nodes, and whether each has its content", listListeners),
+		call(endpoint.ListListened, access.ReadConfig,
+			"Configurations that the clients at an address listen to; namespace=* lists all namespaces", listListened),
+		call(endpoint.WaitForListeners, access.ReadConfig,
+			"Wait until every listener has confirmed some configurations", waitForListeners),
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
@@ -18,17 +19,27 @@ import (
 func configRoutes() []route {
 	comparer := configComparer{keydiff.New()}
 	return []route{
-		call("GET", "configs", access.ReadConfig, "Configurations without their contents; namespace=* lists all namespaces", findConfigs),
-		call("GET", "configs/values", access.ReadConfig, "Groups, applications or tags that configurations have", listConfigValues),
-		call("GET", "configs/compare", access.ReadConfig, "Which configurations of two namespaces are equal, differ or are missing", comparer.configs),
-		call("GET", "configs/compare/keys", access.ReadConfig, "Which keys of a configuration differ or are missing in two namespaces", comparer.keys),
-		call("POST", "configs/search", access.ReadConfig, "Lines of configurations that have a text; namespace=* searches all namespaces", searchConfigs),
-		call("GET", "configs/contents", access.ReadConfig, "Some configurations with their contents, until the answer has 4 MiB", readContents),
-		call("GET", "config", access.ReadConfig, "A configuration with its content and its gray releases, or the version with a number", readConfig),
-		call("PATCH", "config", access.WriteConfig, "Publish content or attributes; the others stay as they are", publishConfig, withContent),
-		call("DELETE", "config", access.WriteConfig, "Remove a configuration with its gray releases; its history stays", removeConfig),
-		call("GET", "config/history", access.ReadConfig, "Versions of a configuration without their contents, the newest first", configHistory),
-		call("POST", "config/restore", access.WriteConfig, "Publish a previous version again", restoreVersion),
+		call(endpoint.ListConfigs, access.ReadConfig,
+			"Configurations without their contents; namespace=* lists all namespaces", findConfigs),
+		call(endpoint.ListConfigValues, access.ReadConfig,
+			"Groups, applications or tags that configurations have", listConfigValues),
+		call(endpoint.CompareConfigs, access.ReadConfig,
+			"Which configurations of two namespaces are equal, differ or are missing", comparer.configs),
+		call(endpoint.CompareKeys, access.ReadConfig,
+			"Which keys of a configuration differ or are missing in two namespaces", comparer.keys),
+		call(endpoint.SearchConfigs, access.ReadConfig,
+			"Lines of configurations that have a text; namespace=* searches all namespaces", searchConfigs),
+		call(endpoint.GetContents, access.ReadConfig,
+			"Some configurations with their contents, until the answer has 4 MiB", readContents),
+		call(endpoint.GetConfig, access.ReadConfig,
+			"A configuration with its content and its gray releases, or the version with a number", readConfig),
+		call(endpoint.ChangeConfig, access.WriteConfig,
+			"Publish content or attributes; the others stay as they are", publishConfig, withContent),
+		call(endpoint.DeleteConfig, access.WriteConfig,
+			"Remove a configuration with its gray releases; its history stays", removeConfig),
+		call(endpoint.ListVersions, access.ReadConfig,
+			"Versions of a configuration without their contents, the newest first", configHistory),
+		call(endpoint.RestoreVersion, access.WriteConfig, "Publish a previous version again", restoreVersion),
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/config/syntax"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/appconfig"
@@ -22,9 +23,10 @@ func syntaxRoutes() []route {
 		return checkSyntax(q, queue, text)
 	}
 	return []route{
-		call("GET", "appconfig/syntax", access.ReadConfig, "What happens to a configuration with a syntax error in a namespace", getSyntaxMode),
-		call("PUT", "appconfig/syntax", access.Admin, "Set it to off, warn or refuse", decided(setSyntaxMode)),
-		call("POST", "appconfig/check", access.ReadConfig, "Find the first syntax error of a text, without storing it", check),
+		call(endpoint.GetSyntaxMode, access.ReadConfig,
+			"What happens to a configuration with a syntax error in a namespace", getSyntaxMode),
+		call(endpoint.SetSyntaxMode, access.Admin, "Set it to off, warn or refuse", decided(setSyntaxMode)),
+		call(endpoint.CheckSyntax, access.ReadConfig, "Find the first syntax error of a text, without storing it", check),
 	}
 }
 

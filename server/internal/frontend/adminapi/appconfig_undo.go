@@ -4,14 +4,16 @@ import (
 	"errors"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/transfer"
 )
 
 func undoRoutes() []route {
 	return []route{
-		call("GET", "configs/batches", access.ReadConfig, "The 100 newest imports, clones, bulk removals and undos of a namespace", listBatches),
-		call("POST", "configs/undo", access.WriteConfig, "Undo an import, a clone, a bulk removal or an undo", undoBatch),
+		call(endpoint.ListBatches, access.ReadConfig,
+			"The 100 newest imports, clones, bulk removals and undos of a namespace", listBatches),
+		call(endpoint.UndoBatch, access.WriteConfig, "Undo an import, a clone, a bulk removal or an undo", undoBatch),
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
@@ -14,7 +15,7 @@ import (
 
 func auditRoutes() []route {
 	return []route{
-		call("GET", "audit", access.ReadOperator, "Changes by operators, the newest first", listAudit),
+		call(endpoint.ListAudit, access.ReadOperator, "Changes by operators, the newest first", listAudit),
 	}
 }
 

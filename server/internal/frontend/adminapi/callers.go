@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
@@ -17,13 +18,15 @@ import (
 
 func callerRoutes() []route {
 	return []route{
-		call("GET", "subscribers", access.ReadService, "Subscribers of a service on all nodes, the outdated ones first", listSubscribers),
-		call("GET", "holders", access.ReadService, "Clients that still have an instance in their lists", listHolders),
-		call("POST", "holders/wait", access.ReadService, "Wait until no subscriber has an instance in its list", waitForHolders),
-		call("GET", "graph", access.ReadService, "Callers and callees of a service", showGraph),
-		call("GET", "clients", access.ReadOperator, "Clients of all nodes", listClients),
-		call("GET", "clients/agents", access.ReadOperator, "SDKs and versions of all clients, with their numbers", listAgents),
-		call("GET", "client", access.ReadOperator, "One client with its publications and subscriptions", showClient),
+		call(endpoint.ListSubscribers, access.ReadService,
+			"Subscribers of a service on all nodes, the outdated ones first", listSubscribers),
+		call(endpoint.GetHolders, access.ReadService, "Clients that still have an instance in their lists", listHolders),
+		call(endpoint.WaitForHolders, access.ReadService,
+			"Wait until no subscriber has an instance in its list", waitForHolders),
+		call(endpoint.GetGraph, access.ReadService, "Callers and callees of a service", showGraph),
+		call(endpoint.ListClients, access.ReadOperator, "Clients of all nodes", listClients),
+		call(endpoint.ListAgents, access.ReadOperator, "SDKs and versions of all clients, with their numbers", listAgents),
+		call(endpoint.GetClient, access.ReadOperator, "One client with its publications and subscriptions", showClient),
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/service/checks"
@@ -16,9 +17,12 @@ const maxProbed = 100
 
 func checkRoutes() []route {
 	return []route{
-		call("GET", "checks/settings", access.ReadService, "The check settings of the clusters of a service, without credentials", getCheckSettings),
-		call("PATCH", "checks/settings", access.WriteService, "Change the check settings of a cluster", changeCheckSettings),
-		call("POST", "checks/probe", access.WriteService, "Have each node probe instances once, without a change of their health", probeNow),
+		call(endpoint.GetCheckSettings, access.ReadService,
+			"The check settings of the clusters of a service, without credentials", getCheckSettings),
+		call(endpoint.ChangeCheckSettings, access.WriteService,
+			"Change the check settings of a cluster", changeCheckSettings),
+		call(endpoint.Probe, access.WriteService,
+			"Have each node probe instances once, without a change of their health", probeNow),
 	}
 }
 

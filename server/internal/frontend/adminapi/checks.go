@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
@@ -12,19 +13,12 @@ import (
 
 func checkStateRoutes() []route {
 	return []route{
-		formStyle(inQuery, "GET", prefix+"checks", access.ReadService, "The states of health checks", listChecks),
+		formStyle(inQuery, endpoint.ListChecks, access.ReadService, "The states of health checks", listChecks),
 	}
 }
 
-type checksQuery struct {
-	Service   string `query:"serviceName"`
-	Group     string `query:"groupName"`
-	Namespace string `query:"namespaceId"`
-	State     string `query:"state"`
-}
-
 // listChecks returns the state of the instances that the nodes probe.
-func listChecks(q *request, query checksQuery) (api.Checks, error) {
+func listChecks(q *request, query endpoint.ChecksQuery) (api.Checks, error) {
 	svc := naming.ServiceKey{Namespace: orDefault(query.Namespace, "")}
 	if orDefault(query.Service, "") != "" {
 		var err error

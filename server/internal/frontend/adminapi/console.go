@@ -2,12 +2,14 @@ package adminapi
 
 import (
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/server/internal/access"
 )
 
 func consoleRoutes() []route {
 	return []route{
-		call("POST", "console/link", access.Admin, "A token that logs one browser in with all permissions; it needs operator-token", newConsoleLink),
+		call(endpoint.NewConsoleLink, access.Admin,
+			"A token that logs one browser in with all permissions; it needs operator-token", newConsoleLink),
 	}
 }
 

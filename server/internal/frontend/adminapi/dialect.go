@@ -26,6 +26,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/entries"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
@@ -41,20 +42,20 @@ const maxContentBody = 6*contents.MaxSize + 1<<20
 // embeddedStruct matches the name of a Go type in the path of a field. Fields of the API begin in lower case.
 var embeddedStruct = regexp.MustCompile(`\.[A-Z]\w*`)
 
-// none stands for the query, the body or the result of a route that has none.
-type none struct{}
+// none stands for the query, the body or the result of an endpoint that has none.
+type none = endpoint.None
 
-// call returns a route in the JSON dialect. The path follows /rollcall/v1/.
-//
-// Each field of the struct Q is a query parameter, with a tag such as `query:"service"` or
-// `query:"service,required"`. It is a string, a number, a boolean, a time, or a pointer to one. B and R
-// are the body and the result, from package api. The result none is answered with 204. The handler
-// itself reads a [web.Zip], and writes a [web.Media] after it has set request.begun.
-func call[Q, B, R any](method, path string, permission access.Permission, summary string, handler func(*request, Q, B) (R, error), options ...option) route {
+// call returns the route of an endpoint in the JSON dialect. The handler itself reads a body that is an
+// [endpoint.Zip], and writes a result that is a [web.Media] after it has set request.begun.
+func call[Q, B, R any](
+	e endpoint.Endpoint[Q, B, R], permission access.Permission, summary string,
+	handler func(*request, Q, B) (R, error), options ...option,
+) route {
 	return func(g *gate) web.Route {
 		r := web.Route{
-			Method: method, Path: prefix + path, Permission: permission, Summary: summary, Parameters: parametersOf(reflect.TypeFor[Q]()),
-			Body: typeUnlessNone[B](), Result: typeUnlessNone[R](), Error: reflect.TypeFor[api.Error](),
+			Method: e.Method, Path: e.FullPath(), Permission: permission, Summary: summary,
+			Parameters: parametersOf(reflect.TypeFor[Q]()),
+			Body:       typeUnlessNone[B](), Result: typeUnlessNone[R](), Error: reflect.TypeFor[api.Error](),
 			Refuse: func(w http.ResponseWriter, e *web.Error) { writeError(w, e, nil) },
 		}
 		limit := int64(maxBody)
@@ -108,6 +109,9 @@ func release(b *bytes.Buffer) {
 
 // queryFields returns the fields of a query, with those of embedded structs.
 func queryFields(t reflect.Type) []reflect.StructField {
+	if t == reflect.TypeFor[none]() {
+		return nil
+	}
 	return slices.DeleteFunc(reflect.VisibleFields(t), func(f reflect.StructField) bool { return f.Anonymous })
 }
 
@@ -119,7 +123,7 @@ func parametersOf(t reflect.Type) (out []web.Parameter) {
 		if name := f.Tag.Get("path"); name != "" {
 			p.Name, p.In, p.Required = name, "path", true
 		}
-		if f.Type == reflect.TypeFor[decimal]() {
+		if f.Type == reflect.TypeFor[endpoint.Decimal]() {
 			p.Type = "integer"
 		}
 		out = append(out, p)
@@ -211,7 +215,7 @@ func expected(t reflect.Type) string {
 
 // readBody reads a JSON body of type t; with nil, the body must be empty.
 func (q *request) readBody(t reflect.Type, limit int64, into any) error {
-	if t == reflect.TypeFor[web.Zip]() {
+	if t == reflect.TypeFor[endpoint.Zip]() {
 		return nil
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(q.w, q.Body, limit))

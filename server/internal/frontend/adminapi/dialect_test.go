@@ -16,10 +16,14 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
 )
+
+// bare is an endpoint without a query, a body and a result.
+type bare = endpoint.Endpoint[none, none, none]
 
 type echoQuery struct {
 	Service string    `query:"service,required"`
@@ -35,7 +39,8 @@ type echoBody struct {
 }
 
 func echoRoute() route {
-	return call("PATCH", "echo", access.WriteService, "Echo", func(q *request, query echoQuery, body echoBody) ([]any, error) {
+	e := endpoint.Endpoint[echoQuery, echoBody, []any]{Method: "PATCH", Path: "echo"}
+	return call(e, access.WriteService, "Echo", func(q *request, query echoQuery, body echoBody) ([]any, error) {
 		return []any{query, body}, q.Allow(naming.ServiceKey{Namespace: "public", Name: query.Service})
 	})
 }
@@ -140,9 +145,11 @@ func TestDialect_TranslatesErrorsOfTheCore(t *testing.T) {
 	type query struct {
 		Case int `query:"case"`
 	}
-	n := open(t, operator{}, access.Config{Observe: true}, call("GET", "fail", access.Open, "Fail", func(_ *request, q query, _ none) (none, error) {
-		return none{}, fmt.Errorf("wrapped: %w", cases[q.Case].err)
-	}))
+	e := endpoint.Endpoint[query, none, none]{Method: "GET", Path: "fail"}
+	fail := func(_ *request, q query, _ none) (none, error) {
+		return nil, fmt.Errorf("wrapped: %w", cases[q.Case].err)
+	}
+	n := open(t, operator{}, access.Config{Observe: true}, call(e, access.Open, "Fail", fail))
 	for k, c := range cases {
 		n.do(t, fmt.Sprint("GET /rollcall/v1/fail?case=", k), nil, nil).requireError(t, c.status, c.code, c.err.Error())
 	}
@@ -151,8 +158,9 @@ func TestDialect_TranslatesErrorsOfTheCore(t *testing.T) {
 
 func TestDialect_NoResultAndStreams(t *testing.T) {
 	n := open(t, operator{}, access.Config{Observe: true},
-		call("POST", "nothing", access.Open, "Nothing", func(*request, none, none) (none, error) { return none{}, nil }),
-		call("GET", "events-of-test", access.Open, "Stream", func(q *request, _, _ none) (none, error) {
+		call(bare{Method: "POST", Path: "nothing"}, access.Open, "Nothing",
+			func(*request, none, none) (none, error) { return none{}, nil }),
+		call(bare{Method: "GET", Path: "events-of-test"}, access.Open, "Stream", func(q *request, _, _ none) (none, error) {
 			q.begun = true
 			_, err := io.WriteString(q.w, "data: 1\n\n")
 			return none{}, errors.Join(err, http.NewResponseController(q.w).Flush())

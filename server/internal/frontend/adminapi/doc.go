@@ -4,9 +4,10 @@
 //
 // # Adding a resource
 //
-// Write one file like session.go, put its types into package api, and add one line to [table].
+// Put its types into package api, and declare its endpoints in package endpoint. Write one file like session.go,
+// and add one line to [table].
 // [call] derives the parameters, the strict reading of the request and the schemas in /openapi.yaml
-// from the types of the handler. A handler returns errors of the core unchanged; see [translate].
+// from the types of the endpoint. A handler returns errors of the core unchanged; see [translate].
 // It checks the permission for a single service with Allow, and filters a list with Visible. A
 // stream sets request.begun, extends its write deadline, and ends on [web.Closing].
 //

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
@@ -17,8 +18,10 @@ const longestDrain = 365 * 24 * time.Hour
 
 func drainRoutes() []route {
 	return []route{
-		call("POST", "instances/drain", access.WriteService, "Take instances out of traffic, and wait until no caller uses them", drainInstances),
-		call("DELETE", "instances/drain", access.WriteService, "End the drain of instances, and optionally wait until they are in traffic", undrainInstances),
+		call(endpoint.DrainInstances, access.WriteService,
+			"Take instances out of traffic, and wait until no caller uses them", drainInstances),
+		call(endpoint.UndrainInstances, access.WriteService,
+			"End the drain of instances, and optionally wait until they are in traffic", undrainInstances),
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/config/approval"
 	"rollcall/internal/config/attribute"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/appconfig"
@@ -170,7 +171,8 @@ func classify(err error) (code api.Code, hint string) {
 		is(access.ErrStarting, consistency.ErrNoLeader, consistency.ErrReadOnly, consistency.ErrNotReady, consistency.ErrClosed, consistency.ErrUnreachable):
 		code, hint = api.CodeUnavailable, "try again, or ask another node; rollcall node list shows their state"
 	case refused && why.Known:
-		code, hint = api.CodeForbidden, "rollcall whoami and GET "+prefix+"session show your permissions"
+		code = api.CodeForbidden
+		hint = "rollcall whoami and " + endpoint.GetSession.String() + " show your permissions"
 	case refused && why.Limited():
 		code, hint = api.CodeUnauthenticated, hintLoginLimit
 	case refused:

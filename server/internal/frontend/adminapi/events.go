@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/monitor/events"
@@ -12,7 +13,9 @@ import (
 func eventRoutes() []route {
 	return []route{
 		// It does not wait for complete lists: events are needed most after a crash.
-		call("GET", "events", access.LoggedIn, "Events of all nodes with their causes, newest first; needs the permission to read a service or a configuration", listEvents),
+		call(endpoint.ListEvents, access.LoggedIn,
+			"Events of all nodes with their causes, newest first; needs the permission to read a service or a configuration",
+			listEvents),
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemapi"
 	"rollcall/internal/text/selection"
@@ -17,7 +18,8 @@ import (
 
 func explainRoutes() []route {
 	return []route{
-		call("GET", "explain", access.ReadService, "Why instances are in traffic, unhealthy, out of traffic or removed", getExplanations),
+		call(endpoint.Explain, access.ReadService,
+			"Why instances are in traffic, unhealthy, out of traffic or removed", getExplanations),
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
@@ -20,38 +21,28 @@ type input int
 const (
 	inQuery    input = iota // it reads the query, and accepts basic authentication
 	inForm                  // it also reads a form in the body
-	withBackup              // inQuery, and the handler reads a [backupFile] from the body
+	withBackup              // inQuery, and the handler reads an [endpoint.Backup] from the body
 )
 
 // plainText is a result that is no JSON.
-type plainText string
-
-func (plainText) MediaType() string { return web.PlainText }
+type plainText = endpoint.Text
 
 // done is the result of a change.
 const done plainText = "ok\n"
 
-// decimal is an integer parameter that the handler parses, after it has checked the permission.
-type decimal string
-
-func (d decimal) parse(name string) (int64, error) {
-	return web.Params{name: string(d)}.Integer(name, 0)
-}
-
-// formStyle returns a route that was released before the JSON dialect, and also serves while the node starts. Add none:
-// a new route is a [call].
-//
-// Each field of the struct P is a parameter, with a tag `query:"name"`, `query:"name,required"` or `path:"name"`. It
-// is a string as it was sent, a [decimal], a boolean, or a pointer to one. R is encoded as JSON, unless it is a
-// string type that implements [web.Media].
-func formStyle[P, R any](in input, method, path string, permission access.Permission, summary string, handler func(*request, P) (R, error)) route {
+// formStyle returns the route of an endpoint that was released before the JSON dialect. It also serves while the node
+// starts. A string parameter reaches the handler as it was sent.
+func formStyle[P, R any](
+	in input, e endpoint.Form[P, R], permission access.Permission, summary string, handler func(*request, P) (R, error),
+) route {
 	return func(g *gate) web.Route {
 		r := web.Route{
-			Method: method, Path: path, Permission: permission, Summary: summary, Parameters: parametersOf(reflect.TypeFor[P]()),
-			Result: reflect.TypeFor[R](), Error: reflect.TypeFor[formBody](), ErrorHeader: api.ErrorHeader,
+			Method: e.Method, Path: e.FullPath(), Permission: permission, Summary: summary,
+			Parameters: parametersOf(reflect.TypeFor[P]()),
+			Result:     reflect.TypeFor[R](), Error: reflect.TypeFor[formBody](), ErrorHeader: api.ErrorHeader,
 		}
 		if in == withBackup {
-			r.Body = reflect.TypeFor[backupFile]()
+			r.Body = reflect.TypeFor[endpoint.Backup]()
 		}
 		r.Serve = func(w http.ResponseWriter, sent *http.Request) {
 			q := &request{Request: sent, w: w}

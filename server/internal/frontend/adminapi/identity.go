@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
@@ -16,22 +17,20 @@ import (
 
 func identityRoutes() []route {
 	return []route{
-		formStyle(inQuery, "GET", prefix+"ca", access.Open, "The CA of the cluster, which clients with TLS have to trust", certificateAuthority),
-		call("POST", "ca/rotation", access.Admin, "Rotate the CA; step is prepare, switch, drop, abort or now", rotateCA),
-		formStyle(inQuery, "GET", prefix+"proof", access.Open, "Proof that this is a node of the cluster, before a token is sent", prove),
+		formStyle(inQuery, endpoint.GetCA, access.Open,
+			"The CA of the cluster, which clients with TLS have to trust", certificateAuthority),
+		call(endpoint.RotateCA, access.Admin, "Rotate the CA; step is prepare, switch, drop, abort or now", rotateCA),
+		formStyle(inQuery, endpoint.Prove, access.Open,
+			"Proof that this is a node of the cluster, before a token is sent", prove),
 	}
 }
 
-type pemFile string
-
-func (pemFile) MediaType() string { return "application/x-pem-file" }
-
-func certificateAuthority(q *request, _ none) (pemFile, error) {
+func certificateAuthority(q *request, _ none) (endpoint.PEM, error) {
 	if q.Backend.TLS == nil {
 		return "", web.NewError(http.StatusNotFound, "This node does not use TLS.")
 	}
 	cert, err := q.Backend.TLS.Authority(q.Context())
-	return pemFile(cert), err
+	return endpoint.PEM(cert), err
 }
 
 func rotateCA(q *request, _ none, r api.CARotation) (none, error) {
@@ -42,13 +41,9 @@ func rotateCA(q *request, _ none, r api.CARotation) (none, error) {
 	return none{}, q.Backend.CA.Take(q.Context(), r.Step)
 }
 
-type proofQuery struct {
-	Nonce string `query:"nonce,required"`
-}
-
 // prove shows the command line that this node may see a token; see api.Proof. The first caller with a
 // login makes the key.
-func prove(q *request, query proofQuery) (api.Proof, error) {
+func prove(q *request, query endpoint.ProofQuery) (api.Proof, error) {
 	if q.Header.Get("Authorization") != "" && q.Caller().Name != "" {
 		ctx, cancel := context.WithTimeout(q.Context(), 3*time.Second)
 		defer cancel()

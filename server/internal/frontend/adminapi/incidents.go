@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
@@ -11,10 +12,12 @@ import (
 
 func incidentRoutes() []route {
 	return []route{
-		call("GET", "service/timeline", access.ReadService,
+		call(endpoint.GetTimeline, access.ReadService,
 			"Instances in traffic over an hour or a day, with publications, drains, restarts and new versions", showTimeline),
-		call("GET", "service/configs", access.ReadService, "Configurations that the processes of a service listen to", listServiceConfigs),
-		call("GET", "map", access.ReadService, "Services of a namespace with their problems, and who subscribes to whom", showMap),
+		call(endpoint.ListServiceConfigs, access.ReadService,
+			"Configurations that the processes of a service listen to", listServiceConfigs),
+		call(endpoint.GetMap, access.ReadService,
+			"Services of a namespace with their problems, and who subscribes to whom", showMap),
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
@@ -13,15 +14,21 @@ import (
 
 func instanceRoutes() []route {
 	return []route{
-		call("GET", "instances", access.ReadService,
-			"The instances of a service, of an address, or with namespace=* of all services, with their overrides and the causes of their health",
-			listInstances, withoutLists),
-		call("POST", "instances", access.Publish, "Register an instance; the answer shows an override that hides its values", registerInstance),
-		call("PATCH", "instances", access.WriteService, "Change weight, enabled, single metadata keys, expiry or health of instances", changeInstances),
-		call("DELETE", "instances", access.WriteService, "Deregister instances of any kind; a living client may register them again", deregisterInstances),
-		call("GET", "overrides", access.ReadService, "The overrides of a service, those of absent instances included", listOverrides),
-		call("PUT", "overrides", access.WriteService, "Replace or remove the override of an address, also before its instance registers", replaceOverride),
-		formStyle(inQuery, "DELETE", prefix+"instance", access.WriteService, "Deregister an instance, or fail if that has no effect", removeInstance),
+		call(endpoint.ListInstances, access.ReadService,
+			"The instances of a service, of an address, or with namespace=* of all services, with their "+
+				"overrides and the causes of their health", listInstances, withoutLists),
+		call(endpoint.AddInstance, access.Publish,
+			"Register an instance; the answer shows an override that hides its values", registerInstance),
+		call(endpoint.ChangeInstances, access.WriteService,
+			"Change weight, enabled, single metadata keys, expiry or health of instances", changeInstances),
+		call(endpoint.RemoveInstances, access.WriteService,
+			"Deregister instances of any kind; a living client may register them again", deregisterInstances),
+		call(endpoint.ListOverrides, access.ReadService,
+			"The overrides of a service, those of absent instances included", listOverrides),
+		call(endpoint.ReplaceOverride, access.WriteService,
+			"Replace or remove the override of an address, also before its instance registers", replaceOverride),
+		formStyle(inQuery, endpoint.RemoveHTTPInstance, access.WriteService,
+			"Deregister an instance, or fail if that has no effect", removeInstance),
 	}
 }
 
@@ -76,17 +83,8 @@ func (q *request) instanceFilter(filter api.InstanceFilter) (naming.ServiceKey, 
 	return svc, f, err
 }
 
-type instanceQuery struct {
-	Service   string  `query:"serviceName,required"`
-	IP        string  `query:"ip,required"`
-	Port      decimal `query:"port,required"`
-	Group     string  `query:"groupName"`
-	Namespace string  `query:"namespaceId"`
-	Cluster   string  `query:"clusterName"`
-}
-
 // removeInstance deregisters an instance, in any spelling of its address.
-func removeInstance(q *request, query instanceQuery) (plainText, error) {
+func removeInstance(q *request, query endpoint.InstanceAddress) (plainText, error) {
 	svc, err := q.formService(query.Namespace, query.Group, query.Service)
 	if err != nil {
 		return "", err

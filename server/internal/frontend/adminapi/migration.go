@@ -2,16 +2,18 @@ package adminapi
 
 import (
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 )
 
 func migrationRoutes() []route {
 	return []route{
-		call("GET", "limits", access.LoggedIn, "The limits of this node for registrations", readLimits),
-		call("GET", "baseline", access.ReadService,
+		call(endpoint.GetLimits, access.LoggedIn, "The limits of this node for registrations", readLimits),
+		call(endpoint.GetBaseline, access.ReadService,
 			"What rollcall migrate last found equal in a namespace; without one, among the users (admin)", readBaseline),
-		call("PUT", "baseline", access.WriteService, "Replace or remove a baseline of rollcall migrate", replaceBaseline),
+		call(endpoint.ReplaceBaseline, access.WriteService,
+			"Replace or remove a baseline of rollcall migrate", replaceBaseline),
 	}
 }
 

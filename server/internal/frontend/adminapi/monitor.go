@@ -5,16 +5,17 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
 )
 
 func monitorRoutes() []route {
 	return []route{
-		formStyle(inQuery, "GET", "/livez", access.Open, "Whether the process runs", livez),
-		formStyle(inQuery, "GET", "/readyz", access.Open, "Whether the node serves", readyz),
-		formStyle(inQuery, "GET", "/metrics", access.ReadOperator, "Metrics for Prometheus", metrics),
-		formStyle(inQuery, "GET", "/openapi.yaml", access.Open, "This description", openAPI),
+		formStyle(inQuery, endpoint.Livez, access.Open, "Whether the process runs", livez),
+		formStyle(inQuery, endpoint.Readyz, access.Open, "Whether the node serves", readyz),
+		formStyle(inQuery, endpoint.Metrics, access.ReadOperator, "Metrics for Prometheus", metrics),
+		formStyle(inQuery, endpoint.OpenAPI, access.Open, "This description", openAPI),
 	}
 }
 
@@ -56,15 +57,11 @@ func metrics(q *request, _ none) (plainText, error) {
 	return "", nil
 }
 
-type yamlFile string
-
-func (yamlFile) MediaType() string { return "application/yaml;charset=UTF-8" }
-
 // openAPI describes the routes of all front ends. Strangers do not see the version.
-func openAPI(q *request, _ none) (yamlFile, error) {
+func openAPI(q *request, _ none) (endpoint.YAML, error) {
 	var version string
 	if q.Backend.Accounts.Knows(q.Caller()) {
 		version = q.Backend.Version
 	}
-	return yamlFile(web.Describe(q.Request, version)), nil
+	return endpoint.YAML(web.Describe(q.Request, version)), nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/nearest"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
@@ -19,10 +20,13 @@ import (
 
 func namespaceRoutes() []route {
 	return []route{
-		call("GET", "namespaces", access.LoggedIn, "Namespaces with their usage, also those that only have services or configurations", listNamespaces),
-		call("POST", "namespaces", access.Admin, "Create a namespace", createNamespace),
-		call("PATCH", "namespaces", access.Admin, "Change the name, the description, the production mark or the approval of a namespace", changeNamespace),
-		call("DELETE", "namespaces", access.Admin, "Delete a namespace that has no services and no configurations", decided(deleteNamespace)),
+		call(endpoint.ListNamespaces, access.LoggedIn,
+			"Namespaces with their usage, also those that only have services or configurations", listNamespaces),
+		call(endpoint.CreateNamespace, access.Admin, "Create a namespace", createNamespace),
+		call(endpoint.ChangeNamespace, access.Admin,
+			"Change the name, the description, the production mark or the approval of a namespace", changeNamespace),
+		call(endpoint.DeleteNamespace, access.Admin,
+			"Delete a namespace that has no services and no configurations", decided(deleteNamespace)),
 	}
 }
 

@@ -9,19 +9,21 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/endpoint"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/cluster/fanout"
 )
 
 func nodeRoutes() []route {
 	return []route{
-		formStyle(inQuery, "GET", prefix+"nodes", access.ReadOperator, "State of all nodes", nodes),
-		formStyle(inQuery, "DELETE", prefix+"nodes/{node}", access.Admin, "Remove a dead node from Raft", removeNode),
-		formStyle(inQuery, "POST", prefix+"drain", access.WriteOperator, "Move all clients to other nodes", setDrain),
-		formStyle(inQuery, "DELETE", prefix+"drain", access.WriteOperator, "Accept clients again", setDrain),
-		call("POST", "node/drain", access.WriteOperator, "Move all clients of any node to the other nodes", setNodeDrain, anytime),
-		call("DELETE", "node/drain", access.WriteOperator, "Let any node accept clients again", setNodeDrain, anytime),
-		formStyle(inQuery, "POST", prefix+"leave", access.Admin, "Remove this node from the cluster permanently", leave),
+		formStyle(inQuery, endpoint.ListNodes, access.ReadOperator, "State of all nodes", nodes),
+		formStyle(inQuery, endpoint.RemoveNode, access.Admin, "Remove a dead node from Raft", removeNode),
+		formStyle(inQuery, endpoint.Drain, access.WriteOperator, "Move all clients to other nodes", setDrain),
+		formStyle(inQuery, endpoint.Undrain, access.WriteOperator, "Accept clients again", setDrain),
+		call(endpoint.DrainNode, access.WriteOperator,
+			"Move all clients of any node to the other nodes", setNodeDrain, anytime),
+		call(endpoint.UndrainNode, access.WriteOperator, "Let any node accept clients again", setNodeDrain, anytime),
+		formStyle(inQuery, endpoint.Leave, access.Admin, "Remove this node from the cluster permanently", leave),
 	}
 }
 
@@ -36,11 +38,7 @@ func nodes(q *request, _ none) (api.Nodes, error) {
 	return api.Nodes{Nodes: nodes}, nil
 }
 
-type nodePath struct {
-	Node string `path:"node"`
-}
-
-func removeNode(q *request, at nodePath) (plainText, error) {
+func removeNode(q *request, at endpoint.NodePath) (plainText, error) {
 	return done, q.auditNode(at.Node, "removed", q.Backend.Operator.RemoveNode(q.Context(), at.Node))
 }
 

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/appconfig"
@@ -13,16 +14,23 @@ import (
 
 func overviewRoutes() []route {
 	return []route{
-		call("GET", "overview", access.LoggedIn,
-			"Problems with their fixes and counts; with operator read also nodes and the largest users. Needs no quorum", getOverview, anytime),
-		call("GET", "problems", access.LoggedIn, "Problems of readable or writable services and of readable configurations, up to 10 seconds old", listProblems),
-		call("GET", "service/problems", access.LoggedIn, "Problems of a service that the caller may read or write, up to 10 seconds old", serviceProblems),
-		call("GET", "config/problems", access.ReadConfig, "Problems of a configuration, up to 10 seconds old", configProblems),
-		call("PUT", "mute", access.WriteService,
+		call(endpoint.GetOverview, access.LoggedIn,
+			"Problems with their fixes and counts; with operator read also nodes and the largest users. Needs no quorum",
+			getOverview, anytime),
+		call(endpoint.ListProblems, access.LoggedIn,
+			"Problems of readable or writable services and of readable configurations, up to 10 seconds old", listProblems),
+		call(endpoint.ListServiceProblems, access.LoggedIn,
+			"Problems of a service that the caller may read or write, up to 10 seconds old", serviceProblems),
+		call(endpoint.ListConfigProblems, access.ReadConfig,
+			"Problems of a configuration, up to 10 seconds old", configProblems),
+		call(endpoint.Mute, access.WriteService,
 			"Turn warnings into notices for some time; those that concern no writable service need operator write", muteProblem),
-		call("POST", "service/dismiss", access.WriteService, "End the problems of a service that was retired or scaled down", dismissOutage),
-		call("GET", "activity", access.ReadOperator, "Rate of changes and delay of pushes of this node in the last 15 minutes", getActivity, anytime),
-		call("GET", "refusals", access.ReadOperator, "Callers that any node refused, or would refuse if it did not only observe", listRefusals, anytime),
+		call(endpoint.DismissOutage, access.WriteService,
+			"End the problems of a service that was retired or scaled down", dismissOutage),
+		call(endpoint.GetActivity, access.ReadOperator,
+			"Rate of changes and delay of pushes of this node in the last 15 minutes", getActivity, anytime),
+		call(endpoint.ListRefusals, access.ReadOperator,
+			"Callers that any node refused, or would refuse if it did not only observe", listRefusals, anytime),
 	}
 }
 

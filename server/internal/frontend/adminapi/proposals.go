@@ -7,6 +7,7 @@ import (
 	"rollcall/internal/account"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/appconfig"
@@ -15,10 +16,13 @@ import (
 
 func proposalRoutes() []route {
 	return []route{
-		call("GET", "proposals", access.LoggedIn, "Proposals that the caller has made or may read; namespace=* lists all namespaces", listProposals),
-		call("GET", "proposal", access.LoggedIn, "A proposal with a page of its changes and their whole diffs", reviewProposal),
-		call("POST", "proposal/approve", access.WriteConfig, "Approve a proposal, and publish its changes", decided(approveProposal)),
-		call("POST", "proposal/reject", access.WriteConfig, "Reject a proposal, or withdraw it", decided(rejectProposal)),
+		call(endpoint.ListProposals, access.LoggedIn,
+			"Proposals that the caller has made or may read; namespace=* lists all namespaces", listProposals),
+		call(endpoint.GetProposal, access.LoggedIn,
+			"A proposal with a page of its changes and their whole diffs", reviewProposal),
+		call(endpoint.ApproveProposal, access.WriteConfig,
+			"Approve a proposal, and publish its changes", decided(approveProposal)),
+		call(endpoint.RejectProposal, access.WriteConfig, "Reject a proposal, or withdraw it", decided(rejectProposal)),
 	}
 }
 

@@ -2,17 +2,20 @@ package adminapi
 
 import (
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/server/internal/access"
 )
 
 func providerRoutes() []route {
 	return []route{
-		call("GET", "providers", access.Open, "Identity providers of this node; only administrators see those of workloads", listProviders),
-		call("POST", "providers/test", access.Admin, "Make a login at a provider, and show its steps and the resulting roles", testLogin),
-		call("POST", "session/start", access.Open, "Begin an OpenID Connect login; POST session finishes it", startLogin),
-		call("DELETE", "sessions", access.Admin, "End all logins of an identity of a provider", logoutIdentity),
-		call("PUT", "binding", access.Admin, "Give a role to a group or to subjects of a provider", bind),
-		call("DELETE", "binding", access.Admin, "Remove a binding of a role", unbind),
+		call(endpoint.ListProviders, access.Open,
+			"Identity providers of this node; only administrators see those of workloads", listProviders),
+		call(endpoint.TestLogin, access.Admin,
+			"Make a login at a provider, and show its steps and the resulting roles", testLogin),
+		call(endpoint.StartLogin, access.Open, "Begin an OpenID Connect login; POST session finishes it", startLogin),
+		call(endpoint.LogoutIdentity, access.Admin, "End all logins of an identity of a provider", logoutIdentity),
+		call(endpoint.Bind, access.Admin, "Give a role to a group or to subjects of a provider", bind),
+		call(endpoint.Unbind, access.Admin, "Remove a binding of a role", unbind),
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 )
@@ -29,7 +30,7 @@ func (q *request) markPartial(result any) {
 	case *api.Explanations:
 		r.Partial = q.Params["service"] == "" && q.lacks(services, inAll)
 	case *api.List[api.ConfigState]:
-		r.Partial = q.URL.Path == prefix+"configs" && q.lacks(configs, inDefault)
+		r.Partial = q.URL.Path == endpoint.ListConfigs.FullPath() && q.lacks(configs, inDefault)
 	case *api.List[api.ConfigRelease]:
 		r.Partial = q.Params["dataId"] == "" && q.lacks(configs, inDefault)
 	case *api.List[api.Proposal]:

@@ -6,13 +6,14 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/account"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/nearest"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
 )
 
-func listRoles(q *request, query accountListQuery) ([]api.Role, error) {
+func listRoles(q *request, query endpoint.AccountsQuery) ([]api.Role, error) {
 	roles, err := accountList((*access.Guard).Roles)(q, query)
 	known := q.namespaceIDs(q.Backend.Configs.Counts())
 	for n, role := range roles {
@@ -39,13 +40,7 @@ func (q *request) unknownNamespaces(known []string, rules ...api.Rule) (out []ap
 	return out
 }
 
-type newRule struct {
-	Role     string `path:"role"`
-	Resource string `query:"resource,required"`
-	Action   string `query:"action,required"`
-}
-
-func addRule(q *request, r newRule) (plainText, error) {
+func addRule(q *request, r endpoint.NewRule) (plainText, error) {
 	if err := q.Backend.Accounts.AddRule(q.Context(), r.Role, r.Resource, r.Action); err != nil {
 		return "", err
 	}
@@ -56,14 +51,8 @@ func addRule(q *request, r newRule) (plainText, error) {
 	return done, nil
 }
 
-type ruleRemoval struct {
-	Role     string `path:"role"`
-	Resource string `query:"resource"`
-	Action   string `query:"action"`
-}
-
 // removeRules removes one rule of a role, or the whole role.
-func removeRules(q *request, at ruleRemoval) (plainText, error) {
+func removeRules(q *request, at endpoint.RuleRemoval) (plainText, error) {
 	accounts := q.Backend.Accounts
 	rule := api.Rule{Resource: orDefault(at.Resource, ""), Action: orDefault(at.Action, "")}
 	return done, q.withdraw(at, func() error {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/monitor/search"
@@ -12,8 +13,9 @@ import (
 
 func searchRoutes() []route {
 	return []route{
-		call("GET", "search", access.LoggedIn,
-			"The best matches among services, configurations, hosts, instances, clients and nodes that the caller may read, also removed ones", searchAll),
+		call(endpoint.Search, access.LoggedIn,
+			"The best matches among services, configurations, hosts, instances, clients and nodes that the "+
+				"caller may read, also removed ones", searchAll),
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
@@ -31,7 +32,7 @@ import (
 	"rollcall/server/internal/service/registry"
 )
 
-const prefix = "/rollcall/v1/"
+const prefix = endpoint.Prefix
 
 // Backend is the node behind the gate.
 type Backend struct {

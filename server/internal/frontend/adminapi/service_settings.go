@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/protocol/traffic"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
@@ -16,9 +17,11 @@ import (
 
 func serviceSettingsRoutes() []route {
 	return []route{
-		call("GET", "service", access.ReadService, "Settings, protection and clusters of a service", getService),
-		call("PATCH", "service", access.WriteService, "Change the protection or single metadata keys of a service, or create it", changeService),
-		call("DELETE", "service", access.WriteService, "Delete a service without instances, with its settings and overrides", deleteService),
+		call(endpoint.GetService, access.ReadService, "Settings, protection and clusters of a service", getService),
+		call(endpoint.ChangeService, access.WriteService,
+			"Change the protection or single metadata keys of a service, or create it", changeService),
+		call(endpoint.DeleteService, access.WriteService,
+			"Delete a service without instances, with its settings and overrides", deleteService),
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/nearest"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
@@ -23,7 +24,8 @@ const (
 
 func serviceListRoutes() []route {
 	return []route{
-		call("GET", "services", access.ReadService, "Services with their counts and states; q finds a name, an ip, an ip:port or key=value", listServices),
+		call(endpoint.ListServices, access.ReadService,
+			"Services with their counts and states; q finds a name, an ip, an ip:port or key=value", listServices),
 	}
 }
 
@@ -138,7 +140,8 @@ func (q *request) serviceQuery(asked api.ServicesQuery) (out registry.ServiceQue
 func (q *request) allowedService(name api.ServiceName) (naming.ServiceKey, error) {
 	k := naming.ServiceKey{Namespace: cmp.Or(name.Namespace, naming.DefaultNamespace), Group: cmp.Or(name.Group, naming.DefaultGroup), Name: name.Service}
 	if k.Name == "" {
-		return k, missingValue("service", "name a service; GET "+prefix+"services lists them", "parameter service is missing")
+		return k, missingValue("service", "name a service; "+endpoint.ListServices.String()+" lists them",
+			"parameter service is missing")
 	}
 	if err := naming.CheckKey(k); err != nil {
 		return k, err

@@ -10,6 +10,7 @@ import (
 	"rollcall/internal/account"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
@@ -17,10 +18,12 @@ import (
 
 func sessionRoutes() []route {
 	return []route{
-		call("GET", "session", access.Open, "The user, roles and permissions of the caller", session),
-		call("POST", "session", access.Open, "Log in with a name and a password, a link, or the callback of a provider; the answer sets a cookie", beginSession),
-		call("DELETE", "session", access.Open, "End the session of the cookie", endSession),
-		call("PUT", "password", access.LoggedIn, "Change the caller's own password; the answer sets a new cookie", changeOwnPassword),
+		call(endpoint.GetSession, access.Open, "The user, roles and permissions of the caller", session),
+		call(endpoint.BeginSession, access.Open,
+			"Log in with a name and a password, a link, or the callback of a provider; the answer sets a cookie", beginSession),
+		call(endpoint.EndSession, access.Open, "End the session of the cookie", endSession),
+		call(endpoint.ChangeOwnPassword, access.LoggedIn,
+			"Change the caller's own password; the answer sets a new cookie", changeOwnPassword),
 	}
 }
 

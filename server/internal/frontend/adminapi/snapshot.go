@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
@@ -23,23 +24,14 @@ const (
 
 func snapshotRoutes() []route {
 	return []route{
-		formStyle(inQuery, "GET", prefix+"snapshot", access.Admin, "Save all persistent data", saveSnapshot),
-		formStyle(withBackup, "POST", prefix+"snapshot", access.Admin,
+		formStyle(inQuery, endpoint.SaveSnapshot, access.Admin, "Save all persistent data", saveSnapshot),
+		formStyle(withBackup, endpoint.RestoreSnapshot, access.Admin,
 			"Replace all persistent data; the header "+api.BackupSecretHeader+" has the secret of the backup", restoreSnapshot),
 	}
 }
 
-// backupFile is a body that the handler reads or writes itself.
-type backupFile string
-
-func (backupFile) MediaType() string { return "application/octet-stream" }
-
-type saveQuery struct {
-	Stale bool `query:"stale"`
-}
-
 // saveSnapshot streams all persistent data.
-func saveSnapshot(q *request, query saveQuery) (backupFile, error) {
+func saveSnapshot(q *request, query endpoint.SaveQuery) (endpoint.Backup, error) {
 	err := q.Backend.Operator.Save(q.Context(), download{q}, query.Stale)
 	if err != nil && q.begun {
 		problem.Passing(q.Backend.Log, "a snapshot was not sent completely", "err", err)
@@ -54,7 +46,7 @@ type download struct{ *request }
 func (d download) Write(p []byte) (int, error) {
 	if !d.begun {
 		d.begun = true
-		d.w.Header().Set("Content-Type", backupFile("").MediaType())
+		d.w.Header().Set("Content-Type", endpoint.Backup("").MediaType())
 	}
 	if err := http.NewResponseController(d.w).SetWriteDeadline(time.Now().Add(downloadTimeout)); err != nil {
 		return 0, err
@@ -62,14 +54,9 @@ func (d download) Write(p []byte) (int, error) {
 	return d.w.Write(p)
 }
 
-type restoreQuery struct {
-	DryRun        bool `query:"dryRun"`
-	WithoutSealed bool `query:"withoutSealed"`
-}
-
 // restoreSnapshot replaces all persistent data by the body; with dryRun it reports what would
 // change.
-func restoreSnapshot(q *request, query restoreQuery) (api.Restored, error) {
+func restoreSnapshot(q *request, query endpoint.RestoreQuery) (api.Restored, error) {
 	options := api.RestoreOptions{DryRun: query.DryRun, WithoutSealed: query.WithoutSealed}
 	for _, secrets := range q.Header.Values(api.BackupSecretHeader) {
 		options.SecretFile = append(options.SecretFile, strings.ReplaceAll(secrets, ",", "\n")+"\n"...)

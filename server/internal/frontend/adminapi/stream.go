@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/wire"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
@@ -32,7 +33,7 @@ const (
 
 func streamRoutes() []route {
 	return []route{
-		call("GET", "stream", access.LoggedIn, "Changes of services, nodes and events, as server-sent events", serveStream),
+		call(endpoint.Stream, access.LoggedIn, "Changes of services, nodes and events, as server-sent events", serveStream),
 	}
 }
 
@@ -48,22 +49,20 @@ type stream struct {
 	lastNodes []api.NodeState
 }
 
-// eventStream is a result that the handler writes itself. The data of each event is an [api.Update].
-type eventStream struct{}
-
-func (eventStream) MediaType() string { return "text/event-stream" }
-
-func serveStream(q *request, query api.StreamQuery, _ none) (eventStream, error) {
+func serveStream(q *request, query api.StreamQuery, _ none) (endpoint.EventStream, error) {
 	s, err := newStream(q, query)
 	if err != nil {
-		return eventStream{}, err
+		return endpoint.EventStream{}, err
 	}
 	if err := s.check(); err != nil {
-		return eventStream{}, err
+		return endpoint.EventStream{}, err
 	}
 	viewer, err := q.Backend.Viewers.Open(s.Interest)
 	if err != nil {
-		return eventStream{}, &api.Error{Code: api.CodeUnavailable, Text: fmt.Sprintf("this node serves %d streams already", live.MaxViewers), Hint: "close one, or ask another node"}
+		return endpoint.EventStream{}, &api.Error{
+			Code: api.CodeUnavailable, Text: fmt.Sprintf("this node serves %d streams already", live.MaxViewers),
+			Hint: "close one, or ask another node",
+		}
 	}
 	defer viewer.Close()
 	q.begun = true
@@ -74,7 +73,7 @@ func serveStream(q *request, query api.StreamQuery, _ none) (eventStream, error)
 	if q.Method != http.MethodHead {
 		s.run(viewer)
 	}
-	return eventStream{}, nil
+	return endpoint.EventStream{}, nil
 }
 
 func newStream(q *request, query api.StreamQuery) (*stream, error) {

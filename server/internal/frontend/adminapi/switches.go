@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/nearest"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
@@ -11,9 +12,11 @@ import (
 
 func switchRoutes() []route {
 	return []route{
-		call("GET", "switches", access.ReadOperator, "All switches with value, default, description and whether they have an effect", listSwitches),
-		call("PUT", "switches", access.WriteOperator, "Set a switch on all nodes, or on this one", setSwitch),
-		call("DELETE", "switches", access.WriteOperator, "Return a switch to its default, or end its local value on this node", resetSwitch),
+		call(endpoint.ListSwitches, access.ReadOperator,
+			"All switches with value, default, description and whether they have an effect", listSwitches),
+		call(endpoint.SetSwitch, access.WriteOperator, "Set a switch on all nodes, or on this one", setSwitch),
+		call(endpoint.ResetSwitch, access.WriteOperator,
+			"Return a switch to its default, or end its local value on this node", resetSwitch),
 	}
 }
 

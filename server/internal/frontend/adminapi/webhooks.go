@@ -6,6 +6,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/monitor/webhook"
@@ -13,8 +14,9 @@ import (
 
 func webhookRoutes() []route {
 	return []route{
-		call("GET", "webhooks", access.ReadOperator, "Webhooks of this node, with their backlog and last result", listWebhooks),
-		call("POST", "webhooks/test", access.WriteOperator, "Have each node send a test message to a webhook", testWebhook),
+		call(endpoint.ListWebhooks, access.ReadOperator,
+			"Webhooks of this node, with their backlog and last result", listWebhooks),
+		call(endpoint.TestWebhook, access.WriteOperator, "Have each node send a test message to a webhook", testWebhook),
 	}
 }
 

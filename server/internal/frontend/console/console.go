@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"rollcall/internal/endpoint"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
 )
@@ -59,7 +60,8 @@ func FrontEnd() web.FrontEnd {
 
 // Alone returns the front ends of a port that serves only the console, and of api the routes that it calls.
 func Alone(api web.FrontEnd) []web.FrontEnd {
-	api.Routes = slices.DeleteFunc(slices.Clone(api.Routes), func(r web.Route) bool { return !strings.HasPrefix(r.Path, "/rollcall/v1/") })
+	foreign := func(r web.Route) bool { return !strings.HasPrefix(r.Path, endpoint.Prefix) }
+	api.Routes = slices.DeleteFunc(slices.Clone(api.Routes), foreign)
 	unknown := func(w http.ResponseWriter, _ *http.Request, methods []string) bool {
 		if len(methods) == 0 {
 			web.Write(w, http.StatusNotFound, web.PlainText, []byte("Not found. This port serves only the web console at "+Path+", and /rollcall/v1.\n"))

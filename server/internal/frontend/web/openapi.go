@@ -79,12 +79,6 @@ func quoted(s string) string { return string(wire.AppendString(nil, s)) }
 // Media is implemented by the type of a body that is no JSON.
 type Media interface{ MediaType() string }
 
-// Zip is the type of a body or a result that is a zip file.
-type Zip struct{}
-
-// MediaType implements [Media].
-func (Zip) MediaType() string { return "application/zip" }
-
 // content describes a body in JSON, or a [Media].
 func content(t reflect.Type) string {
 	if media, ok := reflect.TypeAssert[Media](reflect.Zero(t)); ok {

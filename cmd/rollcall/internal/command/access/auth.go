@@ -10,6 +10,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 // Auth returns the command auth.
@@ -40,7 +41,8 @@ with a Nacos SDK need a restart.`,
 					return err
 				}
 			}
-			return printChange(t, c, "replaced", cl.ReplaceKey(c.Context(), now))
+			return printChange(t, c, "replaced",
+				cl.DoForm(c.Context(), endpoint.ReplaceTokenKey, endpoint.KeyRotation{Now: now}))
 		},
 	})
 	c.Flags().BoolVar(&now, "now", false, "end all sessions")
@@ -58,7 +60,7 @@ permission. Nodes with --auth observe-clients have served the clients among them
 		Example: `  rollcall auth report
   rollcall auth report --watch`,
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
-			list, err := cl.Refusals(c.Context())
+			list, err := cl.Call(c.Context(), endpoint.ListRefusals, nil, nil)
 			if err != nil {
 				return err
 			}

@@ -15,6 +15,7 @@ import (
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/internal/account"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 // loginTest has the options of auth test.
@@ -46,7 +47,7 @@ nothing. It exits with 1 if the login fails or gives no role.`,
 }
 
 func (o *loginTest) run(c *cobra.Command, cl *admin.Client, args []string) error {
-	s, err := cl.Session(c.Context()) // first, so that nobody logs in for nothing
+	s, err := cl.Call(c.Context(), endpoint.GetSession, nil, nil) // first, so that nobody logs in for nothing
 	if err != nil {
 		return err
 	}
@@ -62,7 +63,7 @@ func (o *loginTest) run(c *cobra.Command, cl *admin.Client, args []string) error
 	if err != nil {
 		return err
 	}
-	result, err := cl.TestLogin(c.Context(), login)
+	result, err := cl.Call(c.Context(), endpoint.TestLogin, nil, login)
 	if err != nil {
 		return err
 	}

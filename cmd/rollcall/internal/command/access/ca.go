@@ -6,6 +6,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 // CA returns the command ca.
@@ -78,12 +79,12 @@ trust the old CA until you give them the output of "rollcall ca" once more.`,
 					if err := t.ConfirmOnTerminal(c, step.consequence); err != nil {
 						return err
 					}
-					return printChange(t, c, step.done, cl.RotateCA(c.Context(), step.name))
+					return printChange(t, c, step.done, cl.Do(c.Context(), endpoint.RotateCA, nil, api.CARotation{Step: step.name}))
 				}
 			}
 			const done = "created a new CA: give all clients the output of `rollcall ca`, " +
 				"and then run `rollcall ca rotate --switch`"
-			return printChange(t, c, done, cl.RotateCA(c.Context(), api.CAPrepare))
+			return printChange(t, c, done, cl.Do(c.Context(), endpoint.RotateCA, nil, api.CARotation{Step: api.CAPrepare}))
 		},
 	})
 	var flags []string

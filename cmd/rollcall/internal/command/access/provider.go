@@ -13,14 +13,16 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 // findProvider returns one of the providers that the node shows to this client.
 func findProvider(ctx context.Context, cl *admin.Client, name string) (api.Provider, error) {
-	all, err := cl.Providers(ctx)
+	list, err := cl.Call(ctx, endpoint.ListProviders, nil, nil)
 	if err != nil {
 		return api.Provider{}, err
 	}
+	all := list.Items
 	if n := slices.IndexFunc(all, func(p api.Provider) bool { return p.Name == name }); n >= 0 {
 		return all[n], nil
 	}
@@ -46,7 +48,7 @@ func checkProviderArgs(c *cobra.Command, p api.Provider, users []string) error {
 
 // askForCallback lets a person log in at an OpenID Connect provider, and returns what finishes that login.
 func askForCallback(t *cli.Tool, c *cobra.Command, cl *admin.Client, provider string) (api.Login, error) {
-	pending, err := cl.StartLogin(c.Context(), api.LoginStart{Provider: provider, Terminal: true})
+	pending, err := cl.Call(c.Context(), endpoint.StartLogin, nil, api.LoginStart{Provider: provider, Terminal: true})
 	if err != nil {
 		return api.Login{}, err
 	}

@@ -13,6 +13,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/account"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 // Role returns the command role.
@@ -44,7 +45,7 @@ func newRoleList(t *cli.Tool) *cobra.Command {
 		Example: `  rollcall role list
   rollcall role list -o yaml`,
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
-			roles, err := cl.Roles(c.Context())
+			roles, err := cl.CallForm(c.Context(), endpoint.ListRoles, endpoint.AccountsQuery{})
 			if err != nil {
 				return err
 			}
@@ -147,7 +148,7 @@ func ruleOf(args []string) api.Rule { return api.Rule{Action: args[1], Resource:
 
 // findRole returns a role by its stored name, or else by the name that the command line has for it.
 func findRole(ctx context.Context, cl *admin.Client, name string) (api.Role, error) {
-	roles, err := cl.Roles(ctx)
+	roles, err := cl.CallForm(ctx, endpoint.ListRoles, endpoint.AccountsQuery{})
 	for _, want := range []string{name, cli.RoleName(name)} {
 		if n := slices.IndexFunc(roles, func(r api.Role) bool { return r.Name == want }); n >= 0 {
 			return roles[n], nil

@@ -12,11 +12,12 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 func newRoleBind(t *cli.Tool) *cobra.Command {
 	bind := func(c *cobra.Command, cl *admin.Client, role string, b api.Binding) error {
-		err := cl.Bind(c.Context(), role, b)
+		err := cl.Do(c.Context(), endpoint.Bind, api.BindingQuery{Role: role, Binding: b}, nil)
 		if err == nil {
 			warnOfPattern(c, b)
 			warnOfBareID(c, cl, b)
@@ -36,7 +37,7 @@ subject and the groups of a login.`,
 
 func newRoleUnbind(t *cli.Tool) *cobra.Command {
 	unbind := func(c *cobra.Command, cl *admin.Client, role string, b api.Binding) error {
-		return cl.Unbind(c.Context(), role, b)
+		return cl.Do(c.Context(), endpoint.Unbind, api.BindingQuery{Role: role, Binding: b}, nil)
 	}
 	return bindingCommand(t, unbind, cli.Spec{
 		Name:  "unbind",
@@ -81,7 +82,7 @@ func bindingCommand(t *cli.Tool, change func(*cobra.Command, *admin.Client, stri
 
 // boundGroups lists the groups of providers that have a binding. The server knows no others.
 func boundGroups(ctx context.Context, cl *admin.Client, _ []string, _ string) (groups []string, err error) {
-	roles, err := cl.Roles(ctx)
+	roles, err := cl.CallForm(ctx, endpoint.ListRoles, endpoint.AccountsQuery{})
 	for _, r := range roles {
 		for _, b := range r.Bindings {
 			if b.Group != "" && !slices.Contains(groups, b.Group) {

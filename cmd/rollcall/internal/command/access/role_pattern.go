@@ -10,6 +10,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 var (
@@ -48,8 +49,8 @@ func warnOfBareID(c *cobra.Command, cl *admin.Client, b api.Binding) {
 	if !bareID.MatchString(b.Subject) {
 		return
 	}
-	providers, _ := cl.Providers(c.Context()) // the binding is stored in any case
-	if slices.Contains(providers, api.Provider{Name: b.Provider, Type: api.ProviderLDAP}) {
+	providers, _ := cl.Call(c.Context(), endpoint.ListProviders, nil, nil) // the binding is stored in any case
+	if slices.Contains(providers.Items, api.Provider{Name: b.Provider, Type: api.ProviderLDAP}) {
 		cli.Printf(c.ErrOrStderr(), "warning: this subject is a name: to bind an ID, write id:%s\n", b.Subject)
 	}
 }

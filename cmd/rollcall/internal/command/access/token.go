@@ -11,6 +11,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 // Token returns the command token.
@@ -34,7 +35,7 @@ func newTokenList(t *cli.Tool) *cobra.Command {
 		Example: `  rollcall token list
   rollcall token list -o json`,
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
-			tokens, err := cl.Secrets(c.Context())
+			tokens, err := cl.CallForm(c.Context(), endpoint.ListSecrets, endpoint.AccountsQuery{})
 			if err != nil {
 				return err
 			}
@@ -74,7 +75,7 @@ func newTokenAdd(t *cli.Tool) *cobra.Command {
 
 // ensureApplication creates an application, or grants an existing one the roles that it lacks.
 func ensureApplication(ctx context.Context, cl *admin.Client, name string, flags accountFlags) error {
-	users, err := cl.Consistent().Users(ctx)
+	users, err := cl.CallForm(ctx, endpoint.ListUsers, endpoint.AccountsQuery{Consistent: true})
 	if err != nil {
 		return err
 	}
@@ -106,7 +107,8 @@ func newTokenRemove(t *cli.Tool) *cobra.Command {
   rollcall token remove 3f9a1c2e --yes`,
 		Confirm: "This removes the token %s, and its application loses access",
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
-			return printChange(t, c, "removed "+args[0], cl.RemoveSecret(c.Context(), args[0]))
+			return printChange(t, c, "removed "+args[0],
+				cl.DoForm(c.Context(), endpoint.RemoveSecret, endpoint.SecretPath{ID: args[0]}))
 		},
 	})
 }

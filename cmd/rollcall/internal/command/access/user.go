@@ -3,7 +3,6 @@ package access
 import (
 	"context"
 	"fmt"
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -11,6 +10,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 // User returns the command user.
@@ -29,8 +29,8 @@ removal, the command names it and exits with 1. The removal is stored; repeat th
 		Options: cli.Output,
 		Commands: []*cobra.Command{
 			newUserList(t), newUserAdd(t), newUserPassword(t),
-			newUserChange(t, "disable", "Refuse a user until it is enabled", "disabled", url.Values{"disabled": {"true"}}),
-			newUserChange(t, "enable", "Accept a disabled user again", "enabled", url.Values{"disabled": {"false"}}),
+			newUserSwitch(t, "disable", "Refuse a user until it is enabled", "disabled", true),
+			newUserSwitch(t, "enable", "Accept a disabled user again", "enabled", false),
 			newUserLogout(t), newUserGrant(t), newUserRevoke(t), newUserRemove(t), newUserImport(t),
 		},
 	})
@@ -43,7 +43,7 @@ func newUserList(t *cli.Tool) *cobra.Command {
 		Example: `  rollcall user list
   rollcall user list -o name`,
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
-			users, err := cl.Users(c.Context())
+			users, err := cl.CallForm(c.Context(), endpoint.ListUsers, endpoint.AccountsQuery{})
 			if err != nil {
 				return err
 			}
@@ -108,22 +108,24 @@ func newUserPassword(t *cli.Tool) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return printChange(t, c, "changed "+args[0], cl.ChangeUser(c.Context(), args[0], url.Values{"password": {password}}))
+			change := endpoint.UserChange{User: args[0], Password: &password}
+			return printChange(t, c, "changed "+args[0], cl.DoForm(c.Context(), endpoint.ChangeUser, change))
 		},
 	})
 	cli.PasswordFlag(c, &file)
 	return c
 }
 
-// newUserChange returns a command that sends a fixed change. It prints done before the name of the user.
-func newUserChange(t *cli.Tool, name, short, done string, change url.Values) *cobra.Command {
+// newUserSwitch returns a command that disables or enables a user. It prints done before the name of the user.
+func newUserSwitch(t *cli.Tool, name, short, done string, disabled bool) *cobra.Command {
 	return t.Command(cli.Spec{
 		Name:    name,
 		Args:    []cli.Arg{{Name: "NAME"}},
 		Short:   short,
 		Example: fmt.Sprintf("  rollcall user %s ben\n  rollcall user %[1]s ben --context prod", name),
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
-			return printChange(t, c, done+" "+args[0], cl.ChangeUser(c.Context(), args[0], change))
+			change := endpoint.UserChange{User: args[0], Disabled: &disabled}
+			return printChange(t, c, done+" "+args[0], cl.DoForm(c.Context(), endpoint.ChangeUser, change))
 		},
 	})
 }
@@ -145,9 +147,11 @@ accepts it and it has a binding.`,
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			done := "ended the sessions of " + args[0]
 			if !strings.Contains(args[0], "/") {
-				return printChange(t, c, done, cl.ChangeUser(c.Context(), args[0], url.Values{"logout": {"true"}}))
+				logout := endpoint.UserChange{User: args[0], Logout: true}
+				return printChange(t, c, done, cl.DoForm(c.Context(), endpoint.ChangeUser, logout))
 			}
-			return printChange(t, c, done, cl.LogoutIdentity(c.Context(), args[0]))
+			return printChange(t, c, done,
+				cl.Do(c.Context(), endpoint.LogoutIdentity, api.SessionsQuery{Identity: args[0]}, nil))
 		},
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/account"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 // Whoami returns the command whoami.
@@ -24,7 +25,7 @@ func Whoami(env *cli.Env) *cobra.Command {
 		Example: "  rollcall whoami\n  rollcall whoami --server n2:8848 -o json",
 		Options: cli.Output,
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
-			s, err := cl.Session(c.Context())
+			s, err := cl.Call(c.Context(), endpoint.GetSession, nil, nil)
 			if err != nil {
 				if hasTokenVariable(t) {
 					err = fmt.Errorf("with the token in ROLLCALL_TOKEN: %w", err)

@@ -13,6 +13,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
@@ -31,8 +32,9 @@ clients keep the main content.
 		Options: cli.Output,
 		Commands: []*cobra.Command{
 			newGraySet(t), newGrayList(t), newGrayGet(t),
-			newGrayEnd(t, "promote", "promoted", "Make a gray release the main content, and end it", (*admin.Client).PromoteRelease),
-			newGrayEnd(t, "stop", "stopped", "End a gray release, so that its clients get the main content", (*admin.Client).StopRelease),
+			newGrayEnd(t, "promote", "promoted", "Make a gray release the main content, and end it", endpoint.PromoteRelease),
+			newGrayEnd(t, "stop", "stopped", "End a gray release, so that its clients get the main content",
+				endpoint.StopRelease),
 		},
 	})
 }
@@ -60,8 +62,8 @@ func namedRelease(t *cli.Tool, args []string) (k naming.ServiceKey, name string)
 	return keyOf(t, args[0]), strings.Join(args[1:], "")
 }
 
-// endRelease is a method of [admin.Client] that ends a gray release.
-type endRelease func(*admin.Client, context.Context, naming.ServiceKey, string, api.ConfigWrite) (api.ConfigReleaseChanged, error)
+// endRelease is an endpoint that ends a gray release.
+type endRelease = endpoint.Endpoint[api.ConfigReleaseEnd, endpoint.None, api.ConfigReleaseChanged]
 
 func newGrayEnd(t *cli.Tool, verb, done, short string, end endRelease) *cobra.Command {
 	w := writeOptions{tool: t}
@@ -76,7 +78,8 @@ func newGrayEnd(t *cli.Tool, verb, done, short string, end endRelease) *cobra.Co
 		Call: checkingNamespace(t, func(c *cobra.Command, cl *admin.Client, args []string) error {
 			k, name := namedRelease(t, args)
 			return changeRelease(c, cl, k, done, wait, func() (api.ConfigReleaseChanged, error) {
-				return end(cl, c.Context(), k, name, w.options(c))
+				q := api.ConfigReleaseEnd{ConfigName: api.ConfigNameOf(k), Release: name, ConfigWrite: w.options(c)}
+				return cl.Call(c.Context(), end, q, nil)
 			})
 		}),
 	})
@@ -145,7 +148,8 @@ func newGrayGet(t *cli.Tool) *cobra.Command {
 		Example: "  rollcall appconfig gray get shop.yaml\n  rollcall appconfig gray get shop.yaml beta -o json",
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			k, name := namedRelease(t, args)
-			release, err := cl.ReadRelease(c.Context(), k, name)
+			release, err := cl.Call(c.Context(), endpoint.GetRelease,
+				api.ConfigReleaseName{ConfigName: api.ConfigNameOf(k), Release: name}, nil)
 			switch {
 			case err != nil:
 				return err
@@ -177,7 +181,7 @@ func newGrayList(t *cli.Tool) *cobra.Command {
 			if q.DataID != "" || c.Flags().Changed("group") {
 				q.Group = t.Group
 			}
-			list, err := cl.ConfigReleases(c.Context(), q)
+			list, err := cl.All(c.Context(), endpoint.ListReleases, q)
 			if err != nil {
 				return err
 			}

@@ -9,6 +9,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
@@ -97,7 +98,7 @@ func setShare(
 	c *cobra.Command, cl *admin.Client, k naming.ServiceKey, percent int, change api.ConfigReleaseChange,
 ) (result api.ConfigReleaseChanged, err error) {
 	query := api.ConfigRuleMatchQuery{ConfigName: api.ConfigNameOf(k), Percent: &percent}
-	match, err := cl.MatchRelease(c.Context(), query)
+	match, err := cl.Call(c.Context(), endpoint.MatchRelease, query, nil)
 	if err != nil {
 		return result, err
 	}

@@ -20,6 +20,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 )
 
@@ -278,9 +279,9 @@ func TestUserImport_GivesNobodyMoreThanNacosDid(t *testing.T) {
 	out, err := runImport(to.shell, "secret", args...)
 	require.ErrorContains(t, err, "left out: 4", out)
 	require.Contains(t, out, "copied 11 of 12 users")
-	users, err := to.Users(ctx)
+	users, err := to.CallForm(ctx, endpoint.ListUsers, endpoint.AccountsQuery{})
 	require.NoError(t, err)
-	roles, err := to.Roles(ctx)
+	roles, err := to.CallForm(ctx, endpoint.ListRoles, endpoint.AccountsQuery{})
 	require.NoError(t, err)
 	stored := slices.Clone(roles)
 	for n := range roles {
@@ -305,7 +306,7 @@ func TestUserImport_GivesNobodyMoreThanNacosDid(t *testing.T) {
 	require.ErrorContains(t, err, "left out: 4", out)
 	require.Contains(t, out, "user dora has no password here")
 	require.Contains(t, out, "copied 0 of 12 users; here already with their roles: 11")
-	again, err := to.Roles(ctx)
+	again, err := to.CallForm(ctx, endpoint.ListRoles, endpoint.AccountsQuery{})
 	require.NoError(t, err)
 	require.Equal(t, stored, again)
 }

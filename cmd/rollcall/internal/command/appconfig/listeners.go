@@ -14,6 +14,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 // listenersCommand has the options of appconfig listeners.
@@ -99,7 +100,7 @@ func (l *listenersCommand) ofAddress(c *cobra.Command, cl *admin.Client) error {
 	if c.Flags().Changed("namespace") {
 		q.Namespace = t.Namespace
 	}
-	list, err := cl.AddressListeners(c.Context(), q)
+	list, err := cl.All(c.Context(), endpoint.ListListened, q)
 	if err != nil {
 		return err
 	}

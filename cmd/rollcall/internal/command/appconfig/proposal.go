@@ -11,6 +11,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 // Proposal returns the command proposal.
@@ -35,7 +36,7 @@ approved it. The commands of appconfig propose a change with --propose.
 // proposalArg returns the argument PROPOSAL. It completes those of all namespaces that are in a state; empty: in any.
 func proposalArg(t *cli.Tool, state string) []cli.Arg {
 	complete := func(ctx context.Context, cl *admin.Client, _ []string, _ string) ([]string, error) {
-		list, err := cl.Proposals(ctx, api.ProposalsQuery{Namespace: api.AllNamespaces, State: state})
+		list, err := cl.All(ctx, endpoint.ListProposals, api.ProposalsQuery{Namespace: api.AllNamespaces, State: state})
 		return cli.NamesOf(list.Items, proposalID), err
 	}
 	return []cli.Arg{{Name: "PROPOSAL", Complete: t.Completion(complete)}}
@@ -58,7 +59,7 @@ your own proposals, and those whose configurations you may all read. Each is del
 			if !all {
 				q.State, what = api.ProposalOpen, "open proposal"
 			}
-			list, err := cl.Proposals(c.Context(), q)
+			list, err := cl.All(c.Context(), endpoint.ListProposals, q)
 			if err != nil {
 				return err
 			}

@@ -12,6 +12,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 )
 
@@ -78,7 +79,8 @@ func mentionApproval(c *cobra.Command, namespace string) {
 func reportProposed(t *cli.Tool, c *cobra.Command, cl *admin.Client, p api.Proposal, result any) error {
 	return t.PrintList(c, result, []string{p.ID}, func(w io.Writer) {
 		approver := "a second person"
-		open, _ := cl.Proposals(c.Context(), api.ProposalsQuery{Namespace: p.Namespace, State: api.ProposalOpen}) // only for the role
+		open, _ := cl.All(c.Context(), endpoint.ListProposals,
+			api.ProposalsQuery{Namespace: p.Namespace, State: api.ProposalOpen}) // only for the role
 		if n := slices.IndexFunc(open.Items, func(o api.Proposal) bool { return o.ID == p.ID }); n >= 0 {
 			approver = "a member of " + open.Items[n].Approvers
 		}

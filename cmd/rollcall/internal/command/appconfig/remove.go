@@ -3,8 +3,10 @@ package appconfig
 import (
 	"github.com/spf13/cobra"
 
+	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 func newRemove(t *cli.Tool) *cobra.Command {
@@ -21,7 +23,8 @@ With --if-number, the command refuses to end another user's gray release until y
 		Options: cli.Output,
 		Call: checkingNamespace(t, func(c *cobra.Command, cl *admin.Client, args []string) error {
 			k := keyOf(t, args[0])
-			result, err := cl.DeleteConfig(c.Context(), k, w.options(c))
+			result, err := cl.Call(c.Context(), endpoint.DeleteConfig,
+				api.ConfigRemoval{ConfigName: api.ConfigNameOf(k), ConfigWrite: w.options(c)}, nil)
 			mentionConflict(c, result, err)
 			if err != nil {
 				return err

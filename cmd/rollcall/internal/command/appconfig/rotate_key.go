@@ -7,6 +7,7 @@ import (
 
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 func newRotateKey(t *cli.Tool) *cobra.Command {
@@ -28,7 +29,7 @@ or its node is interrupted, the nodes complete the work. Older backups keep the 
 			return nil
 		},
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
-			err := cl.ReplaceConfigKey(c.Context())
+			err := cl.Do(c.Context(), endpoint.ReplaceConfigKey, nil, nil)
 			if cli.ChangeCutOff(err) {
 				return errors.New("the connection to the node ended without an answer, so the outcome is unknown. " +
 					"If the replacement has begun, the nodes complete it; to be sure of a new key, repeat the command")

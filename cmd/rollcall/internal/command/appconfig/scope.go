@@ -10,6 +10,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 )
 
@@ -69,7 +70,7 @@ func checkNamespaceID(c *cobra.Command, cl *admin.Client, id string) error {
 	if id == "" || id == naming.DefaultNamespace {
 		return nil
 	}
-	list, _ := cl.Namespaces(c.Context()) // the write reports a server that fails
+	list, _ := cl.All(c.Context(), endpoint.ListNamespaces, api.Page{}) // the write reports a server that fails
 	var used bool
 	var doubts []string
 	for _, n := range list.Items {

@@ -8,6 +8,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 func newSyntax(t *cli.Tool) *cobra.Command {
@@ -51,10 +52,11 @@ has its own mode, and only administrators can set it. The commands and the conso
 // syntaxSetting reads the mode of a namespace, or sets it to the argument.
 func syntaxSetting(c *cobra.Command, cl *admin.Client, namespace string, args []string) (api.SyntaxSetting, error) {
 	if len(args) == 0 {
-		return cl.SyntaxMode(c.Context(), namespace)
+		return cl.Call(c.Context(), endpoint.GetSyntaxMode, api.SyntaxQuery{Namespace: namespace}, nil)
 	}
 	if err := checkNamespaceID(c, cl, namespace); err != nil {
 		return api.SyntaxSetting{}, err
 	}
-	return cl.SetSyntaxMode(c.Context(), namespace, args[0])
+	return cl.Call(c.Context(), endpoint.SetSyntaxMode, api.SyntaxQuery{Namespace: namespace},
+		api.SyntaxChange{Mode: args[0]})
 }

@@ -14,6 +14,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 )
 
@@ -27,7 +28,7 @@ type undoCommand struct {
 func newUndo(t *cli.Tool) *cobra.Command {
 	u := &undoCommand{Tool: t, wait: newListenerWait(t)}
 	complete := func(ctx context.Context, cl *admin.Client, _ []string, _ string) ([]string, error) {
-		list, err := cl.ConfigBatches(ctx, t.Namespace)
+		list, err := cl.Call(ctx, endpoint.ListBatches, api.BatchesQuery{Namespace: t.Namespace}, nil)
 		return cli.NamesOf(list.Items, batchID), err
 	}
 	c := t.Command(cli.Spec{
@@ -145,7 +146,7 @@ func (u *undoCommand) review(c *cobra.Command, cl *admin.Client, q api.UndoQuery
 }
 
 func (u *undoCommand) list(c *cobra.Command, cl *admin.Client) error {
-	list, err := cl.ConfigBatches(c.Context(), u.Namespace)
+	list, err := cl.Call(c.Context(), endpoint.ListBatches, api.BatchesQuery{Namespace: u.Namespace}, nil)
 	if err != nil {
 		return err
 	}

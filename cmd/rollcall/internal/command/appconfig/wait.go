@@ -12,6 +12,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/system/pause"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
@@ -188,7 +189,7 @@ func warnOfDeparted(c *cobra.Command, cl *admin.Client, name api.ConfigName) {
 	q := api.ConfigListenersQuery{
 		ConfigName: name, Pending: true, SinceMs: api.MaxListenerLookback.Milliseconds(), Page: api.Page{Size: namedListeners},
 	}
-	list, err := cl.ConfigListenersPage(c.Context(), q)
+	list, err := cl.Call(c.Context(), endpoint.ListListeners, q, nil)
 	if err != nil {
 		cli.Printf(c.ErrOrStderr(), "warning: the listeners that have left %s cannot be read: %v\n", name.DataID, err)
 		return

@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/endpoint"
 )
 
 // Healthcheck returns the command healthcheck.
@@ -21,7 +22,7 @@ func Healthcheck(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return cl.Ready(c.Context())
+			return cl.DoForm(c.Context(), endpoint.Readyz, nil)
 		},
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 // Node returns the command node.
@@ -37,7 +38,7 @@ The exit code is 1 if the cluster is failing: it accepts no persistent writes, o
 cannot decrypt stored data.`,
 		Example: "  rollcall node list\n  rollcall node list -o wide --watch",
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
-			overview, err := cl.Overview(c.Context())
+			overview, err := cl.Call(c.Context(), endpoint.GetOverview, nil, nil)
 			if err != nil {
 				return err
 			}

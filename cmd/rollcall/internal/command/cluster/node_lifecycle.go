@@ -13,6 +13,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/printable"
 )
 
@@ -74,7 +75,7 @@ func nodeObstacles(n api.NodeState, lastSeen string) string {
 // connectedClients lists the first gRPC clients of a node, or none if the caller may not read them.
 func connectedClients(ctx context.Context, cl *admin.Client, node string) string {
 	const shown = 3
-	page, _ := cl.Clients(ctx, api.ClientsQuery{Node: node})
+	page, _ := cl.All(ctx, endpoint.ListClients, api.ClientsQuery{Node: node})
 	var names []string
 	for _, c := range page.Items {
 		name := printable.Text(strings.TrimPrefix(fmt.Sprintf("%s at %s (%s)", c.App, c.IP, c.Agent), " at "))
@@ -119,7 +120,7 @@ with it joins the cluster again. --wait returns when the other nodes no longer c
 			return "", err
 		}
 		if *wait == 0 {
-			return "leaving", cl.Leave(c.Context())
+			return "leaving", cl.DoForm(c.Context(), endpoint.Leave, nil)
 		}
 		nodes, err := cl.Nodes(c.Context())
 		if err != nil {
@@ -130,7 +131,7 @@ with it joins the cluster again. --wait returns when the other nodes no longer c
 			return "", err
 		}
 		witnesses := witnesses(c.Context(), t, nodes)
-		if err := cl.Leave(c.Context()); err != nil {
+		if err := cl.DoForm(c.Context(), endpoint.Leave, nil); err != nil {
 			return "", err
 		}
 		if len(witnesses) == 0 {
@@ -156,7 +157,7 @@ its clients. Make sure that the node is stopped.`,
 		Example: "  rollcall node remove n3\n  rollcall node remove n3 --server n1:8848 --yes",
 		Confirm: "This removes the node %s from the cluster",
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
-			if err := cl.RemoveNode(c.Context(), args[0]); err != nil {
+			if err := cl.DoForm(c.Context(), endpoint.RemoveNode, endpoint.NodePath{Node: args[0]}); err != nil {
 				return err
 			}
 			return t.Confirm(c, "removed "+args[0], nil)
@@ -259,7 +260,7 @@ func pendingLeave(witnesses []*admin.Client, name string) func(context.Context) 
 // pendingStop is [pendingLeave] for a caller who may not ask other nodes.
 func pendingStop(cl *admin.Client, name string) func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) {
-		if !cli.IsTransportError(cl.Ready(ctx)) {
+		if !cli.IsTransportError(cl.DoForm(ctx, endpoint.Readyz, nil)) {
 			return name + " moves its clients", nil
 		}
 		return "", fmt.Errorf("%s has stopped serving and leaves, but %w without credentials for the other nodes: "+

@@ -17,6 +17,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 const (
@@ -72,7 +73,7 @@ func clusterStatus(ctx context.Context, t *cli.Tool) (api.Overview, error) {
 	if err != nil {
 		return api.Overview{}, err
 	}
-	return cl.Overview(ctx)
+	return cl.Call(ctx, endpoint.GetOverview, nil, nil)
 }
 
 // awaitSafety asks until the cluster is safe in two answers in a row.

@@ -11,6 +11,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/problem"
 	"rollcall/naming"
 )
@@ -61,7 +62,7 @@ Mutes add up, and --for 0 without SUBJECT or these flags ends all of a code.`,
 				r.Namespace = *cmp.Or(cli.ChangedFlag(c, "namespace", t.Namespace), new(""))
 				r.Group = *cmp.Or(cli.ChangedFlag(c, "group", t.Group), new(""))
 			}
-			m, err := cl.Mute(c.Context(), r)
+			m, err := cl.Call(c.Context(), endpoint.Mute, nil, r)
 			if err != nil {
 				return err
 			}

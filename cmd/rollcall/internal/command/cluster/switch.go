@@ -12,6 +12,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 // Switch returns the command switch.
@@ -35,7 +36,7 @@ func newSwitchList(t *cli.Tool) *cobra.Command {
 		Example: `  rollcall switch list
   rollcall switch list --all -o json`,
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
-			list, err := cl.Switches(c.Context())
+			list, err := cl.Call(c.Context(), endpoint.ListSwitches, nil, nil)
 			if err != nil {
 				return err
 			}
@@ -60,7 +61,8 @@ func newSwitchSet(t *cli.Tool) *cobra.Command {
   rollcall switch set pushEnabled false --local --server n2`,
 		Check: func(*cobra.Command, []string) error { return checkLocal(t, local) },
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
-			s, err := cl.SetSwitch(c.Context(), args[0], api.SwitchChange{Value: args[1], Local: local})
+			s, err := cl.Call(c.Context(), endpoint.SetSwitch, api.SwitchName{Name: args[0]},
+				api.SwitchChange{Value: args[1], Local: local})
 			if err != nil {
 				return cli.InvalidAsUsage(err)
 			}
@@ -82,11 +84,7 @@ func newSwitchReset(t *cli.Tool) *cobra.Command {
   rollcall switch reset pushEnabled --local --server n2`,
 		Check: func(*cobra.Command, []string) error { return checkLocal(t, local) },
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
-			reset := cl.ResetSwitch
-			if local {
-				reset = cl.ResetLocalSwitch
-			}
-			s, err := reset(c.Context(), args[0])
+			s, err := cl.Call(c.Context(), endpoint.ResetSwitch, api.SwitchReset{Name: args[0], Local: local}, nil)
 			if err != nil {
 				return cli.InvalidAsUsage(err)
 			}
@@ -99,7 +97,7 @@ func newSwitchReset(t *cli.Tool) *cobra.Command {
 
 func switchArg(t *cli.Tool) cli.Arg {
 	return cli.Arg{Name: "SWITCH", Complete: t.Completion(func(ctx context.Context, cl *admin.Client, _ []string, _ string) ([]string, error) {
-		list, err := cl.Switches(ctx)
+		list, err := cl.Call(ctx, endpoint.ListSwitches, nil, nil)
 		return cli.NamesOf(slices.DeleteFunc(list.Items, func(s api.Switch) bool { return !s.Effect }), switchName), err
 	})}
 }

@@ -17,6 +17,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/consistency/peernet"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/system/pause"
 	"rollcall/server"
 )
@@ -138,7 +139,7 @@ func readyOperator(ctx context.Context, p *process, address string) (*admin.Clie
 	if err != nil {
 		return nil, err
 	}
-	if err := operator.Ready(ctx); err != nil {
+	if err := operator.DoForm(ctx, endpoint.Readyz, nil); err != nil {
 		return nil, fmt.Errorf("%s: %w", p.Name, err)
 	}
 	states, err := operator.Nodes(ctx)

@@ -16,6 +16,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 )
 
@@ -141,7 +142,7 @@ func fetchAudit(ctx context.Context, cl *admin.Client, q api.AuditQuery, limit i
 		if limit > 0 {
 			q.Size = min(q.Size, limit-len(all.Items))
 		}
-		page, err := cl.Audit(ctx, q)
+		page, err := cl.Call(ctx, endpoint.ListAudit, q, nil)
 		if err != nil {
 			return all, err
 		}

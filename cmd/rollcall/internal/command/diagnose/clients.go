@@ -10,6 +10,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 )
 
@@ -33,13 +34,13 @@ func Clients(env *cli.Env) *cobra.Command {
 		},
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			if len(args) == 1 {
-				one, err := cl.Client(c.Context(), args[0])
+				one, err := cl.Call(c.Context(), endpoint.GetClient, api.ClientQuery{ID: args[0]}, nil)
 				if err != nil {
 					return err
 				}
 				return t.PrintList(c, one, []string{one.Client.Client}, func(w io.Writer) { clientDetails(t, w, one) })
 			}
-			list, err := cl.Clients(c.Context(), q)
+			list, err := cl.All(c.Context(), endpoint.ListClients, q)
 			if err != nil {
 				return err
 			}

@@ -11,6 +11,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/printable"
 	"rollcall/naming"
 )
@@ -39,7 +40,8 @@ that its connection publishes, else after its application, else after its addres
 			return err
 		},
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
-			g, err := cl.Graph(c.Context(), api.GraphQuery{ServiceName: api.ServiceNameOf(svc), Depth: depth})
+			q := api.GraphQuery{ServiceName: api.ServiceNameOf(svc), Depth: depth}
+			g, err := cl.Call(c.Context(), endpoint.GetGraph, q, nil)
 			if err != nil {
 				return err
 			}

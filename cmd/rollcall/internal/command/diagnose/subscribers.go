@@ -13,6 +13,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
 )
@@ -58,7 +59,8 @@ func clientsMissing(nodes []string) error {
 }
 
 func showSubscribers(t *cli.Tool, c *cobra.Command, cl *admin.Client, svc api.ServiceName) error {
-	list, err := cl.Subscribers(c.Context(), svc)
+	list, err := cl.All(c.Context(), endpoint.ListSubscribers,
+		api.SubscribersQuery{ServiceName: svc, Sort: api.SubscribersByAddress})
 	if err != nil {
 		return err
 	}
@@ -111,7 +113,7 @@ func listState(current bool, behindMs int64) string {
 }
 
 func showHolders(t *cli.Tool, c *cobra.Command, cl *admin.Client, q api.HoldersQuery) error {
-	h, err := cl.Holders(c.Context(), q)
+	h, err := cl.Call(c.Context(), endpoint.GetHolders, q, nil)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 )
 
@@ -54,7 +55,8 @@ func TestLists_CostNoMoreForEachRowOfALargeService(t *testing.T) {
 		list = perRow("instance list "+name, rows)
 		deregister()
 		clitest.Eventually(t, func() bool {
-			page, err := n.Admin.Events(t.Context(), api.EventQuery{ServiceName: api.ServiceName{Service: name}, Kind: string(api.EventReplaced)})
+			page, err := n.Admin.Call(t.Context(), endpoint.ListEvents,
+				api.EventQuery{ServiceName: api.ServiceName{Service: name}, Kind: string(api.EventReplaced)}, nil)
 			return err == nil && page.Total == rows-1
 		})
 		return list, perRow("explain "+name, rows)

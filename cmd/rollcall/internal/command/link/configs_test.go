@@ -9,6 +9,7 @@ import (
 	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/internal/account"
 	"rollcall/internal/admin/admintest"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
 )
@@ -52,14 +53,14 @@ func TestLink_Conflict_IsShownToOperatorsAndStallsNoRollout(t *testing.T) {
 	app := naming.ServiceKey{Namespace: "shop", Group: "G", Name: "app.txt"}
 	require.NoError(t, admintest.Set(ctx, there.node.Admin, app, "a", "text"))
 	require.NoError(t, admintest.Set(ctx, here.node.Admin, app, "b", "text"))
-	status := func() api.Overview { o, _ := here.node.Admin.Overview(ctx); return o }
+	status := func() api.Overview { o, _ := here.node.Admin.Call(ctx, endpoint.GetOverview, nil, nil); return o }
 	p := here.startLink(there.address, "-n shop --follow-configs --listen 127.0.0.1:0")
 	require.Equal(t, "app.txt", problemtest.Await(t, status, "link-incomplete").DataID)
 	require.NoError(t, here.node.Admin.AddRule(ctx, "bank", api.Rule{Resource: "bank:*:*", Action: "rw"}))
 	require.NoError(t, here.node.Admin.AddUser(ctx, "banker", "", "", []string{"bank"}, true))
 	token, err := here.node.Admin.AddSecret(ctx, "banker")
 	require.NoError(t, err)
-	foreign, err := here.node.Admin.WithToken(token).Overview(ctx)
+	foreign, err := here.node.Admin.WithToken(token).Call(ctx, endpoint.GetOverview, nil, nil)
 	require.NoError(t, err)
 	require.Empty(t, append(foreign.Problems, foreign.Notices...))
 	for query, want := range map[string]int{"": 503, "?only=sides": 200, "?only=typo": 400} {
@@ -72,9 +73,10 @@ func TestLink_UnderApproval_ReportsTheRefusal(t *testing.T) {
 	here, there, ctx := startSite(t), startSite(t), t.Context()
 	app := naming.ServiceKey{Namespace: "shop", Group: "G", Name: "app.txt"}
 	require.NoError(t, admintest.Set(ctx, there.node.Admin, app, "a", "text"))
-	_, err := here.node.Admin.CreateNamespace(ctx, "shop", api.NamespaceChange{Approvers: new(account.RoleAdmin)})
+	_, err := here.node.Admin.Call(ctx, endpoint.CreateNamespace, api.NamespaceQuery{Namespace: "shop"},
+		api.NamespaceChange{Approvers: new(account.RoleAdmin)})
 	require.NoError(t, err)
 	here.startLink(there.address, "-n shop --follow-configs")
-	status := func() api.Overview { o, _ := here.node.Admin.Overview(ctx); return o }
+	status := func() api.Overview { o, _ := here.node.Admin.Call(ctx, endpoint.GetOverview, nil, nil); return o }
 	require.Contains(t, problemtest.Await(t, status, "link-incomplete").Text, "need approval: turn approval off until the move is over")
 }

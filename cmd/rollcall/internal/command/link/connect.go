@@ -14,6 +14,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/move/link"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/protocol/nacos"
 	"rollcall/internal/text/address"
 )
@@ -47,7 +48,8 @@ func (o *command) connect(c *cobra.Command) (admins [2]*admin.Client, err error)
 		return admins, err
 	}
 	if !ids[link.Here].Node.IsValid() {
-		if _, err := admins[link.Here].Session(ctx); err != nil && !errors.Is(err, admin.ErrNotRollcall) {
+		_, err := admins[link.Here].Call(ctx, endpoint.GetSession, nil, nil)
+		if err != nil && !errors.Is(err, admin.ErrNotRollcall) {
 			return admins, err
 		}
 		return admins, cli.WithNextStep(anonymous.NotRollcall("without a proof"), "Name the other registry as the argument.")
@@ -115,7 +117,8 @@ func sameCluster(ctx context.Context, admins [2]*admin.Client) bool {
 		return false
 	}
 	for _, admin := range admins { // a refused request would be a problem in rollcall status
-		if s, err := admin.Session(ctx); err != nil || !slices.Contains(s.Permissions, "operator read") {
+		s, err := admin.Call(ctx, endpoint.GetSession, nil, nil)
+		if err != nil || !slices.Contains(s.Permissions, "operator read") {
 			return known
 		}
 	}

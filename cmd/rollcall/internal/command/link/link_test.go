@@ -17,6 +17,7 @@ import (
 	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/cmd/rollcall/internal/move/link"
 	"rollcall/internal/account"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 )
 
@@ -190,7 +191,8 @@ func TestLink_RenewsItsToken(t *testing.T) {
 	here, there := startSite(t), startSite(t)
 	here.register(t, "shop", "orders", 80, 1)
 	awaitOutput(t, here.startLink(there.address, "-n shop"), "linked 1 service")
-	require.NoError(t, there.node.Admin.ReplaceKey(t.Context(), true)) // every token of a login ends
+	require.NoError(t, there.node.Admin.DoForm(t.Context(), endpoint.ReplaceTokenKey,
+		endpoint.KeyRotation{Now: true})) // every token of a login ends
 	here.register(t, "shop", "orders", 81, 1)
 	here.register(t, "shop", "stock", 82, 1)
 	clitest.Eventually(t, func() bool { return there.count(t, "shop", "orders")+there.count(t, "shop", "stock") == 3 })

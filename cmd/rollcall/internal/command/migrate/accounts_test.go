@@ -10,6 +10,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/move/migrate"
+	"rollcall/internal/endpoint"
 )
 
 // align requires an obstacle with each text and no other, runs the commands of their fixes, and requires equality.
@@ -141,9 +142,9 @@ func TestMigrate_WithTheTokenOfALink_AsksForAnAdministrator(t *testing.T) {
 	require.NotRegexp(t, "observe-clients|command again", text)
 
 	writer := to.Admin.WithToken(token)
-	_, err := writer.Baseline(t.Context(), api.BaselineQuery{})
+	_, err := writer.Call(t.Context(), endpoint.GetBaseline, api.BaselineQuery{}, nil)
 	require.Error(t, err)
-	require.Error(t, writer.ReplaceBaseline(t.Context(), api.BaselineQuery{}, api.Baseline{}))
+	require.Error(t, writer.Do(t.Context(), endpoint.ReplaceBaseline, api.BaselineQuery{}, api.Baseline{}))
 }
 
 func TestMigrate_NamesThatAreTakenOrInvalid_AreObstacles(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 )
 
@@ -36,7 +37,7 @@ func newList(t *cli.Tool) *cobra.Command {
 		Example: `  rollcall namespace list
   rollcall namespace list --jq '.items[] | select(.limitUsed > 0.8) | .id'`,
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
-			list, err := cl.Namespaces(c.Context())
+			list, err := cl.All(c.Context(), endpoint.ListNamespaces, api.Page{})
 			if err != nil {
 				return err
 			}
@@ -101,7 +102,7 @@ func newAdd(t *cli.Tool) *cobra.Command {
   rollcall namespace add shop-test --name "Shop (test)" --description "reset every night"`,
 		Check: checkID,
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
-			n, err := cl.CreateNamespace(c.Context(), args[0], flags.change(c))
+			n, err := cl.Call(c.Context(), endpoint.CreateNamespace, api.NamespaceQuery{Namespace: args[0]}, flags.change(c))
 			if err != nil {
 				return err
 			}
@@ -133,8 +134,9 @@ approves it: see rollcall proposal. This applies to administrators and applicati
   rollcall namespace set prod --approvers ops --approval-except SENTINEL_GROUP`,
 		Check: checkID,
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
-			before, _ := cl.Namespaces(c.Context()) // only for the verb: the caller may lack permission to read
-			n, err := cl.ChangeNamespace(c.Context(), args[0], flags.change(c))
+			// Only for the verb: the caller may lack permission to read.
+			before, _ := cl.All(c.Context(), endpoint.ListNamespaces, api.Page{})
+			n, err := cl.Call(c.Context(), endpoint.ChangeNamespace, api.NamespaceQuery{Namespace: args[0]}, flags.change(c))
 			if err != nil {
 				return err
 			}
@@ -208,7 +210,7 @@ func newRemove(t *cli.Tool) *cobra.Command {
 		Check:   checkID,
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			if !t.Yes { // a mistyped id needs no confirmation
-				list, err := cl.Namespaces(c.Context())
+				list, err := cl.All(c.Context(), endpoint.ListNamespaces, api.Page{})
 				if err != nil {
 					return err
 				}
@@ -219,7 +221,7 @@ func newRemove(t *cli.Tool) *cobra.Command {
 			if err := t.ConfirmFirst(c, "This deletes the namespace "+args[0]+" with its name, its description and its approvers"); err != nil {
 				return err
 			}
-			if err := cl.DeleteNamespace(c.Context(), args[0]); err != nil {
+			if err := cl.Do(c.Context(), endpoint.DeleteNamespace, api.NamespaceQuery{Namespace: args[0]}, nil); err != nil {
 				return err
 			}
 			return t.Confirm(c, "deleted namespace "+args[0], nil)

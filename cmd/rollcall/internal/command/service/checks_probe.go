@@ -12,6 +12,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/selector"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 func newChecksProbe(t *cli.Tool) *cobra.Command {
@@ -29,7 +30,7 @@ changes no health. The command exits with 1 unless every probe has passed.`,
 			return err
 		},
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
-			probes, err := cl.Probe(c.Context(), s.Filter)
+			probes, err := cl.Call(c.Context(), endpoint.Probe, s.Filter, nil)
 			if err != nil {
 				return err
 			}

@@ -14,6 +14,7 @@ import (
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/selector"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 )
 
@@ -28,7 +29,8 @@ func newChecksGet(t *cli.Tool) *cobra.Command {
   rollcall checks get db --cluster east -o yaml`,
 		Check: selector.Service(t, &svc),
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
-			list, err := cl.CheckSettings(c.Context(), api.ClusterName{ServiceName: api.ServiceNameOf(svc), Cluster: cluster})
+			list, err := cl.Call(c.Context(), endpoint.GetCheckSettings,
+				api.ClusterName{ServiceName: api.ServiceNameOf(svc), Cluster: cluster}, nil)
 			if err != nil {
 				return cli.InvalidAsUsage(err)
 			}
@@ -61,7 +63,8 @@ Ephemeral instances have no check until you set one. A failing check makes them 
 			return err
 		},
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
-			s, err := cl.ChangeCheck(c.Context(), api.ClusterName{ServiceName: api.ServiceNameOf(svc), Cluster: cluster}, change)
+			s, err := cl.Call(c.Context(), endpoint.ChangeCheckSettings,
+				api.ClusterName{ServiceName: api.ServiceNameOf(svc), Cluster: cluster}, change)
 			if err != nil {
 				return cli.InvalidAsUsage(err)
 			}

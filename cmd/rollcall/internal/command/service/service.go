@@ -10,6 +10,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/selector"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 )
 
@@ -38,7 +39,7 @@ func newRemove(t *cli.Tool) *cobra.Command {
 		Check:   selector.Service(t, &svc),
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			// Ask only if it can work. A caller may have permission to write but not to read.
-			s, err := cl.Service(c.Context(), api.ServiceNameOf(svc))
+			s, err := cl.Call(c.Context(), endpoint.GetService, api.ServiceNameOf(svc), nil)
 			if e, ok := errors.AsType[*api.Error](err); err != nil && (!ok || e.Code != api.CodeForbidden) {
 				return err
 			}
@@ -50,7 +51,7 @@ func newRemove(t *cli.Tool) *cobra.Command {
 			if err := t.ConfirmFirst(c, "This deletes the service "+what); err != nil {
 				return err
 			}
-			if err := cl.DeleteService(c.Context(), api.ServiceNameOf(svc)); err != nil {
+			if err := cl.Do(c.Context(), endpoint.DeleteService, api.ServiceNameOf(svc), nil); err != nil {
 				return err
 			}
 			return t.Confirm(c, "deleted "+svc.Grouped(), nil)
@@ -71,7 +72,7 @@ It also takes the service out of the problem link-gone.`,
   rollcall service dismiss orders --namespace test`,
 		Check: selector.Service(t, &svc),
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
-			if err := cl.DismissOutage(c.Context(), api.ServiceNameOf(svc)); err != nil {
+			if err := cl.Do(c.Context(), endpoint.DismissOutage, api.ServiceNameOf(svc), nil); err != nil {
 				return err
 			}
 			return t.Confirm(c, "dismissed the outage of "+svc.Grouped(), nil)

@@ -13,6 +13,7 @@ import (
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/selector"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 )
 
@@ -26,7 +27,7 @@ func newGet(t *cli.Tool) *cobra.Command {
   rollcall service get orders --jq .protected`,
 		Check: selector.Service(t, &svc),
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
-			s, err := cl.Service(c.Context(), api.ServiceNameOf(svc))
+			s, err := cl.Call(c.Context(), endpoint.GetService, api.ServiceNameOf(svc), nil)
 			if err != nil {
 				return err
 			}

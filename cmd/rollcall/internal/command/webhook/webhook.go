@@ -14,6 +14,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 // Command returns the command webhook.
@@ -38,14 +39,14 @@ func newList(t *cli.Tool) *cobra.Command {
 		Short:   "List the webhooks with their backlog, last success and last error",
 		Example: "  rollcall webhook list\n  rollcall webhook list -o wide",
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
-			all, err := cl.Webhooks(c.Context())
+			all, err := cl.Call(c.Context(), endpoint.ListWebhooks, nil, nil)
 			if err != nil {
 				return err
 			}
-			if len(all) == 0 && !t.Structured() {
+			if len(all.Items) == 0 && !t.Structured() {
 				cli.Printf(c.ErrOrStderr(), "note: this node has no webhooks; see docs/operate/webhooks.md\n")
 			}
-			return table().Print(t, c, all, all, nameOf)
+			return table().Print(t, c, all.Items, all.Items, nameOf)
 		},
 	})
 	t.Watchable(c)
@@ -75,8 +76,8 @@ func timeText(at time.Time) string {
 
 func newTest(t *cli.Tool) *cobra.Command {
 	names := t.Completion(func(ctx context.Context, cl *admin.Client, _ []string, _ string) ([]string, error) {
-		all, err := cl.Webhooks(ctx)
-		return cli.NamesOf(all, nameOf), err
+		all, err := cl.Call(ctx, endpoint.ListWebhooks, nil, nil)
+		return cli.NamesOf(all.Items, nameOf), err
 	})
 	return t.Command(cli.Spec{
 		Name:  "test",
@@ -86,10 +87,11 @@ func newTest(t *cli.Tool) *cobra.Command {
 The exit code is 1 unless the receiver confirms all.`,
 		Example: "  rollcall webhook test shop-team\n  rollcall webhook test shop-team -o json",
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
-			results, err := cl.TestWebhook(c.Context(), args[0])
+			list, err := cl.Call(c.Context(), endpoint.TestWebhook, nil, api.WebhookTest{Name: args[0]})
 			if err != nil {
 				return err
 			}
+			results := list.Items
 			err = cli.Table[api.WebhookResult]{
 				{Header: "NODE", Cell: func(r api.WebhookResult) any { return r.Node }},
 				{Header: "RESULT", Cell: func(r api.WebhookResult) any { return cmp.Or(r.Error, "confirmed") }},

@@ -20,6 +20,7 @@ import (
 	"rollcall/client/clienttest"
 	"rollcall/cmd/rollcall/internal/move/link"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/internal/protocol/copies"
 	"rollcall/internal/wire"
@@ -88,7 +89,7 @@ func (s site) await(t testing.TB, service, want string) {
 
 func (s site) status() (o api.Overview) {
 	if admin, err := admin.New(s.Addr(), "", "test"); err == nil {
-		o, _ = admin.Overview(context.Background()) // an empty one counts as no answer
+		o, _ = admin.Call(context.Background(), endpoint.GetOverview, nil, nil) // an empty one counts as no answer
 	}
 	return o
 }

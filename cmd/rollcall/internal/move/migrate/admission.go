@@ -6,7 +6,9 @@ import (
 	"math"
 	"sort"
 
+	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 )
 
@@ -71,7 +73,7 @@ func (r *run) checkQuotas(ctx context.Context) {
 	if len(r.growth) == 0 {
 		return
 	}
-	list, err := r.Rollcall.Namespaces(ctx)
+	list, err := r.Rollcall.All(ctx, endpoint.ListNamespaces, api.Page{})
 	if err != nil {
 		r.unreadable(Subject{Kind: kindRunning}, err)
 		return

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
@@ -61,7 +62,7 @@ func (b *baseline) wasSynced(item ...any) bool { return b.get(item...) != "" }
 // loadBaseline reads the baseline of a namespace once; "" stands for the accounts. A failure ends the run.
 func (r *run) loadBaseline(ctx context.Context, namespace string) *baseline {
 	if r.baselines[namespace] == nil {
-		b, err := r.Rollcall.Baseline(ctx, api.BaselineQuery{Namespace: namespace})
+		b, err := r.Rollcall.Call(ctx, endpoint.GetBaseline, api.BaselineQuery{Namespace: namespace}, nil)
 		if err != nil {
 			r.abort(err)
 		}
@@ -82,7 +83,7 @@ func (r *run) saveBaselines(ctx context.Context) {
 		if maps.Equal(next.Entries, b.stored) {
 			continue
 		}
-		if err := r.Rollcall.ReplaceBaseline(ctx, api.BaselineQuery{Namespace: namespace}, next); err != nil {
+		if err := r.Rollcall.Do(ctx, endpoint.ReplaceBaseline, api.BaselineQuery{Namespace: namespace}, next); err != nil {
 			r.unreadable(Subject{Kind: kindNamespaces, Name: namespace}, fmt.Errorf("save the baseline: %w", err))
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/endpoint"
 )
 
 // checkClients reports what keeps clients from moving. These are notices: they do not concern the stored data.
@@ -46,7 +47,7 @@ func (r *run) checkClients(ctx context.Context) {
 
 // mayRefuseClients reports whether Rollcall does not observe clients. It is false for a caller that may not see that.
 func (r *run) mayRefuseClients(ctx context.Context) bool {
-	overview, err := r.here.Overview(ctx)
+	overview, err := r.here.Call(ctx, endpoint.GetOverview, nil, nil)
 	observes := slices.ContainsFunc(overview.Notices, func(p api.Problem) bool { return p.Code == api.ProblemAuthObserve })
 	return !denied(err) && !overview.Partial && !observes
 }

@@ -12,6 +12,7 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/move/nacosimport"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/protocol/quirks"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
@@ -133,7 +134,7 @@ func (r *run) returnConfigs(ctx context.Context, namespace string) {
 			r.find(configSubject(k), ResultNotice, "it is only at the target", "remove it there if it is obsolete")
 		}
 	}
-	releases, err := r.Rollcall.ConfigReleases(ctx, api.ConfigReleasesQuery{Namespace: namespace})
+	releases, err := r.Rollcall.All(ctx, endpoint.ListReleases, api.ConfigReleasesQuery{Namespace: namespace})
 	if err != nil {
 		r.unreadable(all, err)
 	}

@@ -13,6 +13,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/consistency"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/protocol/httpcall"
 	"rollcall/internal/protocol/nacos"
 	"rollcall/internal/system/pause"
@@ -104,10 +105,10 @@ func (m *Migration) Run(ctx context.Context) (*Report, error) {
 }
 
 func (r *run) connect(ctx context.Context) (err error) {
-	if _, err := r.Rollcall.Namespaces(ctx); err != nil {
+	if _, err := r.Rollcall.All(ctx, endpoint.ListNamespaces, api.Page{}); err != nil {
 		return err
 	}
-	r.limits, err = r.Rollcall.Limits(ctx)
+	r.limits, err = r.Rollcall.Call(ctx, endpoint.GetLimits, nil, nil)
 	if err != nil {
 		return err
 	}

@@ -7,7 +7,9 @@ import (
 	"maps"
 	"slices"
 
+	"rollcall/api"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/protocol/nacos"
 	"rollcall/naming"
 )
@@ -23,7 +25,7 @@ func (g *registry) createdNamespaces(ctx context.Context) (map[string]nacos.Name
 		}
 		return all, err
 	}
-	list, err := g.Namespaces(ctx)
+	list, err := g.All(ctx, endpoint.ListNamespaces, api.Page{})
 	for _, n := range list.Items {
 		if n.Created {
 			all[n.ID] = nacos.Namespace{ID: n.ID, Name: n.Name, Description: n.Description}
@@ -145,7 +147,7 @@ func (r *run) usedNamespaces(ctx context.Context) (ids []string) {
 }
 
 func (g *registry) namespacesOfRollcall(ctx context.Context) (ids []string, err error) {
-	list, err := g.Namespaces(ctx)
+	list, err := g.All(ctx, endpoint.ListNamespaces, api.Page{})
 	for _, n := range list.Items {
 		ids = append(ids, n.ID)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/protocol/traffic"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
@@ -21,7 +22,7 @@ func (r *run) syncOverrides(ctx context.Context, want, have service) error {
 	if len(want.instances) == 0 {
 		return nil
 	}
-	list, err := r.here.Overrides(ctx, api.ServiceNameOf(want.key))
+	list, err := r.here.Call(ctx, endpoint.ListOverrides, api.ServiceNameOf(want.key), nil)
 	if err != nil {
 		return err
 	}
@@ -47,7 +48,8 @@ func (r *run) syncOverrides(ctx context.Context, want, have service) error {
 	}
 	for k := range stored {
 		r.find(Subject{kindOverrides, want.key.Namespace, want.key.Grouped() + " " + k.address + " in cluster " + k.cluster}, ResultNotice,
-			"Rollcall has an override for an instance that neither server has", "if it does not return, remove it with PUT /rollcall/v1/overrides")
+			"Rollcall has an override for an instance that neither server has",
+			"if it does not return, remove it with "+endpoint.ReplaceOverride.String())
 	}
 	return nil
 }
@@ -107,7 +109,8 @@ func (r *run) importOverride(ctx context.Context, svc naming.ServiceKey, have se
 		})
 	case lacking != "":
 		r.find(s, ResultDifferent, "it has its own values in Rollcall, which stay: "+lacking,
-			"set that value with rollcall instance set, or with PUT /rollcall/v1/overrides while Rollcall does not list it")
+			"set that value with rollcall instance set, or with "+endpoint.ReplaceOverride.String()+
+				" while Rollcall does not list it")
 	case hidden != "":
 		r.find(s, ResultNotice, "an operator's override in Rollcall stays: "+hidden,
 			"if it is obsolete: "+hint.Service("instance set", svc, hint.Quote(address), "--clear")+r.ServerFlags)

@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"rollcall/api"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/protocol/nacos"
 	"rollcall/naming"
 )
@@ -23,7 +25,7 @@ func openNacos(ctx context.Context, admin *admin.Client, address string) (*regis
 	if _, err := g.api.Namespaces(ctx); err != nil {
 		return nil, fmt.Errorf("read the namespaces of the Nacos server: %w", err)
 	}
-	_, err := admin.Namespaces(ctx)
+	_, err := admin.All(ctx, endpoint.ListNamespaces, api.Page{})
 	g.rollcall = err == nil
 	return g, nil
 }

@@ -13,6 +13,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/account"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 )
 
 // ImportUsers copies the accounts of a Nacos server. It calls note for what it renames or leaves out.
@@ -63,11 +64,11 @@ func (i *userImport) leaveOut(format string, args ...any) {
 }
 
 func (i *userImport) run(ctx context.Context) (err error) {
-	i.users, err = i.to.Users(ctx)
+	i.users, err = i.to.CallForm(ctx, endpoint.ListUsers, endpoint.AccountsQuery{})
 	if err != nil {
 		return err
 	}
-	i.roles, err = i.to.Roles(ctx)
+	i.roles, err = i.to.CallForm(ctx, endpoint.ListRoles, endpoint.AccountsQuery{})
 	if err != nil {
 		return err
 	}

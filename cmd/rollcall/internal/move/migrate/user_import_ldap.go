@@ -8,6 +8,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
 )
@@ -18,8 +19,8 @@ const ldapPrefix = "LDAP_"
 
 // findDirectories returns the names of the LDAP providers.
 func findDirectories(ctx context.Context, to *admin.Client) (names []string, _ error) {
-	all, err := to.Providers(ctx)
-	for _, p := range all {
+	all, err := to.Call(ctx, endpoint.ListProviders, nil, nil)
+	for _, p := range all.Items {
 		if p.Type == api.ProviderLDAP {
 			names = append(names, p.Name)
 		}

@@ -10,6 +10,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/account"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 )
 
@@ -33,7 +34,7 @@ func (r *run) syncUsers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	session, err := r.Rollcall.Session(ctx)
+	session, err := r.Rollcall.Call(ctx, endpoint.GetSession, nil, nil)
 	if err != nil {
 		return err
 	}
@@ -63,14 +64,14 @@ func (r *run) syncUsers(ctx context.Context) error {
 func (a *accountSync) read(ctx context.Context) error {
 	a.hashes, a.grants = make(map[string]string), make(map[string][]string)
 	a.users, a.roles = make(map[string]api.User), make(map[string]api.Role)
-	users, err := a.Rollcall.Users(ctx)
+	users, err := a.Rollcall.CallForm(ctx, endpoint.ListUsers, endpoint.AccountsQuery{})
 	if err != nil {
 		return err
 	}
 	for _, u := range users {
 		a.users[u.Name] = u
 	}
-	roles, err := a.Rollcall.Roles(ctx)
+	roles, err := a.Rollcall.CallForm(ctx, endpoint.ListRoles, endpoint.AccountsQuery{})
 	if err != nil {
 		return err
 	}
@@ -103,7 +104,7 @@ func (a *accountSync) dropApplications(ctx context.Context) error {
 		delete(a.hashes, name)
 		delete(a.users, name)
 	}
-	tokens, err := a.Rollcall.Secrets(ctx)
+	tokens, err := a.Rollcall.CallForm(ctx, endpoint.ListSecrets, endpoint.AccountsQuery{})
 	for _, t := range tokens {
 		ownApplication := !a.users[t.User].Password && !a.base.wasSynced(itemUser, t.User)
 		if ownApplication && !slices.Contains(a.ReplaceUsers, t.User) {
@@ -114,7 +115,7 @@ func (a *accountSync) dropApplications(ctx context.Context) error {
 	if err != nil || !a.nacos.rollcall {
 		return err
 	}
-	users, err := a.Nacos.Users(ctx)
+	users, err := a.Nacos.CallForm(ctx, endpoint.ListUsers, endpoint.AccountsQuery{})
 	for _, u := range users {
 		if u.Disabled {
 			delete(a.hashes, u.Name)

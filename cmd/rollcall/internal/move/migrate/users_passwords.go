@@ -4,18 +4,18 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 
 	"rollcall/api"
 	"rollcall/internal/account"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/hint"
 )
 
 // readPasswords reads the digests of the password hashes at both sides.
 func (a *accountSync) readPasswords(ctx context.Context) error {
-	here, err := a.Rollcall.Baseline(ctx, api.BaselineQuery{})
+	here, err := a.Rollcall.Call(ctx, endpoint.GetBaseline, api.BaselineQuery{}, nil)
 	if err != nil {
 		return err
 	}
@@ -26,7 +26,7 @@ func (a *accountSync) readPasswords(ctx context.Context) error {
 		}
 	}
 	if a.nacos.rollcall {
-		there, err := a.Nacos.Baseline(ctx, api.BaselineQuery{})
+		there, err := a.Nacos.Call(ctx, endpoint.GetBaseline, api.BaselineQuery{}, nil)
 		if err != nil {
 			return err
 		}
@@ -102,7 +102,7 @@ func (a *accountSync) replacePasswords(ctx context.Context) error {
 				"its password stays: it has the role "+role+" only in Rollcall, and may be another person",
 				"give the user another name at the source, or run "+a.command("user revoke", name, role))
 		case here && a.writing && a.passwordsHere[name] != a.passwordsThere[name] && unusablePassword(hash) == "":
-			if err := a.Rollcall.ChangeUser(ctx, name, url.Values{"hash": {hash}}); err != nil {
+			if err := a.Rollcall.DoForm(ctx, endpoint.ChangeUser, endpoint.UserChange{User: name, Hash: hash}); err != nil {
 				return err
 			}
 			a.copied[kindUsers]++

@@ -18,6 +18,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
 	"rollcall/internal/config/contents"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/problem"
 	"rollcall/internal/protocol/quirks"
 	"rollcall/internal/system/pause"
@@ -121,7 +122,7 @@ const (
 // NameReleases names the gray releases that only a node of Rollcall can list: all but those for addresses
 // of the listed configurations, which copy names.
 func (i *Importer) NameReleases(ctx context.Context, source *admin.Client, listed []naming.ServiceKey) error {
-	all, err := source.ConfigReleases(ctx, api.ConfigReleasesQuery{Namespace: i.namespace, Group: i.Group})
+	all, err := source.All(ctx, endpoint.ListReleases, api.ConfigReleasesQuery{Namespace: i.namespace, Group: i.Group})
 	if refusal, rollcall := errors.AsType[*api.Error](err); rollcall && refusal.Code != api.CodeNotFound {
 		return fmt.Errorf("list the gray releases of the source: %w", err)
 	}
