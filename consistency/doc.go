@@ -33,10 +33,10 @@
 //     Reading the whole service would make each registration as expensive as the service is
 //     large.
 //   - A change that depends on stored data runs in [Router.Decide], and not after a consistent read, which would
-//     double its round trips. The state of a decision travels in the context, so that a front end and the
-//     use cases that it calls make one decision.
-//   - A decision about one service or configuration does not wait for changes of others. So a node that is a moment
-//     behind can exceed a limit on all of them by the writes that it has not seen, as concurrent writers can.
+//     double its round trips. Only a [Tx] has the methods that write, so a front end and the use cases
+//     that it calls make one decision by passing it on. A function without that parameter makes its own.
+//   - A decision about one service or configuration does not wait for changes of others. Near a limit on all of
+//     them, its scope is [Everything]. Concurrent writers can still exceed that limit by one write each.
 //   - A service without instances and records does not exist here. Package registry lists it
 //     for some time after it has become empty.
 package consistency

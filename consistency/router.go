@@ -11,7 +11,7 @@ import (
 )
 
 // Router selects the store of published instances by their kind and joins both stores on
-// read. Records belong to the persistent store. Safe for concurrent use.
+// read. Records belong to the persistent store, which only a [Tx] writes. Safe for concurrent use.
 type Router struct {
 	records
 	ephemeral  Store
@@ -31,24 +31,16 @@ func NewRouter(ephemeral Store, persistent Persistent) *Router {
 }
 
 // Store returns the store for instances of the kind.
-func (r *Router) Store(ephemeral bool) Store {
+func (r *Router) Store(ephemeral bool) Reader {
 	if ephemeral {
 		return r.ephemeral
 	}
 	return r.persistent
 }
 
-// Publish publishes ephemeral or persistent instances; see [Store.Publish].
-func (r *Router) Publish(ctx context.Context, ephemeral bool, p Publication) error {
-	if ephemeral {
-		return r.ephemeral.Publish(ctx, p)
-	}
-	return attemptOf(ctx).write(ctx, func(ctx context.Context) error { return r.persistent.Publish(ctx, p) })
-}
-
-// Update changes a record; see [Persistent].
-func (r *Router) Update(ctx context.Context, u Update) error {
-	return attemptOf(ctx).write(ctx, func(ctx context.Context) error { return r.persistent.Update(ctx, u) })
+// PublishEphemeral publishes ephemeral instances; see [Store.Publish].
+func (r *Router) PublishEphemeral(ctx context.Context, p Publication) error {
+	return r.ephemeral.Publish(ctx, p)
 }
 
 // Service joins what both stores hold of a service. ok is false when neither
@@ -140,22 +132,7 @@ func (r *Router) Listen(fn func(ServiceChanged)) {
 }
 
 // WaitConsistent waits for persistent data; see [Persistent]. A caller that goes on to write uses [Router.Decide].
-func (r *Router) WaitConsistent(ctx context.Context) error {
-	err := r.persistent.WaitConsistent(ctx)
-	if a := attemptOf(ctx); a != nil && err == nil {
-		a.waited.Store(true)
-	}
-	return err
-}
-
-// Set sets the fields of a record that v has in JSON; see [Update].
-func (r *Router) Set(ctx context.Context, k RecordKey, ifVersion *uint64, v any) error {
-	fields, err := Fields(v)
-	if err != nil {
-		return err
-	}
-	return r.Update(ctx, Update{RecordKey: k, Set: fields, IfVersion: ifVersion})
-}
+func (r *Router) WaitConsistent(ctx context.Context) error { return r.persistent.WaitConsistent(ctx) }
 
 // Ready returns nil once both stores are ready, else the reasons why not.
 func (r *Router) Ready() error {

@@ -1,6 +1,7 @@
 package consistency_test
 
 import (
+	"context"
 	"errors"
 	"testing"
 
@@ -33,7 +34,7 @@ func instance(ip string, ephemeral bool, weight float64) *naming.Instance {
 
 func (r routed) publish(t *testing.T, publisher string, i *naming.Instance) {
 	t.Helper()
-	require.NoError(t, r.Publish(t.Context(), i.Ephemeral, consistency.Publication{
+	require.NoError(t, publisherOf(r.Router, i.Ephemeral)(t.Context(), consistency.Publication{
 		Service: routedKey(), Publisher: publisher, Instances: []*naming.Instance{i},
 	}))
 }
@@ -43,7 +44,9 @@ func (r routed) settings(t *testing.T, kind naming.Kind) {
 	fields, err := consistency.Fields(naming.Settings{Kind: kind})
 	require.NoError(t, err)
 	k := consistency.RecordKey{Collection: consistency.CollectionSettings, Service: routedKey()}
-	require.NoError(t, r.Update(t.Context(), consistency.Update{RecordKey: k, Set: fields, Delete: kind == naming.KindNone}))
+	require.NoError(t, r.Direct().Update(t.Context(), consistency.Update{
+		RecordKey: k, Set: fields, Delete: kind == naming.KindNone,
+	}))
 }
 
 func TestRouter_WritesGoToTheStoreOfTheirKind(t *testing.T) {
@@ -62,7 +65,7 @@ func TestRouter_WritesGoToTheStoreOfTheirKind(t *testing.T) {
 	fault := &consistency.RedirectError{Node: "n2"}
 	r.persistent.Fail(fault)
 	var redirect *consistency.RedirectError
-	require.ErrorAs(t, r.Update(t.Context(), consistency.Update{}), &redirect)
+	require.ErrorAs(t, r.Direct().Update(t.Context(), consistency.Update{}), &redirect)
 	require.EqualError(t, redirect, "node n2 must take this request")
 }
 
@@ -128,7 +131,7 @@ func TestRouter_StatReturnsKind(t *testing.T) {
 func TestRouter_ServicesJoinsBothStores(t *testing.T) {
 	r := newRouted()
 	publish := func(name string, ephemeral bool) {
-		require.NoError(t, r.Publish(t.Context(), ephemeral, consistency.Publication{
+		require.NoError(t, publisherOf(r.Router, ephemeral)(t.Context(), consistency.Publication{
 			Service:   naming.ServiceKey{Namespace: "n", Group: "g", Name: name},
 			Publisher: "p", Instances: []*naming.Instance{instance("10.0.0.1", ephemeral, 1)},
 		}))
@@ -168,4 +171,11 @@ func TestRouter_ReadyNeedsBothStores(t *testing.T) {
 	r.persistent.Fail(consistency.ErrNotReady)
 	require.ErrorIs(t, r.Ready(), loading)
 	require.ErrorIs(t, r.Ready(), consistency.ErrNotReady)
+}
+
+func publisherOf(r *consistency.Router, ephemeral bool) func(context.Context, consistency.Publication) error {
+	if ephemeral {
+		return r.PublishEphemeral
+	}
+	return r.Direct().Publish
 }

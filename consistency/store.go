@@ -10,11 +10,16 @@ import (
 // Store is a replicated table of published instances. Both implementations and the fake of
 // storetest pass storetest.Run. All methods are safe for concurrent use.
 type Store interface {
+	Reader
 	// Publish replaces everything that the publisher has in the service. It returns when the
 	// change is applied here and, for persistent data, committed, or when ctx ends.
 	// ErrNoLeader, ErrReadOnly, ErrUnknownOutcome and *RedirectError, which names the leader,
 	// belong to persistent data.
 	Publish(ctx context.Context, p Publication) error
+}
+
+// Reader is a [Store] without its write.
+type Reader interface {
 	// Published returns the instances of the publisher in the service, in no particular
 	// order; nil if it has none.
 	Published(svc naming.ServiceKey, publisher string) []*naming.Instance

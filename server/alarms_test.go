@@ -107,7 +107,7 @@ func TestSeverity_OnlyANamespaceMarkedAsNotProductionIsQuiet(t *testing.T) {
 		// A record that release 0.6.0 has stored has only this field, and means "unmarked" by false.
 		storeLegacyMark := func(production bool) {
 			key := consistency.RecordKey{Collection: "namespaces", Name: "bank"}
-			require.NoError(t, n.router.Set(t.Context(), key, nil, map[string]bool{"production": production}))
+			require.NoError(t, n.router.Direct().Set(t.Context(), key, nil, map[string]bool{"production": production}))
 			require.Equal(t, api.SeverityWarning, outage().Severity)
 		}
 		storeLegacyMark(false)

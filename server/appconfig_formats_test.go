@@ -119,7 +119,7 @@ func TestRestore_VersionsAndReleases_NeedTheSecretOfTheBackup(t *testing.T) {
 	source, target := runNode(t, nodeConfig(t)), runNode(t, nodeConfig(t))
 	publishVersions(t, source, "app.yaml", appconfig.Write{}, "a", "b")
 	publishVersions(t, source, "app.yaml", appconfig.Write{Rule: appconfig.Rule{Tag: "canary"}}, "gray")
-	require.NoError(t, source.configs.SetSyntaxMode(t.Context(), "shop", appconfig.SyntaxRefuse))
+	require.NoError(t, source.configs.SetSyntaxMode(t.Context(), source.router.Direct(), "shop", appconfig.SyntaxRefuse))
 	publishVersions(t, target, "app.yaml", appconfig.Write{}, "own")
 	backup, described := backupOf(t, source)
 	require.Equal(t, []int{6, 1, 3, 1}, []int{described.Format, described.Configurations, described.ConfigVersions, described.Other})

@@ -227,9 +227,11 @@ func startGuardedNode(t *testing.T, auth string, cases []guardedWrite) (g *guard
 	client := &http.Client{Transport: new(http.Transport), Timeout: nodeWait}
 	g = &guardedNode{world: &world{Node: runNode(t, cfg), client: client}}
 	t.Cleanup(g.client.CloseIdleConnections)
-	require.NoError(t, g.guard.AddRule(t.Context(), "ops", "prod:*:*", "rw"))
+	require.NoError(t, g.guard.AddRule(t.Context(), g.router.Direct(), "ops", "prod:*:*", "rw"))
 	g.token, g.admin = g.addUser(t, "me", "ops"), g.addUser(t, "root", account.RoleAdmin)
-	require.NoError(t, g.registry.CreateNamespace(t.Context(), naming.Namespace{ID: "prod", Name: "prod"}))
+	require.NoError(t, g.registry.CreateNamespace(t.Context(), g.router.Direct(), naming.Namespace{
+		ID: "prod", Name: "prod",
+	}))
 	shared := keyOf("prod/G/shared")
 	g.prepare(t, shared)
 	for n, c := range cases {

@@ -58,7 +58,7 @@ func TestDNS_FollowsTheRegistry(t *testing.T) {
 	require.NoError(t, n.registry.Register(t.Context(), orders, "1", &one))
 	require.NoError(t, n.registry.Register(t.Context(), orders, "2", &two))
 	requireDNS(t, n, name, dns.RcodeSuccess, one.IP, two.IP)
-	_, err := n.registry.Drain(t.Context(), orders, one.Key(), registry.DrainOptions{})
+	_, err := n.registry.Drain(t.Context(), n.router.Direct(), orders, one.Key(), registry.DrainOptions{})
 	require.NoError(t, err)
 	requireDNS(t, n, name, dns.RcodeSuccess, two.IP)
 	require.NoError(t, n.registry.Deregister(t.Context(), orders, "1", one.Key()))

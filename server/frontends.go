@@ -86,6 +86,7 @@ func (n *Node) newBackend(u *useCases, f *nacosFrontEnds, d *diagnosis) *adminap
 		CA:            rotation.New(u.fanout, n.router, n.guard, n.configs),
 		Audit:         audit.Reader{Store: n.persistent, SwitchDefault: n.registry.SwitchDefault},
 		Registry:      n.registry,
+		Router:        n.router,
 		Baselines:     baseline.Store{Router: n.router},
 		Instances:     d.instances,
 		Configs:       n.configs,

@@ -414,7 +414,8 @@ func TestIncident_ACrashLoopIsListedFirst_AndItsChangeIsShownOnlyToReaders(t *te
 		get(ben, "services?sort=failing&size=1&after="+list.Next, &list)
 		require.Equal(t, "billing", list.Items[0].Service)
 
-		require.NoError(t, n.registry.ChangeNamespace(t.Context(), naming.DefaultNamespace, api.NamespaceChange{Production: new(false)}))
+		require.NoError(t, n.registry.ChangeNamespace(t.Context(), n.router.Direct(), naming.DefaultNamespace,
+			api.NamespaceChange{Production: new(false)}))
 		require.Equal(t, api.SeverityNotice, problemtest.Await(t, status, api.ProblemInstancesRestarting).Severity)
 		require.NoError(t, admin.Do(t.Context(), endpoint.DismissOutage, api.ServiceName{Service: "orders"}, nil))
 		problemtest.AwaitEnd(t, status, api.ProblemInstancesRestarting)

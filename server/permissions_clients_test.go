@@ -40,7 +40,7 @@ func fieldOf(response, path string) gjson.Result { return gjson.Get(response[len
 func TestOpenAPI_Clients_AreIdentifiedOnlyToWritersAndMonitors(t *testing.T) {
 	t.Parallel()
 	w := startWorld(t, restricted{"r shop:*:*"}, false, listenForProbes(t))
-	require.NoError(t, w.guard.AddRule(t.Context(), "owners", "shop:OPEN:*", "rw"))
+	require.NoError(t, w.guard.AddRule(t.Context(), w.router.Direct(), "owners", "shop:OPEN:*", "rw"))
 	owner, monitor := w.addUser(t, "owner", "owners"), w.addUser(t, "monitor", account.RoleMonitor)
 	const names = `"namespace":"shop","groupName":"OPEN","serviceName":"orders"`
 	const service, config = "namespace=shop&group=OPEN&service=orders", "namespace=shop&group=OPEN&dataId=orders"

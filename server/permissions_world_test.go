@@ -74,7 +74,7 @@ func startWorld(t *testing.T, user restricted, second bool, port int) *world {
 	var roles []string
 	for _, rule := range user {
 		action, resource, _ := strings.Cut(rule, " ")
-		require.NoError(t, w.guard.AddRule(t.Context(), "team", resource, action))
+		require.NoError(t, w.guard.AddRule(t.Context(), w.router.Direct(), "team", resource, action))
 		roles = []string{"team"}
 	}
 	w.token, w.admin = w.addUser(t, "me", roles...), w.addUser(t, "root", account.RoleAdmin)
@@ -89,14 +89,14 @@ func startWorld(t *testing.T, user restricted, second bool, port int) *world {
 		wait(t, func() bool { return w.adminSees(t, "checks", "probed") })
 	}
 	for _, id := range namespaces {
-		require.NoError(t, w.registry.CreateNamespace(t.Context(), naming.Namespace{ID: id, Name: id}))
+		require.NoError(t, w.registry.CreateNamespace(t.Context(), w.router.Direct(), naming.Namespace{ID: id, Name: id}))
 	}
 	for _, k := range worldKeys() {
 		w.storeConfig(t, k, "previous")
 		w.restore(t, k)
 		if w.variant("naming", k) == "b" {
 			drained := naming.InstanceKey{Cluster: naming.DefaultCluster, IP: "127.0.0.7", Port: 81}
-			_, err := w.registry.Drain(t.Context(), k, drained, registry.DrainOptions{Reason: "b"})
+			_, err := w.registry.Drain(t.Context(), w.router.Direct(), k, drained, registry.DrainOptions{Reason: "b"})
 			require.NoError(t, err)
 		}
 	}

@@ -168,7 +168,7 @@ func TestRestore_OtherSnapshot_ReplacesAccess_AndSoDoesItsUndo(t *testing.T) {
 	require.Equal(t, []string{"ben"}, userNames(t, n))
 
 	closed := consistency.ClosedAccessRecord()
-	require.NoError(t, n.router.Update(t.Context(), consistency.Update{RecordKey: closed, Value: []byte("{}")}))
+	require.NoError(t, n.router.Direct().Update(t.Context(), consistency.Update{RecordKey: closed, Value: []byte("{}")}))
 	restoreInto(t, n, snapshotOf(t, runNode(t, lostConfig(t, access.AnonymousAuto))), api.RestoreOptions{WithoutSealed: true})
 	require.Empty(t, userNames(t, n))
 	require.NotZero(t, n.persistent.Record(closed).Version)

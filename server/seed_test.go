@@ -85,7 +85,7 @@ func TestSeed_Interrupted_IsCompletedWithoutUndoingChanges(t *testing.T) {
 	cfg := nodeConfig(t)
 	n := runNode(t, cfg)
 	begun := consistency.Update{RecordKey: consistency.RecordKey{Collection: "appconfig-seed"}, Value: []byte(`{"state":"loading"}`)}
-	require.NoError(t, n.router.Update(t.Context(), begun))
+	require.NoError(t, n.router.Direct().Update(t.Context(), begun))
 	configCall(t, n, "POST", "", "a", "changed")
 	configCall(t, n, "POST", "", "b", "2")
 	configCall(t, n, "DELETE", "", "b", "")

@@ -23,7 +23,7 @@ func TestOverview_ProblemsOfServicesAndRecordsBeginAndEnd(t *testing.T) {
 	ctx, status := t.Context(), statusOf(t, n)
 	call := func(method, query string) string { return forward(t, n, method, "/nacos/v1/ns/"+query) }
 	store := func(k consistency.RecordKey, value string) {
-		require.NoError(t, n.router.Update(ctx, consistency.Update{RecordKey: k, Value: []byte(value)}))
+		require.NoError(t, n.router.Direct().Update(ctx, consistency.Update{RecordKey: k, Value: []byte(value)}))
 	}
 	svc := naming.ServiceKey{Namespace: "public", Group: "DEFAULT_GROUP", Name: "orders"}
 	register := func(port int, healthy bool) naming.InstanceKey {
@@ -44,7 +44,7 @@ func TestOverview_ProblemsOfServicesAndRecordsBeginAndEnd(t *testing.T) {
 
 	store(consistency.OverrideKey(svc, first), `{"enabled":false,"drained":{"since":"2020-01-01T00:00:00Z"}}`)
 	problemtest.Await(t, status, api.ProblemOldDrain)
-	_, err := n.registry.Undrain(ctx, svc, first)
+	_, err := n.registry.Undrain(ctx, n.router.Direct(), svc, first)
 	require.NoError(t, err)
 	problemtest.AwaitEnd(t, status, api.ProblemOldDrain)
 
@@ -69,7 +69,7 @@ func TestOverview_ProblemsOfServicesAndRecordsBeginAndEnd(t *testing.T) {
 
 	store(consistency.RecordKey{Collection: registry.CollectionNamespaces, Name: "shop"}, `{"name":1}`)
 	require.Equal(t, "shop", problemtest.Await(t, status, "record-unreadable").Namespace)
-	require.NoError(t, n.registry.UpdateNamespace(ctx, naming.Namespace{ID: "shop", Name: "Shop"}))
+	require.NoError(t, n.registry.ChangeNamespace(ctx, n.router.Direct(), "shop", api.NamespaceChange{Name: new("Shop")}))
 	problemtest.AwaitEnd(t, status, "record-unreadable")
 }
 

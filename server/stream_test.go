@@ -175,7 +175,7 @@ func TestStream_EveryNodeEmitsEachCause(t *testing.T) {
 		require.Equal(t, naming.Override{Enabled: new(false), By: "ann@127.0.0.9", At: override.At, Stamp: override.Stamp}, override)
 
 		kind := consistency.RecordKey{Collection: "ephemeral", Service: svc("grpc")} // it expires with the service
-		require.NoError(t, third.router.Update(ctx, consistency.Update{RecordKey: kind, Value: []byte("{}")}))
+		require.NoError(t, third.router.Direct().Update(ctx, consistency.Update{RecordKey: kind, Value: []byte("{}")}))
 		connect(second, "grpc", "c2", 80)
 		emitted("grpc", consistency.CauseRegistered, "c2")
 		connect(second, "grpc", "c2", 81)
@@ -220,7 +220,7 @@ func TestStream_EveryNodeEmitsEachCause(t *testing.T) {
 		// The leader ends drains.
 		drain := func(service string, k naming.InstanceKey, until time.Time) {
 			t.Helper()
-			ok, err := third.registry.Drain(ctx, svc(service), k, registry.DrainOptions{Until: until})
+			ok, err := third.registry.Drain(ctx, third.router.Direct(), svc(service), k, registry.DrainOptions{Until: until})
 			require.NoError(t, err)
 			require.True(t, ok)
 			emitted(service, consistency.CauseOperator, "ann@127.0.0.9")

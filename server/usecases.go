@@ -73,7 +73,7 @@ func (n *Node) newUseCases(s *stores) (_ *useCases, err error) {
 
 // newGuard makes authentication, the audit and TLS.
 func (n *Node) newGuard(u *useCases) (err error) {
-	u.notes = audit.NewNotes(n.router, n.log.Logger)
+	u.notes = audit.NewNotes(n.router.Direct(), n.log.Logger)
 	auditLog, err := n.openAudit()
 	if err != nil {
 		return err

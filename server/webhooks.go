@@ -13,7 +13,7 @@ func (n *Node) newWebhooks(u *useCases, entries audit.Reader, problems *overview
 		return term
 	}
 	set, err := webhook.New(n.cfg.WebhooksFile, webhook.Sources{
-		Cluster: n.cfg.Cluster, Records: n.router, Leads: leads, Audit: entries.View, Problems: problems.Listing,
+		Cluster: n.cfg.Cluster, Records: n.persistent, Leads: leads, Audit: entries.View, Problems: problems.Listing,
 	}, u.fanout, n.log)
 	if err != nil {
 		return nil, err

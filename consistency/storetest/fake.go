@@ -17,6 +17,13 @@ type Fake struct {
 	fault error
 
 	interrupt func()
+	missed    *missedWrite
+}
+
+// missedWrite is a write that the leader has acknowledged, and that the fake has not applied.
+type missedWrite struct {
+	scope consistency.Scope
+	apply func()
 }
 
 var _ consistency.Persistent = (*Fake)(nil)
@@ -48,6 +55,9 @@ func (f *Fake) write(ctx context.Context, change func(consistency.Version)) erro
 	if f.fault != nil {
 		return f.fault
 	}
+	if basis, ok := consistency.BasisOf(ctx); ok && f.missed.outdates(basis) {
+		return consistency.ErrConflict
+	}
 	f.count++
 	change(consistency.Version{Time: f.count})
 	return nil
@@ -58,10 +68,30 @@ func (f *Fake) Publish(ctx context.Context, p consistency.Publication) error {
 	return f.write(ctx, func(v consistency.Version) { f.table.Publish(p, v) })
 }
 
-// WaitConsistent implements [consistency.Persistent].
-func (f *Fake) WaitConsistent(context.Context) error { return nil }
+// Miss makes the fake a follower that lacks a write of a scope. The next consistent read calls apply to make it.
+func (f *Fake) Miss(scope consistency.Scope, apply func()) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.missed = &missedWrite{scope, apply}
+}
 
-// AppliedIndex implements [consistency.Persistent]. The fake is never behind, so it ignores the basis of a write.
+func (m *missedWrite) outdates(b consistency.Basis) bool {
+	return m != nil && (m.scope == b.Scope || m.scope == consistency.Everything || b.Scope == consistency.Everything)
+}
+
+// WaitConsistent implements [consistency.Persistent].
+func (f *Fake) WaitConsistent(context.Context) error {
+	f.mu.Lock()
+	missed := f.missed
+	f.missed = nil
+	f.mu.Unlock()
+	if missed != nil {
+		missed.apply()
+	}
+	return nil
+}
+
+// AppliedIndex implements [consistency.Persistent].
 func (f *Fake) AppliedIndex() uint64 { return uint64(f.Writes()) }
 
 // Interrupt runs fn once, just before the next update: a test can make another write between

@@ -170,6 +170,9 @@ func (f Filter) hasAddress(ip string, port int) bool {
 // HasValues reports whether the filter has conditions besides the addresses.
 func (f Filter) HasValues() bool { return f.clusters != nil || f.state != "" || f.selector != nil }
 
+// ReadsOverrides reports whether an override can change what the filter selects.
+func (f Filter) ReadsOverrides() bool { return f.state != "" || f.selector != nil }
+
 // MatchesValues is the rest of [Filter.Matches]. It reads only the cluster, the state, the metadata, and whether there is
 // an override.
 func (f Filter) MatchesValues(i *api.Instance) bool {

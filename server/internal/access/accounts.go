@@ -96,7 +96,8 @@ func random() string {
 }
 
 // Accounts changes users and roles. Changes count on all nodes within moments. Errors are
-// *naming.InvalidError for a wrong request, or those of package consistency.
+// *naming.InvalidError for a wrong request, or those of package consistency. Every scope of a decision has the
+// accounts.
 type Accounts struct {
 	router    *consistency.Router
 	providers *provider.Set
@@ -155,13 +156,13 @@ func (a *Accounts) AddUser(ctx context.Context, name, password string, roles ...
 			return err
 		}
 	}
-	return a.router.Decide(ctx, consistency.Everything, func(ctx context.Context) error {
+	return a.router.Decide(ctx, consistency.Everything, func(tx *consistency.Tx) error {
 		for _, role := range roles {
 			if err := a.CheckRole(role); err != nil {
 				return err
 			}
 		}
-		return a.add(ctx, name, u, roles)
+		return a.add(ctx, tx, name, u, roles)
 	})
 }
 
@@ -177,10 +178,10 @@ func (a *Accounts) ImportUser(ctx context.Context, name, hash string, roles ...s
 	if err := checkHash(hash); err != nil {
 		return err
 	}
-	return a.add(ctx, name, userRecord{Password: hash, Logins: random()}, roles)
+	return a.add(ctx, a.router.Direct(), name, userRecord{Password: hash, Logins: random()}, roles)
 }
 
-func (a *Accounts) add(ctx context.Context, name string, u userRecord, roles []string) error {
+func (a *Accounts) add(ctx context.Context, tx *consistency.Tx, name string, u userRecord, roles []string) error {
 	if err := account.CheckName("username", name); err != nil {
 		return err
 	}
@@ -195,7 +196,7 @@ func (a *Accounts) add(ctx context.Context, name string, u userRecord, roles []s
 		u.Roles[role] = true
 	}
 	value, _ := json.Marshal(u) // it has only texts and booleans
-	err := a.router.Update(ctx, consistency.Update{
+	err := tx.Update(ctx, consistency.Update{
 		RecordKey: userKey(name), Value: value, IfVersion: new(uint64), With: []consistency.Update{closeAccess()},
 	})
 	if errors.Is(err, consistency.ErrConflict) {
@@ -217,8 +218,10 @@ func (a *Accounts) CheckRole(name string) error {
 }
 
 // change sets fields of a user that exists.
-func (a *Accounts) change(ctx context.Context, name string, fields func(userRecord) ([]consistency.Field, error)) error {
-	return a.router.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
+func (a *Accounts) change(
+	ctx context.Context, tx *consistency.Tx, name string, fields func(userRecord) ([]consistency.Field, error),
+) error {
+	return tx.UntilUnchanged(ctx, consistency.Everything, func(tx *consistency.Tx) error {
 		r := a.router.Record(userKey(name))
 		if r.Version == 0 {
 			return userUnknown(name)
@@ -227,13 +230,13 @@ func (a *Accounts) change(ctx context.Context, name string, fields func(userReco
 		if err != nil {
 			return err
 		}
-		return a.router.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Set: set, IfVersion: &r.Version})
+		return tx.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Set: set, IfVersion: &r.Version})
 	})
 }
 
 // demote sets a field of a user, which ends its access as an administrator. The last administrator stays.
-func (a *Accounts) demote(ctx context.Context, name string, set consistency.Field) error {
-	return a.router.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
+func (a *Accounts) demote(ctx context.Context, tx *consistency.Tx, name string, set consistency.Field) error {
+	return tx.UntilUnchanged(ctx, consistency.Everything, func(tx *consistency.Tx) error {
 		r := a.router.Record(userKey(name))
 		if r.Version == 0 {
 			return userUnknown(name)
@@ -242,7 +245,9 @@ func (a *Accounts) demote(ctx context.Context, name string, set consistency.Fiel
 		if err != nil {
 			return err
 		}
-		return a.router.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Set: []consistency.Field{set}, IfVersion: &r.Version, With: kept})
+		return tx.Update(ctx, consistency.Update{
+			RecordKey: r.RecordKey, Set: []consistency.Field{set}, IfVersion: &r.Version, With: kept,
+		})
 	})
 }
 
@@ -253,17 +258,17 @@ func field(value any, path ...string) consistency.Field {
 }
 
 // ChangePassword replaces a password and ends the logins with the former one.
-func (a *Accounts) ChangePassword(ctx context.Context, name, password string) error {
+func (a *Accounts) ChangePassword(ctx context.Context, tx *consistency.Tx, name, password string) error {
 	h, err := hash(password)
 	if err != nil {
 		return err
 	}
-	return a.ImportPassword(ctx, name, h)
+	return a.ImportPassword(ctx, tx, name, h)
 }
 
 // ImportPassword is [Accounts.ChangePassword] for a password hash of Nacos.
-func (a *Accounts) ImportPassword(ctx context.Context, name, hash string) error {
-	return a.change(ctx, name, func(userRecord) ([]consistency.Field, error) {
+func (a *Accounts) ImportPassword(ctx context.Context, tx *consistency.Tx, name, hash string) error {
+	return a.change(ctx, tx, name, func(userRecord) ([]consistency.Field, error) {
 		return []consistency.Field{field(hash, "password")}, checkHash(hash)
 	})
 }
@@ -280,26 +285,26 @@ func (a *Accounts) PasswordDigests() map[string]string {
 }
 
 // Disable refuses a user, or accepts it again.
-func (a *Accounts) Disable(ctx context.Context, name string, disabled bool) error {
+func (a *Accounts) Disable(ctx context.Context, tx *consistency.Tx, name string, disabled bool) error {
 	if disabled {
-		return a.demote(ctx, name, field(true, "disabled"))
+		return a.demote(ctx, tx, name, field(true, "disabled"))
 	}
-	return a.change(ctx, name, func(userRecord) ([]consistency.Field, error) {
+	return a.change(ctx, tx, name, func(userRecord) ([]consistency.Field, error) {
 		return []consistency.Field{field(false, "disabled")}, nil
 	})
 }
 
 // Logout ends all logins of a user with the password.
-func (a *Accounts) Logout(ctx context.Context, name string) error {
-	return a.change(ctx, name, func(userRecord) ([]consistency.Field, error) {
+func (a *Accounts) Logout(ctx context.Context, tx *consistency.Tx, name string) error {
+	return a.change(ctx, tx, name, func(userRecord) ([]consistency.Field, error) {
 		return []consistency.Field{field(random(), "logins")}, nil
 	})
 }
 
 // DeleteUser deletes a user with its secrets. An unknown one is no error. The last administrator
 // stays.
-func (a *Accounts) DeleteUser(ctx context.Context, name string) error {
-	return a.router.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
+func (a *Accounts) DeleteUser(ctx context.Context, tx *consistency.Tx, name string) error {
+	return tx.UntilUnchanged(ctx, consistency.Everything, func(tx *consistency.Tx) error {
 		kept, err := a.keepAdminBesides(ctx, name)
 		if err != nil {
 			return err
@@ -308,21 +313,17 @@ func (a *Accounts) DeleteUser(ctx context.Context, name string) error {
 			if s.User != name {
 				continue
 			}
-			if err := a.writeSecret(ctx, s.ID, s.User, nil, kept...); err != nil {
+			if err := a.writeSecret(ctx, tx, s.ID, s.User, nil, kept...); err != nil {
 				return err
 			}
 		}
-		return a.router.Update(ctx, consistency.Update{RecordKey: userKey(name), Delete: true, With: kept})
+		return tx.Update(ctx, consistency.Update{RecordKey: userKey(name), Delete: true, With: kept})
 	})
 }
 
-func (a *Accounts) delete(ctx context.Context, k consistency.RecordKey) error {
-	return a.router.Update(ctx, consistency.Update{RecordKey: k, Delete: true})
-}
-
 // Grant gives a user a role.
-func (a *Accounts) Grant(ctx context.Context, name, role string) error {
-	return a.change(ctx, name, func(u userRecord) ([]consistency.Field, error) {
+func (a *Accounts) Grant(ctx context.Context, tx *consistency.Tx, name, role string) error {
+	return a.change(ctx, tx, name, func(u userRecord) ([]consistency.Field, error) {
 		if u.Roles[role] {
 			err := nameError(naming.RuleExists, "role", role, "user "+name+" has it already. "+seeUsers)
 			err.Detail = name
@@ -333,16 +334,18 @@ func (a *Accounts) Grant(ctx context.Context, name, role string) error {
 }
 
 // Revoke takes a role from a user.
-func (a *Accounts) Revoke(ctx context.Context, name, role string) error {
+func (a *Accounts) Revoke(ctx context.Context, tx *consistency.Tx, name, role string) error {
 	removed := consistency.Field{Path: []string{"roles", role}}
 	if role == account.RoleAdmin {
-		return a.demote(ctx, name, removed)
+		return a.demote(ctx, tx, name, removed)
 	}
-	return a.change(ctx, name, func(userRecord) ([]consistency.Field, error) { return []consistency.Field{removed}, nil })
+	return a.change(ctx, tx, name, func(userRecord) ([]consistency.Field, error) {
+		return []consistency.Field{removed}, nil
+	})
 }
 
 // AddRule allows an action on resources to a role, which begins to exist with its first rule.
-func (a *Accounts) AddRule(ctx context.Context, role, resource, action string) error {
+func (a *Accounts) AddRule(ctx context.Context, tx *consistency.Tx, role, resource, action string) error {
 	if err := account.CheckName("role", role); err != nil {
 		return err
 	}
@@ -358,48 +361,48 @@ func (a *Accounts) AddRule(ctx context.Context, role, resource, action string) e
 	if rules := decode[roleRecord](a.router.Record(roleKey(role))).Rules; len(rules) >= maxRules && !rules[action+" "+resource] {
 		return invalid("role", fmt.Sprintf("role %s has %d rules, which is the limit: replace some by one with *", role, len(rules)))
 	}
-	return a.router.Update(ctx, consistency.Update{RecordKey: roleKey(role), Set: []consistency.Field{field(true, "rules", action+" "+resource)}})
+	return tx.Update(ctx, consistency.Update{
+		RecordKey: roleKey(role), Set: []consistency.Field{field(true, "rules", action+" "+resource)},
+	})
 }
 
 // RemoveRule removes a rule of a role. An unknown one is no error.
-func (a *Accounts) RemoveRule(ctx context.Context, role, resource, action string) error {
-	return a.router.Decide(ctx, consistency.Everything, func(ctx context.Context) error {
-		if !decode[roleRecord](a.router.Record(roleKey(role))).Rules[action+" "+resource] {
-			return nil // the update would create the role
-		}
-		return a.router.Update(ctx, consistency.Update{RecordKey: roleKey(role), Set: []consistency.Field{{Path: []string{"rules", action + " " + resource}}}})
+func (a *Accounts) RemoveRule(ctx context.Context, tx *consistency.Tx, role, resource, action string) error {
+	if !decode[roleRecord](a.router.Record(roleKey(role))).Rules[action+" "+resource] {
+		return nil // the update would create the role
+	}
+	return tx.Update(ctx, consistency.Update{
+		RecordKey: roleKey(role), Set: []consistency.Field{{Path: []string{"rules", action + " " + resource}}},
 	})
 }
 
 // DeleteRole deletes the rules and the bindings of a role and takes it from all users. The last administrator stays,
 // and so does a role whose members approve the changes of a namespace.
-func (a *Accounts) DeleteRole(ctx context.Context, role string) error {
-	return a.router.Decide(ctx, consistency.Everything, func(ctx context.Context) error {
-		if _, err := a.keepAdmin(ctx, "role", role, func(adminLogin) bool { return role == account.RoleAdmin }); err != nil {
-			return err
+func (a *Accounts) DeleteRole(ctx context.Context, tx *consistency.Tx, role string) error {
+	if _, err := a.keepAdmin(ctx, "role", role, func(adminLogin) bool { return role == account.RoleAdmin }); err != nil {
+		return err
+	}
+	for _, r := range a.records(consistency.CollectionApproval) {
+		if approval.Read(r).Approvers == role {
+			return nameError(naming.RuleReserved, "role", role, "its members approve the changes in the namespace "+r.Name+
+				". Choose other approvers first, with `rollcall namespace set "+r.Name+" --approvers ROLE`")
 		}
-		for _, r := range a.records(consistency.CollectionApproval) {
-			if approval.Read(r).Approvers == role {
-				return nameError(naming.RuleReserved, "role", role, "its members approve the changes in the namespace "+r.Name+
-					". Choose other approvers first, with `rollcall namespace set "+r.Name+" --approvers ROLE`")
+	}
+	for _, u := range a.Users() {
+		if slices.Contains(u.Roles, role) {
+			if err := a.Revoke(ctx, tx, u.Name, role); err != nil {
+				return err
 			}
 		}
-		for _, u := range a.Users() {
-			if slices.Contains(u.Roles, role) {
-				if err := a.Revoke(ctx, u.Name, role); err != nil {
-					return err
-				}
-			}
-		}
-		return a.delete(ctx, roleKey(role))
-	})
+	}
+	return tx.Update(ctx, consistency.Update{RecordKey: roleKey(role), Delete: true})
 }
 
 // AddSecret makes a secret for an application. It works as password and as token, until it is
 // removed, and is not shown again.
 func (a *Accounts) AddSecret(ctx context.Context, name string) (string, error) {
 	secret := secretPrefix + random()
-	err := a.router.Decide(ctx, consistency.Everything, func(ctx context.Context) error {
+	err := a.router.Decide(ctx, consistency.Everything, func(tx *consistency.Tx) error {
 		r := a.router.Record(userKey(name))
 		switch u := decode[userRecord](r); {
 		case r.Version == 0:
@@ -411,7 +414,9 @@ func (a *Accounts) AddSecret(ctx context.Context, name string) (string, error) {
 			return nameError(naming.RuleReserved, "username", name,
 				"that application is disabled, so a token would not work. Enable it first with `rollcall user enable`")
 		}
-		return a.writeSecret(ctx, secretID(secret), name, []consistency.Field{field(name, "user"), field(time.Now().UnixMilli(), "madeMs")})
+		return a.writeSecret(ctx, tx, secretID(secret), name, []consistency.Field{
+			field(name, "user"), field(time.Now().UnixMilli(), "madeMs"),
+		})
 	})
 	if err != nil {
 		return "", err
@@ -421,17 +426,21 @@ func (a *Accounts) AddSecret(ctx context.Context, name string) (string, error) {
 
 // writeSecret sets the fields of a secret; without fields it deletes the secret. The id is a hash, so the
 // audit gets only the beginning that `rollcall token list` shows.
-func (a *Accounts) writeSecret(ctx context.Context, id, user string, set []consistency.Field, with ...consistency.Update) error {
+func (a *Accounts) writeSecret(
+	ctx context.Context, tx *consistency.Tx, id, user string, set []consistency.Field, with ...consistency.Update,
+) error {
 	note := &consistency.Note{Key: secretKey(fmt.Sprintf("%.12s", id)), After: map[string]string{"user": user}}
 	if set == nil {
 		note.Before, note.After = note.After, nil
 	}
-	return a.router.Update(ctx, consistency.Update{RecordKey: secretKey(id), Set: set, Delete: set == nil, Note: note, With: with})
+	return tx.Update(ctx, consistency.Update{
+		RecordKey: secretKey(id), Set: set, Delete: set == nil, Note: note, With: with,
+	})
 }
 
 // RemoveSecret removes the secret with an id that begins with a text.
-func (a *Accounts) RemoveSecret(ctx context.Context, id string) error {
-	return a.router.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
+func (a *Accounts) RemoveSecret(ctx context.Context, tx *consistency.Tx, id string) error {
+	return tx.UntilUnchanged(ctx, consistency.Everything, func(tx *consistency.Tx) error {
 		found := slices.DeleteFunc(a.Secrets(), func(s api.Secret) bool { return !strings.HasPrefix(s.ID, id) })
 		text := "id is '" + naming.Clip(id) + "': it must be the beginning of the id of one token, see `rollcall token list`"
 		switch {
@@ -444,7 +453,7 @@ func (a *Accounts) RemoveSecret(ctx context.Context, id string) error {
 		if err != nil {
 			return err
 		}
-		return a.writeSecret(ctx, found[0].ID, found[0].User, nil, kept...)
+		return a.writeSecret(ctx, tx, found[0].ID, found[0].User, nil, kept...)
 	})
 }
 

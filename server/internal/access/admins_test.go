@@ -18,11 +18,17 @@ const staysText = "the last administrator stays"
 
 func TestLastAdmin_Stays_UnlessTheOperatorRemovesIt(t *testing.T) {
 	for name, remove := range map[string]func(context.Context, *Guard) error{
-		"delete":  func(ctx context.Context, g *Guard) error { return g.DeleteUser(ctx, "deploy") },
-		"disable": func(ctx context.Context, g *Guard) error { return g.Disable(ctx, "deploy", true) },
-		"revoke":  func(ctx context.Context, g *Guard) error { return g.Revoke(ctx, "deploy", account.RoleAdmin) },
-		"role":    func(ctx context.Context, g *Guard) error { return g.DeleteRole(ctx, account.RoleAdmin) },
-		"token":   func(ctx context.Context, g *Guard) error { return g.RemoveSecret(ctx, g.Secrets()[0].ID) },
+		"delete":  func(ctx context.Context, g *Guard) error { return g.DeleteUser(ctx, g.router.Direct(), "deploy") },
+		"disable": func(ctx context.Context, g *Guard) error { return g.Disable(ctx, g.router.Direct(), "deploy", true) },
+		"revoke": func(ctx context.Context, g *Guard) error {
+			return g.Revoke(ctx, g.router.Direct(), "deploy", account.RoleAdmin)
+		},
+		"role": func(ctx context.Context, g *Guard) error {
+			return g.DeleteRole(ctx, g.router.Direct(), account.RoleAdmin)
+		},
+		"token": func(ctx context.Context, g *Guard) error {
+			return g.RemoveSecret(ctx, g.router.Direct(), g.Secrets()[0].ID)
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g, ctx := guarded(t), t.Context()
@@ -32,7 +38,7 @@ func TestLastAdmin_Stays_UnlessTheOperatorRemovesIt(t *testing.T) {
 			require.NoError(t, g.AddUser(ctx, "disabled", password, account.RoleAdmin))
 			token, err := g.AddSecret(ctx, "deploy")
 			require.NoError(t, err)
-			require.NoError(t, g.Disable(ctx, "disabled", true))
+			require.NoError(t, g.Disable(ctx, g.router.Direct(), "disabled", true))
 
 			require.ErrorContains(t, remove(ctx, g), staysText)
 			require.Empty(t, g.with(t, Credentials{Token: token}))
@@ -47,11 +53,11 @@ func TestLastAdmin_MayBeABinding(t *testing.T) {
 	admins := api.Binding{Provider: "dir", Group: "admins"}
 	require.NoError(t, g.AddUser(ctx, "anna", password, account.RoleAdmin))
 	require.NoError(t, g.Bind(ctx, account.RoleAdmin, admins))
-	require.NoError(t, g.DeleteUser(ctx, "anna"))
-	require.ErrorContains(t, g.Unbind(ctx, account.RoleAdmin, admins), staysText)
+	require.NoError(t, g.DeleteUser(ctx, g.router.Direct(), "anna"))
+	require.ErrorContains(t, g.Unbind(ctx, g.router.Direct(), account.RoleAdmin, admins), staysText)
 
 	require.NoError(t, g.Bind(ctx, account.RoleAdmin, api.Binding{Provider: "dir", Group: "owners"}))
-	require.NoError(t, g.Unbind(ctx, account.RoleAdmin, admins))
+	require.NoError(t, g.Unbind(ctx, g.router.Direct(), account.RoleAdmin, admins))
 }
 
 func TestLastAdmin_TwoCannotRemoveEachOtherAtOnce(t *testing.T) {
@@ -59,10 +65,11 @@ func TestLastAdmin_TwoCannotRemoveEachOtherAtOnce(t *testing.T) {
 		g := guarded(t)
 		var removals sync.WaitGroup
 		for _, name := range []string{"anna", "ben"} {
-			require.NoError(t, g.add(t.Context(), name, userRecord{Password: "a hash"}, []string{account.RoleAdmin}))
+			require.NoError(t,
+				g.add(t.Context(), g.router.Direct(), name, userRecord{Password: "a hash"}, []string{account.RoleAdmin}))
 		}
 		for _, name := range []string{"anna", "ben"} {
-			removals.Go(func() { _ = g.DeleteUser(t.Context(), name) })
+			removals.Go(func() { _ = g.DeleteUser(t.Context(), g.router.Direct(), name) })
 		}
 		removals.Wait()
 		require.Len(t, g.Admins(), 1)
@@ -73,7 +80,7 @@ func TestAnonymousAccess_StaysClosed_AfterTheLastUser(t *testing.T) {
 	for name, create := range map[string]func(*Guard){
 		"this release": func(g *Guard) { require.NoError(t, g.AddUser(t.Context(), "shop", "")) },
 		"an older release": func(g *Guard) {
-			require.NoError(t, g.router.Set(t.Context(), userKey("shop"), nil, userRecord{}))
+			require.NoError(t, g.router.Direct().Set(t.Context(), userKey("shop"), nil, userRecord{}))
 			g.markClosed(t.Context())
 		},
 	} {
@@ -81,7 +88,7 @@ func TestAnonymousAccess_StaysClosed_AfterTheLastUser(t *testing.T) {
 		g.markClosed(t.Context())
 		require.Empty(t, g.with(t, Credentials{From: loopback}), name)
 		create(g)
-		require.NoError(t, g.DeleteUser(t.Context(), "shop"))
+		require.NoError(t, g.DeleteUser(t.Context(), g.router.Direct(), "shop"))
 
 		require.Equal(t, errClosed.Text, g.with(t, Credentials{From: loopback}), name)
 		local := g.identify(t.Context(), Credentials{From: loopback})
@@ -92,8 +99,9 @@ func TestAnonymousAccess_StaysClosed_AfterTheLastUser(t *testing.T) {
 
 func TestDeleteRole_OfApprovers_IsRefused(t *testing.T) {
 	g := guarded(t)
-	require.NoError(t, g.AddRule(t.Context(), "leads", "prod:*:*", "rw"))
-	require.NoError(t, g.router.Set(t.Context(), approval.Key("prod"), nil, approval.Setting{Approvers: "leads"}))
-	require.ErrorContains(t, g.DeleteRole(t.Context(), "leads"), "rollcall namespace set prod --approvers")
+	require.NoError(t, g.AddRule(t.Context(), g.router.Direct(), "leads", "prod:*:*", "rw"))
+	require.NoError(t, g.router.Direct().Set(t.Context(), approval.Key("prod"), nil, approval.Setting{Approvers: "leads"}))
+	require.ErrorContains(t, g.DeleteRole(t.Context(), g.router.Direct(), "leads"),
+		"rollcall namespace set prod --approvers")
 	require.NoError(t, g.CheckRole("leads"))
 }

@@ -101,14 +101,14 @@ func (g *Guard) Bind(ctx context.Context, role string, b api.Binding) error {
 	if err := g.checkMatchable(b); err != nil {
 		return err
 	}
-	return g.router.Decide(ctx, consistency.Everything, func(ctx context.Context) error {
+	return g.router.Decide(ctx, consistency.Everything, func(tx *consistency.Tx) error {
 		if err := g.CheckRole(role); err != nil {
 			return err
 		}
 		if all := decode[roleRecord](g.router.Record(roleKey(role))).Bindings; len(all) >= maxBindings && !all[bindingField(b)] {
 			return invalid("role", fmt.Sprintf("role %s has %d bindings, which is the limit: bind a group, or subjects with *", role, len(all)))
 		}
-		return g.router.Update(ctx, consistency.Update{
+		return tx.Update(ctx, consistency.Update{
 			RecordKey: roleKey(role), Set: []consistency.Field{field(true, "bindings", bindingField(b))},
 			Note: bindingNote(role, nil, roleRecord{Bindings: map[string]bool{bindingField(b): true}}),
 		})
@@ -117,14 +117,16 @@ func (g *Guard) Bind(ctx context.Context, role string, b api.Binding) error {
 
 // Unbind removes a binding, in each spelling that its provider takes for the same. One that does not exist is an
 // error, so that nobody takes a role for revoked.
-func (g *Guard) Unbind(ctx context.Context, role string, b api.Binding) error {
+func (g *Guard) Unbind(ctx context.Context, tx *consistency.Tx, role string, b api.Binding) error {
 	if err := checkBinding(b); err != nil {
 		return err
 	}
-	return g.router.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error { return g.unbind(ctx, role, b) })
+	return tx.UntilUnchanged(ctx, consistency.Everything, func(tx *consistency.Tx) error {
+		return g.unbind(ctx, tx, role, b)
+	})
 }
 
-func (g *Guard) unbind(ctx context.Context, role string, b api.Binding) error {
+func (g *Guard) unbind(ctx context.Context, tx *consistency.Tx, role string, b api.Binding) error {
 	var fields []consistency.Field
 	removed := roleRecord{Bindings: make(map[string]bool)}
 	for _, stored := range decode[roleRecord](g.router.Record(roleKey(role))).bindings() {
@@ -143,7 +145,9 @@ func (g *Guard) unbind(ctx context.Context, role string, b api.Binding) error {
 	if err != nil {
 		return err
 	}
-	return g.router.Update(ctx, consistency.Update{RecordKey: roleKey(role), Set: fields, Note: bindingNote(role, removed, nil), With: kept})
+	return tx.Update(ctx, consistency.Update{
+		RecordKey: roleKey(role), Set: fields, Note: bindingNote(role, removed, nil), With: kept,
+	})
 }
 
 // fold returns a binding as its provider compares it: directories ignore letter case, and how the accents of a group

@@ -47,10 +47,10 @@ func (g *Guard) authorities(ctx context.Context) ([]signingKey, error) {
 // RotateCA takes a step of a rotation. Before the old CA is dropped, the caller must convert all data that is
 // encrypted with a key from [Guard.Derive].
 func (g *Guard) RotateCA(ctx context.Context, step api.CAStep) error {
-	return g.router.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
-		if err := g.MakeAuthority(ctx); err != nil {
-			return err
-		}
+	if err := g.MakeAuthority(ctx); err != nil {
+		return err
+	}
+	return g.router.UntilUnchanged(ctx, consistency.Everything, func(tx *consistency.Tx) error {
 		next := g.router.Record(keyKey(nextAuthorityKey))
 		if err := checkStep(step, next); err != nil {
 			return err
@@ -64,7 +64,7 @@ func (g *Guard) RotateCA(ctx context.Context, step api.CAStep) error {
 			Key:    consistency.RecordKey{Collection: collectionKeys, Name: "CA"},
 			Action: "changed", After: map[string]string{"rotation": string(step)},
 		}
-		return g.router.Update(ctx, u)
+		return tx.Update(ctx, u)
 	})
 }
 

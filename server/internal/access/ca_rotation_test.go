@@ -39,7 +39,7 @@ func TestRotateCA_Steps(t *testing.T) {
 			require.ErrorContains(t, err, c.refusal, n)
 		}
 		// The maintenance of the signing keys leaves a rotation as it is.
-		require.NoError(t, g.ReplaceKeys(t.Context()))
+		require.NoError(t, g.ReplaceKeys(t.Context(), g.router.Direct()))
 		g.Reseal(t.Context())
 		require.Len(t, g.keys(), 1)
 

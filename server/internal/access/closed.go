@@ -22,6 +22,6 @@ func (g *Guard) closed() bool { return g.markedClosed() || g.HasLogins() }
 // markClosed adds the record for users that an older release has created, or that a restore has brought.
 func (g *Guard) markClosed(ctx context.Context) {
 	if !g.markedClosed() && g.HasUsers() {
-		_ = g.router.Update(consistency.WithActor(ctx, ""), closeAccess()) // the caller repeats it
+		_ = g.router.Direct().Update(consistency.WithActor(ctx, ""), closeAccess()) // the caller repeats it
 	}
 }

@@ -57,10 +57,10 @@ func (g *Guard) currentDataKey() *dataKey {
 // SetDataKey seals a value with the secret of the cluster and stores it as the data key. It fails with
 // consistency.ErrConflict unless the record has the version, or is absent if that is 0. The write is
 // the node's own work, and gets no line in the audit.
-func (g *Guard) SetDataKey(ctx context.Context, secret []byte, ifVersion uint64) error {
+func (g *Guard) SetDataKey(ctx context.Context, tx *consistency.Tx, secret []byte, ifVersion uint64) error {
 	key := consistency.DataKeyRecord()
 	madeMs := max(time.Now().UnixMilli(), decode[keyRecord](g.router.Record(key)).MadeMs+1)
-	return g.router.Set(consistency.WithActor(ctx, ""), key, &ifVersion, seal(g.sealer, madeMs, secret))
+	return tx.Set(consistency.WithActor(ctx, ""), key, &ifVersion, seal(g.sealer, madeMs, secret))
 }
 
 // resealDataKey protects the data key with the present secret of the cluster.
@@ -69,7 +69,7 @@ func (g *Guard) resealDataKey(ctx context.Context) error {
 	if k == nil || !k.open || decode[keyRecord](k.record).fingerprint() == g.sealer.Fingerprints()[0] {
 		return nil
 	}
-	err := g.router.Set(ctx, k.record.RecordKey, &k.record.Version, seal(g.sealer, k.madeMs, k.secret))
+	err := g.router.Direct().Set(ctx, k.record.RecordKey, &k.record.Version, seal(g.sealer, k.madeMs, k.secret))
 	if errors.Is(err, consistency.ErrConflict) {
 		return nil
 	}

@@ -33,13 +33,13 @@ func TestGuard_DataKey_IsSetWithACondition(t *testing.T) {
 	})
 	g = guardOf(t, router, network(t, peernet.NewSecret()))
 	require.Zero(t, requireDataKey(t, g, ""))
-	require.NoError(t, g.SetDataKey(t.Context(), []byte("first"), 0))
-	require.ErrorIs(t, g.SetDataKey(t.Context(), []byte("other"), 0), consistency.ErrConflict)
-	require.NoError(t, g.SetDataKey(t.Context(), []byte("second"), requireDataKey(t, g, "first")))
+	require.NoError(t, g.SetDataKey(t.Context(), g.router.Direct(), []byte("first"), 0))
+	require.ErrorIs(t, g.SetDataKey(t.Context(), g.router.Direct(), []byte("other"), 0), consistency.ErrConflict)
+	require.NoError(t, g.SetDataKey(t.Context(), g.router.Direct(), []byte("second"), requireDataKey(t, g, "first")))
 	require.Equal(t, []string{"first", "second"}, seen)
 
 	version := requireDataKey(t, g, "second")
-	require.NoError(t, g.ReplaceKeys(t.Context()))
+	require.NoError(t, g.ReplaceKeys(t.Context(), g.router.Direct()))
 	g.Reseal(t.Context())
 	require.Equal(t, version, requireDataKey(t, g, "second"))
 }
@@ -48,7 +48,7 @@ func TestGuard_DataKey_FollowsTheSecret(t *testing.T) {
 	first, second := peernet.NewSecret(), peernet.NewSecret()
 	router, n := emptyRouter(), network(t, second)
 	behind := guardOf(t, router, network(t, first))
-	require.NoError(t, behind.SetDataKey(t.Context(), []byte("key"), 0))
+	require.NoError(t, behind.SetDataKey(t.Context(), behind.router.Direct(), []byte("key"), 0))
 	requireDataKey(t, behind, "key")
 
 	g := guardOf(t, router, n)
@@ -65,7 +65,7 @@ func TestGuard_DataKey_FollowsTheSecret(t *testing.T) {
 	version := requireDataKey(t, guardOf(t, router, network(t, second)), "key")
 	requireDataKey(t, behind, "key")
 
-	require.NoError(t, g.SetDataKey(t.Context(), []byte("next"), version))
+	require.NoError(t, g.SetDataKey(t.Context(), g.router.Direct(), []byte("next"), version))
 	_, _, err = behind.DataKey()
 	require.ErrorIs(t, err, consistency.ErrNotReady, "it must not take the previous key for the new one")
 }
@@ -73,7 +73,7 @@ func TestGuard_DataKey_FollowsTheSecret(t *testing.T) {
 func TestOpenKeys_DataKey(t *testing.T) {
 	former, cluster := network(t, peernet.NewSecret()), network(t, peernet.NewSecret())
 	g := guardOf(t, emptyRouter(), former)
-	require.NoError(t, g.SetDataKey(t.Context(), []byte("key"), 0))
+	require.NoError(t, g.SetDataKey(t.Context(), g.router.Direct(), []byte("key"), 0))
 	records := g.records(consistency.CollectionDataKey)
 	var described api.Backup
 	require.True(t, Count(&described, records[0]))
@@ -97,9 +97,9 @@ func TestGuard_ListenKeys_RunsAfterTheGuardHasSeenTheChange(t *testing.T) {
 	g := guardOf(t, emptyRouter(), network(t, peernet.NewSecret()))
 	var seen []uint64
 	g.ListenKeys(func() { seen = append(seen, g.changes.Load()) })
-	require.NoError(t, g.SetDataKey(t.Context(), []byte("key"), 0))
+	require.NoError(t, g.SetDataKey(t.Context(), g.router.Direct(), []byte("key"), 0))
 	require.Empty(t, seen)
-	require.NoError(t, g.ReplaceKeys(t.Context()))
+	require.NoError(t, g.ReplaceKeys(t.Context(), g.router.Direct()))
 	require.NotEmpty(t, seen)
 	require.Equal(t, g.changes.Load(), seen[len(seen)-1])
 }

@@ -54,7 +54,7 @@ func TestBindings_OfADirectory(t *testing.T) {
 			require.Equal(t, c.applies, len(g.boundRoles(c.id)) > 0)
 			if c.group != "" {
 				b.Group = c.id.Groups[0]
-				require.Equal(t, c.applies, g.Unbind(t.Context(), account.RoleWriter, b) == nil)
+				require.Equal(t, c.applies, g.Unbind(t.Context(), g.router.Direct(), account.RoleWriter, b) == nil)
 			}
 		})
 	}

@@ -175,7 +175,7 @@ func TestGuard_Anonymous(t *testing.T) {
 func TestGuard_Login(t *testing.T) {
 	g := guarded(t)
 	ctx := t.Context()
-	require.NoError(t, g.AddRule(ctx, "team", "shop:*:*", "rw"))
+	require.NoError(t, g.AddRule(ctx, g.router.Direct(), "team", "shop:*:*", "rw"))
 	require.NoError(t, g.AddUser(ctx, "anna", password, "team"))
 	require.ErrorContains(t, g.AddUser(ctx, "anna", password), "that user exists")
 	require.ErrorContains(t, g.AddUser(ctx, "berta", password, "taem"), `"taem": there is no such role`)
@@ -200,20 +200,20 @@ func TestGuard_Login(t *testing.T) {
 	require.False(t, visible(service("public", "g", "orders")))
 
 	// A change counts for callers that are known already.
-	require.NoError(t, g.RemoveRule(ctx, "team", "shop:*:*", "rw"))
+	require.NoError(t, g.RemoveRule(ctx, g.router.Direct(), "team", "shop:*:*", "rw"))
 	require.Equal(t, errRights.Text, g.with(t, Credentials{Token: token.Text}))
 	require.False(t, caller.May(ReadService, service("shop", "g", "orders")))
-	require.NoError(t, g.AddRule(ctx, "team", "shop:*:*", "rw"))
+	require.NoError(t, g.AddRule(ctx, g.router.Direct(), "team", "shop:*:*", "rw"))
 	require.True(t, caller.May(ReadService, service("shop", "g", "orders")))
-	require.NoError(t, g.Disable(ctx, "anna", true))
+	require.NoError(t, g.Disable(ctx, g.router.Direct(), "anna", true))
 	require.Equal(t, errToken.Text, g.with(t, Credentials{Token: token.Text}))
-	require.NoError(t, g.Disable(ctx, "anna", false))
+	require.NoError(t, g.Disable(ctx, g.router.Direct(), "anna", false))
 	require.Empty(t, g.with(t, Credentials{Token: token.Text}))
 
 	for _, end := range []func() error{
-		func() error { return g.Logout(ctx, "anna") },
-		func() error { return g.ChangePassword(ctx, "anna", password) },
-		func() error { return g.DeleteUser(ctx, "anna") },
+		func() error { return g.Logout(ctx, g.router.Direct(), "anna") },
+		func() error { return g.ChangePassword(ctx, g.router.Direct(), "anna", password) },
+		func() error { return g.DeleteUser(ctx, g.router.Direct(), "anna") },
 	} {
 		token, err = g.Login(ctx, "anna", password, elsewhere)
 		require.NoError(t, err)
@@ -243,13 +243,13 @@ func TestGuard_Applications(t *testing.T) {
 	require.Equal(t, errLogin.Text, g.with(t, Credentials{Username: "other", Password: one}))
 	require.Equal(t, errLogin.Text, g.with(t, Credentials{Username: "orders", Password: ""}))
 
-	require.ErrorContains(t, g.RemoveSecret(ctx, ""), "beginning of the id")
-	require.NoError(t, g.RemoveSecret(ctx, secretID(one)[:12]))
+	require.ErrorContains(t, g.RemoveSecret(ctx, g.router.Direct(), ""), "beginning of the id")
+	require.NoError(t, g.RemoveSecret(ctx, g.router.Direct(), secretID(one)[:12]))
 	for _, c := range []Credentials{{Token: token.Text}, {Token: one}, {Username: "orders", Password: one}} {
 		require.NotEmpty(t, g.with(t, c))
 	}
 	require.Empty(t, g.with(t, Credentials{Token: two}))
-	require.NoError(t, g.DeleteUser(ctx, "orders"))
+	require.NoError(t, g.DeleteUser(ctx, g.router.Direct(), "orders"))
 	require.NoError(t, g.AddUser(ctx, "orders", "", account.RoleWriter))
 	require.NotEmpty(t, g.with(t, Credentials{Token: two}), "of the former application")
 }
@@ -258,10 +258,10 @@ func TestAccounts_LastAdministratorStays(t *testing.T) {
 	g := guarded(t)
 	ctx := t.Context()
 	require.NoError(t, g.AddUser(ctx, "anna", password, account.RoleAdmin))
-	require.ErrorContains(t, g.DeleteUser(ctx, "anna"), "the last administrator stays")
+	require.ErrorContains(t, g.DeleteUser(ctx, g.router.Direct(), "anna"), "the last administrator stays")
 	require.NoError(t, g.AddUser(ctx, "berta", password, account.RoleAdmin))
-	require.NoError(t, g.DeleteUser(ctx, "anna"))
-	require.NoError(t, g.DeleteUser(ctx, "nobody"))
+	require.NoError(t, g.DeleteUser(ctx, g.router.Direct(), "anna"))
+	require.NoError(t, g.DeleteUser(ctx, g.router.Direct(), "nobody"))
 }
 
 func TestAccounts_PasswordsOfNacos(t *testing.T) {

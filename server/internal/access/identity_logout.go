@@ -51,7 +51,7 @@ func (g *Guard) loggedOut(id api.ProviderIdentity, login string, idLogoutMs int6
 
 // LogoutIdentity ends all logins of PROVIDER/NAME or PROVIDER/ID under any of its names, and refuses the JWTs that may
 // have been issued before. For an unknown identity it ends those with exactly that name or id, and returns an error.
-func (g *Guard) LogoutIdentity(ctx context.Context, identity string) error {
+func (g *Guard) LogoutIdentity(ctx context.Context, tx *consistency.Tx, identity string) error {
 	from, name, _ := strings.Cut(identity, "/")
 	if name == "" || len(name) > maxBound || printable.Text(name) != name || strings.Contains(name, "*") {
 		return invalid("identity", fmt.Sprintf("identity is %q: it must be PROVIDER/NAME as in the audit, without *", naming.Clip(identity)))
@@ -62,13 +62,11 @@ func (g *Guard) LogoutIdentity(ctx context.Context, identity string) error {
 	if g.providers.Type(from) == api.ProviderLDAP && entryID.MatchString(name) {
 		name = name[len(idPrefix):]
 	}
-	return g.router.Decide(ctx, consistency.Everything, func(ctx context.Context) error {
-		return g.endSessions(ctx, identity, from, name)
-	})
+	return g.endSessions(ctx, tx, identity, from, name)
 }
 
 // endSessions ends the sessions of a name or an ID at a provider.
-func (g *Guard) endSessions(ctx context.Context, identity, from, name string) error {
+func (g *Guard) endSessions(ctx context.Context, tx *consistency.Tx, identity, from, name string) error {
 	u := consistency.Update{
 		RecordKey: identityLogoutKey(from, name), Set: []consistency.Field{field(time.Now().UnixMilli(), "atMs")},
 		Note: &consistency.Note{Key: userKey(identity), Action: "changed", After: map[string]string{"sessions": "ended"}},
@@ -79,7 +77,7 @@ func (g *Guard) endSessions(ctx context.Context, identity, from, name string) er
 			u.With = append(u.With, consistency.Update{RecordKey: key, Set: u.Set})
 		}
 	}
-	if err := g.router.Update(ctx, u); err != nil {
+	if err := tx.Update(ctx, u); err != nil {
 		return err
 	}
 	if len(ids) > 0 {

@@ -72,7 +72,7 @@ func (g *Guard) maintainNames(ctx context.Context) {
 
 func (g *Guard) storeNames(ctx context.Context) error {
 	for _, r := range g.newNames.Values() {
-		if err := g.router.Set(ctx, r.key(), nil, r); err != nil {
+		if err := g.router.Direct().Set(ctx, r.key(), nil, r); err != nil {
 			return err
 		}
 		g.newNames.Remove(r.key())
@@ -84,7 +84,7 @@ func (g *Guard) deleteOldNames(ctx context.Context) {
 	for _, r := range g.records(collectionIdentityNames) {
 		if nameAge(r) > g.cfg.TokenTTL+nameRetention {
 			removal := consistency.Update{RecordKey: r.RecordKey, Delete: true, IfVersion: &r.Version}
-			_ = g.router.Update(ctx, removal) // the next round tries again
+			_ = g.router.Direct().Update(ctx, removal) // the next round tries again
 		}
 	}
 }

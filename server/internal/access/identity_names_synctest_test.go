@@ -48,7 +48,7 @@ func TestLogoutIdentity_AtAnotherNode_EndsTheLoginsOfAllNames(t *testing.T) {
 		unstored := logIn("1", "alias")
 		store.Fail(nil)
 
-		require.NoError(t, peer.LogoutIdentity(ctx, "ad/mia.new"))
+		require.NoError(t, peer.LogoutIdentity(ctx, peer.router.Direct(), "ad/mia.new"))
 		for _, ended := range []Credentials{before, after, unstored, withoutID} {
 			require.Equal(t, errToken.Text, g.with(t, ended))
 		}
@@ -60,6 +60,6 @@ func TestLogoutIdentity_AtAnotherNode_EndsTheLoginsOfAllNames(t *testing.T) {
 
 		time.Sleep(nameRetention + 3*time.Hour)
 		require.Empty(t, g.records(collectionIdentityNames))
-		require.ErrorContains(t, peer.LogoutIdentity(ctx, "ad/ben"), "no recent login")
+		require.ErrorContains(t, peer.LogoutIdentity(ctx, peer.router.Direct(), "ad/ben"), "no recent login")
 	})
 }

@@ -51,12 +51,15 @@ func (g *Guard) claimOf(ctx context.Context, id api.ProviderIdentity, expires ti
 	}
 	ctx = consistency.WithActor(ctx, "")
 	// The record lasts longer than the token, so that further logins need no write.
-	if err := g.router.Set(ctx, loginGroupsKey(hash), nil, loginGroupsRecord{groups, expires.Add(g.cfg.TokenTTL).UnixMilli()}); err != nil {
+	if err := g.router.Direct().Set(ctx, loginGroupsKey(hash), nil, loginGroupsRecord{
+		groups, expires.Add(g.cfg.TokenTTL).UnixMilli(),
+	}); err != nil {
 		return nil, fmt.Errorf("store the groups of the login: %w", err)
 	}
 	for _, r := range g.records(collectionLoginGroups) {
 		if time.Since(time.UnixMilli(decode[loginGroupsRecord](r).ExpiresMs)) > time.Hour { // clocks differ
-			_ = g.router.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Delete: true, IfVersion: &r.Version}) // the next login tries again
+			// The next login tries again.
+			_ = g.router.Direct().Update(ctx, consistency.Update{RecordKey: r.RecordKey, Delete: true, IfVersion: &r.Version})
 		}
 	}
 	return claim, nil

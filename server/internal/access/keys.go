@@ -129,24 +129,26 @@ func signer(keys []signingKey) (k signingKey, ok bool) {
 
 // NewKey makes the next key for tokens. Those of the former keys stay valid.
 func (g *Guard) NewKey(ctx context.Context) error {
-	return g.router.Decide(ctx, consistency.Everything, func(ctx context.Context) error {
-		number := 1
-		for _, r := range g.records(collectionKeys) {
-			if n, err := strconv.Atoi(r.Name); err == nil {
-				number = max(number, n+1)
-			}
+	return g.router.Decide(ctx, consistency.Everything, func(tx *consistency.Tx) error { return g.addKey(ctx, tx) })
+}
+
+func (g *Guard) addKey(ctx context.Context, tx *consistency.Tx) error {
+	number := 1
+	for _, r := range g.records(collectionKeys) {
+		if n, err := strconv.Atoi(r.Name); err == nil {
+			number = max(number, n+1)
 		}
-		secret := make([]byte, 32)
-		_, _ = rand.Read(secret) // never fails
-		return g.store(ctx, number, secret)
-	})
+	}
+	secret := make([]byte, 32)
+	_, _ = rand.Read(secret) // never fails
+	return g.store(ctx, tx, number, secret)
 }
 
 // store stores a new key, unless another node has done so.
-func (g *Guard) store(ctx context.Context, number int, secret []byte) error {
-	err := g.router.Set(ctx, keyKey(number), new(uint64), seal(g.sealer, time.Now().UnixMilli(), secret))
+func (g *Guard) store(ctx context.Context, tx *consistency.Tx, number int, secret []byte) error {
+	err := tx.Set(ctx, keyKey(number), new(uint64), seal(g.sealer, time.Now().UnixMilli(), secret))
 	if errors.Is(err, consistency.ErrConflict) {
-		return g.router.WaitConsistent(ctx)
+		return tx.WaitConsistent(ctx)
 	}
 	return err
 }
@@ -176,7 +178,7 @@ func (g *Guard) MakeAuthority(ctx context.Context) error {
 		}
 		seed, err := newAuthoritySeed()
 		if err == nil {
-			err = g.store(consistency.WithActor(ctx, ""), authorityKey, seed) // the node's own work
+			err = g.store(consistency.WithActor(ctx, ""), g.router.Direct(), authorityKey, seed) // the node's own work
 		}
 		if err != nil {
 			return err
@@ -186,17 +188,17 @@ func (g *Guard) MakeAuthority(ctx context.Context) error {
 }
 
 // ReplaceKeys makes a new key and deletes all others, which ends all logins.
-func (g *Guard) ReplaceKeys(ctx context.Context) error {
+func (g *Guard) ReplaceKeys(ctx context.Context, tx *consistency.Tx) error {
 	g.linkSessions.Purge()
 	old := g.records(collectionKeys)
-	if err := g.NewKey(ctx); err != nil {
+	if err := g.addKey(ctx, tx); err != nil {
 		return err
 	}
 	for _, r := range old {
 		if number, err := strconv.Atoi(r.Name); err != nil || number == authorityKey {
 			continue
 		}
-		if err := g.delete(ctx, r.RecordKey); err != nil {
+		if err := tx.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Delete: true}); err != nil {
 			return err
 		}
 	}
@@ -245,9 +247,9 @@ func (g *Guard) renewKeys(ctx context.Context) error {
 		}
 		var err error
 		if k.number > authorityKey && n+1 < len(all) && time.Since(all[n+1].made) > keyDelay+g.cfg.TokenTTL+renewalGrace+keyInterval {
-			err = g.router.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Delete: true, IfVersion: &r.Version})
+			err = g.router.Direct().Update(ctx, consistency.Update{RecordKey: r.RecordKey, Delete: true, IfVersion: &r.Version})
 		} else if decode[keyRecord](r).fingerprint() != g.sealer.Fingerprints()[0] {
-			err = g.router.Set(ctx, r.RecordKey, &r.Version, seal(g.sealer, k.made.UnixMilli(), k.secret))
+			err = g.router.Direct().Set(ctx, r.RecordKey, &r.Version, seal(g.sealer, k.made.UnixMilli(), k.secret))
 		}
 		if err != nil && !errors.Is(err, consistency.ErrConflict) {
 			return err

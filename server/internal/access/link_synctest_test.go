@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/consistency"
 	"rollcall/naming"
 )
 
@@ -45,11 +46,12 @@ func TestLink_WorksOnceAndForAShortTime(t *testing.T) {
 func TestLink_SessionEndsWithAllLogins(t *testing.T) {
 	g := guarded(t)
 	for _, replace := range []func(){
-		func() { require.NoError(t, g.ReplaceKeys(t.Context())) },
+		func() { require.NoError(t, g.ReplaceKeys(t.Context(), g.router.Direct())) },
 		func() { // as another node does
 			old := g.keys()
 			require.NoError(t, g.NewKey(t.Context()))
-			require.NoError(t, g.delete(t.Context(), keyKey(old[0].number)))
+			removal := consistency.Update{RecordKey: keyKey(old[0].number), Delete: true}
+			require.NoError(t, g.router.Direct().Update(t.Context(), removal))
 		},
 	} {
 		link, _ := g.NewLink()

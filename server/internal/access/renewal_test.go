@@ -85,7 +85,7 @@ func TestRenew_FollowsTheDirectory(t *testing.T) {
 			require.False(t, c.receivesAfter(t, time.Hour))
 			set(x.valid)
 			require.True(t, c.receivesAfter(t, renewalRetry))
-			require.NoError(t, c.LogoutIdentity(t.Context(), "corp/anna"))
+			require.NoError(t, c.LogoutIdentity(t.Context(), c.router.Direct(), "corp/anna"))
 			require.False(t, c.receivesAfter(t, time.Hour))
 		})
 	}

@@ -28,7 +28,9 @@ func TestSealedBy_DistrustsAFingerprintOfOtherContent(t *testing.T) {
 	require.Equal(t, n.Fingerprints(), SealedBy(g.records(collectionKeys)))
 
 	k := g.allKeys()[0]
-	require.NoError(t, g.router.Set(t.Context(), keyKey(authorityKey), nil, map[string]any{"madeMs": k.made.UnixMilli(), "secret": next.Protect(k.secret)}))
+	require.NoError(t, g.router.Direct().Set(t.Context(), keyKey(authorityKey), nil, map[string]any{
+		"madeMs": k.made.UnixMilli(), "secret": next.Protect(k.secret),
+	}))
 	require.Equal(t, []string{api.UnknownSecret}, SealedBy(g.records(collectionKeys)))
 	guardOf(t, g.router, next).Reseal(t.Context())
 	require.Equal(t, next.Fingerprints()[:1], SealedBy(g.records(collectionKeys)))
@@ -51,7 +53,7 @@ func TestGuard_SealedKeysOfLogins_EndWithReplaceKeys(t *testing.T) {
 	g := guardOf(t, router, network(t, peernet.NewSecret()))
 	require.NoError(t, g.Undecryptable())
 	require.ErrorContains(t, g.UndecryptableLogins(), "auth rotate --now")
-	require.NoError(t, g.ReplaceKeys(t.Context()))
+	require.NoError(t, g.ReplaceKeys(t.Context(), g.router.Direct()))
 	require.NoError(t, g.UndecryptableLogins())
 }
 
@@ -62,6 +64,6 @@ func TestGuard_TokenEndsWhenAnotherKeyTakesItsNumber(t *testing.T) {
 	token, err := g.Login(t.Context(), "anna", "x", elsewhere)
 	require.NoError(t, err)
 	require.Empty(t, g.with(t, Credentials{Token: token.Text}))
-	require.NoError(t, g.router.Set(t.Context(), keyKey(1), nil, seal(n, 1, make([]byte, 32))))
+	require.NoError(t, g.router.Direct().Set(t.Context(), keyKey(1), nil, seal(n, 1, make([]byte, 32))))
 	require.Equal(t, errSignature.Text, g.with(t, Credentials{Token: token.Text}))
 }

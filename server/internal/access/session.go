@@ -45,7 +45,9 @@ func (g *Guard) ChangeOwnPassword(ctx context.Context, name, old, password, from
 	if _, err := g.Login(ctx, name, old, from); err != nil {
 		return err
 	}
-	return g.ChangePassword(ctx, name, password)
+	return g.router.Decide(ctx, consistency.Everything, func(tx *consistency.Tx) error {
+		return g.ChangePassword(ctx, tx, name, password)
+	})
 }
 
 // EndSession makes the token of a session invalid on all nodes. It ignores any other caller. The error is a
@@ -55,12 +57,13 @@ func (g *Guard) EndSession(ctx context.Context, c *Caller, nodes Replicas) error
 	if c.session == "" {
 		return nil
 	}
-	if err := g.router.Set(ctx, logoutKey(c.session), nil, logoutRecord{c.expires.UnixMilli()}); err != nil {
+	if err := g.router.Direct().Set(ctx, logoutKey(c.session), nil, logoutRecord{c.expires.UnixMilli()}); err != nil {
 		return err
 	}
 	for _, r := range g.records(collectionLogouts) {
 		if time.Since(time.UnixMilli(decode[logoutRecord](r).ExpiresMs)) > time.Hour { // clocks differ
-			_ = g.delete(ctx, r.RecordKey) // the next logout tries again
+			// The next logout tries again.
+			_ = g.router.Direct().Update(ctx, consistency.Update{RecordKey: r.RecordKey, Delete: true})
 		}
 	}
 	if lacking := AwaitRemoval(ctx, nodes, 0); len(lacking) > 0 {

@@ -63,7 +63,7 @@ func TestGuard_KeysAreReplacedWithoutRefusal(t *testing.T) {
 		require.Less(t, len(a.records(collectionKeys)), 5, "keys without valid tokens")
 		time.Sleep(time.Minute)
 		require.Equal(t, errExpired.Text, a.with(t, Credentials{Token: token.Text}))
-		require.NoError(t, a.ReplaceKeys(t.Context()))
+		require.NoError(t, a.ReplaceKeys(t.Context(), a.router.Direct()))
 		require.Len(t, a.records(collectionKeys), 1)
 	})
 }
@@ -102,7 +102,7 @@ func TestGuard_PasswordChangesDuringACheck(t *testing.T) {
 		}
 		go login()
 		synctest.Wait()
-		require.NoError(t, g.change(t.Context(), "anna", func(userRecord) ([]consistency.Field, error) {
+		require.NoError(t, g.change(t.Context(), g.router.Direct(), "anna", func(userRecord) ([]consistency.Field, error) {
 			return []consistency.Field{field(cheap(t, "new"), "password")}, nil
 		}))
 		go login()
@@ -139,7 +139,7 @@ func TestGuard_ForgetsEndedLogins(t *testing.T) {
 		require.NoError(t, g.AddUser(t.Context(), "anna", "", account.RoleWriter))
 		secret, err := g.AddSecret(t.Context(), "anna")
 		require.NoError(t, err)
-		require.NoError(t, g.ImportPassword(t.Context(), "anna", cheap(t, "x")))
+		require.NoError(t, g.ImportPassword(t.Context(), g.router.Direct(), "anna", cheap(t, "x")))
 		token, err := g.Login(t.Context(), "anna", "x", elsewhere)
 		require.NoError(t, err)
 		require.Empty(t, g.with(t, Credentials{Token: secret}))
@@ -151,7 +151,7 @@ func TestGuard_ForgetsEndedLogins(t *testing.T) {
 		require.Equal(t, []string{secret}, g.logins.Keys())
 		require.Equal(t, errExpired.Text, g.with(t, Credentials{Token: token.Text}))
 
-		require.NoError(t, g.DeleteUser(t.Context(), "anna"))
+		require.NoError(t, g.DeleteUser(t.Context(), g.router.Direct(), "anna"))
 		time.Sleep(2 * time.Minute)
 		require.Empty(t, g.logins.Keys())
 		require.NotEmpty(t, g.with(t, Credentials{Token: secret}))

@@ -55,11 +55,12 @@ func (a *Accounts) AwaitWithdrawal(ctx context.Context, nodes Replicas, subject 
 	unaudited := consistency.WithActor(ctx, "")
 	if len(lacking) > 0 {
 		// Without the record, a repeat reports that nothing is left to remove.
-		_ = a.router.Update(unaudited, consistency.Update{RecordKey: key, Value: []byte("true")})
+		_ = a.router.Direct().Update(unaudited, consistency.Update{RecordKey: key, Value: []byte("true")})
 		return &PendingError{lacking}
 	}
 	if pending {
-		_ = a.delete(unaudited, key) // the next repeat tries again
+		// The next repeat tries again.
+		_ = a.router.Direct().Update(unaudited, consistency.Update{RecordKey: key, Delete: true})
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ const Size = 32
 // Keys stores the data key; see access.Guard.
 type Keys interface {
 	DataKey() (secret []byte, version uint64, err error)
-	SetDataKey(ctx context.Context, secret []byte, ifVersion uint64) error
+	SetDataKey(ctx context.Context, tx *consistency.Tx, secret []byte, ifVersion uint64) error
 }
 
 // New returns a random key.
@@ -33,8 +33,8 @@ func New() []byte {
 }
 
 // Create stores the first data key. It fails with [consistency.ErrConflict] if there is one.
-func Create(ctx context.Context, keys Keys) error {
-	return keys.SetDataKey(consistency.WithActor(ctx, ""), New(), 0)
+func Create(ctx context.Context, tx *consistency.Tx, keys Keys) error {
+	return keys.SetDataKey(consistency.WithActor(ctx, ""), tx, New(), 0)
 }
 
 // NewCipher returns the cipher of one key.

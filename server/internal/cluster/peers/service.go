@@ -206,7 +206,7 @@ func (s *Service) deregister(ctx context.Context, q *peerpb.DeregisterRequest) (
 	k := naming.InstanceKey{Cluster: q.GetCluster(), IP: q.GetIp(), Port: int(q.GetPort())}
 	cause := cmp.Or(consistency.Cause(q.GetCause()), consistency.CauseClient)
 	ctx = consistency.WithActor(withStamp(ctx, q.GetStamp()), q.GetActor())
-	err := s.Registry.DeregisterForwarded(ctx, q.GetService().Key(), true, k, cause)
+	err := s.Registry.DeregisterForwarded(ctx, q.GetService().Key(), k, cause)
 	return &peerpb.OwnedReply{Change: s.change()}, err
 }
 

@@ -14,7 +14,7 @@ import (
 func (r *records) requireApproval(t *testing.T) {
 	t.Helper()
 	u := consistency.Update{RecordKey: approval.Key("public"), Value: []byte(`{"approvers":"ops","approvalExcept":"a,sentinel"}`)}
-	require.NoError(t, r.Router.Update(t.Context(), u))
+	require.NoError(t, r.persistent.Update(t.Context(), u))
 }
 
 // unapproved fails the test unless a write was refused because it needs approval.

@@ -24,7 +24,9 @@ type draft struct {
 
 // change is the path of every change that a user makes: it prepares a draft, and commits it. Only the commit
 // excludes other writers, so the syntax check of a large content does not delay them.
-func (s *Store) change(ctx context.Context, k naming.ServiceKey, w Write, next nextVersion) (Result, error) {
+func (s *Store) change(
+	ctx context.Context, in decider, k naming.ServiceKey, w Write, next nextVersion,
+) (Result, error) {
 	err := cmp.Or(CheckKey(k), CheckRule(w.Rule),
 		checkText("author", w.User, maxAuthor), checkText("note", w.Note, MaxNote))
 	if err != nil {
@@ -32,20 +34,20 @@ func (s *Store) change(ctx context.Context, k naming.ServiceKey, w Write, next n
 	}
 	var d draft
 	var grown growth
-	err = s.records.UntilUnchanged(ctx, Scope(k), func(ctx context.Context) (err error) {
-		d, err = s.prepare(ctx, k, w, next)
+	err = s.untilUnchanged(ctx, in, s.growthScope(k), func(tx *consistency.Tx) (err error) {
+		d, err = s.prepare(ctx, tx, k, w, next)
 		if err != nil || d.next == nil {
 			return err
 		}
 		return s.turnOf(k).run(ctx, func() (err error) {
 			if d.base.stale() { // keep the turn, or a busy configuration could starve this writer
-				d, err = s.prepare(ctx, k, w, next)
+				d, err = s.prepare(ctx, tx, k, w, next)
 			}
 			if err != nil || d.next == nil {
 				return err
 			}
 			d.next.stamp(d.base.Last+1, d.present, w)
-			grown, err = s.commit(ctx, d, w)
+			grown, err = s.commit(ctx, tx, d, w)
 			return err
 		})
 	})
@@ -73,8 +75,10 @@ func (s *Store) change(ctx context.Context, k naming.ServiceKey, w Write, next n
 }
 
 // prepare checks the conditions of a write, and makes its draft.
-func (s *Store) prepare(ctx context.Context, k naming.ServiceKey, w Write, next nextVersion) (d draft, err error) {
-	err = s.withNewest(ctx, k, func(c *snapshot) (err error) {
+func (s *Store) prepare(
+	ctx context.Context, tx *consistency.Tx, k naming.ServiceKey, w Write, next nextVersion,
+) (d draft, err error) {
+	err = s.withNewest(ctx, tx, k, func(c *snapshot) (err error) {
 		l := c.Live.Find(w.Rule.Name())
 		if w.IfNumber != nil && *w.IfNumber != l.Number {
 			return ErrChanged
@@ -83,7 +87,7 @@ func (s *Store) prepare(ctx context.Context, k naming.ServiceKey, w Write, next 
 			return ErrChanged
 		}
 		c.hot = true // the write may be repeated, and many processes publish what is there already
-		c.tentative = consistency.Tentative(ctx)
+		c.tentative = tx.Tentative()
 		d.base = c
 		d.present, err = c.version(l.Number, !w.removes)
 		if err == nil {

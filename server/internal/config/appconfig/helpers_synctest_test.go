@@ -46,21 +46,32 @@ func (r *records) Records(svc naming.ServiceKey, collection string) []consistenc
 	return all
 }
 
-func (r *records) WaitConsistent(ctx context.Context) error {
+// Update writes as another node would.
+func (r *records) Update(ctx context.Context, u consistency.Update) error {
+	return r.Direct().Update(ctx, u)
+}
+
+// observed is the persistent store of some records.
+type observed struct {
+	*storetest.Fake
+	records *records
+}
+
+func (o observed) WaitConsistent(ctx context.Context) error {
+	if o.records.away.Load() {
+		return consistency.ErrNoLeader
+	}
+	return o.Fake.WaitConsistent(ctx)
+}
+
+func (o observed) Update(ctx context.Context, u consistency.Update) error {
+	r := o.records
+	if u.RecordKey == consistency.DataKeyRecord() {
+		return o.Fake.Update(ctx, u)
+	}
 	if r.away.Load() {
 		return consistency.ErrNoLeader
 	}
-	return r.Router.WaitConsistent(ctx)
-}
-
-func (r *records) UntilUnchanged(ctx context.Context, scope consistency.Scope, write func(context.Context) error) error {
-	if err := r.WaitConsistent(ctx); err != nil {
-		return err
-	}
-	return r.Router.UntilUnchanged(ctx, scope, write)
-}
-
-func (r *records) Update(ctx context.Context, u consistency.Update) error {
 	r.writes.Add(1)
 	r.written.Add(int64(writeSize(u)))
 	if writeSize(u) > 1<<20 {
@@ -72,7 +83,7 @@ func (r *records) Update(ctx context.Context, u consistency.Update) error {
 		}
 	}
 	time.Sleep(r.delay)
-	return r.Router.Update(ctx, u)
+	return o.Fake.Update(ctx, u)
 }
 
 // keys are those of a node. The data key is stored as it is.
@@ -105,14 +116,16 @@ func (k *keys) DataKey() ([]byte, uint64, error) {
 	return r.Value, r.Version, nil
 }
 
-func (k *keys) SetDataKey(ctx context.Context, secret []byte, ifVersion uint64) error {
-	return k.records.Router.Update(ctx, consistency.Update{RecordKey: consistency.DataKeyRecord(), Value: secret, IfVersion: &ifVersion})
+func (k *keys) SetDataKey(ctx context.Context, tx *consistency.Tx, secret []byte, ifVersion uint64) error {
+	return tx.Update(ctx, consistency.Update{RecordKey: consistency.DataKeyRecord(), Value: secret, IfVersion: &ifVersion})
 }
 
 // replaceDataKey replaces the data key without the records.
 func (r *records) replaceDataKey(t *testing.T) {
 	t.Helper()
-	require.NoError(t, r.Router.Update(t.Context(), consistency.Update{RecordKey: consistency.DataKeyRecord(), Value: datakey.New()}))
+	require.NoError(t, r.persistent.Update(t.Context(), consistency.Update{
+		RecordKey: consistency.DataKeyRecord(), Value: datakey.New(),
+	}))
 }
 
 // storedBytes returns the size of all heads and versions.
@@ -139,8 +152,9 @@ func startWith(t testing.TB, r *records, k *keys, limits Limits) *Store {
 }
 
 func newRecords() *records {
-	persistent := storetest.NewFake()
-	return &records{Router: consistency.NewRouter(storetest.NewFake(), persistent), persistent: persistent, delay: 5 * time.Millisecond}
+	r := &records{persistent: storetest.NewFake(), delay: 5 * time.Millisecond}
+	r.Router = consistency.NewRouter(storetest.NewFake(), observed{r.persistent, r})
+	return r
 }
 
 func bubble(t *testing.T, run func(t *testing.T, s *Store, r *records)) {

@@ -114,7 +114,7 @@ func NoVersion(k naming.ServiceKey, number int64) error {
 func (s *Store) restore(ctx context.Context, k naming.ServiceKey, w Write, choose func(*snapshot) (*Version, error)) (Result, error) {
 	var chosen *Version // once: a write that comes in between shifts the positions
 	w.Rule = Rule{}
-	return s.change(ctx, k, w, func(c *snapshot, present *Version) (_ *Version, err error) {
+	return s.change(ctx, s.records, k, w, func(c *snapshot, present *Version) (_ *Version, err error) {
 		if c.lost {
 			return nil, errOtherKey
 		}

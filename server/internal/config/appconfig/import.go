@@ -92,30 +92,32 @@ type Seen struct {
 // outcome for each item, in their order. After an error of the check nothing is written, and each faulty item
 // has its error. After a failed write, the outcomes say which items are written.
 func (s *Store) Import(ctx context.Context, items []Item, policy Policy, w Write) ([]Outcome, error) {
-	return s.ImportIf(ctx, items, policy, w, nil)
+	tx, err := s.records.Current(ctx)
+	if err != nil {
+		return unwritten(len(items)), err
+	}
+	return s.ImportIf(ctx, tx, items, policy, w, nil)
+}
+
+func unwritten(count int) []Outcome {
+	return slices.Repeat([]Outcome{{Effect: EffectUnwritten}}, count)
 }
 
 // ImportIf is [Store.Import] that passes the outcomes of a successful check to approve, unless that is nil. It returns
 // them with an error of approve, and writes nothing then. Otherwise an item fails with [ErrChanged] if its configuration
 // is no longer as the check has seen it.
-func (s *Store) ImportIf(ctx context.Context, items []Item, policy Policy, w Write, approve func([]Outcome) error) ([]Outcome, error) {
-	outcomes := make([]Outcome, len(items))
-	for n := range outcomes {
-		outcomes[n].Effect = EffectUnwritten
+func (s *Store) ImportIf(
+	ctx context.Context, tx *consistency.Tx, items []Item, policy Policy, w Write, approve func([]Outcome) error,
+) ([]Outcome, error) {
+	if err := tx.Include(consistency.Everything); err != nil {
+		return unwritten(len(items)), err
 	}
-	err := s.records.DecideMany(ctx, func(ctx context.Context) (err error) {
-		outcomes, err = s.importAll(ctx, items, policy, w, approve)
-		return err
-	})
-	return outcomes, err
-}
-
-func (s *Store) importAll(ctx context.Context, items []Item, policy Policy, w Write, approve func([]Outcome) error) ([]Outcome, error) {
+	s.catchUp()
 	if policy != Overwrite {
 		w.IfNumber = new(int64)
 	}
 	work := make([]contentWork, len(items))
-	outcomes, err := s.plan(ctx, items, work, policy, w)
+	outcomes, err := s.plan(ctx, tx, items, work, policy, w)
 	if err == nil && approve != nil {
 		if err := approve(outcomes); err != nil {
 			return outcomes, err
@@ -144,7 +146,7 @@ func (s *Store) importAll(ctx context.Context, items []Item, policy Policy, w Wr
 			if approve != nil {
 				expected = new(outcomes[n].Seen)
 			}
-			outcomes[n] = s.importItem(ctx, items[n], &work[n], w, expected)
+			outcomes[n] = s.importItem(ctx, tx, items[n], &work[n], w, expected)
 			work[n].packed = nil
 			return outcomes[n].failure(items[n].Key)
 		})
@@ -159,46 +161,45 @@ func (s *Store) importAll(ctx context.Context, items []Item, policy Policy, w Wr
 }
 
 // MarkApplied records that an apply has found the live versions of some items equal to its files; see [Base.Applied].
-func (s *Store) MarkApplied(ctx context.Context, items []Item, outcomes []Outcome) error {
+func (s *Store) MarkApplied(ctx context.Context, tx *consistency.Tx, items []Item, outcomes []Outcome) error {
 	ctx = ownWork(ctx)
 	return each(ctx, len(items), func(n int) error {
 		found := outcomes[n].Version
 		if outcomes[n].Effect != EffectUnchanged || found == nil || found.isApplied() {
 			return nil
 		}
-		return s.exclusively(ctx, items[n].Key, func(ctx context.Context, c *snapshot) error {
+		return s.exclusively(ctx, tx, items[n].Key, func(tx *consistency.Tx, c *snapshot) error {
 			if c.Applied >= found.Number || c.Last < found.Number {
 				return nil
 			}
-			ring, err := s.makeKey(ctx)
+			ring, err := s.makeKey(ctx, tx)
 			switch {
 			case err != nil:
 				return err
 			case c.legacy:
-				return cmp.Or(s.convert(ctx, c, ring), consistency.ErrConflict) // and start again
+				return cmp.Or(s.convert(ctx, tx, c, ring), consistency.ErrConflict) // and start again
 			}
 			h := *c.head
 			h.Applied = found.Number
 			u := ring.sealHead(c.record.RecordKey, &h)
 			u.With = []consistency.Update{ring.Unchanged()}
-			return s.update(ctx, c, u)
+			return s.update(ctx, tx, c, u)
 		})
 	})
 }
 
 // plan is the dry run of an import.
-func (s *Store) plan(ctx context.Context, items []Item, work []contentWork, policy Policy, w Write) ([]Outcome, error) {
-	outcomes := make([]Outcome, len(items))
-	for n := range outcomes {
-		outcomes[n].Effect = EffectUnwritten
-	}
+func (s *Store) plan(
+	ctx context.Context, tx *consistency.Tx, items []Item, work []contentWork, policy Policy, w Write,
+) ([]Outcome, error) {
+	outcomes := unwritten(len(items))
 	var space atomic.Int64
 	if !w.dry() {
 		space.Store(plannedBytes)
 	}
 	w.DryRun = true
 	err := each(ctx, len(items), func(n int) error {
-		outcomes[n] = s.importItem(ctx, items[n], &work[n], w, nil)
+		outcomes[n] = s.importItem(ctx, tx, items[n], &work[n], w, nil)
 		if space.Add(-int64(cap(work[n].packed))) < 0 {
 			work[n].packed = nil
 		}
@@ -232,10 +233,12 @@ func (s *Store) plan(ctx context.Context, items []Item, work []contentWork, poli
 }
 
 // importItem writes an item. With expected, it fails unless the configuration is in that state.
-func (s *Store) importItem(ctx context.Context, item Item, work *contentWork, w Write, expected *Seen) Outcome {
+func (s *Store) importItem(
+	ctx context.Context, tx *consistency.Tx, item Item, work *contentWork, w Write, expected *Seen,
+) Outcome {
 	w.Base = item.Base
 	if item.Remove && item.Approved == nil {
-		return s.removeItem(ctx, item.Key, w, expected)
+		return s.removeItem(ctx, tx, item.Key, w, expected)
 	}
 	size := int64(min(item.Bytes, importBytes))
 	if err := s.importing.Acquire(ctx, size); err != nil {
@@ -244,13 +247,13 @@ func (s *Store) importItem(ctx context.Context, item Item, work *contentWork, w 
 	defer s.importing.Release(size)
 	w.work, w.origin = work, item.Origin
 	if item.Approved != nil {
-		return s.publishApproved(ctx, item, w)
+		return s.publishApproved(ctx, tx, item, w)
 	}
 	if expected != nil {
 		w.IfNumber, w.IfMD5 = &expected.Number, expected.MD5
 	}
 	var seen Seen
-	result, err := s.Edit(ctx, item.Key, w, func(c *Config) error {
+	result, err := s.edit(ctx, tx, item.Key, w, func(c *Config) error {
 		seen.MD5 = ""
 		if c.Content != "" {
 			seen.MD5 = gray.SumOf(c.Content).String()
@@ -275,11 +278,13 @@ func (s *Store) importItem(ctx context.Context, item Item, work *contentWork, w 
 }
 
 // removeItem is [Store.importItem] for a removal. A configuration that does not exist is unchanged.
-func (s *Store) removeItem(ctx context.Context, k naming.ServiceKey, w Write, expected *Seen) Outcome {
+func (s *Store) removeItem(
+	ctx context.Context, tx *consistency.Tx, k naming.ServiceKey, w Write, expected *Seen,
+) Outcome {
 	o := Outcome{Effect: EffectUnchanged}
 	w.removes = true
 	w.IfNumber = nil // a policy applies only to contents
-	result, err := s.change(ctx, k, w, func(c *snapshot, main *Version) (*Version, error) {
+	result, err := s.change(ctx, tx, k, w, func(c *snapshot, main *Version) (*Version, error) {
 		if len(c.Live) == 0 {
 			return nil, nil
 		}

@@ -91,7 +91,7 @@ func TestSyntax_ModeOfTheNamespace(t *testing.T) {
 		require.Equal(t, 2, result.Warning.Line)
 		require.True(t, result.Version.Broken)
 
-		require.NoError(t, s.SetSyntaxMode(t.Context(), "public", SyntaxRefuse))
+		require.NoError(t, s.SetSyntaxMode(t.Context(), s.records.Direct(), "public", SyntaxRefuse))
 		_, err = set(Config{Content: "{\n\n1"}, Write{Rule: Rule{Tag: "t"}})
 		refused, ok := errors.AsType[*SyntaxError](err)
 		require.True(t, ok)
@@ -103,11 +103,11 @@ func TestSyntax_ModeOfTheNamespace(t *testing.T) {
 		require.NoError(t, err)
 		require.False(t, result.Version.Broken)
 
-		require.NoError(t, s.SetSyntaxMode(t.Context(), "public", SyntaxOff))
+		require.NoError(t, s.SetSyntaxMode(t.Context(), s.records.Direct(), "public", SyntaxOff))
 		result, err = set(Config{Content: "["}, Write{})
 		require.NoError(t, err)
 		require.Nil(t, result.Warning)
-		require.ErrorContains(t, s.SetSyntaxMode(t.Context(), "public", "on"), "off, warn or refuse")
+		require.ErrorContains(t, s.SetSyntaxMode(t.Context(), s.records.Direct(), "public", "on"), "off, warn or refuse")
 	})
 }
 

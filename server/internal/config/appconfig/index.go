@@ -63,38 +63,25 @@ func (s *Store) catchUp() {
 	}
 }
 
-// indexedRecords are records whose writes and waits include the index, from which limits and notices are decided.
-type indexedRecords struct {
-	plainRecords
-	store *Store
+// Limits and notices are decided from the index, so each write, wait and decision brings it up to date.
+
+func (s *Store) write(ctx context.Context, tx *consistency.Tx, u consistency.Update) error {
+	defer s.catchUp()
+	return tx.Update(ctx, u)
 }
 
-// plainRecords can be embedded without hiding the method Records.
-type plainRecords = Records
-
-func (r indexedRecords) Update(ctx context.Context, u consistency.Update) error {
-	defer r.store.catchUp()
-	return r.plainRecords.Update(ctx, u)
+func (s *Store) waitConsistent(ctx context.Context, in decider) error {
+	defer s.catchUp()
+	return in.WaitConsistent(ctx)
 }
 
-func (r indexedRecords) WaitConsistent(ctx context.Context) error {
-	defer r.store.catchUp()
-	return r.plainRecords.WaitConsistent(ctx)
-}
-
-func (r indexedRecords) DecideMany(ctx context.Context, decide func(context.Context) error) error {
-	return r.plainRecords.DecideMany(ctx, r.afterCatchUp(decide))
-}
-
-func (r indexedRecords) UntilUnchanged(ctx context.Context, scope consistency.Scope, write func(context.Context) error) error {
-	return r.plainRecords.UntilUnchanged(ctx, scope, r.afterCatchUp(write))
-}
-
-func (r indexedRecords) afterCatchUp(decide func(context.Context) error) func(context.Context) error {
-	return func(ctx context.Context) error {
-		r.store.catchUp()
-		return decide(ctx)
-	}
+func (s *Store) untilUnchanged(
+	ctx context.Context, in decider, scope consistency.Scope, write func(*consistency.Tx) error,
+) error {
+	return in.UntilUnchanged(ctx, scope, func(tx *consistency.Tx) error {
+		s.catchUp()
+		return write(tx)
+	})
 }
 
 // Reload reads all heads again, in the background. Call it when their key may have changed.

@@ -36,5 +36,5 @@ func (s *Store) storeLegacy(t *testing.T, k naming.ServiceKey, changes ...string
 	key := recordKey(k)
 	sealed := c.Seal(nil, nil, binary.BigEndian.AppendUint64(checksum[:], uint64(value.ModifiedMs)), []byte(key.Name))
 	sealed = c.Seal(sealed, nil, contents.Compress(text), []byte(key.Name))
-	require.NoError(t, s.records.Update(t.Context(), consistency.Update{RecordKey: key, Value: sealed}))
+	require.NoError(t, s.records.Direct().Update(t.Context(), consistency.Update{RecordKey: key, Value: sealed}))
 }

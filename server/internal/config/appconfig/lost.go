@@ -47,7 +47,7 @@ func (s *Store) noteUnknown(ctx context.Context, k naming.ServiceKey) error {
 	}
 	u := consistency.Update{RecordKey: lostRecord(), Value: []byte(recordKey(k).Name), IfVersion: new(uint64)}
 	u.With = []consistency.Update{{RecordKey: consistency.DataKeyRecord(), IfVersion: new(uint64)}} // a publication makes it first
-	if err := s.records.Update(ownWork(ctx), u); !errors.Is(err, consistency.ErrConflict) {
+	if err := s.write(ownWork(ctx), s.records.Direct(), u); !errors.Is(err, consistency.ErrConflict) {
 		return err
 	}
 	return nil // another listener, or a publication, was first

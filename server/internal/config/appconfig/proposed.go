@@ -97,9 +97,9 @@ func proposedKey(name string) consistency.RecordKey {
 }
 
 // SaveProposed stores a version of a [Collector] in [CollectionProposed].
-func (s *Store) SaveProposed(ctx context.Context, name string, p *Proposed) error {
-	save := func(ctx context.Context) error {
-		ring, err := s.makeKey(ctx)
+func (s *Store) SaveProposed(ctx context.Context, tx *consistency.Tx, name string, p *Proposed) error {
+	save := func(tx *consistency.Tx) error {
+		ring, err := s.makeKey(ctx, tx)
 		if err != nil {
 			return err
 		}
@@ -108,9 +108,9 @@ func (s *Store) SaveProposed(ctx context.Context, name string, p *Proposed) erro
 		if size, over := len(p.parts[partContent]), writeSize(u)-maxWrite; over > 0 {
 			return contents.TooLarge(size, size-over)
 		}
-		return s.records.Update(ownWork(ctx), u)
+		return s.write(ownWork(ctx), tx, u)
 	}
-	return s.records.UntilUnchanged(ctx, consistency.Everything, save)
+	return s.untilUnchanged(ctx, tx, consistency.Everything, save)
 }
 
 // LoadProposed reads a record of [Store.SaveProposed], without its key. It fails with [ErrMissing], also if the key
@@ -141,13 +141,13 @@ type Approved struct {
 }
 
 // publishApproved is [Store.importItem] for an approved version. It repeats the checks of the proposal.
-func (s *Store) publishApproved(ctx context.Context, item Item, w Write) Outcome {
+func (s *Store) publishApproved(ctx context.Context, tx *consistency.Tx, item Item, w Write) Outcome {
 	p, err := s.LoadProposed(item.Approved.Name, true)
 	if err != nil {
 		return Outcome{Effect: EffectFailed, Err: err}
 	}
 	w.approved, w.Rule, w.Syntax = item.Approved, p.Version.Rule, p.Syntax
-	result, err := s.change(ctx, item.Key, w, func(c *snapshot, present *Version) (*Version, error) {
+	result, err := s.change(ctx, tx, item.Key, w, func(c *snapshot, present *Version) (*Version, error) {
 		if c.revision() != p.Base {
 			return nil, ErrChanged
 		}

@@ -9,6 +9,7 @@ import (
 	"rollcall/internal/config/contents"
 
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/internal/config/attribute"
 	"rollcall/internal/config/syntax"
 	"rollcall/internal/protocol/quirks"
@@ -120,12 +121,18 @@ func (c Config) over(stored *Config, clears []attribute.Attribute) Config {
 // is empty if there is none, and runs again if another write comes in between. A gray release keeps only
 // the content, its data key and the application; its type counts only without a main content.
 func (s *Store) Edit(ctx context.Context, k naming.ServiceKey, w Write, edit func(*Config) error) (Result, error) {
+	return s.edit(ctx, s.records, k, w, edit)
+}
+
+func (s *Store) edit(
+	ctx context.Context, in decider, k naming.ServiceKey, w Write, edit func(*Config) error,
+) (Result, error) {
 	var warning *syntax.Error
 	w.work = cmp.Or(w.work, new(contentWork))
 	if err := w.noteAlias(); err != nil {
 		return Result{}, err
 	}
-	result, err := s.change(ctx, k, w, func(c *snapshot, present *Version) (_ *Version, err error) {
+	result, err := s.change(ctx, in, k, w, func(c *snapshot, present *Version) (_ *Version, err error) {
 		v, before := &Version{Action: Created, Rule: w.Rule}, new(Version)
 		warning = nil // of an earlier attempt
 		if present != nil {
@@ -174,9 +181,29 @@ func (s *Store) Remove(ctx context.Context, k naming.ServiceKey, w Write) error 
 
 // RemoveExisting is [Store.Remove] that fails with [ErrMissing] if there is nothing to remove.
 func (s *Store) RemoveExisting(ctx context.Context, k naming.ServiceKey, w Write) (Result, error) {
+	return s.remove(ctx, s.records, k, w)
+}
+
+// RemoveChosen is [Store.Remove] for the configurations that choose returns. It may call choose twice.
+func (s *Store) RemoveChosen(ctx context.Context, w Write, choose func() ([]naming.ServiceKey, error)) error {
+	return s.untilUnchanged(ctx, s.records, consistency.Everything, func(tx *consistency.Tx) error {
+		keys, err := choose()
+		if err != nil {
+			return err
+		}
+		for _, k := range keys {
+			if _, err := s.remove(ctx, tx, k, w); err != nil && !errors.Is(err, ErrMissing) {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func (s *Store) remove(ctx context.Context, in decider, k naming.ServiceKey, w Write) (Result, error) {
 	missing := ErrMissing
 	w.Rule, w.removes = Rule{}, true
-	return s.change(ctx, k, w, func(c *snapshot, _ *Version) (*Version, error) {
+	return s.change(ctx, in, k, w, func(c *snapshot, _ *Version) (*Version, error) {
 		if len(c.Live) == 0 && !c.lost {
 			return nil, missing
 		}

@@ -43,7 +43,7 @@ func TestImport_ParsesAContentOnce(t *testing.T) {
 			return nil
 		}}}
 		var planned *syntax.Error
-		written, err := s.ImportIf(t.Context(), items, Overwrite, Write{}, func(plan []Outcome) error {
+		written, err := s.ImportIf(t.Context(), s.records.Direct(), items, Overwrite, Write{}, func(plan []Outcome) error {
 			planned = plan[0].Warning
 			return nil
 		})

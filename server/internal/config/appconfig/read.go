@@ -152,7 +152,7 @@ func (s *Store) find(ctx context.Context, k naming.ServiceKey, read func(*snapsh
 func (s *Store) certain(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, certainty)
 	defer cancel()
-	err := s.records.WaitConsistent(ctx)
+	err := s.waitConsistent(ctx, s.records)
 	if err != nil {
 		<-ctx.Done()
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode"
 
+	"rollcall/consistency"
 	"rollcall/naming"
 	"rollcall/server/internal/config/gray"
 )
@@ -122,11 +123,33 @@ func (c *snapshot) release(name string) (gray.Live, error) {
 // Stop ends a gray release, so that its clients get the main content. It fails with [ErrNoRelease].
 // The conditions of the write refer to the release.
 func (s *Store) Stop(ctx context.Context, k naming.ServiceKey, name string, w Write) (Result, error) {
+	return s.stop(ctx, s.records, k, name, w)
+}
+
+// StopChosen is [Store.Stop] for the release whose name choose returns. It may call choose twice.
+func (s *Store) StopChosen(
+	ctx context.Context, k naming.ServiceKey, w Write, choose func([]Aliased) (name string, err error),
+) error {
+	return s.untilUnchanged(ctx, s.records, scopeOf(k), func(tx *consistency.Tx) error {
+		all, err := view(s, k, (*snapshot).aliases)
+		if err != nil {
+			return err
+		}
+		name, err := choose(all)
+		if err != nil {
+			return err
+		}
+		_, err = s.stop(ctx, tx, k, name, w)
+		return err
+	})
+}
+
+func (s *Store) stop(ctx context.Context, in decider, k naming.ServiceKey, name string, w Write) (Result, error) {
 	w.Rule = gray.Named(name)
 	if CheckRule(w.Rule) != nil {
 		w.Rule = Rule{} // no release has such a name
 	}
-	return s.change(ctx, k, w, func(c *snapshot, _ *Version) (*Version, error) {
+	return s.change(ctx, in, k, w, func(c *snapshot, _ *Version) (*Version, error) {
 		l, err := c.release(name)
 		return &Version{Action: Stopped, Rule: l.Rule}, err
 	})
@@ -137,7 +160,7 @@ func (s *Store) Stop(ctx context.Context, k naming.ServiceKey, name string, w Wr
 // [Base.Blind] is taken from the write.
 func (s *Store) Promote(ctx context.Context, k naming.ServiceKey, name string, w Write) (Result, error) {
 	w.Rule, w.Base = Rule{}, &Base{Blind: w.Base != nil && w.Base.Blind}
-	return s.change(ctx, k, w, func(c *snapshot, main *Version) (*Version, error) {
+	return s.change(ctx, s.records, k, w, func(c *snapshot, main *Version) (*Version, error) {
 		l, err := c.release(name)
 		if err != nil {
 			return nil, err

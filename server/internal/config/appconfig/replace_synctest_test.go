@@ -22,7 +22,7 @@ func TestReplaceKey_OfANodeThatDied_IsCompletedByAnother(t *testing.T) {
 		former, version, err := s.keys.DataKey()
 		require.NoError(t, err)
 		next := datakey.New()
-		require.NoError(t, s.keys.SetDataKey(t.Context(), append(next, former...), version))
+		require.NoError(t, s.keys.SetDataKey(t.Context(), s.records.Direct(), append(next, former...), version))
 		time.Sleep(time.Minute)
 		require.Equal(t, next, r.Record(consistency.DataKeyRecord()).Value)
 		require.Equal(t, []string{"2 changed 2", "1 created 1"}, s.story(t, id("a")))

@@ -19,12 +19,12 @@ import (
 // ReplaceKey makes a new data key, encrypts all records and the credentials of checks with it, and then drops the former key.
 // Reads and writes go on meanwhile. If it is interrupted after the first step, the nodes complete it by themselves.
 func (s *Store) ReplaceKey(ctx context.Context) error {
-	err := s.records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
-		ring, err := s.makeKey(ctx)
+	err := s.untilUnchanged(ctx, s.records, consistency.Everything, func(tx *consistency.Tx) error {
+		ring, err := s.makeKey(ctx, tx)
 		if err != nil {
 			return err
 		}
-		return s.keys.SetDataKey(ownWork(ctx), append(datakey.New(), ring.Secret...), ring.Version)
+		return s.keys.SetDataKey(ownWork(ctx), tx, append(datakey.New(), ring.Secret...), ring.Version)
 	})
 	if err == nil {
 		consistency.Audit(ctx, consistency.Note{Key: consistency.DataKeyRecord(), Action: "replaced"})
@@ -40,8 +40,8 @@ func (s *Store) ReplaceKey(ctx context.Context) error {
 
 // ConvertLegacy returns when no record is encrypted with a key that derives from the CA.
 func (s *Store) ConvertLegacy(ctx context.Context) error {
-	err := s.records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
-		_, err := s.makeKey(ctx)
+	err := s.untilUnchanged(ctx, s.records, consistency.Everything, func(tx *consistency.Tx) error {
+		_, err := s.makeKey(ctx, tx)
 		return err
 	})
 	if err != nil {
@@ -57,7 +57,7 @@ func (s *Store) rewrite(ctx context.Context) error {
 		return err
 	}
 	ctx = ownWork(ctx)
-	return s.records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
+	return s.untilUnchanged(ctx, s.records, consistency.Everything, func(tx *consistency.Tx) error {
 		ring, err := s.keyring()
 		if err != nil || ring.Version == 0 {
 			return err
@@ -77,15 +77,15 @@ func (s *Store) rewrite(ctx context.Context) error {
 				return err
 			}
 			defer room.Release(size)
-			return s.rewriteGroup(ctx, groups[n].records, ring)
+			return s.rewriteGroup(ctx, tx, groups[n].records, ring)
 		})
 		if err != nil || !ring.Rotating() {
 			return err
 		}
-		if err := credentials.Rotate(ctx, s.records, ring.Ring); err != nil {
+		if err := credentials.Rotate(ctx, tx, s.records, ring.Ring); err != nil {
 			return err
 		}
-		return s.keys.SetDataKey(ctx, ring.Secret[:datakey.Size], ring.Version)
+		return s.keys.SetDataKey(ctx, tx, ring.Secret[:datakey.Size], ring.Version)
 	})
 }
 
@@ -111,25 +111,27 @@ func groupRecords(records []consistency.Record) (groups []recordGroup) {
 }
 
 // rewriteGroup fails with a conflict if the keys have changed. It leaves a record that no key opens.
-func (s *Store) rewriteGroup(ctx context.Context, records []consistency.Record, ring *keyring) error {
+func (s *Store) rewriteGroup(
+	ctx context.Context, tx *consistency.Tx, records []consistency.Record, ring *keyring,
+) error {
 	if isLegacy(records[0].Value) {
-		return s.exclusively(ctx, keyOf(records[0].Name), func(ctx context.Context, c *snapshot) error {
+		return s.exclusively(ctx, tx, keyOf(records[0].Name), func(tx *consistency.Tx, c *snapshot) error {
 			if !c.legacy {
 				return nil
 			}
-			present, err := s.makeKey(ctx)
+			present, err := s.makeKey(ctx, tx)
 			if err != nil {
 				return err
 			}
-			return s.convert(ctx, c, present)
+			return s.convert(ctx, tx, c, present)
 		})
 	}
 	var keysChanged error
-	err := s.records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
+	err := s.untilUnchanged(ctx, tx, consistency.Everything, func(tx *consistency.Tx) error {
 		now, err := s.keyring()
 		if err == nil && now.Version == ring.Version {
 			// A conflict means that a write with the newest key has replaced a record, so each repetition has fewer.
-			return s.encryptAgain(ctx, records, ring)
+			return s.encryptAgain(ctx, tx, records, ring)
 		}
 		keysChanged = consistency.ErrConflict
 		return err
@@ -138,7 +140,9 @@ func (s *Store) rewriteGroup(ctx context.Context, records []consistency.Record, 
 }
 
 // encryptAgain encrypts the present values of some records with the newest key, in one write.
-func (s *Store) encryptAgain(ctx context.Context, records []consistency.Record, ring *keyring) error {
+func (s *Store) encryptAgain(
+	ctx context.Context, tx *consistency.Tx, records []consistency.Record, ring *keyring,
+) error {
 	var updates []consistency.Update
 	for _, listed := range records {
 		r := s.records.Record(listed.RecordKey)
@@ -153,7 +157,7 @@ func (s *Store) encryptAgain(ctx context.Context, records []consistency.Record, 
 	}
 	u := updates[0]
 	u.With, u.Untracked = append(updates[1:], ring.Unchanged()), true
-	return s.records.Update(ctx, u)
+	return s.write(ctx, tx, u)
 }
 
 // staleParts returns the compressed parts of a record; nil unless a former key has encrypted them.
@@ -172,7 +176,7 @@ func (k *keyring) staleParts(r consistency.Record) [][]byte {
 // convert replaces a legacy record by a head and versions with the same numbers. Their age counts from now,
 // because the legacy record keeps them without a time limit. The live version counts for no more than the
 // record did, so that the conversion takes no space from publications.
-func (s *Store) convert(ctx context.Context, c *snapshot, ring *keyring) error {
+func (s *Store) convert(ctx context.Context, tx *consistency.Tx, c *snapshot, ring *keyring) error {
 	ctx = ownWork(ctx)
 	h := &head{Last: c.Last, ModifiedMs: c.ModifiedMs}
 	var versions []consistency.Update
@@ -187,9 +191,11 @@ func (s *Store) convert(ctx context.Context, c *snapshot, ring *keyring) error {
 	u := ring.seal(c.record.RecordKey, h.pack())
 	// Versions that do not fit go ahead. Nothing reads them before the head is there.
 	for u.With = append(versions, ring.Unchanged()); len(u.With) > 1 && writeSize(u) > maxWrite; u.With = u.With[1:] {
-		if err := s.update(ctx, c, consistency.Update{With: []consistency.Update{u.With[0], ring.Unchanged()}}); err != nil {
+		if err := s.update(ctx, tx, c, consistency.Update{
+			With: []consistency.Update{u.With[0], ring.Unchanged()},
+		}); err != nil {
 			return err
 		}
 	}
-	return s.update(ctx, c, u)
+	return s.update(ctx, tx, c, u)
 }

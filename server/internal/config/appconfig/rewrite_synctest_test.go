@@ -68,7 +68,9 @@ func TestLegacy_RecordAboveTheSizeOfAWriteIsConvertedInSteps(t *testing.T) {
 		require.NoError(t, err)
 		key, checksum := recordKey(id("a")), gray.SumOf("3")
 		sealed := c.Seal(nil, nil, append(checksum[:], make([]byte, 8)...), []byte(key.Name))
-		require.NoError(t, r.Router.Update(t.Context(), consistency.Update{RecordKey: key, Value: c.Seal(sealed, nil, contents.Compress(text), []byte(key.Name))}))
+		require.NoError(t, r.persistent.Update(t.Context(), consistency.Update{
+			RecordKey: key, Value: c.Seal(sealed, nil, contents.Compress(text), []byte(key.Name)),
+		}))
 
 		s.publish(t, id("a"), Write{}, "4")
 		require.Equal(t, []string{"4 changed 4", "3 changed 3", "2 changed " + value.History[0].Content, "1 created " + value.History[1].Content}, s.story(t, id("a")))

@@ -13,7 +13,9 @@ func TestStore_RecordsThatBreakARuleOpenAndGo(t *testing.T) {
 	bubble(t, func(t *testing.T, s *Store, _ *records) {
 		old := Config{Content: "1", App: strings.Repeat("x", 1<<20), DataKey: "a\x00b"}
 		require.Error(t, s.set(t, id("a"), old, ""))
-		_, err := s.change(t.Context(), id("a"), Write{}, func(*snapshot, *Version) (*Version, error) { return &Version{Config: old}, nil })
+		_, err := s.change(t.Context(), s.records, id("a"), Write{}, func(*snapshot, *Version) (*Version, error) {
+			return &Version{Config: old}, nil
+		})
 		require.NoError(t, err)
 		c, err := s.Get(t.Context(), id("a"))
 		require.NoError(t, err)

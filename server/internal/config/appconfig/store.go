@@ -37,9 +37,15 @@ type Records interface {
 	Record(k consistency.RecordKey) consistency.Record
 	Records(svc naming.ServiceKey, collection string) []consistency.Record
 	Services(namespace string) []naming.ServiceKey
-	Update(ctx context.Context, u consistency.Update) error
-	UntilUnchanged(ctx context.Context, scope consistency.Scope, write func(context.Context) error) error
-	DecideMany(ctx context.Context, decide func(context.Context) error) error
+	UntilUnchanged(ctx context.Context, scope consistency.Scope, write func(*consistency.Tx) error) error
+	Current(ctx context.Context) (*consistency.Tx, error)
+	Direct() *consistency.Tx
+	WaitConsistent(ctx context.Context) error
+}
+
+// decider is the [Records] for a change that makes its own decision, or the [consistency.Tx] of a larger one.
+type decider interface {
+	UntilUnchanged(ctx context.Context, scope consistency.Scope, write func(*consistency.Tx) error) error
 	WaitConsistent(ctx context.Context) error
 }
 
@@ -109,7 +115,7 @@ type Store struct {
 func New(records Records, keys Keys, limits Limits, log *problem.Reporter, reg prometheus.Registerer,
 ) *Store {
 	s := &Store{
-		keys: keys, limits: limits, log: log.With("component", "appconfig"),
+		records: records, keys: keys, limits: limits, log: log.With("component", "appconfig"),
 		warnings: rate.NewLimiter(rate.Every(time.Second), 20),
 		wakeCh:   make(chan struct{}, 1), trimming: make(turn, 1), importing: semaphore.NewWeighted(importBytes),
 		entries: make(map[naming.ServiceKey]*entry), joins: make(map[naming.ServiceKey]*joining), sealed: make(map[string]error),
@@ -119,7 +125,6 @@ func New(records Records, keys Keys, limits Limits, log *problem.Reporter, reg p
 			Name: "rollcall_appconfig_syntax_warnings_total", Help: "Configurations that were published in spite of a syntax error.",
 		}),
 	}
-	s.records = indexedRecords{records, s}
 	s.notices = watch.New(source{s}, s.log, reg)
 	log.Table.Watch(s.reportHistory)
 	s.ctx, s.cancel = context.WithCancel(context.Background())

@@ -70,7 +70,7 @@ func (s *Store) SyntaxMode(namespace string) SyntaxMode {
 }
 
 // SetSyntaxMode sets the mode of a namespace.
-func (s *Store) SetSyntaxMode(ctx context.Context, namespace string, mode SyntaxMode) error {
+func (s *Store) SetSyntaxMode(ctx context.Context, tx *consistency.Tx, namespace string, mode SyntaxMode) error {
 	if mode != SyntaxOff && mode != SyntaxWarn && mode != SyntaxRefuse {
 		return invalid("mode", "mode is %q: it must be off, warn or refuse", naming.Clip(string(mode)))
 	}
@@ -78,7 +78,7 @@ func (s *Store) SetSyntaxMode(ctx context.Context, namespace string, mode Syntax
 	if err = cmp.Or(naming.CheckNamespace(namespace), err); err != nil {
 		return err
 	}
-	return s.records.Update(ctx, consistency.Update{RecordKey: settingsKey(namespace), Set: fields})
+	return s.write(ctx, tx, consistency.Update{RecordKey: settingsKey(namespace), Set: fields})
 }
 
 // formatOf returns the format in which a publication is checked. An unknown or missing type is stored as text,

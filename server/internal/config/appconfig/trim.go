@@ -199,13 +199,13 @@ func (s *Store) drop(ctx context.Context, chosen cuts) error {
 	ctx = ownWork(ctx)
 	keys := slices.Collect(maps.Keys(chosen))
 	return each(ctx, len(keys), func(n int) error {
-		return s.exclusively(ctx, keys[n], func(ctx context.Context, c *snapshot) error {
-			return s.dropFrom(ctx, c, chosen[keys[n]])
+		return s.exclusively(ctx, s.records, keys[n], func(tx *consistency.Tx, c *snapshot) error {
+			return s.dropFrom(ctx, tx, c, chosen[keys[n]])
 		})
 	})
 }
 
-func (s *Store) dropFrom(ctx context.Context, c *snapshot, chosen cut) error {
+func (s *Store) dropFrom(ctx context.Context, tx *consistency.Tx, c *snapshot, chosen cut) error {
 	h := c.classified()
 	unchanged, recent, protected := slices.Equal(h.Former, c.Former), h.recent(), h.protected()
 	dropped := h.remove(func(n int) bool {
@@ -217,17 +217,17 @@ func (s *Store) dropFrom(ctx context.Context, c *snapshot, chosen cut) error {
 	forget := chosen.removedMs != 0 && chosen.removedMs == h.ModifiedMs && len(h.Live) == 0
 	switch {
 	case forget && c.legacy:
-		return s.update(ctx, c, consistency.Update{Delete: true})
+		return s.update(ctx, tx, c, consistency.Update{Delete: true})
 	case forget && len(h.Former) == 0:
-		return s.update(ctx, c, consistency.Update{Delete: true, With: deletions(c.key, dropped)})
+		return s.update(ctx, tx, c, consistency.Update{Delete: true, With: deletions(c.key, dropped)})
 	case c.legacy, unchanged && len(dropped) == 0:
 		return nil
 	}
-	ring, err := s.makeKey(ctx)
+	ring, err := s.makeKey(ctx, tx)
 	if err != nil {
 		return err
 	}
 	u := ring.sealHead(c.record.RecordKey, h)
 	u.With = append(deletions(c.key, dropped), ring.Unchanged())
-	return s.update(ctx, c, u)
+	return s.update(ctx, tx, c, u)
 }

@@ -23,8 +23,19 @@ const (
 	maxDropped = maxReleases + 2 + recentVersions
 )
 
-// Scope returns the data that a change of a configuration depends on.
-func Scope(k naming.ServiceKey) consistency.Scope { return recordKey(k).Scope() }
+// scopeOf returns the data that a change of a configuration depends on.
+func scopeOf(k naming.ServiceKey) consistency.Scope { return recordKey(k).Scope() }
+
+// unseenBytes is what other nodes may have published that this one has not applied yet.
+const unseenBytes = 16 << 20
+
+// growthScope is scopeOf for a change that may need space. Near the limit, it depends on all configurations.
+func (s *Store) growthScope(k naming.ServiceKey) consistency.Scope {
+	if live, limit := s.Usage(); live+unseenBytes > limit {
+		return consistency.Everything
+	}
+	return scopeOf(k)
+}
 
 // turnOf returns the lock that the writers of a configuration on this node share.
 func (s *Store) turnOf(k naming.ServiceKey) turn {
@@ -32,20 +43,24 @@ func (s *Store) turnOf(k naming.ServiceKey) turn {
 }
 
 // exclusively runs a write on the newest state of a configuration, again if another write came in between.
-func (s *Store) exclusively(ctx context.Context, k naming.ServiceKey, write func(context.Context, *snapshot) error) error {
-	return s.records.UntilUnchanged(ctx, Scope(k), func(ctx context.Context) error {
+func (s *Store) exclusively(
+	ctx context.Context, in decider, k naming.ServiceKey, write func(*consistency.Tx, *snapshot) error,
+) error {
+	return s.untilUnchanged(ctx, in, scopeOf(k), func(tx *consistency.Tx) error {
 		return s.turnOf(k).run(ctx, func() error {
-			return s.withNewest(ctx, k, func(c *snapshot) error { return write(ctx, c) })
+			return s.withNewest(ctx, tx, k, func(c *snapshot) error { return write(tx, c) })
 		})
 	})
 }
 
 // withNewest passes a writer the state of a configuration on this node. A version that is dropped meanwhile
 // is a [consistency.ErrConflict].
-func (s *Store) withNewest(ctx context.Context, k naming.ServiceKey, use func(*snapshot) error) error {
+func (s *Store) withNewest(
+	ctx context.Context, tx *consistency.Tx, k naming.ServiceKey, use func(*snapshot) error,
+) error {
 	c, err := s.load(k)
 	if errors.Is(err, errOtherKey) { // unless this node is applying a restore, whose key it sees a moment later
-		if err := s.records.WaitConsistent(ctx); err != nil {
+		if err := s.waitConsistent(ctx, tx); err != nil {
 			return err
 		}
 		c, err = s.load(k)
@@ -61,11 +76,11 @@ func (s *Store) withNewest(ctx context.Context, k naming.ServiceKey, use func(*s
 }
 
 // update writes a head, unless it has changed since the snapshot.
-func (s *Store) update(ctx context.Context, c *snapshot, u consistency.Update) error {
+func (s *Store) update(ctx context.Context, tx *consistency.Tx, c *snapshot, u consistency.Update) error {
 	u.RecordKey, u.IfVersion = c.record.RecordKey, &c.record.Version
-	err := s.records.Update(ctx, u)
+	err := s.write(ctx, tx, u)
 	if errors.Is(err, consistency.ErrConflict) { // the next writer must not read the same stale version
-		return cmp.Or(s.records.WaitConsistent(ctx), err)
+		return cmp.Or(s.waitConsistent(ctx, tx), err)
 	}
 	return err
 }
@@ -90,7 +105,7 @@ func growthOf(before, after *head) growth {
 }
 
 // commit checks the limits and writes the version of a draft.
-func (s *Store) commit(ctx context.Context, d draft, w Write) (growth, error) {
+func (s *Store) commit(ctx context.Context, tx *consistency.Tx, d draft, w Write) (growth, error) {
 	c, v := d.base, d.next
 	parts := v.pack(w.work)
 	if size := len(parts[partContent]); size > contents.MaxPacked {
@@ -107,12 +122,12 @@ func (s *Store) commit(ctx context.Context, d draft, w Write) (growth, error) {
 		return grown, err
 	}
 	note := v.audited(c.record.RecordKey, d.present)
-	ring, err := s.makeKey(ctx)
+	ring, err := s.makeKey(ctx, tx)
 	switch {
 	case err != nil:
 		return growth{}, err
 	case c.legacy:
-		return growth{}, cmp.Or(s.convert(ctx, c, ring), consistency.ErrConflict) // and start again
+		return growth{}, cmp.Or(s.convert(ctx, tx, c, ring), consistency.ErrConflict) // and start again
 	}
 	u := ring.sealHead(c.record.RecordKey, h)
 	u.Note, u.With = note, append(deletions(c.key, dropped), ring.Unchanged(), ring.seal(versionKey(c.key, v.Number), parts...))
@@ -120,7 +135,7 @@ func (s *Store) commit(ctx context.Context, d draft, w Write) (growth, error) {
 	if over := writeSize(u) + 2*len(v.Note) - maxWrite; over > 0 {
 		return growth{}, contents.TooLarge(len(parts[partContent]), len(parts[partContent])-over)
 	}
-	return grown, s.update(ctx, c, u)
+	return grown, s.update(ctx, tx, c, u)
 }
 
 // FullError refuses a write for [Limits.Bytes]. It is a [*naming.InvalidError] too.
@@ -165,12 +180,12 @@ func writeSize(u consistency.Update) (size int) {
 }
 
 // makeKey returns the data key. The first call makes it.
-func (s *Store) makeKey(ctx context.Context) (*keyring, error) {
+func (s *Store) makeKey(ctx context.Context, tx *consistency.Tx) (*keyring, error) {
 	ring, err := s.keyring()
 	if err != nil || ring.Version != 0 {
 		return ring, err
 	}
-	if err := datakey.Create(ctx, s.keys); err != nil {
+	if err := datakey.Create(ctx, tx, s.keys); err != nil {
 		return nil, err
 	}
 	s.wake()

@@ -49,5 +49,5 @@ func (s Store) Replace(ctx context.Context, namespace string, entries map[string
 		return &naming.InvalidError{Fault: naming.FaultValue, Field: "entries", Rule: naming.RuleQuota, Text: fmt.Sprintf(
 			"the baseline has %d bytes, the limit is %d: send fewer entries", len(u.Value), maxBytes)}
 	}
-	return s.Router.Update(ctx, u)
+	return s.Router.Direct().Update(ctx, u)
 }

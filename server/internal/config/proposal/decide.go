@@ -43,7 +43,7 @@ func (s *Store) Approve(ctx context.Context, c Caller, id, emergency string) (ou
 		return out, err
 	}
 	ctx, repeated := byOperator(ctx), true
-	err := s.records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
+	err := s.records.UntilUnchanged(ctx, consistency.Everything, func(tx *consistency.Tx) error {
 		p, err := s.find(c, id)
 		if err != nil {
 			return err
@@ -57,7 +57,7 @@ func (s *Store) Approve(ctx context.Context, c Caller, id, emergency string) (ou
 			out.Repeated = repeated
 			return err
 		}
-		err = s.publish(ctx, p, now.written, api.Decision{By: c.Name, Reason: emergency})
+		err = s.publish(ctx, tx, p, now.written, api.Decision{By: c.Name, Reason: emergency})
 		repeated = repeated && errors.Is(err, consistency.ErrConflict)
 		if err == nil || errors.Is(err, appconfig.ErrChanged) {
 			return consistency.ErrConflict // the next round finds the proposal complete, outdated or rejected
@@ -100,7 +100,7 @@ func (s *Store) checkApproval(c Caller, p *proposal, now standing, emergency str
 }
 
 // publish checks the versions that are not written, stores the decision unless there is one, and writes them.
-func (s *Store) publish(ctx context.Context, p *proposal, written progress, d api.Decision) error {
+func (s *Store) publish(ctx context.Context, tx *consistency.Tx, p *proposal, written progress, d api.Decision) error {
 	var items []appconfig.Item
 	for n := range p.Items {
 		if !written.items[n] {
@@ -113,11 +113,11 @@ func (s *Store) publish(ctx context.Context, p *proposal, written progress, d ap
 	if w.Batch.ID != "" {
 		w.Batch.Size = len(written.items) // the import adds its own items
 	}
-	_, err := s.configs.ImportIf(ctx, items, appconfig.Overwrite, w, func([]appconfig.Outcome) error {
+	_, err := s.configs.ImportIf(ctx, tx, items, appconfig.Overwrite, w, func([]appconfig.Outcome) error {
 		if p.Approved != nil {
 			return nil
 		}
-		return s.decide(ctx, p, written, "approved", d, p.audited("approved", "emergency", d.Reason))
+		return s.decide(ctx, tx, p, written, "approved", d, p.audited("approved", "emergency", d.Reason))
 	})
 	return err
 }
@@ -145,14 +145,17 @@ func (s *Store) stoppedBy(p *proposal, err error) error {
 }
 
 // decide stores a decision in a field of the record, unless the proposal or its progress has changed since it was read.
-func (s *Store) decide(ctx context.Context, p *proposal, written progress, field string, d api.Decision, note *consistency.Note) (err error) {
+func (s *Store) decide(
+	ctx context.Context, tx *consistency.Tx, p *proposal, written progress, field string, d api.Decision,
+	note *consistency.Note,
+) (err error) {
 	d.Time = time.Now().UTC()
 	u := p.unchanged()
 	u.With, u.Note = []consistency.Update{{RecordKey: p.progressKey(), IfVersion: &written.version}}, note
 	if u.Set, err = consistency.Fields(map[string]api.Decision{field: d}); err != nil {
 		return err
 	}
-	return s.records.Update(ctx, u)
+	return tx.Update(ctx, u)
 }
 
 // Reject closes a proposal that is open, or whose approval was interrupted. It leaves what is published.
@@ -161,7 +164,7 @@ func (s *Store) Reject(ctx context.Context, c Caller, id, reason string) (out ap
 		return out, err
 	}
 	wasOpen := false
-	err := s.records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
+	err := s.records.UntilUnchanged(ctx, consistency.Everything, func(tx *consistency.Tx) error {
 		p, err := s.find(c, id)
 		if err != nil {
 			return err
@@ -181,7 +184,9 @@ func (s *Store) Reject(ctx context.Context, c Caller, id, reason string) (out ap
 		if c.wrote(p) {
 			action = "withdrawn"
 		}
-		err = s.decide(byOperator(ctx), p, written, "rejected", api.Decision{By: c.Name, Reason: reason}, p.audited(action, "reason", reason))
+		err = s.decide(byOperator(ctx), tx, p, written, "rejected", api.Decision{
+			By: c.Name, Reason: reason,
+		}, p.audited(action, "reason", reason))
 		return err
 	})
 	if err != nil {

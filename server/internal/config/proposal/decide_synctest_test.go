@@ -54,7 +54,7 @@ func TestApprove_ChecksEverythingBeforeTheDecision(t *testing.T) {
 	for words, prepare := range map[string]func(*testing.T, *node) Caller{
 		"to write all configurations": func(*testing.T, *node) Caller { return partial },
 		"may no longer write": func(t *testing.T, n *node) Caller {
-			require.NoError(t, n.guard.Disable(t.Context(), "dev", true))
+			require.NoError(t, n.guard.Disable(t.Context(), n.records.Direct(), "dev", true))
 			return lead()
 		},
 		"is outdated: g/c1 has changed": func(t *testing.T, n *node) Caller {
@@ -92,7 +92,7 @@ func TestApprove_ChecksTheSyntaxAgain(t *testing.T) {
 		id, err := n.Propose(t.Context(), dev(), w)
 		require.NoError(t, err)
 		require.True(t, n.review(t, id).Changes.Items[0].Broken)
-		require.NoError(t, n.configs.SetSyntaxMode(t.Context(), "prod", appconfig.SyntaxRefuse))
+		require.NoError(t, n.configs.SetSyntaxMode(t.Context(), n.records.Direct(), "prod", appconfig.SyntaxRefuse))
 		_, err = n.Approve(t.Context(), lead(), id, "")
 		require.ErrorAs(t, err, new(*appconfig.SyntaxError))
 	})
@@ -169,16 +169,16 @@ func TestApprove_StopsAtAVersionThatArrivesAfterTheComparison(t *testing.T) {
 
 func TestStore_ReportsARoleWithoutMembers(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
-		require.NoError(t, n.guard.Disable(t.Context(), "lead", true))
+		require.NoError(t, n.guard.Disable(t.Context(), n.records.Direct(), "lead", true))
 		require.Contains(t, problemtest.Await(t, n.status, "approvers-missing").Text, "in prod: the role ops")
-		require.NoError(t, n.guard.Grant(t.Context(), "dev", "ops"))
+		require.NoError(t, n.guard.Grant(t.Context(), n.records.Direct(), "dev", "ops"))
 		problemtest.AwaitEnd(t, n.status, "approvers-missing")
 
-		require.NoError(t, n.guard.AddRule(t.Context(), "reviewers", "test:*:*", "rw"))
+		require.NoError(t, n.guard.AddRule(t.Context(), n.records.Direct(), "reviewers", "test:*:*", "rw"))
 		require.NoError(t, n.guard.AddUser(t.Context(), "rita", "", "reviewers"))
 		n.approvers(t, "reviewers")
 		require.Contains(t, problemtest.Await(t, n.status, "approvers-missing").Text, "reviewers has no member who may write there")
-		require.NoError(t, n.guard.AddRule(t.Context(), "reviewers", "prod:g:*", "rw"))
+		require.NoError(t, n.guard.AddRule(t.Context(), n.records.Direct(), "reviewers", "prod:g:*", "rw"))
 		problemtest.AwaitEnd(t, n.status, "approvers-missing")
 	})
 }
@@ -188,7 +188,7 @@ func TestApprove_RefusesContentsWhoseKeyIsGone(t *testing.T) {
 		id := n.propose(t, dev(), 1, "1")
 		_, version, err := n.guard.DataKey()
 		require.NoError(t, err)
-		require.NoError(t, n.guard.SetDataKey(t.Context(), make([]byte, 32), version))
+		require.NoError(t, n.guard.SetDataKey(t.Context(), n.records.Direct(), make([]byte, 32), version))
 		require.True(t, n.review(t, id).Changes.Items[0].Outdated)
 		_, err = n.Approve(t.Context(), lead(), id, "")
 		requireError(t, err, api.CodeConflict, "propose the change again")

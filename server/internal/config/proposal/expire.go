@@ -37,14 +37,15 @@ func (s *Store) Run(ctx context.Context) {
 // clean deletes the expired proposals, and the versions that had no proposal in the previous pass either. It returns
 // the names of the other versions without a proposal, which may be about to get one.
 func (s *Store) clean(ctx context.Context, previous map[string]bool) (orphans map[string]bool, _ error) {
-	if err := s.records.WaitConsistent(ctx); err != nil {
+	tx, err := s.records.Current(ctx)
+	if err != nil {
 		return nil, err
 	}
 	for _, p := range s.stored() {
 		if !p.expired() {
 			continue
 		}
-		if err := s.delete(ctx, p); err != nil {
+		if err := s.delete(ctx, tx, p); err != nil {
 			return nil, err
 		}
 	}
@@ -56,7 +57,7 @@ func (s *Store) clean(ctx context.Context, previous map[string]bool) (orphans ma
 		case !previous[r.Name]:
 			orphans[r.Name] = true
 		default:
-			if err := s.records.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Delete: true}); err != nil {
+			if err := tx.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Delete: true}); err != nil {
 				return nil, err
 			}
 		}
@@ -65,14 +66,14 @@ func (s *Store) clean(ctx context.Context, previous map[string]bool) (orphans ma
 }
 
 // delete removes all records of a proposal in one write, unless another node has done so.
-func (s *Store) delete(ctx context.Context, p *proposal) error {
+func (s *Store) delete(ctx context.Context, tx *consistency.Tx, p *proposal) error {
 	u := p.unchanged()
 	u.Delete, u.With = true, []consistency.Update{{RecordKey: p.progressKey(), Delete: true}}
 	for n := range p.Items {
 		k := consistency.RecordKey{Collection: appconfig.CollectionProposed, Name: p.versionName(n)}
 		u.With = append(u.With, consistency.Update{RecordKey: k, Delete: true})
 	}
-	err := s.records.Update(consistency.WithActor(ctx, ""), u)
+	err := tx.Update(consistency.WithActor(ctx, ""), u)
 	if errors.Is(err, consistency.ErrConflict) {
 		return nil
 	}

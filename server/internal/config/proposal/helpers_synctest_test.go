@@ -41,7 +41,14 @@ func (r *records) intercept(before func(consistency.Update) error) {
 	r.before = before
 }
 
-func (r *records) Update(ctx context.Context, u consistency.Update) error {
+// intercepted is the persistent store of some records.
+type intercepted struct {
+	*storetest.Fake
+	records *records
+}
+
+func (i intercepted) Update(ctx context.Context, u consistency.Update) error {
+	r := i.records
 	r.mu.Lock()
 	before := r.before
 	r.mu.Unlock()
@@ -50,7 +57,7 @@ func (r *records) Update(ctx context.Context, u consistency.Update) error {
 			return err
 		}
 	}
-	return r.Router.Update(ctx, u)
+	return i.Fake.Update(ctx, u)
 }
 
 // once runs a function just before the next write to a collection.
@@ -90,7 +97,8 @@ func bubble(t *testing.T, run func(t *testing.T, n *node)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		log, status := problemtest.Part()
-		r := &records{Router: consistency.NewRouter(storetest.NewFake(), storetest.NewFake())}
+		r := new(records)
+		r.Router = consistency.NewRouter(storetest.NewFake(), intercepted{storetest.NewFake(), r})
 		guard := access.New(access.Config{}, r.Router, peernet.New("", log), problem.NewReporter(nil), nil)
 		configs := appconfig.New(r, guard, appconfig.Limits{Bytes: quota}, log, nil)
 		r.Listen(configs.Changed)
@@ -99,7 +107,7 @@ func bubble(t *testing.T, run func(t *testing.T, n *node)) {
 		go n.Run(t.Context())
 		runtest.Start(t, configs.Run)
 		require.NoError(t, guard.AddUser(t.Context(), "dev", "", account.RoleWriter))
-		require.NoError(t, guard.AddRule(t.Context(), "ops", "prod:*:*", "rw"))
+		require.NoError(t, guard.AddRule(t.Context(), r.Direct(), "ops", "prod:*:*", "rw"))
 		require.NoError(t, guard.AddUser(t.Context(), "lead", "", "ops"))
 		n.approvers(t, "ops")
 		run(t, n)
@@ -108,7 +116,7 @@ func bubble(t *testing.T, run func(t *testing.T, n *node)) {
 
 func (n *node) approvers(t *testing.T, role string) {
 	t.Helper()
-	require.NoError(t, n.Configure(t.Context(), "prod", api.NamespaceChange{Approvers: &role}))
+	require.NoError(t, n.Configure(t.Context(), n.records.Direct(), "prod", api.NamespaceChange{Approvers: &role}))
 }
 
 func caller(name string, roles ...string) Caller {

@@ -37,14 +37,16 @@ func (s *Store) Propose(ctx context.Context, c Caller, w appconfig.Write) (strin
 		return "", nil
 	}
 	var id string
-	err := s.records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) (err error) {
-		id, err = s.propose(ctx, c, w, versions)
+	err := s.records.UntilUnchanged(ctx, consistency.Everything, func(tx *consistency.Tx) (err error) {
+		id, err = s.propose(ctx, tx, c, w, versions)
 		return err
 	})
 	return id, err
 }
 
-func (s *Store) propose(ctx context.Context, c Caller, w appconfig.Write, versions []*appconfig.Proposed) (string, error) {
+func (s *Store) propose(
+	ctx context.Context, tx *consistency.Tx, c Caller, w appconfig.Write, versions []*appconfig.Proposed,
+) (string, error) {
 	if first := s.repeated(c, w.Note, versions); first != nil && !w.DryRun && s.Setting(first.Namespace).Approvers != "" {
 		return first.id, nil
 	}
@@ -59,13 +61,13 @@ func (s *Store) propose(ctx context.Context, c Caller, w appconfig.Write, versio
 	ctx, cancel := context.WithTimeout(ctx, cleanInterval/2) // versions without a proposal are deleted after that interval
 	defer cancel()
 	for _, old := range displaced {
-		if err := s.delete(ctx, old); err != nil {
+		if err := s.delete(ctx, tx, old); err != nil {
 			return "", err
 		}
 	}
 	writes, running := panics.NewGroup(ctx, concurrentWrites)
 	for n, v := range versions {
-		writes.Go(func() error { return s.configs.SaveProposed(running, p.versionName(n), v) })
+		writes.Go(func() error { return s.configs.SaveProposed(running, tx, p.versionName(n), v) })
 	}
 	if err := writes.Wait(); err != nil {
 		return "", err
@@ -73,7 +75,7 @@ func (s *Store) propose(ctx context.Context, c Caller, w appconfig.Write, versio
 	u := p.unchanged()
 	u.Value, _ = json.Marshal(p) // numbers and strings have no error
 	u.Note = p.audited("proposed", "note", p.Note)
-	return p.id, s.records.Update(byOperator(ctx), u)
+	return p.id, tx.Update(byOperator(ctx), u)
 }
 
 // repeated returns the open proposal of a caller with the same note and versions; nil if there is none.

@@ -37,8 +37,8 @@ func (s *Store) CheckSetting(namespace string, c api.NamespaceChange) error {
 }
 
 // Configure applies the fields of a change that concern approval.
-func (s *Store) Configure(ctx context.Context, namespace string, c api.NamespaceChange) error {
-	return s.records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
+func (s *Store) Configure(ctx context.Context, tx *consistency.Tx, namespace string, c api.NamespaceChange) error {
+	return tx.UntilUnchanged(ctx, consistency.Everything, func(tx *consistency.Tx) error {
 		before := s.Setting(namespace)
 		after, err := s.changed(namespace, before, c)
 		if err != nil || after == before {
@@ -49,7 +49,7 @@ func (s *Store) Configure(ctx context.Context, namespace string, c api.Namespace
 		if !u.Delete {
 			u.Value, _ = json.Marshal(after) // strings have no error
 		}
-		return s.records.Update(ctx, u)
+		return tx.Update(ctx, u)
 	})
 }
 

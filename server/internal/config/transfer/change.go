@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/internal/config/attribute"
 	"rollcall/naming"
 	"rollcall/server/internal/config/appconfig"
@@ -30,7 +31,8 @@ var errOvertaken error = &api.Error{
 // Change is one import, clone, bulk removal or undo of a caller. A dry run returns the plan. With the id of a plan in
 // its options, it applies exactly that plan.
 //
-// Its methods return a result also with an error, once the items have been checked.
+// Its methods take the Tx of a consistent read. They return a result also with an error, once the items have been
+// checked.
 type Change struct {
 	Store      *appconfig.Store
 	Listeners  *delivery.Directory
@@ -45,7 +47,7 @@ type Change struct {
 }
 
 // Clone copies configurations with their attributes into a namespace.
-func (c *Change) Clone(ctx context.Context, copies []Copy, to string) (api.Imported, error) {
+func (c *Change) Clone(ctx context.Context, tx *consistency.Tx, copies []Copy, to string) (api.Imported, error) {
 	items, err := Clones(ctx, c.Store, copies)
 	if err != nil {
 		return api.Imported{}, err
@@ -54,12 +56,14 @@ func (c *Change) Clone(ctx context.Context, copies []Copy, to string) (api.Impor
 	if len(copies) > 0 {
 		source = copies[0].From.Namespace
 	}
-	return c.run(ctx, api.Imported{Namespace: to}, items, NewBatch(api.BatchClone, source), nil)
+	return c.run(ctx, tx, api.Imported{Namespace: to}, items, NewBatch(api.BatchClone, source), nil)
 }
 
 // Remove removes configurations of a namespace with their gray releases. One that does not exist is unchanged.
-func (c *Change) Remove(ctx context.Context, namespace string, keys []naming.ServiceKey) (api.Imported, error) {
-	return c.run(ctx, api.Imported{Namespace: namespace}, removals(keys), NewBatch(api.BatchRemoval, ""), nil)
+func (c *Change) Remove(
+	ctx context.Context, tx *consistency.Tx, namespace string, keys []naming.ServiceKey,
+) (api.Imported, error) {
+	return c.run(ctx, tx, api.Imported{Namespace: namespace}, removals(keys), NewBatch(api.BatchRemoval, ""), nil)
 }
 
 func removals(keys []naming.ServiceKey) []appconfig.Item {
@@ -72,7 +76,8 @@ func removals(keys []naming.ServiceKey) []appconfig.Item {
 
 // run plans or writes the items as a batch, and adds their outcomes to the result. If the items were made for a
 // certain state, current reports whether a plan has seen that state.
-func (c *Change) run(ctx context.Context, result api.Imported, items []appconfig.Item, batch api.Batch,
+func (c *Change) run(
+	ctx context.Context, tx *consistency.Tx, result api.Imported, items []appconfig.Item, batch api.Batch,
 	current func([]appconfig.Outcome) bool,
 ) (api.Imported, error) {
 	for n, item := range items {
@@ -110,12 +115,12 @@ func (c *Change) run(ctx context.Context, result api.Imported, items []appconfig
 			return nil
 		}
 	}
-	outcomes, err := c.Store.ImportIf(ctx, items, policy, w, approve)
+	outcomes, err := c.Store.ImportIf(ctx, tx, items, policy, w, approve)
 	if errors.Is(err, errOvertaken) {
 		return api.Imported{}, err
 	}
 	if err == nil && batch.IsApply() && !w.DryRun {
-		err = c.Store.MarkApplied(ctx, items, outcomes)
+		err = c.Store.MarkApplied(ctx, tx, items, outcomes)
 	}
 	result.DryRun = w.DryRun || c.Options.Propose || errors.Is(err, outdated)
 	result.Items = make([]api.ImportedConfig, len(items))

@@ -39,7 +39,7 @@ func TestApply_WithoutADryRun_KeepsAChangeAfterItsPlan(t *testing.T) {
 			AllowWrite: func(naming.ServiceKey) error { return nil }, MayRead: func(naming.ServiceKey) bool { return true },
 		}
 
-		_, err := change.Import(t.Context(), &bundle.Bundle{Files: []bundle.File{file}}, query)
+		_, err := change.Import(t.Context(), records.Direct(), &bundle.Bundle{Files: []bundle.File{file}}, query)
 		require.ErrorIs(t, err, appconfig.ErrChanged)
 		stored, err := store.Get(t.Context(), k)
 		require.NoError(t, err)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode"
 
+	"rollcall/consistency"
 	"rollcall/internal/config/contents"
 
 	"rollcall/api"
@@ -35,7 +36,9 @@ func (c *Change) Open(ctx context.Context, upload *Upload, q api.ImportQuery) (*
 
 // Import publishes the files that [Change.Open] has read, and prunes if the query says so. The caller has checked
 // the permissions for the scope of prune.
-func (c *Change) Import(ctx context.Context, b *bundle.Bundle, q api.ImportQuery) (api.Imported, error) {
+func (c *Change) Import(
+	ctx context.Context, tx *consistency.Tx, b *bundle.Bundle, q api.ImportQuery,
+) (api.Imported, error) {
 	result := api.Imported{Namespace: q.Namespace, Warnings: slices.Concat(b.Warnings, b.Guesses)}
 	if b.LoneFolder != "" {
 		result.Warnings = append(result.Warnings, b.Doubt()+"; name the group of its files with the parameter group")
@@ -92,7 +95,7 @@ func (c *Change) Import(ctx context.Context, b *bundle.Bundle, q api.ImportQuery
 	if c.Manual {
 		batch.Source = api.SourceManual
 	}
-	result, err := c.run(ctx, result, items, batch, nil)
+	result, err := c.run(ctx, tx, result, items, batch, nil)
 	if result.Items != nil {
 		result.Items = append(result.Items, skipped...)
 	}

@@ -148,13 +148,15 @@ func (s *Seed) attempt(ctx context.Context, store *appconfig.Store, records appc
 	}
 	wait, cancel := context.WithTimeout(ctx, leaderWait)
 	defer cancel()
-	if err := records.WaitConsistent(wait); err != nil {
+	tx, err := records.Current(wait)
+	if err != nil {
 		return err
 	}
 	state, version := stateOf(records)
 	mark := func(state string, ifVersion *uint64) error {
 		value, _ := json.Marshal(marker{state}) // a string has no error
-		return records.Update(consistency.WithActor(ctx, ""), consistency.Update{RecordKey: markerKey(), Value: value, IfVersion: ifVersion})
+		u := consistency.Update{RecordKey: markerKey(), Value: value, IfVersion: ifVersion}
+		return tx.Update(consistency.WithActor(ctx, ""), u)
 	}
 	switch {
 	case state == skipped && version == 0:

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/naming"
 	"rollcall/server/internal/config/appconfig"
 )
@@ -122,7 +123,7 @@ func (c *Change) members(ctx context.Context, id string) (all []*member, _ error
 }
 
 // Undo gives the configurations of a batch their state from before it; see [api.UndoQuery].
-func (c *Change) Undo(ctx context.Context, id string, partial bool) (api.Imported, error) {
+func (c *Change) Undo(ctx context.Context, tx *consistency.Tx, id string, partial bool) (api.Imported, error) {
 	members, err := c.members(ctx, id)
 	if err != nil {
 		return api.Imported{}, err
@@ -170,7 +171,7 @@ func (c *Change) Undo(ctx context.Context, id string, partial bool) (api.Importe
 		return refuseUndo(result, items, left, len(obstacles), lacking)
 	}
 	c.Options.Policy, c.Options.Force = api.PolicyOverwrite, true // a previous version may have been forced too
-	result, err = c.run(ctx, result, items, NewBatch(api.BatchUndo, id), func(plan []appconfig.Outcome) bool {
+	result, err = c.run(ctx, tx, result, items, NewBatch(api.BatchUndo, id), func(plan []appconfig.Outcome) bool {
 		for n, o := range plan {
 			if o.Seen.Number != seen[n] || o.Seen.Releases > 0 {
 				return false

@@ -83,8 +83,8 @@ func changeUser(q *request, c endpoint.UserChange) (plainText, error) {
 	case c.Password == nil && c.Hash == "" && !c.Logout && c.Disabled == nil:
 		return "", noChange("nothing to change: set password, disabled or logout=true")
 	}
-	if err := q.decide(consistency.Everything, func() error {
-		return applyUserChange(q.Context(), accounts, c)
+	if err := q.decide(consistency.Everything, func(tx *consistency.Tx) error {
+		return applyUserChange(q.Context(), tx, accounts, c)
 	}); err != nil {
 		return "", err
 	}
@@ -94,8 +94,8 @@ func changeUser(q *request, c endpoint.UserChange) (plainText, error) {
 	return done, q.awaitWithdrawal(c.User, nil)
 }
 
-func applyUserChange(ctx context.Context, accounts *access.Guard, c endpoint.UserChange) error {
-	if err := accounts.HasUser(ctx, c.User); err != nil {
+func applyUserChange(ctx context.Context, tx *consistency.Tx, accounts *access.Guard, c endpoint.UserChange) error {
+	if err := accounts.HasUser(c.User); err != nil {
 		return err
 	}
 	if c.Password != nil {
@@ -104,28 +104,28 @@ func applyUserChange(ctx context.Context, accounts *access.Guard, c endpoint.Use
 		}
 	}
 	if c.Disabled != nil { // first, because it is refused for the last administrator
-		if err := accounts.Disable(ctx, c.User, *c.Disabled); err != nil {
+		if err := accounts.Disable(ctx, tx, c.User, *c.Disabled); err != nil {
 			return err
 		}
 	}
 	if c.Password != nil {
-		if err := accounts.ChangePassword(ctx, c.User, *c.Password); err != nil {
+		if err := accounts.ChangePassword(ctx, tx, c.User, *c.Password); err != nil {
 			return err
 		}
 	}
 	if c.Hash != "" {
-		if err := accounts.ImportPassword(ctx, c.User, c.Hash); err != nil {
+		if err := accounts.ImportPassword(ctx, tx, c.User, c.Hash); err != nil {
 			return err
 		}
 	}
 	if c.Logout {
-		return accounts.Logout(ctx, c.User)
+		return accounts.Logout(ctx, tx, c.User)
 	}
 	return nil
 }
 
 // withdraw runs remove as one decision, which ends some access, and waits for the other nodes.
-func (q *request) withdraw(parameters any, remove func() error) error {
+func (q *request) withdraw(parameters any, remove func(*consistency.Tx) error) error {
 	return q.awaitWithdrawal(parameters, q.decide(consistency.Everything, remove))
 }
 
@@ -147,32 +147,32 @@ func noChange(text string) error {
 }
 
 func dropUser(q *request, at endpoint.UserPath) (plainText, error) {
-	return done, q.withdraw(at, func() error {
-		if err := q.Backend.Accounts.HasUser(q.Context(), at.User); err != nil {
+	return done, q.withdraw(at, func(tx *consistency.Tx) error {
+		if err := q.Backend.Accounts.HasUser(at.User); err != nil {
 			return err
 		}
-		return q.Backend.Accounts.DeleteUser(q.Context(), at.User)
+		return q.Backend.Accounts.DeleteUser(q.Context(), tx, at.User)
 	})
 }
 
 func grantRole(q *request, at endpoint.GrantPath) (plainText, error) {
-	return done, q.decide(consistency.Everything, func() error {
-		if err := q.Backend.Accounts.HasUser(q.Context(), at.User); err != nil {
+	return done, q.decide(consistency.Everything, func(tx *consistency.Tx) error {
+		if err := q.Backend.Accounts.HasUser(at.User); err != nil {
 			return err
 		}
 		if err := q.Backend.Accounts.CheckRole(at.Role); err != nil {
 			return err
 		}
-		return q.Backend.Accounts.Grant(q.Context(), at.User, at.Role)
+		return q.Backend.Accounts.Grant(q.Context(), tx, at.User, at.Role)
 	})
 }
 
 func revokeRole(q *request, at endpoint.GrantPath) (plainText, error) {
-	return done, q.withdraw(at, func() error {
-		if err := q.Backend.Accounts.HasGrant(q.Context(), at.User, at.Role); err != nil {
+	return done, q.withdraw(at, func(tx *consistency.Tx) error {
+		if err := q.Backend.Accounts.HasGrant(at.User, at.Role); err != nil {
 			return err
 		}
-		return q.Backend.Accounts.Revoke(q.Context(), at.User, at.Role)
+		return q.Backend.Accounts.Revoke(q.Context(), tx, at.User, at.Role)
 	})
 }
 
@@ -182,12 +182,12 @@ func addSecret(q *request, owner endpoint.SecretOwner) (endpoint.NewSecret, erro
 }
 
 func removeSecret(q *request, at endpoint.SecretPath) (plainText, error) {
-	return done, q.withdraw(at, func() error { return q.Backend.Accounts.RemoveSecret(q.Context(), at.ID) })
+	return done, q.withdraw(at, func(tx *consistency.Tx) error { return q.Backend.Accounts.RemoveSecret(q.Context(), tx, at.ID) })
 }
 
 func newKey(q *request, rotation endpoint.KeyRotation) (plainText, error) {
 	if rotation.Now {
-		return done, q.withdraw("", func() error { return q.Backend.Accounts.ReplaceKeys(q.Context()) })
+		return done, q.withdraw("", func(tx *consistency.Tx) error { return q.Backend.Accounts.ReplaceKeys(q.Context(), tx) })
 	}
 	return done, q.Backend.Accounts.NewKey(q.Context())
 }

@@ -18,6 +18,10 @@ func cloneConfigs(q *request, query api.CloneQuery, _ none) (api.Imported, error
 		return api.Imported{}, conflictingValue("to", "name another namespace, or name the copies with the parameter as",
 			"parameter to is %q, which is the namespace of the originals", query.To)
 	}
+	tx, err := q.current()
+	if err != nil {
+		return api.Imported{}, err
+	}
 	keys, err := q.selectConfigs(query.ConfigSelection)
 	if err != nil {
 		return api.Imported{}, err
@@ -26,7 +30,7 @@ func cloneConfigs(q *request, query api.CloneQuery, _ none) (api.Imported, error
 	if err != nil {
 		return api.Imported{}, err
 	}
-	result, err := change.Clone(q.Context(), copies, query.To)
+	result, err := change.Clone(q.Context(), tx, copies, query.To)
 	return result, stopped(result, err, false)
 }
 

@@ -45,7 +45,7 @@ func TestCompare_FindsEachState(t *testing.T) {
 
 	team := c.as("team", "public:*:*", "r")
 	team.ask("GET configs/compare?with=shop", "").requireError(t, 403, api.CodeForbidden, "")
-	require.NoError(t, c.backend.Accounts.AddRule(t.Context(), "team", "shop:H:*", "r"))
+	require.NoError(t, c.backend.Accounts.AddRule(t.Context(), c.backend.Router.Direct(), "team", "shop:H:*", "r"))
 	rows, last = compare(team, "")
 	require.Equal(t, all[5:], rows, "a name that is hidden on one side is not reported as missing there")
 	require.True(t, last.Partial)

@@ -193,7 +193,8 @@ func TestClone_CopiesAllAttributes(t *testing.T) {
 
 func TestConfigFiles_RightsCountForEachConfiguration(t *testing.T) {
 	n := withFiles(guarded(t))
-	require.NoError(t, n.backend.Accounts.AddRule(t.Context(), "team", "public:G:config/*", "rw"))
+	require.NoError(t,
+		n.backend.Accounts.AddRule(t.Context(), n.backend.Router.Direct(), "team", "public:G:config/*", "rw"))
 	require.NoError(t, n.backend.Accounts.AddUser(t.Context(), "team", "", "team"))
 	admin, team, shop := n.login(t, "admin"), n.login(t, "team"), n.login(t, "shop")
 	require.Equal(t, 200, n.importFiles(t, "", admin, "G/a", "1", "H/hidden", "2").status)

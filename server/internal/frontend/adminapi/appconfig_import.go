@@ -42,16 +42,16 @@ func importConfigs(q *request, query api.ImportQuery, uploads *transfer.Uploads)
 	if err := upload.Receive(q.Context(), web.LongBody(q.w, q.Request, time.Now().Add(uploadTimeout))); err != nil {
 		return api.Imported{}, refusedBody(err)
 	}
-	var result api.Imported
-	err = q.decideMany(func() error {
-		b, err := change.Open(q.Context(), upload, query)
-		if err != nil {
-			return refusedBody(err)
-		}
-		result, err = change.Import(q.Context(), b, query)
-		return stopped(result, err, query.Prune)
-	})
-	return result, err
+	tx, err := q.current()
+	if err != nil {
+		return api.Imported{}, err
+	}
+	b, err := change.Open(q.Context(), upload, query)
+	if err != nil {
+		return api.Imported{}, refusedBody(err)
+	}
+	result, err := change.Import(q.Context(), tx, b, query)
+	return result, stopped(result, err, query.Prune)
 }
 
 // checkImportScope checks the namespace and the group, and the permissions that prune needs for them.
@@ -122,7 +122,12 @@ func removeConfigs(q *request, query api.RemoveConfigsQuery, _ none) (api.Import
 	if err != nil {
 		return api.Imported{}, err
 	}
-	result, err := change.Remove(q.Context(), namespace, slices.SortedFunc(maps.Keys(named), naming.ServiceKey.Compare))
+	tx, err := q.current()
+	if err != nil {
+		return api.Imported{}, err
+	}
+	result, err := change.Remove(q.Context(), tx, namespace,
+		slices.SortedFunc(maps.Keys(named), naming.ServiceKey.Compare))
 	return result, stopped(result, err, false)
 }
 

@@ -60,7 +60,7 @@ func TestPlan_DiffsAreBounded(t *testing.T) {
 func TestPlan_ShowsNoContentToCallersWhoMayOnlyWrite(t *testing.T) {
 	t.Parallel()
 	n := withFiles(guarded(t))
-	require.NoError(t, n.backend.Accounts.AddRule(t.Context(), "ci", "public:*:config/*", "w"))
+	require.NoError(t, n.backend.Accounts.AddRule(t.Context(), n.backend.Router.Direct(), "ci", "public:*:config/*", "w"))
 	require.NoError(t, n.backend.Accounts.AddUser(t.Context(), "ci", "", "ci"))
 	n.storeConfig(t, "public/G/a", "secret", "")
 	for _, query := range []string{"dryRun=true", "plan=other"} {
@@ -128,10 +128,12 @@ func TestPlan_WriterAfterTheComparison_IsNotOverwritten(t *testing.T) {
 			return nil
 		}
 		items := []appconfig.Item{{Key: key("a"), Edit: edit}, {Key: key("new"), Edit: edit}, {Key: key("old"), Remove: true}}
-		_, err := n.backend.Configs.ImportIf(t.Context(), items, appconfig.Overwrite, appconfig.Write{}, func([]appconfig.Outcome) error {
-			n.storeConfig(t, "public/G/"+c.dataID, "theirs", c.tag)
-			return nil
-		})
+		tx := n.backend.Router.Direct()
+		_, err := n.backend.Configs.ImportIf(t.Context(), tx, items, appconfig.Overwrite, appconfig.Write{},
+			func([]appconfig.Outcome) error {
+				n.storeConfig(t, "public/G/"+c.dataID, "theirs", c.tag)
+				return nil
+			})
 		require.ErrorIs(t, err, appconfig.ErrChanged)
 		v, err := n.backend.Configs.GetFor(t.Context(), key(c.dataID), appconfig.Client{Tag: c.tag})
 		require.NoError(t, err)

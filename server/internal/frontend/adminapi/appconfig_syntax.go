@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/consistency"
 	"rollcall/internal/config/contents"
 
 	"rollcall/api"
@@ -39,13 +40,13 @@ func getSyntaxMode(q *request, at api.SyntaxQuery, _ none) (api.SyntaxSetting, e
 	return api.SyntaxSetting{Namespace: id, Mode: string(q.Backend.Configs.SyntaxMode(id))}, nil
 }
 
-func setSyntaxMode(q *request, at api.SyntaxQuery, c api.SyntaxChange) (api.SyntaxSetting, error) {
+func setSyntaxMode(q *request, tx *consistency.Tx, at api.SyntaxQuery, c api.SyntaxChange) (api.SyntaxSetting, error) {
 	setting, err := getSyntaxMode(q, at, none{})
 	if err != nil || setting.Mode == c.Mode {
 		return setting, err
 	}
 	setting.Mode = c.Mode
-	return setting, q.Backend.Configs.SetSyntaxMode(q.Context(), setting.Namespace, appconfig.SyntaxMode(c.Mode))
+	return setting, q.Backend.Configs.SetSyntaxMode(q.Context(), tx, setting.Namespace, appconfig.SyntaxMode(c.Mode))
 }
 
 func checkSyntax(q *request, queue *parsing.Queue, text api.SyntaxText) (api.SyntaxVerdict, error) {

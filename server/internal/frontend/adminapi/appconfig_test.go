@@ -32,7 +32,7 @@ func startConfigs(t *testing.T) configCaller {
 
 // as returns a caller with one rule.
 func (c configCaller) as(name, resource, action string) configCaller {
-	require.NoError(c.t, c.backend.Accounts.AddRule(c.t.Context(), name, resource, action))
+	require.NoError(c.t, c.backend.Accounts.AddRule(c.t.Context(), c.backend.Router.Direct(), name, resource, action))
 	require.NoError(c.t, c.backend.Accounts.AddUser(c.t.Context(), name, "", name))
 	return configCaller{c.node, c.t, c.node.login(c.t, name)}
 }
@@ -143,7 +143,8 @@ func TestConfig_BrokenSyntax_IsRefusedUnlessAsked(t *testing.T) {
 	r.requireError(t, 400, api.CodeInvalid, "not valid json")
 	require.Contains(t, r.body, `"line":2,"column":7`)
 	require.Equal(t, 2, c.patch("a.json", broken+`,"namespaceMode":true}`).Warning.Line)
-	require.NoError(t, c.backend.Configs.SetSyntaxMode(t.Context(), naming.DefaultNamespace, appconfig.SyntaxRefuse))
+	require.NoError(t, c.backend.Configs.SetSyntaxMode(t.Context(), c.backend.Router.Direct(), naming.DefaultNamespace,
+		appconfig.SyntaxRefuse))
 	c.ask("PATCH config?dataId=b.json", broken+`,"namespaceMode":true}`).requireError(t, 400, api.CodeInvalid, "refuses")
 	require.NotNil(t, c.patch("b.json", broken+`,"namespaceMode":true,"force":true}`).Warning)
 	require.True(t, c.read("b.json").Broken)

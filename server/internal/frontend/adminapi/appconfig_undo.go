@@ -30,13 +30,13 @@ func undoBatch(q *request, query api.UndoQuery, _ none) (api.Imported, error) {
 	if err != nil {
 		return api.Imported{}, err
 	}
-	var result api.Imported
-	err = q.decideMany(func() (err error) {
-		result, err = change.Undo(q.Context(), query.Batch, query.Partial)
-		if _, explained := errors.AsType[*api.ImportError](err); explained {
-			return err
-		}
-		return stopped(result, err, false)
-	})
-	return result, err
+	tx, err := q.current()
+	if err != nil {
+		return api.Imported{}, err
+	}
+	result, err := change.Undo(q.Context(), tx, query.Batch, query.Partial)
+	if _, explained := errors.AsType[*api.ImportError](err); explained {
+		return result, err
+	}
+	return result, stopped(result, err, false)
 }

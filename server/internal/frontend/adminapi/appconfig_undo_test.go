@@ -135,7 +135,8 @@ func TestUndo_NeedsEachConfiguration_AndNamesNoneThatIsHidden(t *testing.T) {
 	t.Parallel()
 	n := withFiles(guarded(t))
 	for user, rule := range map[string][2]string{"all": {"*", "rw"}, "half": {"open", "rw"}, "viewer": {"*", "r"}, "none": {"other", "rw"}} {
-		require.NoError(t, n.backend.Accounts.AddRule(t.Context(), user, "public:*:config/"+rule[0], rule[1]))
+		require.NoError(t,
+			n.backend.Accounts.AddRule(t.Context(), n.backend.Router.Direct(), user, "public:*:config/"+rule[0], rule[1]))
 		require.NoError(t, n.backend.Accounts.AddUser(t.Context(), user, "", user))
 	}
 	batch := n.importFiles(t, "", n.login(t, "all"), "G/open", "1", "G/secret", "1").batch(t)

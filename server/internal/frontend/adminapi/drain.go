@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/internal/endpoint"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
@@ -32,8 +33,8 @@ func drainInstances(q *request, query api.DrainQuery, _ none) (result api.DrainR
 		return result, err
 	}
 	var written *drain.Written
-	err = q.withPlan(query.DrainTarget, query.Keep, func(plan *drain.Plan) (err error) {
-		written, err = plan.Drain(q.Context(), options)
+	err = q.withPlan(query.DrainTarget, query.Keep, func(tx *consistency.Tx, plan *drain.Plan) (err error) {
+		written, err = plan.Drain(q.Context(), tx, options)
 		return err
 	})
 	if err != nil {
@@ -54,8 +55,8 @@ func undrainInstances(q *request, query api.UndrainQuery, _ none) (result api.Un
 	if wait != nil && *wait > 0 && !query.DryRun {
 		return q.undrainAndWait(query.DrainTarget, *wait)
 	}
-	err = q.withPlan(query.DrainTarget, false, func(plan *drain.Plan) (err error) {
-		result.DrainChange, err = plan.Undrain(q.Context(), query.DryRun)
+	err = q.withPlan(query.DrainTarget, false, func(tx *consistency.Tx, plan *drain.Plan) (err error) {
+		result.DrainChange, err = plan.Undrain(q.Context(), tx, query.DryRun)
 		return err
 	})
 	return result, err
@@ -78,13 +79,13 @@ func (q *request) undrainAndWait(target api.DrainTarget, wait time.Duration) (ap
 
 // withPlan selects the instances of a request and changes them, as one decision. Unless it is a dry run, the request
 // enters the audit log once it has a plan.
-func (q *request) withPlan(query api.DrainTarget, keep bool, change func(*drain.Plan) error) error {
+func (q *request) withPlan(query api.DrainTarget, keep bool, change func(*consistency.Tx, *drain.Plan) error) error {
 	s, err := q.drainSelection(query, keep)
 	if err != nil {
 		return err
 	}
-	return q.decide(s.Scope(), func() error {
-		plan, err := q.Backend.Drainer.Select(q.Context(), q.Pass, s)
+	return q.decide(s.Scope(), func(tx *consistency.Tx) error {
+		plan, err := q.Backend.Drainer.Select(tx, q.Pass, s)
 		if errors.Is(err, drain.ErrNoService) {
 			return q.noSuchService(s.Within)
 		} else if err != nil {
@@ -93,7 +94,7 @@ func (q *request) withPlan(query api.DrainTarget, keep bool, change func(*drain.
 		if !query.DryRun {
 			q.Audit()
 		}
-		return change(plan)
+		return change(tx, plan)
 	})
 }
 

@@ -102,7 +102,7 @@ func enforcing() access.Config {
 func guarded(t *testing.T, more ...route) *node {
 	t.Helper()
 	n := open(t, operator{}, enforcing(), more...)
-	require.NoError(t, n.backend.Accounts.AddRule(t.Context(), "shop", "shop:*:*", "rw"))
+	require.NoError(t, n.backend.Accounts.AddRule(t.Context(), n.backend.Router.Direct(), "shop", "shop:*:*", "rw"))
 	for name, roles := range map[string][]string{"nobody": nil, "reader": {account.RoleReader}, "shop": {"shop"}, "admin": {account.RoleAdmin}} {
 		require.NoError(t, n.backend.Accounts.AddUser(t.Context(), name, "", roles...))
 	}
@@ -147,6 +147,7 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	runtest.Start(t, configs.Run)
 	transit := confirm.NewTransit(confirm.Undisturbed("n1"))
 	n.backend = &Backend{Registry: reg, Configs: configs, Listeners: delivery.New(fanout.New("n1", nil), configs, router, transit), Accounts: guard, Operator: o, Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: "1.2.3", Log: log}
+	n.backend.Router = router
 	n.backend.Proposals = proposal.New(router, configs, n.backend.Listeners, guard, log)
 	checker := checks.New(checks.Config{Node: "n1", Rate: 100, InFlight: 10, Loopback: true}, n.persistent, ephemeral, vault,
 		checks.Alone{}, wheel, reg.Switches, guard.Last, log, metrics)

@@ -13,7 +13,6 @@ import (
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
-	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/internal/request/panics"
 	"rollcall/server/internal/service/instances"
@@ -74,7 +73,7 @@ func changeInstances(q *request, target api.InstanceTarget, c api.InstanceChange
 	reg, directory := q.Backend.Registry, q.Backend.Instances
 	var found []api.Instance
 	var failures []error
-	err = q.decide(consistency.ServiceScope(svc), func() (err error) {
+	err = q.decide(consistency.ServiceScope(svc), func(tx *consistency.Tx) (err error) {
 		if found, err = q.selectInstances(svc, f); err != nil {
 			return err
 		}
@@ -83,7 +82,9 @@ func changeInstances(q *request, target api.InstanceTarget, c api.InstanceChange
 				return err
 			}
 		}
-		failures, err = eachInstance(found, target.DryRun, func(i *api.Instance) error { return reg.Edit(q.Context(), svc, instances.Key(i), edit) })
+		failures, err = eachInstance(found, target.DryRun, func(i *api.Instance) error {
+			return reg.Edit(q.Context(), tx, svc, instances.Key(i), edit)
+		})
 		return err
 	})
 	if err != nil {
@@ -131,14 +132,16 @@ func deregisterInstances(q *request, target api.InstanceTarget, _ none) (out api
 	if err != nil {
 		return out, err
 	}
-	remove := func() error {
+	remove := func(tx *consistency.Tx) error {
 		found, err := q.selectInstances(svc, f)
 		if err != nil {
 			return err
 		}
 		directory := q.Backend.Instances
 		directory.Complete(q.Context(), svc, found)
-		failures, err := eachInstance(found, target.DryRun, func(i *api.Instance) error { return directory.Remove(q.Context(), svc, i) })
+		failures, err := eachInstance(found, target.DryRun, func(i *api.Instance) error {
+			return directory.Remove(q.Context(), tx, svc, i)
+		})
 		if err == nil {
 			out = q.instanceResults(svc, found, failures, target.DryRun)
 		}
@@ -148,13 +151,14 @@ func deregisterInstances(q *request, target api.InstanceTarget, _ none) (out api
 		err = q.decide(consistency.ServiceScope(svc), remove)
 		return out, err
 	}
-	// Ephemeral instances can be removed without a leader. If there is one, their overrides must be current.
-	if f.HasValues() {
-		ctx, cancel := context.WithTimeout(q.Context(), fanout.Timeout)
-		defer cancel()
-		_ = q.Backend.Registry.AwaitConsistent(ctx)
+	// Ephemeral instances can be removed without a leader, unless outdated overrides could select the wrong ones.
+	tx := q.Backend.Router.Direct()
+	if f.ReadsOverrides() {
+		if tx, err = q.current(); err != nil {
+			return out, withHint(err, "a selector or a state needs a leader; name the instances by address instead")
+		}
 	}
-	err = remove()
+	err = remove(tx)
 	return out, err
 }
 

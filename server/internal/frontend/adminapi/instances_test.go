@@ -61,7 +61,7 @@ func TestInstances_BadRequestsChangeNothing(t *testing.T) {
 
 func TestInstances_AnswersShowOnlyReadableServices(t *testing.T) {
 	n := guarded(t)
-	require.NoError(t, n.backend.Accounts.AddRule(t.Context(), "blind", "public:*:*", "w"))
+	require.NoError(t, n.backend.Accounts.AddRule(t.Context(), n.backend.Router.Direct(), "blind", "public:*:*", "w"))
 	require.NoError(t, n.backend.Accounts.AddUser(t.Context(), "blind", "", "blind"))
 	i := naming.NewInstance("127.0.0.1", 1)
 	i.Metadata = map[string]string{"k": "hidden-word"}

@@ -109,8 +109,8 @@ func createNamespace(q *request, at api.NamespaceQuery, c api.NamespaceChange) (
 	n := naming.Namespace{ID: at.Namespace, Name: *cmp.Or(c.Name, &at.Namespace), Description: *cmp.Or(c.Description, new(""))}
 	n.Production = c.Production
 	created := false
-	out, err := q.withApproval(n.ID, c, func() error {
-		err := q.Backend.Registry.CreateNamespace(q.Context(), n)
+	out, err := q.withApproval(n.ID, c, func(tx *consistency.Tx) error {
+		err := q.Backend.Registry.CreateNamespace(q.Context(), tx, n)
 		created = err == nil
 		return err
 	})
@@ -128,9 +128,9 @@ func changeNamespace(q *request, at api.NamespaceQuery, c api.NamespaceChange) (
 	if c == (api.NamespaceChange{}) {
 		return api.Namespace{}, missingValue("body", "send name, description, production, unmark, approvers or approvalExcept", "the body changes nothing")
 	}
-	return q.withApproval(at.Namespace, c, func() error {
+	return q.withApproval(at.Namespace, c, func(tx *consistency.Tx) error {
 		if c.Name != nil || c.Description != nil || c.Production != nil || c.Unmark {
-			return q.Backend.Registry.ChangeNamespace(q.Context(), at.Namespace, c)
+			return q.Backend.Registry.ChangeNamespace(q.Context(), tx, at.Namespace, c)
 		}
 		if !q.namespaceExists(at.Namespace) {
 			return q.noSuchNamespace(at.Namespace)
@@ -141,24 +141,26 @@ func changeNamespace(q *request, at api.NamespaceQuery, c api.NamespaceChange) (
 
 // withApproval runs a write of a namespace, and then applies the fields of a change that concern approval. It checks
 // them first, so that a mistake changes nothing.
-func (q *request) withApproval(id string, c api.NamespaceChange, write func() error) (api.Namespace, error) {
+func (q *request) withApproval(
+	id string, c api.NamespaceChange, write func(*consistency.Tx) error,
+) (api.Namespace, error) {
 	if c.Unmark && c.Production != nil {
 		return api.Namespace{}, conflictingValue("unmark", "send one of them", "body.unmark cannot be combined with body.production")
 	}
 	if c.Approvers == nil && c.ApprovalExcept == nil {
-		return q.namespaceAfter(id, write())
+		return q.namespaceAfter(id, q.decide(consistency.Everything, write))
 	}
 	if err := naming.CheckNamespace(id); err != nil {
 		return q.namespaceAfter(id, err)
 	}
-	return q.namespaceAfter(id, q.decide(consistency.Everything, func() error {
+	return q.namespaceAfter(id, q.decide(consistency.Everything, func(tx *consistency.Tx) error {
 		if err := q.Backend.Proposals.CheckSetting(id, c); err != nil {
 			return err
 		}
-		if err := write(); err != nil {
+		if err := write(tx); err != nil {
 			return err
 		}
-		return q.Backend.Proposals.Configure(q.Context(), id, c)
+		return q.Backend.Proposals.Configure(q.Context(), tx, id, c)
 	}))
 }
 
@@ -187,7 +189,7 @@ func (q *request) notCreated(id string) *api.Error {
 	}
 }
 
-func deleteNamespace(q *request, at api.NamespaceQuery, _ none) (none, error) {
+func deleteNamespace(q *request, tx *consistency.Tx, at api.NamespaceQuery, _ none) (none, error) {
 	id, r := at.Namespace, q.Backend.Registry
 	if err := naming.CheckNamespace(id); err != nil {
 		return none{}, err
@@ -212,11 +214,11 @@ func deleteNamespace(q *request, at api.NamespaceQuery, _ none) (none, error) {
 	}
 	// Approval is stored apart, and ends last. A deletion that failed in between can be repeated.
 	if _, err := r.Namespace(id); err == nil {
-		if err := r.DeleteNamespace(q.Context(), id); err != nil {
+		if err := r.DeleteNamespace(q.Context(), tx, id); err != nil {
 			return none{}, err
 		}
 	} else if q.Backend.Proposals.Setting(id).Approvers == "" {
 		return none{}, q.notCreated(id)
 	}
-	return none{}, q.Backend.Proposals.Configure(q.Context(), id, api.NamespaceChange{Approvers: new("")})
+	return none{}, q.Backend.Proposals.Configure(q.Context(), tx, id, api.NamespaceChange{Approvers: new("")})
 }

@@ -21,8 +21,8 @@ func proposalRoutes() []route {
 		call(endpoint.GetProposal, access.LoggedIn,
 			"A proposal with a page of its changes and their whole diffs", reviewProposal),
 		call(endpoint.ApproveProposal, access.WriteConfig,
-			"Approve a proposal, and publish its changes", decided(approveProposal)),
-		call(endpoint.RejectProposal, access.WriteConfig, "Reject a proposal, or withdraw it", decided(rejectProposal)),
+			"Approve a proposal, and publish its changes", approveProposal),
+		call(endpoint.RejectProposal, access.WriteConfig, "Reject a proposal, or withdraw it", rejectProposal),
 	}
 }
 

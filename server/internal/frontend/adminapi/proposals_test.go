@@ -19,7 +19,7 @@ type team struct{ *node }
 func newTeam(t *testing.T) team {
 	t.Helper()
 	n := team{guarded(t)}
-	require.NoError(t, n.backend.Accounts.AddRule(t.Context(), "ops", "shop:*:*", "r"))
+	require.NoError(t, n.backend.Accounts.AddRule(t.Context(), n.backend.Router.Direct(), "ops", "shop:*:*", "r"))
 	require.NoError(t, n.backend.Accounts.AddUser(t.Context(), "lead", "", "shop", "ops"))
 	n.as(t, "shop", "PATCH config?namespace=shop&dataId=a.yaml", `{"content":"a: 1\n","description":"first"}`)
 	n.as(t, "admin", "PATCH namespaces?namespace=shop", `{"approvers":"ops"}`)
@@ -80,7 +80,7 @@ func TestApprovalSetting_RefusesMistakesAndChangesNothing(t *testing.T) {
 
 	// The node failed between the two writes of a deletion.
 	n.as(t, "admin", "POST namespaces?namespace=prod", `{"approvers":"ops"}`)
-	require.NoError(t, n.backend.Registry.DeleteNamespace(t.Context(), "prod"))
+	require.NoError(t, n.backend.Registry.DeleteNamespace(t.Context(), n.backend.Router.Direct(), "prod"))
 	n.as(t, "admin", "DELETE namespaces?namespace=prod", "")
 	require.Equal(t, []string{"shop"}, n.backend.Proposals.Namespaces())
 }
@@ -109,7 +109,7 @@ func TestProposal_NeedsAnotherAccountWithTheRole(t *testing.T) {
 	n.try(t, "lead", "POST proposal/approve?id="+own, "{}").requireError(t, http.StatusForbidden, api.CodeForbidden, "you are the author")
 	n.try(t, "admin", "POST proposal/approve?id="+own, "{}").requireError(t, http.StatusForbidden, api.CodeForbidden, "role ops")
 	n.try(t, "shop", "POST proposal/reject?id="+own, "{}").requireError(t, http.StatusForbidden, api.CodeForbidden, "only its author")
-	require.NoError(t, n.backend.Accounts.Revoke(t.Context(), "lead", "ops"))
+	require.NoError(t, n.backend.Accounts.Revoke(t.Context(), n.backend.Router.Direct(), "lead", "ops"))
 	n.try(t, "lead", "POST proposal/approve?id="+other, "{}").requireError(t, http.StatusForbidden, api.CodeForbidden, "role ops")
 	n.as(t, "admin", "POST proposal/reject?id="+other, `{"reason":"nobody is left"}`)
 }
@@ -129,7 +129,7 @@ func TestProposals_AreSelectedByConfiguration(t *testing.T) {
 
 func TestProposal_ShowsContentsOnlyToReaders(t *testing.T) {
 	n := newTeam(t)
-	require.NoError(t, n.backend.Accounts.AddRule(t.Context(), "blind", "shop:*:*", "w"))
+	require.NoError(t, n.backend.Accounts.AddRule(t.Context(), n.backend.Router.Direct(), "blind", "shop:*:*", "w"))
 	require.NoError(t, n.backend.Accounts.AddUser(t.Context(), "blind", "", "blind"))
 	id := n.propose(t, "blind", "DELETE config?namespace=shop&dataId=a.yaml&propose=true&note=why", "")
 	require.NotContains(t, n.as(t, "blind", "GET proposal?contents=true&id="+id, ""), "a: 1")

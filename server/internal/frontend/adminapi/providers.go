@@ -2,6 +2,7 @@ package adminapi
 
 import (
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/internal/endpoint"
 	"rollcall/server/internal/access"
 )
@@ -49,7 +50,9 @@ func finishLogin(q *request, login api.Login) (api.Session, error) {
 }
 
 func logoutIdentity(q *request, query api.SessionsQuery, _ none) (none, error) {
-	return none{}, q.withdraw(query, func() error { return q.Backend.Accounts.LogoutIdentity(q.Context(), query.Identity) })
+	return none{}, q.withdraw(query, func(tx *consistency.Tx) error {
+		return q.Backend.Accounts.LogoutIdentity(q.Context(), tx, query.Identity)
+	})
 }
 
 func bind(q *request, query api.BindingQuery, _ none) (none, error) {
@@ -57,5 +60,7 @@ func bind(q *request, query api.BindingQuery, _ none) (none, error) {
 }
 
 func unbind(q *request, query api.BindingQuery, _ none) (none, error) {
-	return none{}, q.withdraw(query, func() error { return q.Backend.Accounts.Unbind(q.Context(), query.Role, query.Binding) })
+	return none{}, q.withdraw(query, func(tx *consistency.Tx) error {
+		return q.Backend.Accounts.Unbind(q.Context(), tx, query.Role, query.Binding)
+	})
 }

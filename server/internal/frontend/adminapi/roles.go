@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/internal/account"
 	"rollcall/internal/endpoint"
 	"rollcall/internal/text/nearest"
@@ -41,7 +42,10 @@ func (q *request) unknownNamespaces(known []string, rules ...api.Rule) (out []ap
 }
 
 func addRule(q *request, r endpoint.NewRule) (plainText, error) {
-	if err := q.Backend.Accounts.AddRule(q.Context(), r.Role, r.Resource, r.Action); err != nil {
+	err := q.decide(consistency.Everything, func(tx *consistency.Tx) error {
+		return q.Backend.Accounts.AddRule(q.Context(), tx, r.Role, r.Resource, r.Action)
+	})
+	if err != nil {
 		return "", err
 	}
 	known := q.namespaceIDs(q.Backend.Configs.Counts())
@@ -55,17 +59,17 @@ func addRule(q *request, r endpoint.NewRule) (plainText, error) {
 func removeRules(q *request, at endpoint.RuleRemoval) (plainText, error) {
 	accounts := q.Backend.Accounts
 	rule := api.Rule{Resource: orDefault(at.Resource, ""), Action: orDefault(at.Action, "")}
-	return done, q.withdraw(at, func() error {
+	return done, q.withdraw(at, func(tx *consistency.Tx) error {
 		ctx := q.Context()
 		if rule == (api.Rule{}) {
-			if err := accounts.HasOwnRole(ctx, at.Role); err != nil {
+			if err := accounts.HasOwnRole(at.Role); err != nil {
 				return err
 			}
-			return accounts.DeleteRole(ctx, at.Role)
+			return accounts.DeleteRole(ctx, tx, at.Role)
 		}
-		if err := accounts.HasRule(ctx, at.Role, rule); err != nil {
+		if err := accounts.HasRule(at.Role, rule); err != nil {
 			return err
 		}
-		return accounts.RemoveRule(ctx, at.Role, rule.Resource, rule.Action)
+		return accounts.RemoveRule(ctx, tx, at.Role, rule.Resource, rule.Action)
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/internal/endpoint"
 	"rollcall/internal/problem"
 	"rollcall/naming"
@@ -38,6 +39,7 @@ const prefix = endpoint.Prefix
 type Backend struct {
 	Audit         audit.Reader
 	Registry      *registry.Registry
+	Router        *consistency.Router
 	Baselines     baseline.Store
 	Instances     *instances.Directory
 	Configs       *appconfig.Store

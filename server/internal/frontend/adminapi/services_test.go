@@ -85,7 +85,7 @@ func TestServices_FiltersAndPages(t *testing.T) {
 func TestServicesAndNamespaces_ShowOnlyWhatTheCallerMayRead(t *testing.T) {
 	n := guarded(t)
 	stockCatalog(t, n)
-	require.NoError(t, n.backend.Accounts.AddRule(t.Context(), "carts", "shop:a:*", "r"))
+	require.NoError(t, n.backend.Accounts.AddRule(t.Context(), n.backend.Router.Direct(), "carts", "shop:a:*", "r"))
 	require.NoError(t, n.backend.Accounts.AddUser(t.Context(), "carts", "", "carts"))
 	carts := n.login(t, "carts")
 	for _, query := range []string{"namespace=shop", "namespace=*", "namespace=*&q=10.0.0.1", "namespace=shop&group=a"} {

@@ -14,7 +14,8 @@ import (
 func TestSession_DescribesTheCaller(t *testing.T) {
 	const get, data = "GET /rollcall/v1/session", `"service read","service write","configuration read","configuration write"`
 	n := guarded(t)
-	require.NoError(t, n.backend.Accounts.AddRule(t.Context(), "shop", "public:G:naming/orders", "r"))
+	require.NoError(t,
+		n.backend.Accounts.AddRule(t.Context(), n.backend.Router.Direct(), "shop", "public:G:naming/orders", "r"))
 	for want, header := range map[string]http.Header{
 		`{"user":"","roles":[],"permissions":[],"rules":[],"enforced":true}`:       nil,
 		`{"user":"nobody","roles":[],"permissions":[],"rules":[],"enforced":true}`: n.login(t, "nobody"),
@@ -30,7 +31,7 @@ func TestSession_DescribesTheCaller(t *testing.T) {
 	require.Contains(t, start(t).do(t, get, nil, nil).body, `"enforced":false`)
 
 	disabled := n.login(t, "reader")
-	require.NoError(t, n.backend.Accounts.Disable(t.Context(), "reader", true))
+	require.NoError(t, n.backend.Accounts.Disable(t.Context(), n.backend.Router.Direct(), "reader", true))
 	for _, header := range []http.Header{disabled, {"Authorization": {"Bearer wrong"}}, {"Authorization": {"Basic !!"}}, {"Authorization": {"Other x"}}} {
 		n.do(t, get, header, nil).requireError(t, 401, api.CodeUnauthenticated, "token")
 	}
@@ -55,7 +56,7 @@ func TestChangeOwnPassword_NeedsTheOldOne_AndKeepsOnlyThisSession(t *testing.T) 
 	require.NoError(t, n.backend.Accounts.AddUser(t.Context(), "ben", ""))
 	secret, err := n.backend.Accounts.AddSecret(t.Context(), "ben")
 	require.NoError(t, err)
-	require.NoError(t, n.backend.Accounts.ChangePassword(t.Context(), "ben", old))
+	require.NoError(t, n.backend.Accounts.ChangePassword(t.Context(), n.backend.Router.Direct(), "ben", old))
 	change := func(header http.Header, from, to string) response {
 		return n.send(t, "PUT /rollcall/v1/password", header, web.JSON, fmt.Sprintf(`{"oldPassword":%q,"password":%q}`, from, to))
 	}

@@ -238,7 +238,7 @@ func TestConfigPublish_FollowsSyntaxModeOfNamespace(t *testing.T) {
 		n := start(t)
 		c := n.join(t)
 		c.publish(t, "a: [", `"type":"yaml"`)
-		require.NoError(t, n.configs.SetSyntaxMode(t.Context(), "public", appconfig.SyntaxRefuse))
+		require.NoError(t, n.configs.SetSyntaxMode(t.Context(), n.router.Direct(), "public", appconfig.SyntaxRefuse))
 		for _, additions := range []string{`"type":"yaml"`, `"tag":"blue"`, `"betaIps":"127.0.0.2"`} {
 			code, text := c.with(t, nil, wire.TypeConfigPublish, publication("a: 1\nb: c: d", additions))
 			require.Equal(t, 400, code, additions)
@@ -253,7 +253,7 @@ func TestConfigPublish_SyntaxError_IsQuotedToTheAuthorOnly(t *testing.T) {
 		var audit strings.Builder
 		n := start(t)
 		n.useGuard(access.New(access.Config{Observe: true, Audit: slog.New(slog.NewTextHandler(&audit, nil))}, n.router, peernet.New("", problem.NewReporter(nil)), n.log, nil))
-		require.NoError(t, n.configs.SetSyntaxMode(t.Context(), "public", appconfig.SyntaxRefuse))
+		require.NoError(t, n.configs.SetSyntaxMode(t.Context(), n.router.Direct(), "public", appconfig.SyntaxRefuse))
 		_, text := n.join(t).with(t, nil, wire.TypeConfigPublish, publication("password: *Hunter1", ""))
 		synctest.Wait()
 		require.Contains(t, text, "Hunter1")

@@ -57,7 +57,7 @@ func TestConfigListen_NotifiesOncePermitted(t *testing.T) {
 		n := start(t)
 		ctx := t.Context()
 		n.useGuard(access.New(access.Config{Anonymous: access.AnonymousNone, TokenTTL: time.Hour}, n.router, peernet.New("", problem.NewReporter(nil)), n.log, nil))
-		require.NoError(t, n.guard.AddRule(ctx, "team", "public:g:config/a", "r"))
+		require.NoError(t, n.guard.AddRule(ctx, n.router.Direct(), "team", "public:g:config/a", "r"))
 		require.NoError(t, n.guard.AddUser(ctx, "shop", "", "team"))
 		secret, err := n.guard.AddSecret(ctx, "shop")
 		require.NoError(t, err)
@@ -68,7 +68,7 @@ func TestConfigListen_NotifiesOncePermitted(t *testing.T) {
 		n.publishConfig(t, "meanwhile")
 		require.Empty(t, c.configNotices())
 
-		require.NoError(t, n.guard.AddRule(ctx, "team", "public:g:config/*", "r"))
+		require.NoError(t, n.guard.AddRule(ctx, n.router.Direct(), "team", "public:g:config/*", "r"))
 		n.publishConfig(t, "after")
 		notices := c.configNotices()
 		for _, id := range []string{"before", "meanwhile", "after"} {

@@ -76,7 +76,7 @@ func TestConfigFuzzy_ReconnectedClientLosesWhatARestoreHasDropped(t *testing.T) 
 	bubble(t, func(t *testing.T, n *node) {
 		n.publishConfig(t, "kept")
 		restored := consistency.Update{RecordKey: consistency.RestoredRecord(), Value: []byte("1")}
-		require.NoError(t, n.router.Update(t.Context(), restored))
+		require.NoError(t, n.router.Direct().Update(t.Context(), restored))
 		c := n.join(t)
 		c.watchConfigs(t, "public>>g>>*", `,"receivedGroupKeys":["kept+g+public","later+g+public"]`)
 		require.Equal(t, []string{"diff 1/1 later+g+public -"}, words(c.notices(t, true)))
@@ -129,8 +129,8 @@ func TestConfigFuzzy_RevealsNoNameWithoutPermission(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
 		cfg, ctx := access.Config{Anonymous: access.AnonymousNone, TokenTTL: time.Hour}, t.Context()
 		n.useGuard(access.New(cfg, n.router, peernet.New("", problem.NewReporter(nil)), n.log, nil))
-		require.NoError(t, n.guard.AddRule(ctx, "routes", "public:g:config/route-*", "r"))
-		require.NoError(t, n.guard.AddRule(ctx, "services", "public:*:naming/*", "r"))
+		require.NoError(t, n.guard.AddRule(ctx, n.router.Direct(), "routes", "public:g:config/route-*", "r"))
+		require.NoError(t, n.guard.AddRule(ctx, n.router.Direct(), "services", "public:*:naming/*", "r"))
 		require.NoError(t, n.guard.AddUser(ctx, "gateway", "", "routes", "services"))
 		secret, err := n.guard.AddSecret(ctx, "gateway")
 		require.NoError(t, err)
@@ -150,11 +150,11 @@ func TestConfigFuzzy_RevealsNoNameWithoutPermission(t *testing.T) {
 		pass(first)
 		require.Empty(t, c.notices(t, true))
 
-		require.NoError(t, n.guard.Revoke(ctx, "gateway", "routes"))
+		require.NoError(t, n.guard.Revoke(ctx, n.router.Direct(), "gateway", "routes"))
 		n.publishConfig(t, "route-a")
 		problemtest.Await(t, n.status, "access-lost")
 		require.Empty(t, c.notices(t, true))
-		require.NoError(t, n.guard.Grant(ctx, "gateway", "routes"))
+		require.NoError(t, n.guard.Grant(ctx, n.router.Direct(), "gateway", "routes"))
 		problemtest.AwaitEnd(t, n.status, "access-lost")
 		require.Equal(t, []string{"route-a+g+public +"}, words(c.notices(t, true)))
 	}, limits(20, 500))

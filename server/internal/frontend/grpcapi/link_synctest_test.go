@@ -33,7 +33,7 @@ func startLinkNode(t *testing.T) linkNode {
 	n := start(t, func(cfg *Config) { cfg.Idle = time.Hour })
 	closed := access.Config{Anonymous: access.AnonymousNone, TokenTTL: time.Hour}
 	n.useGuard(access.New(closed, n.router, peernet.New("", problem.NewReporter(nil)), n.log, nil))
-	require.NoError(t, n.guard.AddRule(t.Context(), "shop", "shop:*:*", "rw"))
+	require.NoError(t, n.guard.AddRule(t.Context(), n.router.Direct(), "shop", "shop:*:*", "rw"))
 	require.NoError(t, n.guard.AddUser(t.Context(), "link", "", "shop"))
 	token, err := n.guard.AddSecret(t.Context(), "link")
 	require.NoError(t, err)
@@ -136,7 +136,7 @@ func TestLinkCoverage_IsPassedOnOnlyWithPermissionForTheWholeNamespace(t *testin
 	synctest.Test(t, func(t *testing.T) {
 		n := startLinkNode(t)
 		n.cfg.Links = links.NewBoard(fanout.New("n1", nil))
-		require.NoError(t, n.guard.AddRule(t.Context(), "cart", "shop:*:naming/cart", "rw"))
+		require.NoError(t, n.guard.AddRule(t.Context(), n.router.Direct(), "cart", "shop:*:naming/cart", "rw"))
 		require.NoError(t, n.guard.AddUser(t.Context(), "cart", "", "cart"))
 		token, err := n.guard.AddSecret(t.Context(), "cart")
 		require.NoError(t, err)

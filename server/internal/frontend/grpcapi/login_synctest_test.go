@@ -48,7 +48,7 @@ func TestCalls_NeedPermission(t *testing.T) {
 		ctx := t.Context()
 		n.useGuard(access.New(access.Config{Anonymous: access.AnonymousNone, TokenTTL: time.Hour}, n.router, peernet.New("", problem.NewReporter(nil)), n.log, nil))
 		guard := n.guard
-		require.NoError(t, guard.AddRule(ctx, "team", "public:g:naming/s", "rw"))
+		require.NoError(t, guard.AddRule(ctx, n.router.Direct(), "team", "public:g:naming/s", "rw"))
 		user := func(name string, roles ...string) map[string]string {
 			require.NoError(t, guard.AddUser(ctx, name, "", roles...))
 			secret, err := guard.AddSecret(ctx, name)
@@ -96,13 +96,13 @@ func TestCalls_NeedPermission(t *testing.T) {
 		register("10.0.0.1")
 		time.Sleep(time.Second)
 		require.Len(t, c.messages(), 1)
-		require.NoError(t, guard.Revoke(ctx, "anna", "team"))
+		require.NoError(t, guard.Revoke(ctx, n.router.Direct(), "anna", "team"))
 		register("10.0.0.2")
 		time.Sleep(time.Second)
 		require.Empty(t, c.messages())
 		code, _ = c.with(t, login, wire.TypeServiceQuery, named("s")+"}")
 		require.Equal(t, 403, code)
-		require.NoError(t, guard.Grant(ctx, "anna", "team"))
+		require.NoError(t, guard.Grant(ctx, n.router.Direct(), "anna", "team"))
 		time.Sleep(10 * time.Second)
 		require.NotEmpty(t, c.messages())
 	})
@@ -115,7 +115,7 @@ func TestCalls_ShowOnlyWhatIsAllowed(t *testing.T) {
 		ctx := t.Context()
 		n.useGuard(access.New(access.Config{Anonymous: access.AnonymousNone, TokenTTL: time.Hour}, n.router, peernet.New("", problem.NewReporter(nil)), n.log, nil))
 		n.cfg.FuzzyPatterns, n.cfg.FuzzyMatches = 10, 10
-		require.NoError(t, n.guard.AddRule(ctx, "shop", "shop:*:*", "rw"))
+		require.NoError(t, n.guard.AddRule(ctx, n.router.Direct(), "shop", "shop:*:*", "rw"))
 		require.NoError(t, n.guard.AddUser(ctx, "anna", "", "shop"))
 		secret, err := n.guard.AddSecret(ctx, "anna")
 		require.NoError(t, err)

@@ -21,7 +21,7 @@ func (n *node) secure(t *testing.T) string {
 	cfg := access.Config{Anonymous: access.AnonymousNone, TokenTTL: time.Minute}
 	n.useGuard(access.New(cfg, n.router, peernet.New("", problem.NewReporter(nil)), n.log, nil))
 	n.cfg.Idle = time.Hour
-	require.NoError(t, n.guard.AddRule(t.Context(), "team", "public:g:*", "r"))
+	require.NoError(t, n.guard.AddRule(t.Context(), n.router.Direct(), "team", "public:g:*", "r"))
 	require.NoError(t, n.guard.AddUser(t.Context(), "shop", "", "team"))
 	secret, err := n.guard.AddSecret(t.Context(), "shop")
 	require.NoError(t, err)
@@ -58,7 +58,7 @@ func TestAccess_OutlastsARoutineRotation_AndReturnsWithAnyCall(t *testing.T) {
 		require.True(t, receives())
 
 		for _, typ := range []string{wire.TypeServiceQuery, clienthook.TokenRequest} {
-			require.NoError(t, n.guard.ReplaceKeys(t.Context()))
+			require.NoError(t, n.guard.ReplaceKeys(t.Context(), n.router.Direct()))
 			require.False(t, receives())
 			require.Regexp(t, "10.0.0.7:40001.* of shop no longer", problemtest.Await(t, n.status, "access-lost").Text)
 			c.accepted(t, login(), typ, named("other")+"}")

@@ -48,11 +48,15 @@ func (q *request) selects(name, value string) bool {
 	return want == "" || want == value || blur && naming.Matches(want, value)
 }
 
-// withdrawn returns the result of a removal of access once the other nodes have it too. Such a removal can be repeated.
-func (q *request) withdrawn(result error) error {
-	if result != nil {
-		return result
+// withdraw decides a removal of access, and returns once the other nodes have it too. Such a removal can be repeated.
+func (q *request) withdraw(remove func(*consistency.Tx) error) error {
+	if err := q.decide(remove); err != nil {
+		return err
 	}
+	return q.awaitWithdrawal()
+}
+
+func (q *request) awaitWithdrawal() error {
 	if lacking := access.AwaitRemoval(q.Context(), q.operator, 0); len(lacking) > 0 {
 		pending := &access.PendingError{Nodes: lacking}
 		return nacos.Answer{Status: http.StatusServiceUnavailable, Code: wire.CodeServerError, Text: pending.Error()}
@@ -115,15 +119,20 @@ func (s *Server) changePassword(q *request) (any, error) {
 		}
 	}
 	q.pass.Audit()
-	if err := s.guard.ChangePassword(q.pass.Attribute(q.Context()), name, q.params["newPassword"]); err != nil {
+	err := q.decide(func(tx *consistency.Tx) error {
+		return s.guard.ChangePassword(q.pass.Attribute(q.Context()), tx, name, q.params["newPassword"])
+	})
+	if err != nil {
 		return nil, err
 	}
 	s.warnOfWeakPassword(q, name, q.params["newPassword"])
-	return "update user ok!", q.withdrawn(nil)
+	return "update user ok!", q.awaitWithdrawal()
 }
 
 func (s *Server) deleteUser(q *request) (any, error) {
-	return "delete user ok!", q.withdrawn(s.guard.DeleteUser(q.Context(), q.Text("username", "")))
+	return "delete user ok!", q.withdraw(func(tx *consistency.Tx) error {
+		return s.guard.DeleteUser(q.Context(), tx, q.Text("username", ""))
+	})
 }
 
 func (s *Server) users(q *request) (any, error) {
@@ -155,24 +164,23 @@ func (s *Server) grant(q *request) (any, error) {
 	if role == account.RoleAdmin {
 		return nil, &naming.InvalidError{Fault: naming.FaultAccount, Field: "role", Text: "role '" + role + "' is not permitted to create!"}
 	}
-	return "add role ok!", q.decide(consistency.Everything, func() error {
-		if s.guard.HasUser(q.Context(), name) != nil {
+	return "add role ok!", q.decide(func(tx *consistency.Tx) error {
+		if s.guard.HasUser(name) != nil {
 			return &naming.InvalidError{Fault: naming.FaultAccount, Field: "username", Text: "user '" + naming.Clip(name) + "' not found!"}
 		}
-		return s.guard.Grant(q.Context(), name, role)
+		return s.guard.Grant(q.Context(), tx, name, role)
 	})
 }
 
 // revoke takes a role from a user, or without a user from all.
 func (s *Server) revoke(q *request) (any, error) {
 	role, name := q.Text("role", ""), q.Text("username", "")
-	err := error(nil)
-	if name == "" {
-		err = s.guard.DeleteRole(q.Context(), role)
-	} else {
-		err = s.guard.Revoke(q.Context(), name, role)
-	}
-	return "delete role of user " + name + " ok!", q.withdrawn(err)
+	return "delete role of user " + name + " ok!", q.withdraw(func(tx *consistency.Tx) error {
+		if name == "" {
+			return s.guard.DeleteRole(q.Context(), tx, role)
+		}
+		return s.guard.Revoke(q.Context(), tx, name, role)
+	})
 }
 
 // bound is a role of a user.
@@ -203,17 +211,18 @@ func (s *Server) searchRoles(q *request) (any, error) {
 
 func (s *Server) addPermission(q *request) (any, error) {
 	role := q.Text("role", "")
-	return "add permission ok!", q.decide(consistency.Everything, func() error {
+	return "add permission ok!", q.decide(func(tx *consistency.Tx) error {
 		if err := s.guard.CheckRole(role); err != nil {
 			return err
 		}
-		return s.guard.AddRule(q.Context(), role, q.Text("resource", ""), q.Text("action", ""))
+		return s.guard.AddRule(q.Context(), tx, role, q.Text("resource", ""), q.Text("action", ""))
 	})
 }
 
 func (s *Server) removePermission(q *request) (any, error) {
-	err := s.guard.RemoveRule(q.Context(), q.Text("role", ""), q.Text("resource", ""), q.Text("action", ""))
-	return "delete permission ok!", q.withdrawn(err)
+	return "delete permission ok!", q.withdraw(func(tx *consistency.Tx) error {
+		return s.guard.RemoveRule(q.Context(), tx, q.Text("role", ""), q.Text("resource", ""), q.Text("action", ""))
+	})
 }
 
 // permission is a rule of a role.

@@ -34,7 +34,7 @@ func TestAccounts_ARemovalSucceedsOnlyWhenAllNodesHaveIt(t *testing.T) {
 		t.Run(route, func(t *testing.T) {
 			cluster := new(laggingCluster)
 			n, request := serve(t, cluster), route+"?"+parameters.Encode()
-			require.NoError(t, n.guard.AddRule(t.Context(), "shop", "public:*:*", "r"))
+			require.NoError(t, n.guard.AddRule(t.Context(), n.router.Direct(), "shop", "public:*:*", "r"))
 			require.NoError(t, n.guard.AddUser(t.Context(), "anna", "green-kettle-42", "shop"))
 
 			r := n.do(t, request, nil, nil)

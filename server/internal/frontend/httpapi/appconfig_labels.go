@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"regexp"
@@ -52,11 +53,11 @@ func (s *Server) readGray(q *request) (any, error) {
 		return nil, err
 	}
 	name := q.Word("grayName")
-	found, all, err := q.findRelease(k, name)
+	all, err := q.configs.Aliases(q.Context(), k)
 	if err != nil {
 		return nil, err
 	}
-	c, err := q.configs.Release(q.Context(), k, found)
+	c, err := q.configs.Release(q.Context(), k, releaseNamed(name, all))
 	switch {
 	case err != nil:
 		return nil, err
@@ -73,27 +74,27 @@ func (s *Server) stopGray(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return true, q.decide(appconfig.Scope(k), func() error {
-		name := q.Word("grayName")
-		found, all, err := q.findRelease(k, name)
-		if err != nil {
-			return err
-		}
+	name := q.Word("grayName")
+	err = q.configs.StopChosen(q.Context(), k, q.configWrite(), func(all []appconfig.Aliased) (string, error) {
+		found := releaseNamed(name, all)
 		nameless := func(a appconfig.Aliased) bool { return a.Rule.Labels != "" && a.Alias == "" }
 		if found == "" && slices.ContainsFunc(all, nameless) {
-			return unknownRelease(name, all)
+			return "", unknownRelease(name, all)
 		}
-		return q.stopRelease(k, found)
+		return found, nil
 	})
+	if errors.Is(err, appconfig.ErrNoRelease) {
+		return true, nil
+	}
+	return true, err
 }
 
-// findRelease returns the name under which the store has the release with a name or an alias; empty if there is none.
-func (q *request) findRelease(k naming.ServiceKey, name string) (found string, all []appconfig.Aliased, err error) {
-	all, err = q.configs.Aliases(q.Context(), k)
+// releaseNamed returns the name under which the store has the release with a name or an alias; empty if there is none.
+func releaseNamed(name string, all []appconfig.Aliased) string {
 	if n := slices.IndexFunc(all, func(a appconfig.Aliased) bool { return a.Is(name) }); n >= 0 {
-		found = all[n].Rule.Name()
+		return all[n].Rule.Name()
 	}
-	return found, all, err
+	return ""
 }
 
 func unknownRelease(name string, all []appconfig.Aliased) error {

@@ -49,7 +49,7 @@ func TestSearch_FiltersOfV3(t *testing.T) {
 
 func TestConfigs_EachOneNeedsItsRight(t *testing.T) {
 	n, token := guarded(t)
-	require.NoError(t, n.guard.AddRule(t.Context(), "mine", "public:g:config/mine", "rw"))
+	require.NoError(t, n.guard.AddRule(t.Context(), n.router.Direct(), "mine", "public:g:config/mine", "rw"))
 	require.NoError(t, n.guard.AddUser(t.Context(), "owner", "", "mine"))
 	admin, owner := token("admin").Get("Authorization"), token("owner")
 	login := []string{"Authorization", owner.Get("Authorization")}

@@ -117,7 +117,7 @@ func (n *node) storedConfig(t *testing.T, path string) appconfig.Version {
 
 func (n *node) addNamespace(t *testing.T, id string) {
 	t.Helper()
-	require.NoError(t, n.registry.CreateNamespace(t.Context(), naming.Namespace{ID: id, Name: id}))
+	require.NoError(t, n.registry.CreateNamespace(t.Context(), n.router.Direct(), naming.Namespace{ID: id, Name: id}))
 }
 
 func TestExport_ListsAnEmptyAppName(t *testing.T) {
@@ -186,7 +186,7 @@ func TestImport_HandMadeZipAndUnrecognizedEntries(t *testing.T) {
 
 func TestImport_RefusalsWriteNothing(t *testing.T) {
 	n := start(t)
-	require.NoError(t, n.backend.Configs.SetSyntaxMode(t.Context(), "public", appconfig.SyntaxRefuse))
+	require.NoError(t, n.backend.Configs.SetSyntaxMode(t.Context(), n.router.Direct(), "public", appconfig.SyntaxRefuse))
 	with := func(name, content string) []string { return []string{"file", zipOf(t, "g/good", "1", name, content)} }
 	good := with("g/b", "1")
 	for _, x := range []struct {
@@ -248,7 +248,7 @@ func TestImport_LoginInAnyPlace(t *testing.T) {
 
 func TestTransfer_NeedsTheRightToEachConfiguration(t *testing.T) {
 	n, token := guarded(t)
-	require.NoError(t, n.guard.AddRule(t.Context(), "team", "public:mine:*", "rw"))
+	require.NoError(t, n.guard.AddRule(t.Context(), n.router.Direct(), "team", "public:mine:*", "rw"))
 	require.NoError(t, n.guard.AddUser(t.Context(), "team", "", "team"))
 	team := token("team")
 	mine, other := n.putConfig(t, "public/mine/a", appconfig.Config{Content: "1"}), n.putConfig(t, "public/other/a", appconfig.Config{Content: "2"})

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 
-	"rollcall/consistency"
 	"rollcall/internal/config/contents"
 
 	"rollcall/internal/config/attribute"
@@ -129,11 +129,11 @@ func (s *Server) removeConfig(q *request) (any, error) {
 		}
 	}
 	if tag != "" && q.isV3() { // Nacos takes it for the name of a release
-		found, _, err := q.findRelease(k, tag)
+		all, err := q.configs.Aliases(q.Context(), k)
 		if err != nil {
 			return nil, err
 		}
-		if gray.Named(found).Labels != "" {
+		if found := releaseNamed(tag, all); gray.Named(found).Labels != "" {
 			return true, q.stopRelease(k, found)
 		}
 	}
@@ -162,20 +162,12 @@ func (s *Server) removeConfigs(q *request) (any, error) {
 			namespace = q.configNamespace()
 		}
 	}
-	err = q.decide(consistency.Everything, func() error {
+	err = q.configs.RemoveChosen(q.Context(), q.configWrite(), func() ([]naming.ServiceKey, error) {
 		keys, err := q.configsByID(ids, namespace, access.WriteConfig)
-		if err != nil {
-			return err
-		}
-		for _, k := range keys {
-			if err := q.configs.Remove(q.Context(), k, q.configWrite()); err != nil {
-				return q.configFault(err)
-			}
-		}
-		return nil
+		return slices.Collect(maps.Values(keys)), err
 	})
 	if err != nil {
-		return nil, err
+		return nil, q.configFault(err)
 	}
 	if q.version == 1 {
 		return answer{http.StatusOK, jsonText, restResult(true)}, nil

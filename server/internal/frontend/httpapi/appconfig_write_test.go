@@ -20,7 +20,7 @@ func TestPublish_FollowsTheSyntaxModeOfTheNamespace(t *testing.T) {
 	n := start(t)
 	for _, path := range []string{"/nacos/v1/cs/configs", "/nacos/v2/cs/config", "/nacos/v3/admin/cs/config", "/v3/console/cs/config"} {
 		publish := func(mode appconfig.SyntaxMode, tag string) response {
-			require.NoError(t, n.backend.Configs.SetSyntaxMode(t.Context(), "public", mode))
+			require.NoError(t, n.backend.Configs.SetSyntaxMode(t.Context(), n.router.Direct(), "public", mode))
 			return n.do(t, "POST "+path+keyA, nil, url.Values{"type": {"json"}, "tag": {tag}, "content": {"{\n  " + string(mode) + " " + path}})
 		}
 		quiet := publish(appconfig.SyntaxOff, "")
@@ -42,7 +42,7 @@ func TestPublish_FollowsTheSyntaxModeOfTheNamespace(t *testing.T) {
 
 func TestPublish_UnknownType_IsCheckedAsTheStoredType(t *testing.T) {
 	n := start(t)
-	require.NoError(t, n.backend.Configs.SetSyntaxMode(t.Context(), "public", appconfig.SyntaxRefuse))
+	require.NoError(t, n.backend.Configs.SetSyntaxMode(t.Context(), n.router.Direct(), "public", appconfig.SyntaxRefuse))
 	for _, c := range []struct {
 		kind, content string
 		status        int
@@ -68,7 +68,7 @@ func TestPublish_AuditHasRefusalsWithoutContents(t *testing.T) {
 	n.useGuard(access.New(access.Config{Observe: true, Audit: slog.New(slog.NewTextHandler(&audit, nil))}, n.router, peernet.New("", problem.NewReporter(nil)), problem.NewReporter(nil), nil))
 	stop := n.run(t)
 	n.publishConfigs(t, "a")
-	require.NoError(t, n.backend.Configs.SetSyntaxMode(t.Context(), "public", appconfig.SyntaxRefuse))
+	require.NoError(t, n.backend.Configs.SetSyntaxMode(t.Context(), n.router.Direct(), "public", appconfig.SyntaxRefuse))
 	const publish = "POST /nacos/v2/cs/config" + keyA
 	require.Contains(t, n.do(t, publish, nil, url.Values{"type": {"xml"}, "content": {"<s3cret></b>"}}).body, "s3cret")
 	require.Equal(t, http.StatusConflict, n.do(t, publish+"&content=2&casMd5=0", nil, nil).status)

@@ -33,7 +33,7 @@ func guarded(t *testing.T) (n *node, token func(name string) http.Header) {
 	}, n.router, peernet.New("", problem.NewReporter(nil)), problem.NewReporter(nil), nil))
 	n.run(t)
 	ctx := t.Context()
-	require.NoError(t, n.guard.AddRule(ctx, "shop", "shop:*:*", "rw"))
+	require.NoError(t, n.guard.AddRule(ctx, n.router.Direct(), "shop", "shop:*:*", "rw"))
 	for name, roles := range map[string][]string{"nobody": nil, "reader": {account.RoleReader}, "shop": {"shop"}, "admin": {account.RoleAdmin}} {
 		require.NoError(t, n.guard.AddUser(ctx, name, "", roles...))
 	}

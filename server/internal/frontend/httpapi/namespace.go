@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/appconfig"
@@ -137,7 +139,7 @@ func (q *request) namespaceForm(id, name string) naming.Namespace {
 }
 
 func (s *Server) createNamespaceV1(q *request) (any, error) {
-	err := q.registry.CreateNamespace(q.Context(), q.namespaceForm("customNamespaceId", "namespaceName"))
+	err := q.addNamespace(q.namespaceForm("customNamespaceId", "namespaceName"))
 	if faulty(err, naming.FaultNamespaceExists) {
 		return false, nil
 	}
@@ -149,7 +151,7 @@ func (s *Server) updateNamespaceV1(q *request) (any, error) {
 	if naming.CheckNamespaceName(n.Name) != nil {
 		return false, nil //nolint:nilerr // the protocol reports the error in this way
 	}
-	err := q.registry.UpdateNamespace(q.Context(), n)
+	err := q.replaceNamespace(n)
 	if faulty(err, naming.FaultNamespaceUnknown, naming.FaultNamespace) {
 		return false, nil
 	}
@@ -174,7 +176,7 @@ func (s *Server) createNamespace(q *request) (any, error) {
 			return nil, invalid("namespaceName", "namespaceName ["+naming.Clip(n.Name)+"] contains illegal char")
 		}
 	}
-	err := q.registry.CreateNamespace(q.Context(), n)
+	err := q.addNamespace(n)
 	if strings.Contains(q.URL.Path, "/v2/") && faulty(err, naming.FaultNamespaceExists) && n.ID != naming.DefaultNamespace {
 		err = invalid("namespaceId", "the namespaceId is existed, namespaceId: "+n.ID)
 	}
@@ -182,11 +184,13 @@ func (s *Server) createNamespace(q *request) (any, error) {
 }
 
 func (s *Server) updateNamespace(q *request) (any, error) {
-	return true, q.registry.UpdateNamespace(q.Context(), q.namespaceForm("namespaceId", "namespaceName"))
+	return true, q.replaceNamespace(q.namespaceForm("namespaceId", "namespaceName"))
 }
 
 func (s *Server) deleteNamespace(q *request) (any, error) {
-	return true, q.registry.DeleteNamespace(q.Context(), q.Text("namespaceId", ""))
+	return true, q.decide(func(tx *consistency.Tx) error {
+		return q.registry.DeleteNamespace(q.Context(), tx, q.Text("namespaceId", ""))
+	})
 }
 
 func (s *Server) countNamespace(q *request) (any, error) {
@@ -198,4 +202,14 @@ func (s *Server) countNamespace(q *request) (any, error) {
 
 func (s *Server) namespaceExists(q *request) (any, error) {
 	return q.hasNamespace(q.Text("customNamespaceId", ""))
+}
+
+func (q *request) addNamespace(n naming.Namespace) error {
+	return q.decide(func(tx *consistency.Tx) error { return q.registry.CreateNamespace(q.Context(), tx, n) })
+}
+
+// replaceNamespace replaces the name and the description of a namespace.
+func (q *request) replaceNamespace(n naming.Namespace) error {
+	c := api.NamespaceChange{Name: &n.Name, Description: &n.Description}
+	return q.decide(func(tx *consistency.Tx) error { return q.registry.ChangeNamespace(q.Context(), tx, n.ID, c) })
 }

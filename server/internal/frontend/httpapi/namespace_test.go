@@ -15,7 +15,7 @@ import (
 func restricted(t *testing.T, resource string) (n *node, user http.Header) {
 	t.Helper()
 	n, token := guarded(t)
-	require.NoError(t, n.guard.AddRule(t.Context(), "team", resource, "r"))
+	require.NoError(t, n.guard.AddRule(t.Context(), n.router.Direct(), "team", resource, "r"))
 	require.NoError(t, n.guard.AddUser(t.Context(), "team", "", "team"))
 	admin := token("admin").Get("Authorization")
 	for _, namespace := range []string{"shop", "bank"} {

@@ -43,7 +43,7 @@ func TestRefusedRegistration_EndsWithASuccess(t *testing.T) {
 func TestRefusedRegistration_WithoutPermissionIsANotice(t *testing.T) {
 	n := start(t)
 	n.useGuard(access.New(access.Config{Anonymous: access.AnonymousNone}, n.router, peernet.New("", problem.NewReporter(nil)), n.log, nil))
-	require.NoError(t, n.guard.AddRule(t.Context(), "team", "public:*:naming/own", "rw"))
+	require.NoError(t, n.guard.AddRule(t.Context(), n.router.Direct(), "team", "public:*:naming/own", "rw"))
 	require.NoError(t, n.guard.AddUser(t.Context(), "anna", "", "team"))
 	secret, err := n.guard.AddSecret(t.Context(), "anna")
 	require.NoError(t, err)

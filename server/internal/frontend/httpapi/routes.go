@@ -36,15 +36,9 @@ type request struct {
 // Context returns the context of the request, which names its actor once it has passed the gate.
 func (q *request) Context() context.Context { return q.ctx }
 
-// decide runs a handler's checks and writes as one decision, whose context the request has meanwhile; see
-// [consistency.Router.Decide].
-func (q *request) decide(scope consistency.Scope, change func() error) error {
-	outer := q.ctx
-	defer func() { q.ctx = outer }()
-	return q.registry.Decide(outer, scope, func(ctx context.Context) error {
-		q.ctx = ctx
-		return change()
-	})
+// decide runs a handler's checks and writes as one decision about all data; see [consistency.Router.Decide].
+func (q *request) decide(change func(*consistency.Tx) error) error {
+	return q.registry.Decide(q.Context(), consistency.Everything, change)
 }
 
 // written is the result of a handler that has written its response.

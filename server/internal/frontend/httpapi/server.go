@@ -41,7 +41,7 @@ type Registry interface {
 	DeleteService(ctx context.Context, svc naming.ServiceKey) error
 
 	AwaitConsistent(ctx context.Context) error
-	Decide(ctx context.Context, scope consistency.Scope, change func(context.Context) error) error
+	Decide(ctx context.Context, scope consistency.Scope, change func(*consistency.Tx) error) error
 
 	UpdateCluster(ctx context.Context, svc naming.ServiceKey, cluster string, c naming.Cluster, tls naming.TLSChoice) error
 	SetHealth(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, healthy bool) error
@@ -55,9 +55,9 @@ type Registry interface {
 
 	Namespaces() []naming.Namespace
 	Namespace(id string) (naming.Namespace, error)
-	CreateNamespace(ctx context.Context, n naming.Namespace) error
-	UpdateNamespace(ctx context.Context, n naming.Namespace) error
-	DeleteNamespace(ctx context.Context, id string) error
+	CreateNamespace(ctx context.Context, tx *consistency.Tx, n naming.Namespace) error
+	ChangeNamespace(ctx context.Context, tx *consistency.Tx, id string, c api.NamespaceChange) error
+	DeleteNamespace(ctx context.Context, tx *consistency.Tx, id string) error
 
 	IDs() (current, worker uint64)
 	Counts() naming.Counts

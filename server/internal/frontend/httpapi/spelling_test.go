@@ -36,7 +36,9 @@ func TestAddress_ThatIsNoneIsRefusedButStaysRemovable(t *testing.T) {
 	svc := naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"}
 	for _, ip := range []string{"127.0.0.1:80", "http://127.0.0.1", "127。0。0。1", "[127.0.0.1]", "[::1", "::1::", "a..b", "a,b", "${host}"} {
 		stored := host(ip, func(i *naming.Instance) { i.Ephemeral = false })
-		require.NoError(t, n.router.Publish(t.Context(), false, consistency.Publication{Service: svc, Publisher: stored.Key().Address(), Instances: []*naming.Instance{stored}}))
+		require.NoError(t, n.router.Direct().Publish(t.Context(), consistency.Publication{
+			Service: svc, Publisher: stored.Key().Address(), Instances: []*naming.Instance{stored},
+		}))
 		at := " /nacos/v1/ns/instance?serviceName=g@@s&port=80&ephemeral=false&ip=" + url.QueryEscape(ip)
 		require.Equal(t, http.StatusBadRequest, n.do(t, "POST"+at, nil, nil).status, ip)
 		require.Equal(t, http.StatusOK, n.do(t, "GET"+at, nil, nil).status, ip)

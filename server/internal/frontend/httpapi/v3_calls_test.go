@@ -42,7 +42,7 @@ func TestLookupV3_UnknownType_RecommendsNoRefusedType(t *testing.T) {
 
 func TestPermission_ResourceWithoutAKind_IsToldBothKinds(t *testing.T) {
 	n := start(t)
-	require.NoError(t, n.guard.AddRule(t.Context(), "shop", "shop:*:*", "r"))
+	require.NoError(t, n.guard.AddRule(t.Context(), n.router.Direct(), "shop", "shop:*:*", "r"))
 	r := n.do(t, "POST /nacos/v3/auth/permission?role=shop&action=r&resource=shop:G:db.yaml", nil, nil)
 	require.Equal(t, http.StatusBadRequest, r.status)
 	require.Regexp(t, "naming/SERVICE.*config/DATAID", r.body)

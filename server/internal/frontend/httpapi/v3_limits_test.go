@@ -66,7 +66,7 @@ func TestConfigV3_ParameterOfAGrayRelease_NeverChangesTheMainContent(t *testing.
 
 func TestAccountsV3_SearchMode_HasAnyLetterCase(t *testing.T) {
 	n := start(t)
-	require.NoError(t, n.guard.AddRule(t.Context(), "anna", "shop:*:*", "r"))
+	require.NoError(t, n.guard.AddRule(t.Context(), n.router.Direct(), "anna", "shop:*:*", "r"))
 	require.NoError(t, n.guard.AddUser(t.Context(), "anna", "", "anna"))
 	for _, list := range []string{"user", "role", "permission"} {
 		for search, want := range map[string]int{"BLUR": 1, "blur": 1, "accurate": 0, "": 0} {

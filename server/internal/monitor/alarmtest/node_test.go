@@ -62,8 +62,12 @@ func (w *week) startNode(t *testing.T, receiver http.RoundTripper) {
 	heartbeats := presence.New(presence.Config{}, consistency.NewRouter(unused, records), unused, wheel, drain, w.log.Logger)
 	services := registry.New(registry.Config{}, router, heartbeats, wheel, drain, engine,
 		registry.Standalone{Clock: unused}, nil, w.log, metrics)
-	require.NoError(t, services.CreateNamespace(t.Context(), naming.Namespace{ID: "prod", Name: "prod", Production: new(true)}))
-	require.NoError(t, services.CreateNamespace(t.Context(), naming.Namespace{ID: "dev", Name: "dev", Production: new(false)}))
+	require.NoError(t, services.CreateNamespace(t.Context(), router.Direct(), naming.Namespace{
+		ID: "prod", Name: "prod", Production: new(true),
+	}))
+	require.NoError(t, services.CreateNamespace(t.Context(), router.Direct(), naming.Namespace{
+		ID: "dev", Name: "dev", Production: new(false),
+	}))
 	guard := access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", w.log), w.log, nil)
 	w.configs = appconfig.New(router, guard, appconfig.DefaultLimits(), w.log, nil)
 	records.Listen(w.configs.Changed)
@@ -92,7 +96,7 @@ func (w *week) startNode(t *testing.T, receiver http.RoundTripper) {
 	file := write("webhooks.yaml", "team:\n  type: standard\n  url-file: "+write("url", "http://127.0.0.1/")+
 		"\n  secret-file: "+write("secret", "whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIz"))
 	webhooks, err := webhook.New(file, webhook.Sources{
-		Records: router, Leads: func() uint64 { return 1 }, Audit: func() audit.View { return nil },
+		Records: records, Leads: func() uint64 { return 1 }, Audit: func() audit.View { return nil },
 		Problems: w.reporter.Latest.Listing, Transport: receiver,
 	}, nodes, w.log)
 	require.NoError(t, err)

@@ -58,7 +58,9 @@ func TestLog_DescribesRecordsWithoutSecrets(t *testing.T) {
 	dir := t.TempDir()
 	n, svc, i := cluster{}.start(t, "n1", dir), key("orders"), naming.NewInstance("127.0.0.1", 80)
 	i.Ephemeral = false
-	require.NoError(t, n.router.Publish(t.Context(), false, consistency.Publication{Service: svc, Publisher: "p", Instances: []*naming.Instance{&i}}))
+	require.NoError(t, n.router.Direct().Publish(t.Context(), consistency.Publication{
+		Service: svc, Publisher: "p", Instances: []*naming.Instance{&i},
+	}))
 	override, verdict := consistency.OverrideKey(svc, i.Key()), consistency.VerdictKey(svc, i.Key())
 	settings := consistency.RecordKey{Collection: consistency.CollectionSettings, Service: svc}
 	clusters := consistency.RecordKey{Collection: consistency.CollectionClusters, Service: svc, Name: "DEFAULT"}
@@ -88,7 +90,9 @@ func TestLog_DescribesRecordsWithoutSecrets(t *testing.T) {
 		{settings, "-", "service-removed|protectThreshold=0.1||"},
 	} {
 		began := time.Now()
-		require.NoError(t, n.router.Update(t.Context(), consistency.Update{RecordKey: step.key, Value: []byte(step.value), Delete: step.value == "-"}))
+		require.NoError(t, n.router.Direct().Update(t.Context(), consistency.Update{
+			RecordKey: step.key, Value: []byte(step.value), Delete: step.value == "-",
+		}))
 		require.Equal(t, step.want, n.summary(t, began), step.value)
 	}
 	n.stop()

@@ -59,7 +59,7 @@ func TestTracker_OnlyCrashesCountAsLost(t *testing.T) {
 	}
 	override := func(f *fixture, o naming.Override) {
 		for _, port := range ports {
-			require.NoError(f.t, f.router.Set(f.t.Context(), consistency.OverrideKey(orders(), at(port).Key()), nil, o))
+			require.NoError(f.t, f.router.Direct().Set(f.t.Context(), consistency.OverrideKey(orders(), at(port).Key()), nil, o))
 		}
 	}
 	for name, c := range map[string]struct {

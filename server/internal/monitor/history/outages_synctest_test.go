@@ -51,7 +51,7 @@ func TestTracker_ReportsEachCause(t *testing.T) {
 	}
 	override := func(o naming.Override) func(*fixture) {
 		return func(f *fixture) {
-			require.NoError(f.t, f.router.Set(f.t.Context(), consistency.OverrideKey(orders(), i.Key()), nil, o))
+			require.NoError(f.t, f.router.Direct().Set(f.t.Context(), consistency.OverrideKey(orders(), i.Key()), nil, o))
 		}
 	}
 	for want, stop := range map[string]func(*fixture){
@@ -92,11 +92,11 @@ func TestTracker_ProtectedInstancesAreInTraffic(t *testing.T) {
 		n1 := f.start("n1")
 		f.call("n1", "a")
 		settings := consistency.RecordKey{Collection: consistency.CollectionSettings, Service: orders()}
-		require.NoError(t, f.router.Set(t.Context(), settings, nil, naming.Settings{ProtectThreshold: 0.5}))
+		require.NoError(t, f.router.Direct().Set(t.Context(), settings, nil, naming.Settings{ProtectThreshold: 0.5}))
 		require.Empty(t, outages(n1), "settings are no instance")
 		f.publish(orders(), "p", 0, new(naming.NewInstance("127.0.0.1", 80)).With(func(i *naming.Instance) { i.Healthy = false }))
 		require.Empty(t, outages(n1))
-		require.NoError(t, f.router.Update(t.Context(), consistency.Update{RecordKey: settings, Delete: true}))
+		require.NoError(t, f.router.Direct().Update(t.Context(), consistency.Update{RecordKey: settings, Delete: true}))
 		require.Len(t, outages(n1), 1)
 	})
 }

@@ -82,7 +82,8 @@ func (t *Tracker) store() error {
 		if d == r.downtime {
 			continue
 		}
-		if err := t.router.Set(ctx, keyOf(k), &r.version, d); err != nil && !errors.Is(err, consistency.ErrConflict) {
+		if err := t.router.Direct().Set(ctx, keyOf(k), &r.version,
+			d); err != nil && !errors.Is(err, consistency.ErrConflict) {
 			return err
 		}
 	}
@@ -134,7 +135,9 @@ func (t *Tracker) remove(ctx context.Context, records []record) error {
 	ctx, cancel := context.WithTimeout(ctx, interval)
 	defer cancel()
 	for _, r := range records {
-		err := t.router.Update(ctx, consistency.Update{RecordKey: keyOf(r.Service), Delete: true, IfVersion: &r.version})
+		err := t.router.Direct().Update(ctx, consistency.Update{
+			RecordKey: keyOf(r.Service), Delete: true, IfVersion: &r.version,
+		})
 		if err != nil && !errors.Is(err, consistency.ErrConflict) {
 			return err
 		}
@@ -151,10 +154,12 @@ func (t *Tracker) Dismiss(ctx context.Context, k naming.ServiceKey) bool {
 
 // DismissOutage hides the present outage of a service at all nodes. A later one is reported again. It needs a quorum.
 func (t *Tracker) DismissOutage(ctx context.Context, k naming.ServiceKey) error {
-	return t.router.Decide(ctx, consistency.Everything, func(ctx context.Context) error { return t.dismissOutage(ctx, k) })
+	return t.router.Decide(ctx, consistency.Everything, func(tx *consistency.Tx) error {
+		return t.dismissOutage(ctx, tx, k)
+	})
 }
 
-func (t *Tracker) dismissOutage(ctx context.Context, k naming.ServiceKey) error {
+func (t *Tracker) dismissOutage(ctx context.Context, tx *consistency.Tx, k naming.ServiceKey) error {
 	answers, _ := t.askOutages.AskAll(ctx, fanout.Timeout, outageQuestion{All: true})
 	reports := slices.DeleteFunc(flatten(answers), func(r Report) bool { return r.Downtime.Service != k })
 	if len(reports) == 0 {
@@ -166,7 +171,7 @@ func (t *Tracker) dismissOutage(ctx context.Context, k naming.ServiceKey) error 
 	if err != nil {
 		return fmt.Errorf("encode outage: %w", err)
 	}
-	return t.router.Update(ctx, consistency.Update{RecordKey: keyOf(k), Value: value, Note: new(DismissalNote(k))})
+	return tx.Update(ctx, consistency.Update{RecordKey: keyOf(k), Value: value, Note: new(DismissalNote(k))})
 }
 
 // ActionDismissed is the action of a [DismissalNote].

@@ -64,7 +64,8 @@ func TestTimeline_MarksPublicationsDrainsAndNewVersions(t *testing.T) {
 		}
 		for port := range 2 {
 			drained := naming.Override{Enabled: new(false), Drained: new(naming.Drained)}
-			require.NoError(t, f.router.Set(t.Context(), consistency.OverrideKey(orders(), at(port).Key()), nil, drained))
+			require.NoError(t,
+				f.router.Direct().Set(t.Context(), consistency.OverrideKey(orders(), at(port).Key()), nil, drained))
 		}
 		pass(time.Second)
 		send(n1, 8, 2, 3)

@@ -127,15 +127,15 @@ func (r *Reporter) Mute(
 	ctx context.Context, reader Reader, scope func(problem.Subject) bool,
 	code api.ProblemCode, subject naming.ServiceKey, lasts time.Duration,
 ) (result api.Mute, err error) {
-	err = r.from.Records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) (err error) {
-		result, err = r.mute(ctx, reader, scope, code, subject, lasts)
+	err = r.from.Records.UntilUnchanged(ctx, consistency.Everything, func(tx *consistency.Tx) (err error) {
+		result, err = r.mute(ctx, tx, reader, scope, code, subject, lasts)
 		return err
 	})
 	return result, err
 }
 
 func (r *Reporter) mute(
-	ctx context.Context, reader Reader, scope func(problem.Subject) bool,
+	ctx context.Context, tx *consistency.Tx, reader Reader, scope func(problem.Subject) bool,
 	code api.ProblemCode, subject naming.ServiceKey, lasts time.Duration,
 ) (api.Mute, error) {
 	result := api.Mute{Code: code, Subject: subject.Name}
@@ -171,11 +171,13 @@ func (r *Reporter) mute(
 		return result, ErrNotMuted
 	}
 	wholeCode := !named && scope == nil
-	return result, r.storeMute(ctx, result, chosen, wholeCode)
+	return result, r.storeMute(ctx, tx, result, chosen, wholeCode)
 }
 
 // storeMute applies a change to the chosen findings. With wholeCode, the end of a mute applies to all subjects.
-func (r *Reporter) storeMute(ctx context.Context, change api.Mute, chosen []finding, wholeCode bool) error {
+func (r *Reporter) storeMute(
+	ctx context.Context, tx *consistency.Tx, change api.Mute, chosen []finding, wholeCode bool,
+) error {
 	key := consistency.RecordKey{Collection: collectionMutes, Name: string(change.Code)}
 	record := r.from.Records.Record(key)
 	m := readMute(record.Value)
@@ -204,5 +206,5 @@ func (r *Reporter) storeMute(ctx context.Context, change api.Mute, chosen []find
 	if !u.Delete {
 		u.Value, _ = json.Marshal(m) // plain values have no error
 	}
-	return r.from.Records.Update(ctx, u)
+	return tx.Update(ctx, u)
 }

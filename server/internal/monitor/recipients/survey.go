@@ -72,7 +72,7 @@ func (m *Matcher) localAddresses(_ context.Context, q addressQuestion) (addresse
 
 // survey collects the clients of this node at some addresses.
 type survey struct {
-	store     consistency.Store
+	store     consistency.Reader
 	addresses map[string]bool
 	clients   map[string]*client // by connection, by the ip:port of a heartbeat, or by idOf
 }

@@ -92,16 +92,16 @@ func (v *Vault) report() (plain bool) {
 // Migrate encrypts all credentials that are stored as plain text.
 func (v *Vault) Migrate(ctx context.Context) error {
 	ctx = consistency.WithActor(ctx, "") // no entry in the audit
-	return v.records.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
+	return v.records.UntilUnchanged(ctx, consistency.Everything, func(tx *consistency.Tx) error {
 		for r, c := range checks(v.records) {
 			if c.Encrypted != "" {
 				continue
 			}
-			ring, err := v.ringForWrite(ctx)
+			ring, err := v.ringForWrite(ctx, tx)
 			if err != nil {
 				return err
 			}
-			if err := store(ctx, v.records, ring, r, c); err != nil {
+			if err := store(ctx, tx, ring, r, c); err != nil {
 				return err
 			}
 		}
@@ -111,10 +111,10 @@ func (v *Vault) Migrate(ctx context.Context) error {
 
 // Rotate encrypts the credentials that need a previous key of the ring with the newest one. After
 // [consistency.ErrConflict], call it again before the previous keys are dropped.
-func Rotate(ctx context.Context, records Records, ring *datakey.Ring) error {
+func Rotate(ctx context.Context, tx *consistency.Tx, records Records, ring *datakey.Ring) error {
 	for r, stored := range checks(records) {
 		if c, stale, _ := decrypt(ring, r.RecordKey, stored); stale {
-			if err := store(ctx, records, ring, r, c); err != nil {
+			if err := store(ctx, tx, ring, r, c); err != nil {
 				return err
 			}
 		}
@@ -122,8 +122,8 @@ func Rotate(ctx context.Context, records Records, ring *datakey.Ring) error {
 	return nil
 }
 
-func store(ctx context.Context, records Records, ring *datakey.Ring, r consistency.Record, c naming.Checker) error {
+func store(ctx context.Context, tx *consistency.Tx, ring *datakey.Ring, r consistency.Record, c naming.Checker) error {
 	u := setChecker(r, encrypt(ring, r.RecordKey, c))
 	u.With = []consistency.Update{ring.Unchanged()}
-	return records.Update(ctx, u)
+	return tx.Update(ctx, u)
 }

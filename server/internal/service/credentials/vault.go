@@ -15,8 +15,7 @@ type Records interface {
 	Services(namespace string) []naming.ServiceKey
 	Record(k consistency.RecordKey) consistency.Record
 	Records(svc naming.ServiceKey, collection string) []consistency.Record
-	Update(ctx context.Context, u consistency.Update) error
-	UntilUnchanged(ctx context.Context, scope consistency.Scope, write func(context.Context) error) error
+	UntilUnchanged(ctx context.Context, scope consistency.Scope, write func(*consistency.Tx) error) error
 }
 
 // Vault encrypts and decrypts the credentials of checks. Safe for concurrent use.
@@ -42,12 +41,12 @@ func (v *Vault) ring() (*datakey.Ring, error) {
 
 // ringForWrite returns a ring with a key. If there is none yet, it creates one and returns
 // [consistency.ErrConflict], so that the caller starts again.
-func (v *Vault) ringForWrite(ctx context.Context) (*datakey.Ring, error) {
+func (v *Vault) ringForWrite(ctx context.Context, tx *consistency.Tx) (*datakey.Ring, error) {
 	ring, err := v.ring()
 	if err != nil || ring.Version != 0 {
 		return ring, err
 	}
-	if err := datakey.Create(ctx, v.keys); err != nil {
+	if err := datakey.Create(ctx, tx, v.keys); err != nil {
 		return nil, err
 	}
 	return nil, consistency.ErrConflict
@@ -74,7 +73,8 @@ func (v *Vault) decrypt(k consistency.RecordKey, stored naming.Checker) (naming.
 
 // Encrypt returns the form in which the checker next replaces a stored one, and the conditions of that write. The write
 // must also depend on the version of the stored one, and be repeated after [consistency.ErrConflict].
-func (v *Vault) Encrypt(ctx context.Context, k consistency.RecordKey, stored, next naming.Checker,
+func (v *Vault) Encrypt(
+	ctx context.Context, tx *consistency.Tx, k consistency.RecordKey, stored, next naming.Checker,
 ) (_ naming.Checker, conditions []consistency.Update, err error) {
 	next.Encrypted = ""
 	previous, unreadable := v.decrypt(k, stored)
@@ -88,7 +88,7 @@ func (v *Vault) Encrypt(ctx context.Context, k consistency.RecordKey, stored, ne
 	case !next.HasCredentials():
 		return next, nil, nil
 	}
-	ring, err := v.ringForWrite(ctx)
+	ring, err := v.ringForWrite(ctx, tx)
 	if err != nil {
 		return next, nil, err
 	}

@@ -31,8 +31,8 @@ func (f *fixture) DataKey() (secret []byte, version uint64, err error) {
 	return r.Value, r.Version, nil
 }
 
-func (f *fixture) SetDataKey(ctx context.Context, secret []byte, ifVersion uint64) error {
-	return f.Update(ctx, consistency.Update{RecordKey: consistency.DataKeyRecord(), Value: secret, IfVersion: &ifVersion})
+func (f *fixture) SetDataKey(ctx context.Context, tx *consistency.Tx, secret []byte, ifVersion uint64) error {
+	return tx.Update(ctx, consistency.Update{RecordKey: consistency.DataKeyRecord(), Value: secret, IfVersion: &ifVersion})
 }
 
 func key(service string) consistency.RecordKey {
@@ -46,9 +46,10 @@ func mysql() naming.Checker {
 // write returns the update that stores a checker.
 func (f *fixture) write(t *testing.T, service string, c naming.Checker) (u consistency.Update) {
 	t.Helper()
-	require.NoError(t, f.UntilUnchanged(t.Context(), consistency.Everything, func(ctx context.Context) (err error) {
+	require.NoError(t, f.UntilUnchanged(t.Context(), consistency.Everything, func(tx *consistency.Tx) (err error) {
 		cluster := naming.Cluster{CheckPort: 81}
-		if cluster.Checker, u.With, err = f.vault.Encrypt(t.Context(), key(service), checkerOf(f.Record(key(service))), c); err != nil {
+		stored := checkerOf(f.Record(key(service)))
+		if cluster.Checker, u.With, err = f.vault.Encrypt(t.Context(), tx, key(service), stored, c); err != nil {
 			return err
 		}
 		u.RecordKey = key(service)
@@ -67,7 +68,7 @@ func TestVault_StoredPlainText_IsEncrypted(t *testing.T) {
 	f := newFixture()
 	plain, err := json.Marshal(naming.Cluster{CheckPort: 81, Checker: mysql()})
 	require.NoError(t, err)
-	require.NoError(t, f.Update(t.Context(), consistency.Update{RecordKey: key("db"), Value: plain}))
+	require.NoError(t, f.Direct().Update(t.Context(), consistency.Update{RecordKey: key("db"), Value: plain}))
 	require.Equal(t, mysql(), f.read("db"))
 
 	require.NoError(t, f.vault.Migrate(t.Context()))
@@ -87,24 +88,24 @@ func TestVault_CiphertextOfAnotherCheck_IsNotDecrypted(t *testing.T) {
 	f := newFixture()
 	u := f.write(t, "db", mysql())
 	u.RecordKey = key("other")
-	require.NoError(t, f.Update(t.Context(), u))
+	require.NoError(t, f.Direct().Update(t.Context(), u))
 	require.Equal(t, naming.HiddenPassword, f.read("other").Password)
 	require.NotEmpty(t, f.read("other").Encrypted)
 }
 
 func TestRotate_NoCheckNeedsThePreviousKey_AndALateWriteWithItFails(t *testing.T) {
 	f := newFixture()
-	require.NoError(t, f.Update(t.Context(), f.write(t, "db", mysql())))
+	require.NoError(t, f.Direct().Update(t.Context(), f.write(t, "db", mysql())))
 	late := f.write(t, "late", mysql())
 	previous, version, _ := f.DataKey()
 	before := Decrypted(f.Record(key("db")), previous)
 	next := datakey.New()
-	require.NoError(t, f.SetDataKey(t.Context(), append(next, previous...), version))
+	require.NoError(t, f.SetDataKey(t.Context(), f.Direct(), append(next, previous...), version))
 	ring, err := f.vault.ring()
 	require.NoError(t, err)
-	require.NoError(t, Rotate(t.Context(), f, ring))
-	require.ErrorIs(t, f.Update(t.Context(), late), consistency.ErrConflict)
-	require.NoError(t, f.SetDataKey(t.Context(), next, ring.Version))
+	require.NoError(t, Rotate(t.Context(), f.Direct(), f, ring))
+	require.ErrorIs(t, f.Direct().Update(t.Context(), late), consistency.ErrConflict)
+	require.NoError(t, f.SetDataKey(t.Context(), f.Direct(), next, ring.Version))
 	require.Equal(t, mysql(), f.read("db"))
 	require.Equal(t, before.Value, Decrypted(f.Record(key("db")), next).Value)
 }

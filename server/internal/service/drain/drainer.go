@@ -17,15 +17,17 @@ import (
 
 // Registry is the part of [registry.Registry] that a drain uses.
 type Registry interface {
-	Decide(ctx context.Context, scope consistency.Scope, change func(context.Context) error) error
+	Decide(ctx context.Context, scope consistency.Scope, change func(*consistency.Tx) error) error
 	ServiceInfo(svc naming.ServiceKey, f naming.Filter) *naming.ServiceInfo
 	InstancesWhere(namespace string, match func(*naming.Instance) bool, visible func(naming.ServiceKey) bool) []consistency.Datum
 	Search(q naming.Search) []naming.ServiceKey
 	Publishers(svc naming.ServiceKey) []naming.Published
 	AbsentInstances(within naming.ServiceKey) []registry.AbsentInstance
 	DisabledWithoutDrain(svc naming.ServiceKey, k naming.InstanceKey) bool
-	Drain(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, o registry.DrainOptions) (bool, error)
-	Undrain(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) (bool, error)
+	Drain(
+		ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, k naming.InstanceKey, o registry.DrainOptions,
+	) (bool, error)
+	Undrain(ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, k naming.InstanceKey) (bool, error)
 }
 
 // Instances selects registered instances; see instances.Directory.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/request/panics"
@@ -72,12 +73,12 @@ type Written struct {
 }
 
 // Drain takes the instances out of traffic, also if ctx ends. It leaves out copies and last instances.
-func (p *Plan) Drain(ctx context.Context, o Options) (_ *Written, err error) {
+func (p *Plan) Drain(ctx context.Context, tx *consistency.Tx, o Options) (_ *Written, err error) {
 	d := &Written{plan: p, options: o}
 	if d.copies, d.leftOut, err = p.leaveOutCopies(ctx); err != nil {
 		return nil, err
 	}
-	d.spares, err = p.writeDrains(ctx, o)
+	d.spares, err = p.writeDrains(ctx, tx, o)
 	return d, err
 }
 
@@ -113,7 +114,7 @@ func (d *Written) Await(ctx context.Context) (result api.DrainResult, err error)
 func (o Options) keeps(i item) bool { return o.Keep && i.drained() }
 
 // writeDrains drains all items but the spares, and returns those. It chooses again if a spare leaves traffic meanwhile.
-func (p *Plan) writeDrains(ctx context.Context, o Options) (s spares, err error) {
+func (p *Plan) writeDrains(ctx context.Context, tx *consistency.Tx, o Options) (s spares, err error) {
 	for {
 		if !o.Force {
 			s = p.chooseSpares(context.WithoutCancel(ctx))
@@ -125,7 +126,7 @@ func (p *Plan) writeDrains(ctx context.Context, o Options) (s spares, err error)
 		err = p.write(ctx, items, func(ctx context.Context, i item) error {
 			// An instance that has just gone is not drained, but subscribers may still have it.
 			options := registry.DrainOptions{Until: o.Until, Reason: o.Reason, Spare: s.of(i)}
-			_, err := p.drainer.registry.Drain(ctx, i.service, i.key(), options)
+			_, err := p.drainer.registry.Drain(ctx, tx, i.service, i.key(), options)
 			return err
 		})
 		if !errors.Is(err, registry.ErrNoSpare) {

@@ -12,6 +12,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/consistency/storetest"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/server/internal/service/registry"
@@ -32,8 +33,12 @@ func serviceKey(name string) naming.ServiceKey {
 	return naming.ServiceKey{Namespace: "public", Group: "g", Name: name}
 }
 
-func (*machine) Decide(ctx context.Context, _ consistency.Scope, change func(context.Context) error) error {
-	return change(ctx)
+func (*machine) Decide(_ context.Context, _ consistency.Scope, change func(*consistency.Tx) error) error {
+	return change(direct())
+}
+
+func direct() *consistency.Tx {
+	return consistency.NewRouter(storetest.NewFake(), storetest.NewFake()).Direct()
 }
 
 func (*machine) AbsentInstances(naming.ServiceKey) []registry.AbsentInstance { return nil }
@@ -64,7 +69,9 @@ func (*machine) Complete(_ context.Context, _ naming.ServiceKey, list []api.Inst
 	return nil
 }
 
-func (m *machine) Drain(ctx context.Context, svc naming.ServiceKey, _ naming.InstanceKey, _ registry.DrainOptions) (bool, error) {
+func (m *machine) Drain(
+	ctx context.Context, _ *consistency.Tx, svc naming.ServiceKey, _ naming.InstanceKey, _ registry.DrainOptions,
+) (bool, error) {
 	if svc.Name == m.failing {
 		time.Sleep(time.Second) // after the other writes
 		return false, consistency.ErrNoLeader
@@ -97,7 +104,7 @@ func (r role) Visible() func(naming.ServiceKey) bool {
 // plan selects the instances at the address of the machine.
 func (m *machine) plan(d *duo, caller role, s Selection) (*Plan, error) {
 	s.Filter.Addresses = []selection.Address{{IP: "::1", Port: selection.AnyPort}}
-	return New(m, m, d.n1.Waiter).Select(d.t.Context(), caller, s)
+	return New(m, m, d.n1.Waiter).Select(direct(), caller, s)
 }
 
 func TestDrain_ChangesAndShowsOnlyWhatTheCallerMay(t *testing.T) {
@@ -206,7 +213,7 @@ func TestOtherNamespaces_OnlyThoseThatTheCallerMayRead(t *testing.T) {
 }
 
 func drainAndWait(ctx context.Context, p *Plan, o Options) (api.DrainResult, error) {
-	written, err := p.Drain(ctx, o)
+	written, err := p.Drain(ctx, direct(), o)
 	if err != nil {
 		return api.DrainResult{}, err
 	}

@@ -57,8 +57,11 @@ func (s Selection) hosts() (hosts []string) {
 // Select returns the plan for the selected instances that the caller may change. They include absent instances, which
 // subscribers or a stored drain may still have. It needs a leader, and fails unless there is an instance for each
 // address, and at least one.
-func (d *Drainer) Select(ctx context.Context, caller Permissions, s Selection) (*Plan, error) {
-	p, err := d.find(ctx, caller, s)
+func (d *Drainer) Select(tx *consistency.Tx, caller Permissions, s Selection) (*Plan, error) {
+	if err := tx.Include(s.Scope()); err != nil {
+		return nil, err
+	}
+	p, err := d.findLocal(caller, s)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +79,7 @@ func (d *Drainer) Select(ctx context.Context, caller Permissions, s Selection) (
 
 // find is Select for instances that need not exist.
 func (d *Drainer) find(ctx context.Context, caller Permissions, s Selection) (p *Plan, err error) {
-	err = d.registry.Decide(ctx, s.Scope(), func(context.Context) (err error) {
+	err = d.registry.Decide(ctx, s.Scope(), func(*consistency.Tx) (err error) {
 		p, err = d.findLocal(caller, s)
 		return err
 	})

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/internal/problem/message"
 	"rollcall/internal/protocol/traffic"
 	"rollcall/internal/text/hint"
@@ -18,7 +19,7 @@ import (
 )
 
 // Undrain ends the drain of those instances that have one.
-func (p *Plan) Undrain(ctx context.Context, dryRun bool) (api.DrainChange, error) {
+func (p *Plan) Undrain(ctx context.Context, tx *consistency.Tx, dryRun bool) (api.DrainChange, error) {
 	registry := p.drainer.registry
 	drained := slices.DeleteFunc(slices.Clone(p.items), func(i item) bool { return !i.drained() })
 	change := p.describe(drained, dryRun, func(i item, name *api.InstanceName) {
@@ -28,7 +29,7 @@ func (p *Plan) Undrain(ctx context.Context, dryRun bool) (api.DrainChange, error
 		return change, nil
 	}
 	return change, p.write(ctx, drained, func(ctx context.Context, i item) error {
-		_, err := registry.Undrain(ctx, i.service, i.key())
+		_, err := registry.Undrain(ctx, tx, i.service, i.key())
 		return err
 	})
 }
@@ -76,7 +77,11 @@ func (c *comeback) round(ctx context.Context) (obstacles []api.Obstacle, err err
 		note(message.New("back.silent", "instances", instanceList(silent)))
 	}
 	if slices.ContainsFunc(plan.items, item.drained) {
-		change, err := plan.Undrain(ctx, false)
+		var change api.DrainChange
+		err := c.drainer.registry.Decide(ctx, c.selection.Scope(), func(tx *consistency.Tx) (err error) {
+			change, err = plan.Undrain(ctx, tx, false)
+			return err
+		})
 		if err != nil {
 			return nil, err
 		}

@@ -24,15 +24,15 @@ const replicaPoll = 5 * time.Millisecond
 
 // Remove deregisters an instance of any kind, from all its publishers. When it returns nil, this node no
 // longer lists those publications. It fails if the node of a gRPC connection does not answer.
-func (d *Directory) Remove(ctx context.Context, svc naming.ServiceKey, i *api.Instance) error {
+func (d *Directory) Remove(ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, i *api.Instance) error {
 	k := Key(i)
 	if !i.Ephemeral {
-		return d.registry.RemovePublished(ctx, svc, k.Address(), false, k)
+		return d.registry.RemovePersistent(ctx, tx, svc, k)
 	}
 	before := d.publications(svc, k)
 	overHTTP := func(p consistency.Datum) bool { return p.Publisher == k.Address() }
 	if slices.ContainsFunc(before, overHTTP) {
-		if err := d.registry.RemovePublished(ctx, svc, k.Address(), true, k); err != nil {
+		if err := d.registry.RemoveEphemeral(ctx, svc, k.Address(), k); err != nil {
 			return err
 		}
 	}
@@ -76,7 +76,7 @@ func (d *Directory) removeHere(ctx context.Context, q removal) (struct{}, error)
 		if p.Version.Node != d.self || p.Publisher == q.Instance.Address() {
 			continue
 		}
-		if err := d.registry.RemovePublished(ctx, q.Service, p.Publisher, true, q.Instance); err != nil {
+		if err := d.registry.RemoveEphemeral(ctx, q.Service, p.Publisher, q.Instance); err != nil {
 			return struct{}{}, err
 		}
 	}

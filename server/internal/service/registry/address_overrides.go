@@ -58,10 +58,14 @@ func (r *Registry) ReplaceOverride(ctx context.Context, svc naming.ServiceKey, k
 	if c.By == naming.ByMigrate {
 		author = c.By
 	}
-	return r.router.UntilUnchanged(ctx, consistency.ServiceScope(svc), func(ctx context.Context) error { return r.replaceValues(ctx, subject{svc, k}, fields, author) })
+	return r.router.UntilUnchanged(ctx, r.growthScope(svc), func(tx *consistency.Tx) error {
+		return r.replaceValues(ctx, tx, subject{svc, k}, fields, author)
+	})
 }
 
-func (r *Registry) replaceValues(ctx context.Context, s subject, fields []consistency.Field, author string) error {
+func (r *Registry) replaceValues(
+	ctx context.Context, tx *consistency.Tx, s subject, fields []consistency.Field, author string,
+) error {
 	conflict := func(text string) error {
 		return instanceError(naming.FaultKind, naming.RuleConflict, "address", s.service, s.instance, text)
 	}
@@ -80,10 +84,10 @@ func (r *Registry) replaceValues(ctx context.Context, s subject, fields []consis
 	}
 	if r.absent.of(s) != nil { // the deletion ends the expiry of the previous override on all nodes
 		end := consistency.Update{RecordKey: u.RecordKey, IfVersion: u.IfVersion, Delete: true, Cause: consistency.CauseOperator}
-		if err := r.router.Update(ctx, end); err != nil {
+		if err := tx.Update(ctx, end); err != nil {
 			return err
 		}
 		u.IfVersion = new(uint64)
 	}
-	return r.writeOverride(ctx, u, author)
+	return r.writeOverride(ctx, tx, u, author)
 }

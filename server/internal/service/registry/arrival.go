@@ -19,10 +19,10 @@ func (r *Registry) stamped(ctx context.Context) context.Context {
 }
 
 // publishPersistent writes a publication, unless a later request for its address has overtaken it.
-func (r *Registry) publishPersistent(ctx context.Context, p consistency.Publication) error {
+func (r *Registry) publishPersistent(ctx context.Context, tx *consistency.Tx, p consistency.Publication) error {
 	if consistency.ArrivalOf(ctx).Abandoned {
 		return errAbandoned
 	}
 	p.Stamp = r.clients.Stamp(ctx)
-	return r.router.Publish(ctx, false, p)
+	return tx.Publish(ctx, p)
 }

@@ -8,15 +8,17 @@ import (
 )
 
 // deregisterAudited is deregisterSpelling that gives the removal of an ephemeral instance a line in
-// the audit, unless it is the routine of an SDK. The persistent store makes its lines itself.
-func (r *Registry) deregisterAudited(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey, cause consistency.Cause) error {
+// the audit, unless it is the routine of an SDK.
+func (r *Registry) deregisterAudited(
+	ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, cause consistency.Cause,
+) error {
 	author := consistency.AuthorOf(ctx)
 	sdkRoutine := author.Publishes && author.Routine
-	if !ephemeral || author.Auditor == nil || sdkRoutine {
-		return r.deregisterSpelling(ctx, svc, ephemeral, k, cause)
+	if author.Auditor == nil || sdkRoutine {
+		return r.deregisterSpelling(ctx, svc, k, cause)
 	}
 	before, connected := r.holder(svc, k)
-	if err := r.deregisterSpelling(ctx, svc, ephemeral, k, cause); err != nil {
+	if err := r.deregisterSpelling(ctx, svc, k, cause); err != nil {
 		return err
 	}
 	if before != nil && before.Ephemeral && !connected {

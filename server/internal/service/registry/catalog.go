@@ -65,10 +65,14 @@ func (r *Registry) SetHealth(ctx context.Context, svc naming.ServiceKey, k namin
 	if err := naming.CheckKey(svc); err != nil {
 		return err
 	}
-	return r.router.Decide(ctx, consistency.ServiceScope(svc), func(ctx context.Context) error { return r.setHealth(ctx, svc, k, healthy) })
+	return r.router.Decide(ctx, consistency.ServiceScope(svc), func(tx *consistency.Tx) error {
+		return r.setHealth(ctx, tx, svc, k, healthy)
+	})
 }
 
-func (r *Registry) setHealth(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, healthy bool) error {
+func (r *Registry) setHealth(
+	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, k naming.InstanceKey, healthy bool,
+) error {
 	s, _ := r.router.ServiceAt(svc, k)
 	if c := s.Clusters[k.Cluster]; c == nil || c.Checker.Type != naming.CheckNone {
 		return instanceError(naming.FaultHealthChecked, naming.RuleConflict, "healthy", svc, k,
@@ -89,7 +93,7 @@ func (r *Registry) setHealth(ctx context.Context, svc naming.ServiceKey, k namin
 	if err != nil {
 		return err
 	}
-	if err := r.router.Update(ctx, consistency.Update{RecordKey: consistency.VerdictKey(svc, k), Value: verdict}); err != nil {
+	if err := tx.Update(ctx, consistency.Update{RecordKey: consistency.VerdictKey(svc, k), Value: verdict}); err != nil {
 		return err
 	}
 	if shown.Healthy != healthy {

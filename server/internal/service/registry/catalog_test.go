@@ -101,26 +101,32 @@ func TestNamespaces(t *testing.T) {
 		return out
 	}
 	require.Equal(t, []string{"public=public"}, ids(f))
-	require.NoError(t, f.CreateNamespace(t.Context(), naming.Namespace{ID: "dev", Name: "Dev"}))
-	fault(t, naming.FaultNamespaceExists, f.CreateNamespace(t.Context(), naming.Namespace{ID: "dev", Name: "Dev"}))
-	fault(t, naming.FaultNamespaceExists, f.CreateNamespace(t.Context(), naming.Namespace{ID: "public", Name: "second"}))
-	fault(t, naming.FaultParam, f.CreateNamespace(t.Context(), naming.Namespace{ID: "a b", Name: "n"}))
-	fault(t, naming.FaultParam, f.CreateNamespace(t.Context(), naming.Namespace{ID: "a", Name: "n@"}))
-	fault(t, naming.FaultParam, f.CreateNamespace(t.Context(), naming.Namespace{ID: "a", Name: "n", Description: strings.Repeat("d", 257)}))
-	require.NoError(t, f.UpdateNamespace(t.Context(), naming.Namespace{ID: "dev", Name: "Other"}))
-	fault(t, naming.FaultNamespaceUnknown, f.UpdateNamespace(t.Context(), naming.Namespace{ID: "nobody", Name: "n"}))
-	fault(t, naming.FaultNamespace, f.UpdateNamespace(t.Context(), naming.Namespace{ID: "public", Name: "n"}))
+	require.NoError(t, f.CreateNamespace(t.Context(), f.router.Direct(), naming.Namespace{ID: "dev", Name: "Dev"}))
+	fault(t, naming.FaultNamespaceExists, f.CreateNamespace(t.Context(), f.router.Direct(), naming.Namespace{
+		ID: "dev", Name: "Dev",
+	}))
+	fault(t, naming.FaultNamespaceExists, f.CreateNamespace(t.Context(), f.router.Direct(), naming.Namespace{
+		ID: "public", Name: "second",
+	}))
+	fault(t, naming.FaultParam, f.CreateNamespace(t.Context(), f.router.Direct(), naming.Namespace{ID: "a b", Name: "n"}))
+	fault(t, naming.FaultParam, f.CreateNamespace(t.Context(), f.router.Direct(), naming.Namespace{ID: "a", Name: "n@"}))
+	fault(t, naming.FaultParam, f.CreateNamespace(t.Context(), f.router.Direct(), naming.Namespace{
+		ID: "a", Name: "n", Description: strings.Repeat("d", 257),
+	}))
+	require.NoError(t, f.renameNamespace(t, "dev", "Other"))
+	fault(t, naming.FaultNamespaceUnknown, f.renameNamespace(t, "nobody", "n"))
+	fault(t, naming.FaultNamespace, f.renameNamespace(t, "public", "n"))
 	require.Equal(t, []string{"public=public", "dev=Other"}, ids(f))
 	require.Equal(t, []string{"public=public", "dev=Other"}, ids(f.reopen(t)), "after a restart")
 	require.Empty(t, f.Search(naming.Search{}), "a namespace is no service")
 
-	require.NoError(t, f.CreateNamespace(t.Context(), naming.Namespace{Name: "made up"}))
+	require.NoError(t, f.CreateNamespace(t.Context(), f.router.Direct(), naming.Namespace{Name: "made up"}))
 	made := f.Namespaces()[1] // digits come before letters
 	require.Regexp(t, `^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$|^dev$`, made.ID)
 
 	for range 2 {
-		require.NoError(t, f.DeleteNamespace(t.Context(), "dev"))
-		require.NoError(t, f.DeleteNamespace(t.Context(), "public"))
+		require.NoError(t, f.DeleteNamespace(t.Context(), f.router.Direct(), "dev"))
+		require.NoError(t, f.DeleteNamespace(t.Context(), f.router.Direct(), "public"))
 	}
 	_, err := f.Namespace("dev")
 	fault(t, naming.FaultNamespaceUnknown, err)
@@ -128,7 +134,8 @@ func TestNamespaces(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "Default Namespace", n.Description)
 	f.persistent.Fail(consistency.ErrNoLeader)
-	require.ErrorIs(t, f.CreateNamespace(t.Context(), naming.Namespace{ID: "x", Name: "x"}), consistency.ErrNoLeader)
+	require.ErrorIs(t, f.CreateNamespace(t.Context(), f.router.Direct(), naming.Namespace{ID: "x", Name: "x"}),
+		consistency.ErrNoLeader)
 }
 
 func TestClients(t *testing.T) {

@@ -153,7 +153,8 @@ func (r *Registry) mayDelete(e expiry) bool {
 
 // deleteExpired deletes the records of an attempt unless they were written since they were read.
 func (r *Registry) deleteExpired(ctx context.Context, e expiry) error {
-	if err := r.AwaitConsistent(ctx); err != nil || !r.mayDelete(e) { // a majority confirms that this node leads
+	tx, err := r.router.Current(ctx) // a majority confirms that this node leads
+	if err != nil || !r.mayDelete(e) {
 		return err
 	}
 	for _, record := range r.expiring(e.absence) {
@@ -161,7 +162,7 @@ func (r *Registry) deleteExpired(ctx context.Context, e expiry) error {
 			continue
 		}
 		u := consistency.Update{RecordKey: record.RecordKey, Delete: true, IfVersion: new(e.versions[record.RecordKey]), Cause: e.in.cause}
-		if err := r.router.Update(ctx, u); err != nil {
+		if err := tx.Update(ctx, u); err != nil {
 			return err
 		}
 	}

@@ -42,7 +42,7 @@ type addressCount struct {
 }
 
 // newAddressCount follows a store that has not started.
-func newAddressCount(store consistency.Store) *addressCount {
+func newAddressCount(store consistency.Reader) *addressCount {
 	a := &addressCount{seed: maphash.MakeSeed(), instances: make(map[uint64]int32)}
 	for _, k := range store.Services("") {
 		for _, d := range store.Matching(k, func(*naming.Instance) bool { return true }) {

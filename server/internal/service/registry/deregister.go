@@ -14,19 +14,31 @@ import (
 // in another cluster than the key's stays, unless the key names none. It is no error if there
 // is nothing to remove.
 func (r *Registry) Deregister(ctx context.Context, svc naming.ServiceKey, connection string, k naming.InstanceKey) error {
-	return r.deregister(ctx, consistency.Publication{Service: svc, Publisher: connection, Cause: consistency.CauseClient}, true, k)
+	p := consistency.Publication{Service: svc, Publisher: connection, Cause: consistency.CauseClient}
+	return r.deregister(ctx, p, k)
 }
 
 // DeregisterAddress is Deregister for an instance that belongs to its ip:port, in every spelling.
 func (r *Registry) DeregisterAddress(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey) error {
-	return r.deregisterAddress(ctx, svc, ephemeral, k, consistency.CauseClient)
+	if ephemeral {
+		return r.deregisterAddress(ctx, svc, k, consistency.CauseClient)
+	}
+	if err := naming.CheckKey(svc); err != nil {
+		return err
+	}
+	return r.router.Decide(ctx, consistency.ServiceScope(svc), func(tx *consistency.Tx) error {
+		return r.deregisterPersistent(ctx, tx, svc, k, consistency.CauseClient)
+	})
 }
 
-func (r *Registry) deregisterAddress(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey, cause consistency.Cause) error {
+// deregisterAddress deregisters an ephemeral instance in each spelling of its address.
+func (r *Registry) deregisterAddress(
+	ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, cause consistency.Cause,
+) error {
 	ctx = r.stamped(ctx)
 	for _, ip := range naming.Spellings(r, svc, k.IP, k.Port) {
 		k.IP = ip
-		if err := r.deregisterAudited(ctx, svc, ephemeral, k, cause); err != nil {
+		if err := r.deregisterAudited(ctx, svc, k, cause); err != nil {
 			return err
 		}
 	}
@@ -34,8 +46,10 @@ func (r *Registry) deregisterAddress(ctx context.Context, svc naming.ServiceKey,
 }
 
 // deregisterSpelling deregisters one spelling of an address. Each has an owner of its own.
-func (r *Registry) deregisterSpelling(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey, cause consistency.Cause) error {
-	if owner := r.cluster.Owner(k.Address()); owner != nil && ephemeral {
+func (r *Registry) deregisterSpelling(
+	ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, cause consistency.Cause,
+) error {
+	if owner := r.cluster.Owner(k.Address()); owner != nil {
 		if err := naming.CheckKey(svc); err != nil {
 			return err
 		}
@@ -45,21 +59,22 @@ func (r *Registry) deregisterSpelling(ctx context.Context, svc naming.ServiceKey
 		}
 		r.log.Debug("owner did not answer, deregistering here", "instance", k.Address(), "err", err)
 	}
-	return r.DeregisterForwarded(ctx, svc, ephemeral, k, cause)
+	return r.DeregisterForwarded(ctx, svc, k, cause)
 }
 
 // DeregisterForwarded is DeregisterAddress for a request that another node has forwarded.
-func (r *Registry) DeregisterForwarded(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey, cause consistency.Cause) error {
-	p := consistency.Publication{Service: svc, Publisher: k.Address(), Heartbeats: ephemeral, Cause: cause, Actor: consistency.ActorOf(ctx)}
-	return r.deregister(ctx, p, ephemeral, k)
+func (r *Registry) DeregisterForwarded(
+	ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, cause consistency.Cause,
+) error {
+	p := consistency.Publication{
+		Service: svc, Publisher: k.Address(), Heartbeats: true, Cause: cause, Actor: consistency.ActorOf(ctx),
+	}
+	return r.deregister(ctx, p, k)
 }
 
-func (r *Registry) deregister(ctx context.Context, p consistency.Publication, ephemeral bool, k naming.InstanceKey) error {
+func (r *Registry) deregister(ctx context.Context, p consistency.Publication, k naming.InstanceKey) error {
 	if err := naming.CheckKey(p.Service); err != nil {
 		return err
-	}
-	if !ephemeral {
-		return r.deregisterPersistent(ctx, p, k)
 	}
 	registered := r.clients.Registered(p.Service, p.Publisher)
 	// An operation, because another request may change the rest of a batch meanwhile.
@@ -74,32 +89,36 @@ func (r *Registry) deregister(ctx context.Context, p consistency.Publication, ep
 	if len(p.Gone) == 0 {
 		return nil
 	}
-	if err := r.router.Publish(ctx, true, p); err != nil {
+	if err := r.router.PublishEphemeral(ctx, p); err != nil {
 		return err
 	}
 	r.clients.Deregistered(p.Service, p.Publisher)
-	r.dropOverrides(ctx, p, true, p.Gone)
+	r.dropOverrides(ctx, r.router.Direct(), p, true, p.Gone)
 	return nil
 }
 
-func (r *Registry) deregisterPersistent(ctx context.Context, p consistency.Publication, k naming.InstanceKey) error {
-	var gone []*naming.Instance
-	err := r.router.Decide(ctx, consistency.ServiceScope(p.Service), func(ctx context.Context) error {
-		gone = selectedBy(k, r.router.Store(false).Published(p.Service, p.Publisher)) // there are no persistent batches
-		if len(gone) == 0 {
-			return nil
-		}
-		return r.publishPersistent(ctx, p)
-	})
-	if err != nil {
+// deregisterPersistent deregisters a persistent instance in each spelling of its address.
+func (r *Registry) deregisterPersistent(
+	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, k naming.InstanceKey, cause consistency.Cause,
+) error {
+	if err := tx.Include(consistency.ServiceScope(svc)); err != nil {
 		return err
 	}
-	if len(gone) == 0 {
-		r.logNoEffect(p.Service, k)
-		return nil
+	ctx = r.stamped(ctx)
+	for _, ip := range naming.Spellings(r, svc, k.IP, k.Port) {
+		k.IP = ip
+		p := consistency.Publication{Service: svc, Publisher: k.Address(), Cause: cause, Actor: consistency.ActorOf(ctx)}
+		gone := selectedBy(k, r.router.Store(false).Published(svc, p.Publisher)) // there are no persistent batches
+		if len(gone) == 0 {
+			r.logNoEffect(svc, k)
+			continue
+		}
+		if err := r.publishPersistent(ctx, tx, p); err != nil {
+			return err
+		}
+		r.dropVerdicts(ctx, tx, svc, gone)
+		r.dropOverrides(ctx, tx, p, false, gone)
 	}
-	r.dropVerdicts(ctx, p.Service, gone)
-	r.dropOverrides(ctx, p, false, gone)
 	return nil
 }
 
@@ -132,5 +151,5 @@ func (r *Registry) ConnectionLost(publisher string, services []naming.ServiceKey
 // Supersede ends the registrations of lost connections whose clients have registered in another registry.
 func (r *Registry) Supersede(ctx context.Context, svc naming.ServiceKey, moved []*naming.Instance) error {
 	ended := consistency.Publication{Service: svc, Gone: moved, Cause: consistency.CauseRegisteredElsewhere}
-	return r.router.Store(true).Publish(ctx, ended)
+	return r.router.PublishEphemeral(ctx, ended)
 }

@@ -25,12 +25,14 @@ var ErrNoSpare = errors.New("the instance that was to stay in traffic has left i
 
 // Drain takes an instance out of all lists. It replaces an earlier drain. Limits do not apply. ok is false if the
 // instance is not registered. A drain with an end time also applies to an instance that was lost recently.
-func (r *Registry) Drain(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, options DrainOptions) (ok bool, err error) {
+func (r *Registry) Drain(
+	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, k naming.InstanceKey, options DrainOptions,
+) (ok bool, err error) {
 	until, reason := options.Until, options.Reason
 	if err := naming.CheckReason(reason); err != nil {
 		return false, err
 	}
-	err = r.router.UntilUnchanged(ctx, consistency.ServiceScope(svc), func(ctx context.Context) (err error) {
+	err = tx.UntilUnchanged(ctx, consistency.ServiceScope(svc), func(tx *consistency.Tx) (err error) {
 		d := naming.Drained{Since: storedTime(time.Now()), Until: storedTime(until), By: consistency.ActorOf(ctx), Reason: reason}
 		d.Stamp = r.clients.Stamp(ctx)
 		published := r.publishedAs(svc, k)
@@ -56,9 +58,9 @@ func (r *Registry) Drain(ctx context.Context, svc naming.ServiceKey, k naming.In
 		}
 		u.Set = append(u.Set, field(false, "enabled"), field(d, "drained"))
 		if o.HasValues() { // the earlier values keep their author
-			return r.router.Update(ctx, u)
+			return tx.Update(ctx, u)
 		}
-		return r.writeOverride(ctx, u, d.By)
+		return r.writeOverride(ctx, tx, u, d.By)
 	})
 	return ok, err
 }
@@ -78,9 +80,11 @@ func (r *Registry) whileAllowed(svc naming.ServiceKey, k *naming.InstanceKey) ([
 }
 
 // Undrain ends the drain of an instance and keeps the rest of its override. ok is false if it is not drained.
-func (r *Registry) Undrain(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) (ok bool, err error) {
+func (r *Registry) Undrain(
+	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, k naming.InstanceKey,
+) (ok bool, err error) {
 	s := subject{svc, k}
-	return r.revertOverride(ctx, s, consistency.CauseNone, func(stored *naming.Override) []consistency.Field {
+	return r.revertOverride(ctx, tx, s, consistency.CauseNone, func(stored *naming.Override) []consistency.Field {
 		if current, _ := r.currentOverride(s); current.Drain() == nil {
 			return nil
 		}

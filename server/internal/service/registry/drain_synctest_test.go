@@ -41,7 +41,8 @@ func (d drainee) hangUp(connection string) {
 
 func (d drainee) drainUntil(until time.Time) {
 	d.t.Helper()
-	ok, err := d.Drain(consistency.WithActor(d.t.Context(), "ann@10.0.0.9"), d.service, d.instance, DrainOptions{Until: until, Reason: "deploy"})
+	ok, err := d.Drain(consistency.WithActor(d.t.Context(), "ann@10.0.0.9"), d.router.Direct(), d.service, d.instance,
+		DrainOptions{Until: until, Reason: "deploy"})
 	require.NoError(d.t, err)
 	require.True(d.t, ok)
 	require.Empty(d.t, d.hosts(d.service))
@@ -166,7 +167,8 @@ func TestDrain_OfAPersistentInstance_EndsWhenItFailsAndRecovers(t *testing.T) {
 	draineeBubble(t, func(t *testing.T, d drainee) {
 		verdict := func(healthy bool) {
 			time.Sleep(time.Second)
-			require.NoError(t, d.router.Set(t.Context(), consistency.VerdictKey(d.service, d.instance), nil, naming.Verdict{Healthy: healthy, SinceMs: time.Now().UnixMilli()}))
+			require.NoError(t, d.router.Direct().Set(t.Context(), consistency.VerdictKey(d.service, d.instance), nil,
+				naming.Verdict{Healthy: healthy, SinceMs: time.Now().UnixMilli()}))
 			time.Sleep(time.Second)
 		}
 		d.register(t, d.service, host("10.0.0.1", persistent))
@@ -199,7 +201,7 @@ func TestDrain_KeepsTheRestOfTheOverride(t *testing.T) {
 		require.Nil(t, d.stored().Drained)
 
 		undrain := func() {
-			ok, err := d.Undrain(t.Context(), d.service, d.instance)
+			ok, err := d.Undrain(t.Context(), d.router.Direct(), d.service, d.instance)
 			require.NoError(t, err)
 			require.True(t, ok)
 		}
@@ -213,7 +215,9 @@ func TestDrain_KeepsTheRestOfTheOverride(t *testing.T) {
 		undrain()
 		require.False(t, d.listedAfter(0))
 
-		_, err := d.Drain(t.Context(), d.service, d.instance, DrainOptions{Reason: strings.Repeat("x", naming.MaxReason+1)})
+		_, err := d.Drain(t.Context(), d.router.Direct(), d.service, d.instance, DrainOptions{
+			Reason: strings.Repeat("x", naming.MaxReason+1),
+		})
 		require.Contains(t, fault(t, naming.FaultValue, err), "at most 200")
 	})
 }
@@ -222,7 +226,9 @@ func TestDrain_EnabledByAnOlderNode_LeavesNothing(t *testing.T) {
 	draineeBubble(t, func(t *testing.T, d drainee) {
 		d.connect("c")
 		d.drainUntil(time.Time{})
-		require.NoError(t, d.router.Update(t.Context(), consistency.Update{RecordKey: consistency.OverrideKey(d.service, d.instance), Set: removed("enabled")}))
+		require.NoError(t, d.router.Direct().Update(t.Context(), consistency.Update{
+			RecordKey: consistency.OverrideKey(d.service, d.instance), Set: removed("enabled"),
+		}))
 		require.True(t, d.listedAfter(time.Second))
 		require.Zero(t, d.overrides(d.service))
 	})
@@ -281,7 +287,8 @@ func TestOverride_OfAPredecessor_IsNoPartOfTheNextOne(t *testing.T) {
 		"the same change": func(d drainee) { d.change(naming.Change{Enabled: new(false)}) },
 		"drain":           func(d drainee) { d.drainUntil(time.Time{}) },
 		"edit": func(d drainee) {
-			require.NoError(d.t, d.Edit(d.t.Context(), d.service, d.instance, InstanceEdit{Enabled: new(false)}))
+			require.NoError(d.t,
+				d.Edit(d.t.Context(), d.router.Direct(), d.service, d.instance, InstanceEdit{Enabled: new(false)}))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

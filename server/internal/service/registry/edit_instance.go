@@ -32,7 +32,12 @@ func (r *Registry) CheckEdit(svc naming.ServiceKey, k naming.InstanceKey, e Inst
 
 // Edit changes the override and the health of an instance. An override cannot hide a published key, so
 // Edit removes such a key from the registration of a persistent instance, and refuses it for an ephemeral one.
-func (r *Registry) Edit(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, e InstanceEdit) error {
+func (r *Registry) Edit(
+	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, k naming.InstanceKey, e InstanceEdit,
+) error {
+	if err := tx.Include(consistency.ServiceScope(svc)); err != nil {
+		return err
+	}
 	i, fields, err := r.planEdit(svc, k, e)
 	if err != nil {
 		return err
@@ -42,13 +47,13 @@ func (r *Registry) Edit(ctx context.Context, svc naming.ServiceKey, k naming.Ins
 			Service: svc, Publisher: k.Address(), Instances: []*naming.Instance{kept},
 			Cause: consistency.CauseOperator, Actor: consistency.ActorOf(ctx),
 		}
-		if err := r.publish(ctx, p, false, false); err != nil {
+		if err := r.registerPersistent(ctx, tx, p); err != nil {
 			return err
 		}
 		i = kept
 	}
 	if len(fields) > 0 && !r.overrideStays(svc, i, fields) {
-		if err := r.changeOverride(ctx, svc, i, fields); err != nil {
+		if err := r.changeOverride(ctx, tx, svc, i, fields); err != nil {
 			return err
 		}
 	}
@@ -56,9 +61,9 @@ func (r *Registry) Edit(ctx context.Context, svc naming.ServiceKey, k naming.Ins
 	switch old := consistency.ReadVerdict(verdict.Value); {
 	case e.Healthy != nil && old.Operator && old.Healthy == *e.Healthy:
 	case e.Healthy != nil:
-		return r.SetHealth(ctx, svc, k, *e.Healthy)
+		return r.setHealth(ctx, tx, svc, k, *e.Healthy)
 	case (e.Clear || slices.Contains(e.Reset, "healthy")) && old.Operator:
-		return r.router.Update(ctx, consistency.Update{RecordKey: verdict.RecordKey, Delete: true, IfVersion: &verdict.Version})
+		return tx.Update(ctx, consistency.Update{RecordKey: verdict.RecordKey, Delete: true, IfVersion: &verdict.Version})
 	}
 	return nil
 }

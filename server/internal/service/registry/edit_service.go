@@ -35,7 +35,7 @@ func (r *Registry) EditService(ctx context.Context, svc naming.ServiceKey, e Ser
 	default:
 		return valueError(naming.FaultValue, naming.RuleRange, "protectThreshold", fmt.Sprint(*e.Threshold), "it must be a number from 0 to 1")
 	}
-	return r.router.UntilUnchanged(ctx, consistency.ServiceScope(svc), func(ctx context.Context) error {
+	return r.router.UntilUnchanged(ctx, r.growthScope(svc), func(tx *consistency.Tx) error {
 		old := r.router.Record(settingsKey(svc))
 		u := consistency.Update{RecordKey: settingsKey(svc), IfVersion: &old.Version, Set: fields}
 		_, kind := r.router.Stat(svc)
@@ -60,7 +60,7 @@ func (r *Registry) EditService(ctx context.Context, svc naming.ServiceKey, e Ser
 		if err := checkSettings(svc, &s); err != nil {
 			return err
 		}
-		return r.update(ctx, u)
+		return r.update(ctx, tx, u)
 	})
 }
 
@@ -74,7 +74,7 @@ func (r *Registry) Kind(svc naming.ServiceKey) naming.Kind {
 // decrypted credentials, again after each concurrent write.
 func (r *Registry) EditCluster(ctx context.Context, svc naming.ServiceKey, name string, change func(*naming.Cluster) error) error {
 	key := consistency.ClusterKey(svc, name)
-	return r.router.UntilUnchanged(ctx, consistency.ServiceScope(svc), func(ctx context.Context) error {
+	return r.router.UntilUnchanged(ctx, r.growthScope(svc), func(tx *consistency.Tx) error {
 		if _, exists := r.Service(svc); !exists {
 			return serviceUnknown(svc)
 		}
@@ -89,17 +89,17 @@ func (r *Registry) EditCluster(ctx context.Context, svc naming.ServiceKey, name 
 		if err := checkLengths(c.Checker); err != nil {
 			return err
 		}
-		if err := r.ensureSettings(ctx, svc); err != nil {
+		if err := r.ensureSettings(ctx, tx, svc); err != nil {
 			return err
 		}
 		u := consistency.Update{RecordKey: key, IfVersion: &version}
 		var err error
-		if c.Checker, u.With, err = r.vault.Encrypt(ctx, key, stored, c.Checker); err != nil {
+		if c.Checker, u.With, err = r.vault.Encrypt(ctx, tx, key, stored, c.Checker); err != nil {
 			return err
 		}
 		if u.Set, err = consistency.Fields(c); err != nil {
 			return err
 		}
-		return r.update(ctx, u)
+		return r.update(ctx, tx, u)
 	})
 }

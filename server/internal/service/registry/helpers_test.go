@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
+	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/consistency/storetest"
 	"rollcall/distro"
@@ -263,4 +264,9 @@ func fault(t *testing.T, want naming.Fault, err error) string {
 	require.ErrorAs(t, err, &invalid)
 	require.Equal(t, want, invalid.Fault, invalid.Text)
 	return invalid.Text
+}
+
+func (f *fixture) renameNamespace(t *testing.T, id, name string) error {
+	t.Helper()
+	return f.ChangeNamespace(t.Context(), f.router.Direct(), id, api.NamespaceChange{Name: &name, Description: new("")})
 }

@@ -17,37 +17,40 @@ import (
 // the first persistent instance of a service waits until clients had time to return.
 const collectionEphemeral = "ephemeral"
 
-// admit refuses instances of a kind that a service does not take. kind is that of its present
-// instances or settings.
-func (r *Registry) admit(ctx context.Context, svc naming.ServiceKey, kind naming.Kind, ephemeral, batch bool) error {
-	refused := consistency.RecordKey{Collection: collectionEphemeral, Service: svc}
-	if kind == naming.KindNone && !ephemeral {
-		switch {
-		case r.router.Record(refused).Version > 0:
-			kind = naming.KindEphemeral
-		case r.ListsReady() != nil:
-			return fmt.Errorf("%w: after a crash, %s may have ephemeral instances that register again; try again in some seconds", consistency.ErrNotReady, svc.Grouped())
+// admitPersistent refuses persistent instances for an ephemeral service. kind is that of its present instances or
+// settings.
+func (r *Registry) admitPersistent(
+	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, kind naming.Kind,
+) error {
+	key := consistency.RecordKey{Collection: collectionEphemeral, Service: svc}
+	switch {
+	case kind == naming.KindPersistent:
+		return nil
+	case r.router.Record(key).Version > 0: // it has refused one before
+	case kind == naming.KindEphemeral:
+		u := consistency.Update{RecordKey: key, Value: []byte("{}"), IfVersion: new(uint64), Cause: consistency.CauseClient}
+		if err := tx.Update(ctx, u); err != nil && !errors.Is(err, consistency.ErrConflict) {
+			problem.Passing(r.log, "a persistent instance was refused, but may be accepted when the service is empty",
+				"service", svc.String(), "err", err)
 		}
-	}
-	if kind == naming.KindNone || kind == naming.KindOf(ephemeral) {
+	case r.ListsReady() != nil:
+		return fmt.Errorf("%w: after a crash, %s may have ephemeral instances that register again; try again in some seconds",
+			consistency.ErrNotReady, svc.Grouped())
+	default:
 		return nil
 	}
-	has, wants := "persistent", "ephemeral"
-	if !ephemeral {
-		has, wants = wants, has
-		if r.router.Record(refused).Version == 0 {
-			err := r.router.Update(ctx, consistency.Update{RecordKey: refused, Value: []byte("{}"), IfVersion: new(uint64), Cause: consistency.CauseClient})
-			if err != nil && !errors.Is(err, consistency.ErrConflict) {
-				problem.Passing(r.log, "a persistent instance was refused, but may be accepted when the service is empty",
-					"service", svc.String(), "err", err)
-			}
-		}
-	}
+	return kindError(svc, "ephemeral", "persistent", false)
+}
+
+// kindError refuses instances of a kind that a service does not take.
+func kindError(svc naming.ServiceKey, has, wants string, batch bool) error {
 	field := "ephemeral"
 	if batch {
 		field = "instances"
 	}
-	err := serviceError(naming.FaultKind, naming.RuleConflict, field, svc, "is "+has+" and takes no "+wants+" instances: register them as "+has+", or in another service")
-	err.Value, err.Detail = wants, has
+	text := "is " + has + " and takes no " + wants + " instances: register them as " + has + ", or in another service"
+	err := serviceError(naming.FaultKind, naming.RuleConflict, field, svc, text)
+	err.Value = wants
+	err.Detail = has
 	return err
 }

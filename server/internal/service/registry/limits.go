@@ -61,6 +61,21 @@ func (r *Registry) exceeded(namespace string, more consistency.Usage, factor int
 	return ""
 }
 
+// unseenWrites is the number of persistent writes that other nodes may have made, and this one has not applied yet.
+const unseenWrites = 1000
+
+// growthScope returns the scope of a decision that may add to a service. Near a limit, it depends on all services.
+func (r *Registry) growthScope(svc naming.ServiceKey) consistency.Scope {
+	unseen := consistency.Usage{Services: unseenWrites, Instances: unseenWrites, Bytes: unseenWrites << 10}
+	if r.exceeded(svc.Namespace, unseen, 1) != "" {
+		return consistency.Everything
+	}
+	if held, _ := r.usage(svc.Namespace); held.Services == 0 { // the limit of namespaces applies
+		return consistency.Everything
+	}
+	return consistency.ServiceScope(svc)
+}
+
 // roomForInstances returns an error if a publication, which replaces the instances before, exceeds
 // a limit. A client that returns through another connection is listed twice for a while, so such
 // registrations may use twice the limits.
@@ -147,21 +162,23 @@ func (r *Registry) roomForRecord(u consistency.Update) error {
 	return nil
 }
 
-// set is [consistency.Router.Set] for a record of a service, within the limits.
-func (r *Registry) set(ctx context.Context, k consistency.RecordKey, ifVersion *uint64, v any) error {
+// set is [consistency.Tx.Set] for a record of a service, within the limits.
+func (r *Registry) set(
+	ctx context.Context, tx *consistency.Tx, k consistency.RecordKey, ifVersion *uint64, v any,
+) error {
 	fields, err := consistency.Fields(v)
 	if err != nil {
 		return err
 	}
-	return r.update(ctx, consistency.Update{RecordKey: k, Set: fields, IfVersion: ifVersion})
+	return r.update(ctx, tx, consistency.Update{RecordKey: k, Set: fields, IfVersion: ifVersion})
 }
 
-// update is [consistency.Persistent.Update] for a record of a service, within the limits.
-func (r *Registry) update(ctx context.Context, u consistency.Update) error {
+// update is [consistency.Tx.Update] for a record of a service, within the limits.
+func (r *Registry) update(ctx context.Context, tx *consistency.Tx, u consistency.Update) error {
 	if err := r.roomForRecord(u); err != nil {
 		return err
 	}
-	return r.router.Update(ctx, u)
+	return tx.Update(ctx, u)
 }
 
 // roomForNamespace returns an error if no further namespace can be created.

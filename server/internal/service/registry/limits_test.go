@@ -122,10 +122,10 @@ func TestLimits_NamespacesAndBatches(t *testing.T) {
 	}
 	for _, id := range []string{"a", "b"} {
 		require.NoError(t, f.Register(ctx, in(id, "s"), "c", host("127.0.0.9")))
-		require.NoError(t, f.CreateNamespace(ctx, naming.Namespace{ID: id, Name: id}))
+		require.NoError(t, f.CreateNamespace(ctx, f.router.Direct(), naming.Namespace{ID: id, Name: id}))
 	}
 	requireLimit(t, f.Register(ctx, in("c", "s"), "c", host("127.0.0.9")), "the address 127.0.0.9 with 2", "--limit-namespaces")
-	requireLimit(t, f.CreateNamespace(ctx, naming.Namespace{ID: "c", Name: "c"}), "--limit-namespaces")
+	requireLimit(t, f.CreateNamespace(ctx, f.router.Direct(), naming.Namespace{ID: "c", Name: "c"}), "--limit-namespaces")
 	require.NoError(t, f.Register(ctx, in("a", "t"), "c", host("127.0.0.9")))
 	require.NoError(t, f.Deregister(ctx, in("b", "s"), "c", host("127.0.0.9").Key()))
 	require.NoError(t, f.Register(ctx, in("c", "s"), "c", host("127.0.0.9")))

@@ -122,7 +122,7 @@ func namespaceUnknown(id string) error {
 }
 
 // CreateNamespace creates a namespace, with a random id if it has none.
-func (r *Registry) CreateNamespace(ctx context.Context, n naming.Namespace) error {
+func (r *Registry) CreateNamespace(ctx context.Context, tx *consistency.Tx, n naming.Namespace) error {
 	if n.ID == "" {
 		n.ID = uuid.NewV4().String()
 	}
@@ -135,20 +135,15 @@ func (r *Registry) CreateNamespace(ctx context.Context, n naming.Namespace) erro
 	if err := r.roomForNamespace(); err != nil {
 		return err
 	}
-	err := r.router.Set(ctx, namespaceKey(n.ID), new(uint64), namespace{n.Name, n.Description, mark{}.changeTo(n.Production)})
+	err := tx.Set(ctx, namespaceKey(n.ID), new(uint64), namespace{n.Name, n.Description, mark{}.changeTo(n.Production)})
 	if errors.Is(err, consistency.ErrConflict) {
 		return valueError(naming.FaultNamespaceExists, naming.RuleExists, "namespaceId", n.ID, "that namespace exists. Choose another id")
 	}
 	return err
 }
 
-// UpdateNamespace replaces the name and description of a namespace.
-func (r *Registry) UpdateNamespace(ctx context.Context, n naming.Namespace) error {
-	return r.ChangeNamespace(ctx, n.ID, api.NamespaceChange{Name: &n.Name, Description: &n.Description})
-}
-
 // ChangeNamespace sets the fields of a namespace that c has, and keeps the others.
-func (r *Registry) ChangeNamespace(ctx context.Context, id string, c api.NamespaceChange) error {
+func (r *Registry) ChangeNamespace(ctx context.Context, tx *consistency.Tx, id string, c api.NamespaceChange) error {
 	n := naming.Namespace{ID: id, Name: *cmp.Or(c.Name, new("")), Description: *cmp.Or(c.Description, new(""))}
 	if err := checkNamespace(n); err != nil {
 		return err
@@ -156,12 +151,12 @@ func (r *Registry) ChangeNamespace(ctx context.Context, id string, c api.Namespa
 	marks := c.Production != nil || c.Unmark
 	if n.ID == naming.DefaultNamespace {
 		if marks && c.Name == nil && c.Description == nil {
-			return r.markDefaultNamespace(ctx, c.Production)
+			return r.markDefaultNamespace(ctx, tx, c.Production)
 		}
 		const predicate = "[public] is the default namespace, whose name is fixed"
 		return &naming.InvalidError{Fault: naming.FaultNamespace, Field: "namespaceId", Text: "namespaceId " + predicate, Predicate: predicate}
 	}
-	return r.router.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
+	return tx.UntilUnchanged(ctx, consistency.Everything, func(tx *consistency.Tx) error {
 		record := r.router.Record(namespaceKey(n.ID))
 		if record.Version == 0 {
 			return namespaceUnknown(n.ID)
@@ -174,7 +169,7 @@ func (r *Registry) ChangeNamespace(ctx context.Context, id string, c api.Namespa
 		if change == (mark{}) && c.Name == nil && c.Description == nil {
 			change.Production = cmp.Or(c.Production, new(false))
 		}
-		return r.router.Set(ctx, namespaceKey(n.ID), &record.Version, struct {
+		return tx.Set(ctx, namespaceKey(n.ID), &record.Version, struct {
 			Name        *string `json:"name,omitempty"`
 			Description *string `json:"description,omitempty"`
 			mark
@@ -183,8 +178,8 @@ func (r *Registry) ChangeNamespace(ctx context.Context, id string, c api.Namespa
 }
 
 // markDefaultNamespace sets the mark of the default namespace. The audit shows it as a change of that namespace.
-func (r *Registry) markDefaultNamespace(ctx context.Context, production *bool) error {
-	return r.router.UntilUnchanged(ctx, consistency.Everything, func(ctx context.Context) error {
+func (r *Registry) markDefaultNamespace(ctx context.Context, tx *consistency.Tx, production *bool) error {
+	return tx.UntilUnchanged(ctx, consistency.Everything, func(tx *consistency.Tx) error {
 		record := r.router.Record(defaultNamespaceKey())
 		after := decodeNamespace(record).changeTo(production)
 		if after == (mark{}) {
@@ -195,7 +190,9 @@ func (r *Registry) markDefaultNamespace(ctx context.Context, production *bool) e
 			return err
 		}
 		note := &consistency.Note{Key: namespaceKey(naming.DefaultNamespace), Before: after.inverse(), After: after}
-		return r.router.Update(ctx, consistency.Update{RecordKey: defaultNamespaceKey(), Set: fields, IfVersion: &record.Version, Note: note})
+		return tx.Update(ctx, consistency.Update{
+			RecordKey: defaultNamespaceKey(), Set: fields, IfVersion: &record.Version, Note: note,
+		})
 	})
 }
 
@@ -205,14 +202,14 @@ func defaultNamespaceKey() consistency.RecordKey {
 
 // DeleteNamespace deletes a namespace but no service in it. An unknown one is no error, and the
 // default namespace stays.
-func (r *Registry) DeleteNamespace(ctx context.Context, id string) error {
+func (r *Registry) DeleteNamespace(ctx context.Context, tx *consistency.Tx, id string) error {
 	if err := naming.CheckNamespace(id); err != nil {
 		return err
 	}
 	if id == naming.DefaultNamespace {
 		return nil
 	}
-	return r.router.Update(ctx, consistency.Update{RecordKey: namespaceKey(id), Delete: true})
+	return tx.Update(ctx, consistency.Update{RecordKey: namespaceKey(id), Delete: true})
 }
 
 func namespaceKey(id string) consistency.RecordKey {

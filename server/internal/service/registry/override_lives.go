@@ -69,7 +69,9 @@ func (r *Registry) currentOverride(s subject) (*naming.Override, consistency.Upd
 // dropOverrides deletes the overrides of deregistered instances that no stamp can end: a new process on the old
 // address must not inherit them. If that cannot be written now, they expire. So does the override of a copy, whose
 // instance may be moving here.
-func (r *Registry) dropOverrides(ctx context.Context, p consistency.Publication, ephemeral bool, gone []*naming.Instance) {
+func (r *Registry) dropOverrides(
+	ctx context.Context, tx *consistency.Tx, p consistency.Publication, ephemeral bool, gone []*naming.Instance,
+) {
 	if st, _ := r.router.Stat(p.Service); st.Overrides == 0 || r.cfg.KeepOverrides {
 		return
 	}
@@ -83,7 +85,7 @@ func (r *Registry) dropOverrides(ctx context.Context, p consistency.Publication,
 			continue
 		}
 		u := consistency.Update{RecordKey: consistency.OverrideKey(s.service, s.instance), Delete: true, Cause: p.Cause}
-		if err := r.router.Update(ctx, u); err != nil {
+		if err := tx.Update(ctx, u); err != nil {
 			problem.Passing(r.log, "override stays until it expires",
 				"service", s.service.String(), "instance", s.instance.Address(), "err", err)
 		}

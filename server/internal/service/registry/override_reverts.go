@@ -132,9 +132,9 @@ func revertLeftovers(o *naming.Override) []consistency.Field {
 
 // revertOverride writes a revert. ok is false if there was nothing to end.
 func (r *Registry) revertOverride(
-	ctx context.Context, s subject, cause consistency.Cause, undo revert,
+	ctx context.Context, tx *consistency.Tx, s subject, cause consistency.Cause, undo revert,
 ) (ok bool, err error) {
-	err = r.router.UntilUnchanged(ctx, consistency.ServiceScope(s.service), func(ctx context.Context) error {
+	err = tx.UntilUnchanged(ctx, consistency.ServiceScope(s.service), func(tx *consistency.Tx) error {
 		record := r.router.Record(consistency.OverrideKey(s.service, s.instance))
 		fields := undo(readOverride(record.Value))
 		u := consistency.Update{RecordKey: record.RecordKey, IfVersion: &record.Version, Set: fields, Cause: cause}
@@ -142,7 +142,7 @@ func (r *Registry) revertOverride(
 		if !ok {
 			return nil
 		}
-		return r.writeOverride(ctx, u, "")
+		return r.writeOverride(ctx, tx, u, "")
 	})
 	return ok, err
 }
@@ -157,7 +157,11 @@ func (r *Registry) scheduleRevert(s subject, at time.Time, cause consistency.Cau
 			retry()
 		default:
 			r.later(func(ctx context.Context) {
-				if _, err := r.revertOverride(ctx, s, cause, undo); err != nil {
+				err := r.router.Decide(ctx, consistency.ServiceScope(s.service), func(tx *consistency.Tx) error {
+					_, err := r.revertOverride(ctx, tx, s, cause, undo)
+					return err
+				})
+				if err != nil {
 					problem.OverrideUnended.Seen(r.log, problem.Self(), err,
 						"service", s.service.String(), "instance", s.instance.Address())
 					retry()

@@ -15,8 +15,10 @@ import (
 
 // changeOverride sets fields of the override of an instance. i is the instance as published
 // or as it was lost.
-func (r *Registry) changeOverride(ctx context.Context, svc naming.ServiceKey, i *naming.Instance, fields []consistency.Field) error {
-	return r.router.UntilUnchanged(ctx, consistency.ServiceScope(svc), func(ctx context.Context) error {
+func (r *Registry) changeOverride(
+	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, i *naming.Instance, fields []consistency.Field,
+) error {
+	return tx.UntilUnchanged(ctx, r.growthScope(svc), func(tx *consistency.Tx) error {
 		u, err := r.overrideUpdate(svc, i, fields)
 		if err != nil {
 			return err
@@ -24,13 +26,13 @@ func (r *Registry) changeOverride(ctx context.Context, svc naming.ServiceKey, i 
 		if err := r.roomForRecord(u); err != nil { // without the author, so that a removal always works
 			return err
 		}
-		return r.writeOverride(ctx, u, consistency.ActorOf(ctx))
+		return r.writeOverride(ctx, tx, u, consistency.ActorOf(ctx))
 	})
 }
 
 // writeOverride writes an update of an override, and removes an override without values. If there
 // is an author and the override changes, it stores the author and the time.
-func (r *Registry) writeOverride(ctx context.Context, u consistency.Update, author string) error {
+func (r *Registry) writeOverride(ctx context.Context, tx *consistency.Tx, u consistency.Update, author string) error {
 	old := r.router.Record(u.RecordKey).Value
 	value, err := u.Apply(old)
 	if err != nil {
@@ -44,7 +46,7 @@ func (r *Registry) writeOverride(ctx context.Context, u consistency.Update, auth
 			u.Set = append(u.Set, field(strconv.FormatUint(uint64(r.clients.Stamp(ctx)), 10), "stamp"))
 		}
 	}
-	return r.router.Update(ctx, u)
+	return tx.Update(ctx, u)
 }
 
 // withoutOverride returns the fields that remove an override.

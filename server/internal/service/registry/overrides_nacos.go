@@ -18,10 +18,14 @@ func (r *Registry) ChangeInstance(ctx context.Context, svc naming.ServiceKey, k 
 	if err := naming.CheckKey(svc); err != nil {
 		return err
 	}
-	return r.router.Decide(ctx, consistency.ServiceScope(svc), func(ctx context.Context) error { return r.changeInstance(ctx, svc, k, c) })
+	return r.router.Decide(ctx, r.growthScope(svc), func(tx *consistency.Tx) error {
+		return r.changeInstance(ctx, tx, svc, k, c)
+	})
 }
 
-func (r *Registry) changeInstance(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, c naming.Change) error {
+func (r *Registry) changeInstance(
+	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, k naming.InstanceKey, c naming.Change,
+) error {
 	s, ok := r.router.ServiceAt(svc, k)
 	if !ok && !r.empty.has(svc) {
 		return serviceUnknown(svc)
@@ -54,7 +58,7 @@ func (r *Registry) changeInstance(ctx context.Context, svc naming.ServiceKey, k 
 		return err
 	}
 	i = published(&s, i)
-	return r.changeOverride(ctx, svc, i, withoutRepeated(append(fields, entries...), i, s.Overrides[k]))
+	return r.changeOverride(ctx, tx, svc, i, withoutRepeated(append(fields, entries...), i, s.Overrides[k]))
 }
 
 // withoutRepeated turns the fields that only repeat a published value into removals, unless an override, which may be
@@ -104,8 +108,8 @@ func (r *Registry) ChangeMetadata(ctx context.Context, svc naming.ServiceKey, ke
 		fields = append(fields, consistency.Field{Path: []string{"metadata", key}})
 	}
 	var changed []*naming.Instance
-	err = r.router.Decide(ctx, consistency.ServiceScope(svc), func(ctx context.Context) (err error) {
-		changed, err = r.changeOverrides(ctx, svc, keys, fields)
+	err = r.router.Decide(ctx, consistency.ServiceScope(svc), func(tx *consistency.Tx) (err error) {
+		changed, err = r.changeOverrides(ctx, tx, svc, keys, fields)
 		return err
 	})
 	return changed, err
@@ -113,7 +117,7 @@ func (r *Registry) ChangeMetadata(ctx context.Context, svc naming.ServiceKey, ke
 
 // changeOverrides sets fields in the overrides of the instances of [Registry.ChangeMetadata].
 func (r *Registry) changeOverrides(
-	ctx context.Context, svc naming.ServiceKey, keys []naming.InstanceKey, fields []consistency.Field,
+	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, keys []naming.InstanceKey, fields []consistency.Field,
 ) ([]*naming.Instance, error) {
 	s := r.serviceFor(svc, keys)
 	if keys == nil {
@@ -136,7 +140,7 @@ func (r *Registry) changeOverrides(
 		found = append(found, i)
 	}
 	for n, i := range found {
-		if err := r.changeOverride(ctx, svc, published(&s, i), fieldsFor(i)); err != nil {
+		if err := r.changeOverride(ctx, tx, svc, published(&s, i), fieldsFor(i)); err != nil {
 			return found[:n], err
 		}
 	}

@@ -25,7 +25,7 @@ func TestProtection_NeedsAThreshold(t *testing.T) {
 		},
 		"stored": func(k naming.ServiceKey) error { // by an earlier release, for a check
 			value := `{"kind":2,"metadata":null,"protectThreshold":0,"selector":{"type":"none"}}`
-			return f.router.Update(ctx, consistency.Update{RecordKey: settingsKey(k), Value: []byte(value)})
+			return f.router.Direct().Update(ctx, consistency.Update{RecordKey: settingsKey(k), Value: []byte(value)})
 		},
 	}
 	for name, c := range map[string]struct {

@@ -68,54 +68,68 @@ func (r *Registry) publish(ctx context.Context, p consistency.Publication, ephem
 		published[n] = r.withGeneratedID(p.Service, i)
 	}
 	p.Instances = published
-	if !ephemeral && r.awaitsRestore() { // callers would take it for the whole service, and the restore would drop it
-		return errAwaitsRestore
+	if ephemeral {
+		return r.registerEphemeral(ctx, p, batch)
 	}
-	if st, kind := r.router.Stat(p.Service); ephemeral || kind != naming.KindNone {
-		return r.store(ctx, p, st, kind, ephemeral, batch)
-	}
-	// The first persistent instance decides the kind of its service.
-	return r.router.Decide(ctx, consistency.ServiceScope(p.Service), func(ctx context.Context) error {
-		st, kind := r.router.Stat(p.Service)
-		return r.store(ctx, p, st, kind, ephemeral, batch)
+	return r.router.Decide(ctx, r.growthScope(p.Service), func(tx *consistency.Tx) error {
+		return r.registerPersistent(ctx, tx, p)
 	})
 }
 
-// store writes a valid publication, if a service with these facts admits it.
-func (r *Registry) store(
-	ctx context.Context, p consistency.Publication, st consistency.Stat, kind naming.Kind, ephemeral, batch bool,
-) error {
-	if err := r.admit(ctx, p.Service, kind, ephemeral, batch); err != nil {
+// registerEphemeral writes a valid publication. It judges by the data of this node, because it needs no leader.
+func (r *Registry) registerEphemeral(ctx context.Context, p consistency.Publication, batch bool) error {
+	st, kind := r.router.Stat(p.Service)
+	if kind == naming.KindPersistent {
+		return kindError(p.Service, "persistent", "ephemeral", batch)
+	}
+	p = withSharedTexts(p, st)
+	err := r.roomForInstances(p, st, r.router.Store(true).Published(p.Service, p.Publisher))
+	if err != nil {
 		return err
 	}
-	if st.Exists { // share the texts that are kept anyway
+	if p.Heartbeats {
+		err = r.clients.Register(ctx, p)
+	} else {
+		err = r.router.PublishEphemeral(ctx, p)
+	}
+	if err != nil {
+		return err
+	}
+	r.warnOfTimes(p.Service, p.Instances)
+	return nil
+}
+
+// registerPersistent writes a valid publication.
+func (r *Registry) registerPersistent(ctx context.Context, tx *consistency.Tx, p consistency.Publication) error {
+	if r.awaitsRestore() { // callers would take it for the whole service, and the restore would drop it
+		return errAwaitsRestore
+	}
+	st, kind := r.router.Stat(p.Service)
+	if err := r.admitPersistent(ctx, tx, p.Service, kind); err != nil {
+		return err
+	}
+	p = withSharedTexts(p, st)
+	if err := r.roomForInstances(p, st, r.router.Store(false).Published(p.Service, p.Publisher)); err != nil {
+		return err
+	}
+	if err := r.publishPersistent(ctx, tx, p); err != nil {
+		return err
+	}
+	r.warnOfTimes(p.Service, p.Instances)
+	r.probeAgain(ctx, tx, p.Service, p.Instances)
+	return nil
+}
+
+// withSharedTexts makes a publication use the texts that its service keeps anyway.
+func withSharedTexts(p consistency.Publication, st consistency.Stat) consistency.Publication {
+	if st.Exists {
 		p.Service = st.Key
 	}
 	shared := consistency.SharedMetadata{Last: st.Metadata}
 	for n, i := range p.Instances {
 		p.Instances[n] = shared.Of(i)
 	}
-	before := r.router.Store(ephemeral).Published(p.Service, p.Publisher)
-	err := r.roomForInstances(p, st, before)
-	if err != nil {
-		return err
-	}
-	switch {
-	case p.Heartbeats:
-		err = r.clients.Register(ctx, p)
-	case ephemeral:
-		err = r.router.Publish(ctx, true, p)
-	default:
-		err = r.publishPersistent(ctx, p)
-	}
-	if err != nil {
-		return err
-	}
-	r.warnOfTimes(p.Service, p.Instances)
-	if !ephemeral {
-		r.probeAgain(ctx, p.Service, p.Instances)
-	}
-	return nil
+	return p
 }
 
 // elementError names the element of a batch that was refused.

@@ -127,13 +127,8 @@ func (r *Registry) AwaitConsistent(ctx context.Context) error { return r.router.
 
 // Decide runs a change that depends on stored data; see [consistency.Router.Decide]. Otherwise a change
 // through another node than the last might find nothing to change.
-func (r *Registry) Decide(ctx context.Context, scope consistency.Scope, change func(context.Context) error) error {
+func (r *Registry) Decide(ctx context.Context, scope consistency.Scope, change func(*consistency.Tx) error) error {
 	return r.router.Decide(ctx, scope, change)
-}
-
-// DecideMany is [Registry.Decide] for a change of many things; see [consistency.Router.DecideMany].
-func (r *Registry) DecideMany(ctx context.Context, change func(context.Context) error) error {
-	return r.router.DecideMany(ctx, change)
 }
 
 // Listen adds a receiver of the services that have changed; call it before the stores start. When fn runs, the

@@ -306,7 +306,7 @@ func TestSwitches(t *testing.T) {
 	// A record of another node applies here too. A record that this node cannot read is ignored.
 	put := func(entry, value string) {
 		k := consistency.RecordKey{Collection: CollectionSwitches, Name: entry}
-		require.NoError(t, f.router.Update(t.Context(), consistency.Update{RecordKey: k, Value: []byte(value)}))
+		require.NoError(t, f.router.Direct().Update(t.Context(), consistency.Update{RecordKey: k, Value: []byte(value)}))
 	}
 	put("clientBeatInterval", "9000")
 	put("lightBeatEnabled", "perhaps")

@@ -16,12 +16,14 @@ func (r *Registry) Remove(ctx context.Context, svc naming.ServiceKey, k naming.I
 		return err
 	}
 	if i, _ := r.holder(svc, k); i != nil && i.Ephemeral { // it needs no leader
-		return r.remove(ctx, svc, k)
+		return r.remove(ctx, r.router.Direct(), svc, k)
 	}
-	return r.router.Decide(ctx, consistency.ServiceScope(svc), func(ctx context.Context) error { return r.remove(ctx, svc, k) })
+	return r.router.Decide(ctx, consistency.ServiceScope(svc), func(tx *consistency.Tx) error {
+		return r.remove(ctx, tx, svc, k)
+	})
 }
 
-func (r *Registry) remove(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) error {
+func (r *Registry) remove(ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, k naming.InstanceKey) error {
 	i, connected := r.holder(svc, k)
 	switch {
 	case i == nil:
@@ -31,25 +33,44 @@ func (r *Registry) remove(ctx context.Context, svc naming.ServiceKey, k naming.I
 		}
 	case connected:
 		return r.connectedError(svc, i)
+	case i.Ephemeral:
+		return r.RemoveEphemeral(ctx, svc, k.Address(), k)
 	}
-	return r.RemovePublished(ctx, svc, k.Address(), i.Ephemeral, k)
+	return r.RemovePersistent(ctx, tx, svc, k)
 }
 
-// RemovePublished deregisters the instance of one publisher for an operator. For a gRPC connection, call it
+// RemoveEphemeral deregisters the instance of one publisher for an operator. For a gRPC connection, call it
 // on the node of that connection.
-func (r *Registry) RemovePublished(ctx context.Context, svc naming.ServiceKey, publisher string, ephemeral bool, k naming.InstanceKey) (err error) {
+func (r *Registry) RemoveEphemeral(
+	ctx context.Context, svc naming.ServiceKey, publisher string, k naming.InstanceKey,
+) (err error) {
 	if publisher == k.Address() {
-		err = r.deregisterAddress(ctx, svc, ephemeral, k, consistency.CauseOperator)
+		err = r.deregisterAddress(ctx, svc, k, consistency.CauseOperator)
 	} else {
 		p := consistency.Publication{Service: svc, Publisher: publisher, Cause: consistency.CauseOperator, Actor: consistency.ActorOf(ctx)}
-		err = r.deregister(ctx, p, true, k)
+		err = r.deregister(ctx, p, k)
 	}
 	if err != nil {
 		return err
 	}
+	r.logRemoval(ctx, svc, k)
+	return nil
+}
+
+// RemovePersistent deregisters a persistent instance for an operator.
+func (r *Registry) RemovePersistent(
+	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, k naming.InstanceKey,
+) error {
+	if err := r.deregisterPersistent(ctx, tx, svc, k, consistency.CauseOperator); err != nil {
+		return err
+	}
+	r.logRemoval(ctx, svc, k)
+	return nil
+}
+
+func (r *Registry) logRemoval(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) {
 	r.log.Info("instance removed", "namespace", svc.Namespace, "group", svc.Group, "service", svc.Name,
 		"instance", k.Address(), "cause", consistency.CauseOperator, "actor", consistency.ActorOf(ctx))
-	return nil
 }
 
 // holder returns the instance with a key, nil if there is none, and whether a gRPC connection

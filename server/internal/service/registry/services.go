@@ -15,10 +15,10 @@ func (r *Registry) CreateService(ctx context.Context, svc naming.ServiceKey, s n
 	if err := checkSettings(svc, &s); err != nil {
 		return err
 	}
-	return r.router.Decide(ctx, consistency.ServiceScope(svc), func(ctx context.Context) error {
+	return r.router.Decide(ctx, r.growthScope(svc), func(tx *consistency.Tx) error {
 		err := consistency.ErrConflict
 		if st, _ := r.router.Stat(svc); !st.Exists {
-			err = r.createSettings(ctx, svc, s)
+			err = r.createSettings(ctx, tx, svc, s)
 		}
 		if errors.Is(err, consistency.ErrConflict) {
 			return serviceError(naming.FaultServiceExists, naming.RuleExists, "serviceName", svc, "exists already: update it, or choose another name")
@@ -29,8 +29,10 @@ func (r *Registry) CreateService(ctx context.Context, svc naming.ServiceKey, s n
 
 // createSettings writes the first settings of a service. The error is ErrConflict if it has
 // some.
-func (r *Registry) createSettings(ctx context.Context, svc naming.ServiceKey, s naming.Settings) error {
-	return r.set(ctx, settingsKey(svc), new(uint64), s)
+func (r *Registry) createSettings(
+	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, s naming.Settings,
+) error {
+	return r.set(ctx, tx, settingsKey(svc), new(uint64), s)
 }
 
 // UpdateService changes the settings of an existing service.
@@ -42,17 +44,17 @@ func (r *Registry) UpdateService(ctx context.Context, svc naming.ServiceKey, c n
 	if err := checkSettings(svc, &s); err != nil {
 		return err
 	}
-	return r.router.Decide(ctx, consistency.ServiceScope(svc), func(ctx context.Context) error {
-		if err := r.ensureSettings(ctx, svc); err != nil {
+	return r.router.Decide(ctx, r.growthScope(svc), func(tx *consistency.Tx) error {
+		if err := r.ensureSettings(ctx, tx, svc); err != nil {
 			return err
 		}
-		return r.set(ctx, settingsKey(svc), nil, c)
+		return r.set(ctx, tx, settingsKey(svc), nil, c)
 	})
 }
 
 // ensureSettings creates the settings of an existing service if it has none. They have no
 // protection threshold. Call it within a decision.
-func (r *Registry) ensureSettings(ctx context.Context, svc naming.ServiceKey) error {
+func (r *Registry) ensureSettings(ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey) error {
 	if _, ok := r.Service(svc); !ok {
 		return serviceUnknown(svc)
 	}
@@ -61,7 +63,9 @@ func (r *Registry) ensureSettings(ctx context.Context, svc naming.ServiceKey) er
 		return nil
 	}
 	ctx = consistency.WithActor(ctx, consistency.ActorOf(ctx)) // the audit gets only the change that follows
-	err := r.createSettings(ctx, svc, naming.Settings{Kind: kind, NoThreshold: true, Selector: naming.Selector{Type: "none"}})
+	err := r.createSettings(ctx, tx, svc, naming.Settings{
+		Kind: kind, NoThreshold: true, Selector: naming.Selector{Type: "none"},
+	})
 	if errors.Is(err, consistency.ErrConflict) {
 		return nil
 	}
@@ -73,7 +77,7 @@ func (r *Registry) DeleteService(ctx context.Context, svc naming.ServiceKey) err
 	if err := naming.CheckKey(svc); err != nil {
 		return err
 	}
-	err := r.router.Decide(ctx, consistency.ServiceScope(svc), func(ctx context.Context) error {
+	err := r.router.Decide(ctx, consistency.ServiceScope(svc), func(tx *consistency.Tx) error {
 		s, ok := r.Service(svc)
 		if !ok {
 			return serviceUnknown(svc)
@@ -81,7 +85,7 @@ func (r *Registry) DeleteService(ctx context.Context, svc naming.ServiceKey) err
 		if len(s.Instances) > 0 {
 			return serviceError(naming.FaultServiceNotEmpty, naming.RuleConflict, "serviceName", svc, "still has instances: deregister them before you delete it")
 		}
-		return r.deleteRecords(ctx, svc)
+		return r.deleteRecords(ctx, tx, svc)
 	})
 	if err != nil {
 		return err
@@ -92,9 +96,9 @@ func (r *Registry) DeleteService(ctx context.Context, svc naming.ServiceKey) err
 }
 
 // deleteRecords deletes the settings and overrides of a service.
-func (r *Registry) deleteRecords(ctx context.Context, svc naming.ServiceKey) error {
+func (r *Registry) deleteRecords(ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey) error {
 	for _, record := range r.router.Records(svc, "") {
-		if err := r.router.Update(ctx, consistency.Update{RecordKey: record.RecordKey, Delete: true}); err != nil {
+		if err := tx.Update(ctx, consistency.Update{RecordKey: record.RecordKey, Delete: true}); err != nil {
 			return err
 		}
 	}

@@ -84,7 +84,7 @@ func (r *Registry) SwitchList() []api.Switch {
 
 // ResetSwitch returns a switch to its default on all nodes. Other nodes keep values of their own.
 func (r *Registry) ResetSwitch(ctx context.Context, entry string) error {
-	if err := r.router.Update(ctx, consistency.Update{RecordKey: switchKey(entry), Delete: true}); err != nil {
+	if err := r.router.Direct().Update(ctx, consistency.Update{RecordKey: switchKey(entry), Delete: true}); err != nil {
 		return err
 	}
 	r.ResetLocalSwitch(ctx, entry)

@@ -91,7 +91,9 @@ func (r *Registry) ChangeSwitch(ctx context.Context, entry, value string, here b
 		r.changeLocalSwitch(ctx, key, &value)
 		return nil
 	}
-	if err := r.router.Update(ctx, consistency.Update{RecordKey: switchKey(key), Value: []byte(value)}); err != nil {
+	if err := r.router.Direct().Update(ctx, consistency.Update{
+		RecordKey: switchKey(key), Value: []byte(value),
+	}); err != nil {
 		return err
 	}
 	r.ResetLocalSwitch(ctx, key)

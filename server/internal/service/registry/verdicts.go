@@ -44,7 +44,9 @@ func (r *Registry) notifyVerdict(svc naming.ServiceKey) {
 
 // probeAgain has instances probed at once that were found unhealthy and are registered again. They stay
 // unhealthy until then: some jobs register everything every minute, dead or alive.
-func (r *Registry) probeAgain(ctx context.Context, svc naming.ServiceKey, instances []*naming.Instance) {
+func (r *Registry) probeAgain(
+	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, instances []*naming.Instance,
+) {
 	for _, i := range instances {
 		record := r.router.Record(consistency.VerdictKey(svc, i.Key()))
 		if v := consistency.ReadVerdict(record.Value); v.Healthy || v.Operator {
@@ -52,7 +54,7 @@ func (r *Registry) probeAgain(ctx context.Context, svc naming.ServiceKey, instan
 		}
 		set := []consistency.Field{{Path: []string{"registered"}, Value: strconv.AppendInt(nil, r.cluster.TimeMs(), 10)}}
 		u := consistency.Update{RecordKey: record.RecordKey, Set: set, IfVersion: &record.Version, Cause: consistency.CauseRegistered}
-		if err := r.router.Update(ctx, u); err != nil {
+		if err := tx.Update(ctx, u); err != nil {
 			r.log.Debug("probe a registered instance", "instance", i.Key().Address(), "err", err)
 		}
 	}
@@ -61,13 +63,17 @@ func (r *Registry) probeAgain(ctx context.Context, svc naming.ServiceKey, instan
 // dropVerdicts deletes the verdicts of deregistered instances, so that an immediate registration
 // does not inherit them. It leaves those of passed checks, and those that it cannot delete, to
 // package checks: most deregistrations then need only one write.
-func (r *Registry) dropVerdicts(ctx context.Context, svc naming.ServiceKey, gone []*naming.Instance) {
+func (r *Registry) dropVerdicts(
+	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, gone []*naming.Instance,
+) {
 	for _, i := range gone {
 		record := r.router.Record(consistency.VerdictKey(svc, i.Key()))
 		if v := consistency.ReadVerdict(record.Value); v.Healthy && !v.Operator {
 			continue
 		}
-		if err := r.router.Update(ctx, consistency.Update{RecordKey: record.RecordKey, Delete: true, IfVersion: &record.Version, Cause: consistency.CauseInstanceGone}); err != nil {
+		if err := tx.Update(ctx, consistency.Update{
+			RecordKey: record.RecordKey, Delete: true, IfVersion: &record.Version, Cause: consistency.CauseInstanceGone,
+		}); err != nil {
 			r.log.Debug("check result is not deleted yet", "service", svc.String(), "instance", i.Key().Address(), "err", err)
 		}
 	}

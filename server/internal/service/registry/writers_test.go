@@ -84,16 +84,16 @@ func TestWriters_NoneLosesTheOthersChange(t *testing.T) {
 		},
 		"creation of a namespace": func(t *testing.T, f *fixture) {
 			create := func(name string) error {
-				return f.CreateNamespace(t.Context(), naming.Namespace{ID: "dev", Name: name})
+				return f.CreateNamespace(t.Context(), f.router.Direct(), naming.Namespace{ID: "dev", Name: name})
 			}
 			f.persistent.Interrupt(func() { require.NoError(t, create("one")) })
 			fault(t, naming.FaultNamespaceExists, create("other"))
 			require.Equal(t, "one", f.Namespaces()[1].Name)
 		},
 		"update and removal of a namespace": func(t *testing.T, f *fixture) {
-			require.NoError(t, f.CreateNamespace(t.Context(), naming.Namespace{ID: "dev", Name: "dev"}))
-			f.persistent.Interrupt(func() { require.NoError(t, f.DeleteNamespace(t.Context(), "dev")) })
-			fault(t, naming.FaultNamespaceUnknown, f.UpdateNamespace(t.Context(), naming.Namespace{ID: "dev", Name: "other"}))
+			require.NoError(t, f.CreateNamespace(t.Context(), f.router.Direct(), naming.Namespace{ID: "dev", Name: "dev"}))
+			f.persistent.Interrupt(func() { require.NoError(t, f.DeleteNamespace(t.Context(), f.router.Direct(), "dev")) })
+			fault(t, naming.FaultNamespaceUnknown, f.renameNamespace(t, "dev", "other"))
 			require.Len(t, f.Namespaces(), 1, "it does not come back")
 		},
 	} {
@@ -123,7 +123,9 @@ func TestOverride_KeepsFieldsOfALaterVersion(t *testing.T) {
 	f := newFixture(t)
 	f.register(t, service("a"), host("10.0.0.1"))
 	k, weight := consistency.OverrideKey(service("a"), host("10.0.0.1").Key()), 2.0
-	require.NoError(t, f.router.Update(t.Context(), consistency.Update{RecordKey: k, Value: []byte(`{"drained":{"by":"x"}}`)}))
+	require.NoError(t, f.router.Direct().Update(t.Context(), consistency.Update{
+		RecordKey: k, Value: []byte(`{"drained":{"by":"x"}}`),
+	}))
 	require.NoError(t, f.ChangeInstance(t.Context(), service("a"), host("10.0.0.1").Key(), naming.Change{Weight: &weight}))
 	require.JSONEq(t, `{"drained":{"by":"x"},"weight":2}`, string(f.router.Record(k).Value))
 }
