@@ -46,11 +46,11 @@ type Counts struct {
 // Search selects services by parts of their names, without patterns. It trims the texts; a blank
 // text matches everything.
 type Search struct {
-	Namespace string                // exact; empty: all
-	Name      string                // part of the plain name
-	Group     string                // part of the group
-	NotEmpty  bool                  // only services with instances
-	Visible   func(ServiceKey) bool // which services the caller may see; nil: all
+	Namespace string // exact; empty: all
+	Name      string // part of the plain name
+	Group     string // part of the group
+	NotEmpty  bool   // only services with instances
+	Visible   Visibility
 }
 
 // Client is a publisher or subscriber in the API for operators. Its id is the id of the gRPC

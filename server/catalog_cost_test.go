@@ -59,7 +59,7 @@ func (c *crowdedNode) turnOver() {
 // firstPages returns a call for the first page of each list, the overview, and a scrape.
 func (c *crowdedNode) firstPages() map[string]func() {
 	calls := map[string]func(){"gRPC services": func() { // the call behind ServiceListRequest
-		names, _, err := c.registry.ServicePage(naming.DefaultNamespace, naming.DefaultGroup, "", 1, 20, nil)
+		names, _, err := c.registry.ServicePage(naming.DefaultNamespace, naming.DefaultGroup, "", 1, 20, naming.AllVisible())
 		require.NoError(c.tb, err)
 		require.Len(c.tb, names, 20)
 	}}

@@ -80,7 +80,7 @@ func TestRestore_OwnSnapshot_KeepsAccessAndKeys_AndCanBeUndone(t *testing.T) {
 		require.NoError(t, operatorOf(t, n).RemoveUser(ctx, "anna"))
 		addWriter(t, n, "ben")
 		require.NoError(t, operatorOf(t, n).Do(ctx, endpoint.RotateCA, nil, api.CARotation{Step: api.CANow}))
-		require.NoError(t, n.guard.ReplaceKeys(ctx))
+		require.NoError(t, n.guard.ReplaceKeys(ctx, n.router.Direct()))
 		require.NoError(t, operatorOf(t, n).Do(ctx, endpoint.ReplaceConfigKey, nil, nil))
 		requireStatuses(t, n, 200, lostPublish+"0")
 		ca := authorityOf(t, n)

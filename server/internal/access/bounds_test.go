@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/consistency"
+	"rollcall/consistency/storetest"
 )
 
 func TestAudit_ClipsWhatACallerSends(t *testing.T) {
@@ -19,10 +22,12 @@ func TestAudit_ClipsWhatACallerSends(t *testing.T) {
 }
 
 func TestAccounts_RefuseLongFieldsBeforeTheyWrite(t *testing.T) {
-	var a Accounts // without a store
+	store := storetest.NewFake()
+	a := Accounts{router: consistency.NewRouter(storetest.NewFake(), store)}
 	hash := "$2a$10$" + strings.Repeat("a", 53)
 	require.ErrorContains(t, a.ImportUser(t.Context(), "anna", hash+"a"), "60 characters")
 	require.ErrorContains(t, a.ImportUser(t.Context(), "anna", hash, strings.Repeat("r", 129)), "1 to 128")
 	require.ErrorContains(t, a.ImportUser(t.Context(), "anna", hash, make([]string, maxRoles+1)...), "1000 roles")
 	require.ErrorContains(t, a.ImportUser(t.Context(), "an\xffna", hash), "1 to 128")
+	require.Zero(t, store.Writes())
 }

@@ -22,14 +22,14 @@ func (p *Pass[B]) RequireIdentifies(write Permission, k naming.ServiceKey) error
 	return p.Require(write, k)
 }
 
-// Identified narrows a filter to the keys for which [Pass.Identifies] is true. A nil filter accepts all keys.
+// Identified narrows a visibility to the keys for which [Pass.Identifies] is true.
 // The result is safe for concurrent use.
-func (p *Pass[B]) Identified(write Permission, filter func(naming.ServiceKey) bool) func(naming.ServiceKey) bool {
+func (p *Pass[B]) Identified(write Permission, visible naming.Visibility) naming.Visibility {
 	if p.Identifies(write, naming.ServiceKey{Namespace: "*", Group: "*", Name: "*"}) {
-		return filter
+		return visible
 	}
 	caller := p.Caller()
-	return func(k naming.ServiceKey) bool { return (filter == nil || filter(k)) && caller.May(write, k) }
+	return visible.Narrow(func(k naming.ServiceKey) bool { return caller.May(write, k) })
 }
 
 // Sealer returns the encryption for state that a caller passes from one request to the next, but may not read.

@@ -82,12 +82,12 @@ func (g *Guard) Secured() bool {
 	return !g.cfg.Observe && (restricted || g.closed())
 }
 
-// Visible returns which services a list may show to a caller; nil: all.
-func (g *Guard) Visible(c *Caller) func(naming.ServiceKey) bool {
+// Visible returns which services a list may show to a caller.
+func (g *Guard) Visible(c *Caller) naming.Visibility {
 	if g.observes(c, ReadService) || c.May(ReadService, naming.ServiceKey{Namespace: "*", Group: "*", Name: "*"}) {
-		return nil
+		return naming.AllVisible()
 	}
-	return func(k naming.ServiceKey) bool { return c.May(ReadService, k) }
+	return naming.VisibleIf(func(k naming.ServiceKey) bool { return c.May(ReadService, k) })
 }
 
 // Refused returns the reason for a refusal, if err is one.

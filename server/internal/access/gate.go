@@ -218,8 +218,8 @@ func (p *Pass[B]) RequireLists() error {
 	return starting(p.node.ListsReady())
 }
 
-// Visible returns the filter for the services that a list may show to the caller; nil: all.
-func (p *Pass[B]) Visible() func(naming.ServiceKey) bool { return p.guard.Visible(p.Caller()) }
+// Visible returns the filter for the services that a list may show to the caller.
+func (p *Pass[B]) Visible() naming.Visibility { return p.guard.Visible(p.Caller()) }
 
 // Audit adds the request to the audit log although its permission does not ask for that: a client
 // changes persistent data.

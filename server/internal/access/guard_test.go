@@ -196,8 +196,8 @@ func TestGuard_Login(t *testing.T) {
 	caller := g.identify(ctx, Credentials{Token: token.Text})
 	require.False(t, caller.May(ReadService, service("public", "g", "orders")))
 	visible := g.Visible(caller)
-	require.True(t, visible(service("shop", "g", "orders")))
-	require.False(t, visible(service("public", "g", "orders")))
+	require.True(t, visible.Shows(service("shop", "g", "orders")))
+	require.False(t, visible.Shows(service("public", "g", "orders")))
 
 	// A change counts for callers that are known already.
 	require.NoError(t, g.RemoveRule(ctx, g.router.Direct(), "team", "shop:*:*", "rw"))
@@ -315,7 +315,7 @@ func TestGuard_Observe(t *testing.T) {
 		require.NoError(t, g.allow(g.identify(t.Context(), Credentials{From: elsewhere}), attempt))
 	}
 	require.NoError(t, g.allow(g.identify(t.Context(), Credentials{From: elsewhere, Username: "anna", Password: password}), attempt))
-	require.Nil(t, g.Visible(g.identify(t.Context(), Credentials{From: elsewhere})))
+	require.True(t, g.Visible(g.identify(t.Context(), Credentials{From: elsewhere})).ShowsAll())
 	report := g.Report()
 	require.Len(t, report, 2)
 	require.Equal(t, []string{"anna", "10.0.0.7", "no permission", "shop##g@@orders"}, []string{report[0].User, report[0].Address, report[0].Reason, report[0].Service})

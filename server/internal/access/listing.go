@@ -17,13 +17,13 @@ func (g *Guard) ListsConfig(c *Caller, k naming.ServiceKey) bool {
 	return g.observes(c, ReadConfig) || c.May(ReadConfig, k)
 }
 
-// ListedConfigs returns [Guard.ListsConfig] as a filter for a namespace, or for all if that is empty. It is
-// nil if the caller may list all configurations there, so that a page need not visit the others.
-func (g *Guard) ListedConfigs(c *Caller, namespace string) func(naming.ServiceKey) bool {
+// ListedConfigs returns [Guard.ListsConfig] for a namespace, or for all if that is empty. It shows
+// all if the caller may list all configurations there, so that a page need not visit the others.
+func (g *Guard) ListedConfigs(c *Caller, namespace string) naming.Visibility {
 	if g.ListsConfig(c, naming.ServiceKey{Namespace: cmp.Or(namespace, "*"), Group: "*", Name: "*"}) {
-		return nil
+		return naming.AllVisible()
 	}
-	return func(k naming.ServiceKey) bool { return g.ListsConfig(c, k) }
+	return naming.VisibleIf(func(k naming.ServiceKey) bool { return g.ListsConfig(c, k) })
 }
 
 // MentionsConfig reports whether problems, events, the audit and counts may mention a configuration to a caller.
@@ -33,9 +33,9 @@ func (g *Guard) MentionsConfig(c *Caller, k naming.ServiceKey) bool {
 }
 
 // MentionedConfigs is [Guard.ListedConfigs] for [Guard.MentionsConfig].
-func (g *Guard) MentionedConfigs(c *Caller, namespace string) func(naming.ServiceKey) bool {
+func (g *Guard) MentionedConfigs(c *Caller, namespace string) naming.Visibility {
 	if c.May(ReadOperator, naming.ServiceKey{}) {
-		return nil
+		return naming.AllVisible()
 	}
 	return g.ListedConfigs(c, namespace)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
+	"rollcall/naming"
 	"rollcall/server/internal/config/watch"
 )
 
@@ -55,7 +56,7 @@ func TestStore_KeyComesLate_ListenersAreTold(t *testing.T) {
 		key := newKeys(r, "")
 		late := startWith(t, r, key, DefaultLimits())
 		require.NoError(t, start(t, r, 1<<20).set(t, id("a"), Config{Content: "1"}, ""))
-		_, err := late.Keys(t.Context(), Filter{})
+		_, err := late.Keys(t.Context(), Filter{Visible: naming.AllVisible()})
 		require.Error(t, err, "an empty list would say that there is none")
 		w := late.Notices().Watch(func() {}, nil)
 		require.Empty(t, w.Listen(t.Context(), []watch.Known{{Key: id("a")}}))

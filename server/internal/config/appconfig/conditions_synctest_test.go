@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"rollcall/internal/testing/runtest"
+	"rollcall/naming"
 
 	"github.com/stretchr/testify/require"
 
@@ -25,7 +26,7 @@ func TestStore_ReportsUnreadableRecordsAndFailedMaintenance(t *testing.T) {
 		s.publish(t, id("a"), Write{}, "1")
 		r.replaceDataKey(t)
 		require.Equal(t, "a", problemtest.Await(t, status, api.ProblemUndecryptable).DataID)
-		_, err := s.Keys(t.Context(), Filter{})
+		_, err := s.Keys(t.Context(), Filter{Visible: naming.AllVisible()})
 		require.NoError(t, err)
 		s.publish(t, id("a"), Write{}, "2")
 		problemtest.AwaitEnd(t, status, api.ProblemUndecryptable)

@@ -28,7 +28,7 @@ func TestCounts_RandomChanges_MatchTheList(t *testing.T) {
 				s.Reload()
 			}
 			synctest.Wait()
-			all, err := s.Keys(t.Context(), Filter{})
+			all, err := s.Keys(t.Context(), Filter{Visible: naming.AllVisible()})
 			require.NoError(t, err)
 			listed := make(map[string]int)
 			for _, c := range all {

@@ -21,7 +21,7 @@ type Filter struct {
 	// Removed selects removed configurations instead, for as long as their removal is recorded. Released and Content
 	// do not apply to them.
 	Removed bool
-	Key     func(naming.ServiceKey) bool
+	Visible naming.Visibility
 	Version func(*Version) bool // gets no content
 	Content func(string) bool
 }
@@ -60,7 +60,7 @@ func (s *Store) walk(f Filter, after naming.ServiceKey) iter.Seq[naming.ServiceK
 				return
 			}
 			for _, after = range keys {
-				if (f.Key == nil || f.Key(after)) && !yield(after) {
+				if f.Visible.Shows(after) && !yield(after) {
 					return
 				}
 			}
@@ -146,7 +146,7 @@ func (s *Store) ModifiedSince(ctx context.Context, f Filter, since time.Time) ([
 		}
 	}
 	s.mu.Unlock()
-	found = slices.DeleteFunc(found, func(p Position) bool { return f.Key != nil && !f.Key(p.Key) })
+	found = slices.DeleteFunc(found, func(p Position) bool { return !f.Visible.Shows(p.Key) })
 	slices.SortFunc(found, Position.compare)
 	keys := make([]naming.ServiceKey, len(found))
 	for n, p := range found {
@@ -210,7 +210,7 @@ func (s *Store) pageKeys(ctx context.Context, f Filter, offset, limit int) (keys
 	if err := s.indexed(ctx); err != nil {
 		return nil, 0, err
 	}
-	if f.Key != nil {
+	if !f.Visible.ShowsAll() {
 		for k := range s.walk(f, naming.ServiceKey{}) {
 			add(k)
 		}
@@ -225,10 +225,10 @@ func (s *Store) pageKeys(ctx context.Context, f Filter, offset, limit int) (keys
 // ByID returns the keys of the configurations with some numbers of [ID]. Unknown numbers are absent.
 func (s *Store) ByID(ctx context.Context, ids []uint64) (map[uint64]naming.ServiceKey, error) {
 	wanted := slices.Sorted(slices.Values(ids))
-	keys, err := s.Keys(ctx, Filter{Key: func(k naming.ServiceKey) bool {
+	keys, err := s.Keys(ctx, Filter{Visible: naming.VisibleIf(func(k naming.ServiceKey) bool {
 		_, found := slices.BinarySearch(wanted, ID(k))
 		return found
-	}})
+	})})
 	out := make(map[uint64]naming.ServiceKey, len(keys))
 	for _, k := range keys {
 		out[ID(k)] = k

@@ -24,13 +24,17 @@ func TestPage_FiltersAndCounts(t *testing.T) {
 		}
 		s.publish(t, id("gray"), Write{Rule: Rule{Tag: "t"}}, "1")
 		for want, f := range map[string]Filter{
-			"600 [002 004]": {},
-			"300 [003 005]": {Namespace: "n-1"},
-			"0 []":          {Namespace: "public"},
-			"60 [010 020]":  {Namespace: "n", Key: func(k naming.ServiceKey) bool { return k.Name[2] == '0' }},
-			"100 [006 012]": {Namespace: "n", Version: func(v *Version) bool { return v.App == "0" }},
-			"5 [002 004]":   {Namespace: "n", Content: func(c string) bool { return len(c) == 2 }},
-			"1 []":          {Released: true},
+			"600 [002 004]": {Visible: naming.AllVisible()},
+			"300 [003 005]": {Visible: naming.AllVisible(), Namespace: "n-1"},
+			"0 []":          {Visible: naming.AllVisible(), Namespace: "public"},
+			"60 [010 020]": {Namespace: "n", Visible: naming.VisibleIf(func(k naming.ServiceKey) bool {
+				return k.Name[2] == '0'
+			})},
+			"100 [006 012]": {Visible: naming.AllVisible(), Namespace: "n", Version: func(v *Version) bool {
+				return v.App == "0"
+			}},
+			"5 [002 004]": {Visible: naming.AllVisible(), Namespace: "n", Content: func(c string) bool { return len(c) == 2 }},
+			"1 []":        {Visible: naming.AllVisible(), Released: true},
 		} {
 			page, total, err := s.Page(t.Context(), f, 1, 2)
 			require.NoError(t, err)
@@ -55,7 +59,7 @@ func TestLists_ReadNoContents(t *testing.T) {
 		value[len(value)-1]++
 		_, err := s.Get(t.Context(), id("a"))
 		require.Error(t, err)
-		page, _, err := s.Page(t.Context(), Filter{}, 0, 10)
+		page, _, err := s.Page(t.Context(), Filter{Visible: naming.AllVisible()}, 0, 10)
 		require.NoError(t, err)
 		require.Equal(t, gray.SumOf("content").String(), page[0].MD5())
 		history, err := s.History(id("a"))
@@ -77,7 +81,7 @@ func TestLatest_Removed_OffersOnlyAContentThatIsKept(t *testing.T) {
 			}
 			removed := func() (out []string) {
 				synctest.Wait()
-				page, _, err := s.Latest(t.Context(), Filter{Removed: true}, Position{}, 10)
+				page, _, err := s.Latest(t.Context(), Filter{Visible: naming.AllVisible(), Removed: true}, Position{}, 10)
 				require.NoError(t, err)
 				for _, c := range page {
 					out = append(out, fmt.Sprintf("%s %d %q %d", c.Name, c.Number, c.User, c.Restorable))

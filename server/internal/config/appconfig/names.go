@@ -39,7 +39,9 @@ func (s *Store) WatchNames(ctx context.Context, q push.WatchRequest) (*push.Watc
 		return !stored && !restored
 	})
 	return s.names.Add(q, func() []naming.ServiceKey {
-		return slices.Collect(s.walk(Filter{Namespace: q.Pattern.Namespace, Key: q.Pattern.Matches}, naming.ServiceKey{}))
+		return slices.Collect(s.walk(Filter{
+			Namespace: q.Pattern.Namespace, Visible: naming.VisibleIf(q.Pattern.Matches),
+		}, naming.ServiceKey{}))
 	})
 }
 

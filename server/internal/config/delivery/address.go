@@ -29,12 +29,14 @@ func (s listenedSet) add(l Listened) {
 
 // ListenedBy returns the configurations of a namespace that the clients at an address listen to now, sorted,
 // and the nodes without an answer. An empty namespace stands for all; visible is nil if all may be shown.
-func (d *Directory) ListenedBy(ctx context.Context, address, namespace string, visible func(naming.ServiceKey) bool) (all []Listened, missing []string) {
+func (d *Directory) ListenedBy(
+	ctx context.Context, address, namespace string, visible naming.Visibility,
+) (all []Listened, missing []string) {
 	answers, missing := d.listened.AskAll(ctx, fanout.Timeout, addressQuestion{address, namespace})
 	set := make(listenedSet)
 	for _, a := range answers {
 		for _, l := range a.Value {
-			if visible == nil || visible(l.Key) {
+			if visible.Shows(l.Key) {
 				set.add(l)
 			}
 		}

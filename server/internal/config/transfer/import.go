@@ -144,11 +144,13 @@ func (c *Change) surplus(ctx context.Context, b *bundle.Bundle, q api.ImportQuer
 
 // stored returns the sorted keys of some configurations of a namespace, also of those that have only gray releases.
 func (c *Change) stored(ctx context.Context, namespace string, selects func(naming.ServiceKey) bool) ([]naming.ServiceKey, error) {
-	keys, err := c.Store.Keys(ctx, appconfig.Filter{Namespace: namespace, Key: selects})
+	keys, err := c.Store.Keys(ctx, appconfig.Filter{Namespace: namespace, Visible: naming.VisibleIf(selects)})
 	if err != nil {
 		return nil, err
 	}
-	released, err := c.Store.Keys(ctx, appconfig.Filter{Namespace: namespace, Key: selects, Released: true})
+	released, err := c.Store.Keys(ctx, appconfig.Filter{
+		Namespace: namespace, Visible: naming.VisibleIf(selects), Released: true,
+	})
 	keys = append(keys, released...)
 	slices.SortFunc(keys, naming.ServiceKey.Compare)
 	return slices.Compact(keys), err

@@ -103,7 +103,7 @@ func (c *Change) members(ctx context.Context, id string) (all []*member, _ error
 	if !ok {
 		return nil, nil
 	}
-	keys, err := c.Store.ModifiedSince(ctx, appconfig.Filter{Key: c.MayRead}, start.Add(-clockSkew))
+	keys, err := c.Store.ModifiedSince(ctx, appconfig.Filter{Visible: naming.VisibleIf(c.MayRead)}, start.Add(-clockSkew))
 	if err != nil {
 		return nil, err
 	}

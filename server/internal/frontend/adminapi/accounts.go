@@ -182,7 +182,9 @@ func addSecret(q *request, owner endpoint.SecretOwner) (endpoint.NewSecret, erro
 }
 
 func removeSecret(q *request, at endpoint.SecretPath) (plainText, error) {
-	return done, q.withdraw(at, func(tx *consistency.Tx) error { return q.Backend.Accounts.RemoveSecret(q.Context(), tx, at.ID) })
+	return done, q.withdraw(at, func(tx *consistency.Tx) error {
+		return q.Backend.Accounts.RemoveSecret(q.Context(), tx, at.ID)
+	})
 }
 
 func newKey(q *request, rotation endpoint.KeyRotation) (plainText, error) {

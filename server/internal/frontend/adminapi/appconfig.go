@@ -75,7 +75,9 @@ func listConfigs(q *request, query endpoint.FormNamespace) (api.Configs, error) 
 	namespace := orDefault(query.Namespace, naming.DefaultNamespace)
 	out := api.Configs{Configs: []api.ConfigState{}}
 	lists := q.Backend.Accounts.ListedConfigs(q.Caller(), namespace)
-	found, _, err := q.Backend.Configs.Page(q.Context(), appconfig.Filter{Namespace: namespace, Key: lists}, 0, math.MaxInt)
+	found, _, err := q.Backend.Configs.Page(q.Context(), appconfig.Filter{
+		Namespace: namespace, Visible: lists,
+	}, 0, math.MaxInt)
 	for _, c := range found {
 		out.Configs = append(out.Configs, listedConfig(c))
 	}

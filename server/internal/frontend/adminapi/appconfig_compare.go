@@ -44,12 +44,13 @@ func (c configComparer) configs(q *request, asked api.ConfigComparisonQuery, _ n
 	if err != nil {
 		return out, err
 	}
-	out.Partial = here.Key != nil
+	out.Partial = !here.Visible.ShowsAll()
 	here, err = withSearch(here, asked.Search)
 	if err != nil {
 		return out, err
 	}
-	there, counting := appconfig.Filter{Namespace: asked.With, Key: here.Key}, asked.After == ""
+	there := appconfig.Filter{Namespace: asked.With, Visible: here.Visible}
+	counting := asked.After == ""
 	out.Items, out.Counts = []api.ComparedConfig{}, make(map[string]int)
 	more := false
 	for _, state := range states {
@@ -142,8 +143,9 @@ func (c configComparer) keys(q *request, asked api.KeyComparisonQuery, _ none) (
 }
 
 // comparableConfigs selects the configurations of the first namespace whose names the caller may read in both: of any
-// other name, it could not say whether the second has it. Key is nil if that is all, and ignores the namespace.
+// other name, it could not say whether the second has it. Its visibility ignores the namespace.
 func (q *request) comparableConfigs(here, there string) (f appconfig.Filter, _ error) {
+	f.Visible = naming.AllVisible()
 	for _, namespace := range []string{here, there} {
 		if err := checkScope(namespace, ""); err != nil {
 			return f, err
@@ -152,12 +154,12 @@ func (q *request) comparableConfigs(here, there string) (f appconfig.Filter, _ e
 		if err != nil {
 			return f, err
 		}
-		if readable.Key != nil {
-			f.Key = func(k naming.ServiceKey) bool {
+		if !readable.Visible.ShowsAll() {
+			f.Visible = naming.VisibleIf(func(k naming.ServiceKey) bool {
 				other := k
 				k.Namespace, other.Namespace = here, there
 				return q.showsConfig(k) && q.showsConfig(other)
-			}
+			})
 		}
 	}
 	if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil {

@@ -85,12 +85,13 @@ func (q *request) selectConfigs(s api.ConfigSelection) ([]naming.ServiceKey, err
 	if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil {
 		return nil, err
 	}
-	keys, err := q.filteredKeys(s, appconfig.Filter{Namespace: scope.Namespace, Key: func(k naming.ServiceKey) bool {
+	selected := naming.VisibleIf(func(k naming.ServiceKey) bool {
 		if named != nil {
 			return named[k]
 		}
 		return naming.Matches(scope.Group, k.Group) && naming.Matches(scope.Name, k.Name) && q.Backend.Accounts.ListsConfig(q.Caller(), k)
-	}})
+	})
+	keys, err := q.filteredKeys(s, appconfig.Filter{Namespace: scope.Namespace, Visible: selected})
 	if err != nil {
 		return nil, err
 	}

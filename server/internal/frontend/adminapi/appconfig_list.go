@@ -46,11 +46,11 @@ func (q *request) configsIn(namespace, group, pattern string) (f appconfig.Filte
 	if err := q.Allow(naming.ServiceKey{Namespace: f.Namespace, Group: group}); err != nil {
 		return f, err
 	}
-	lists := q.Backend.Accounts.ListedConfigs(q.Caller(), f.Namespace)
-	if f.Key = lists; group != "" || pattern != "" {
-		f.Key = func(k naming.ServiceKey) bool {
-			return (group == "" || k.Group == group) && (pattern == "" || naming.Matches(pattern, k.Name)) && (lists == nil || lists(k))
-		}
+	f.Visible = q.Backend.Accounts.ListedConfigs(q.Caller(), f.Namespace)
+	if group != "" || pattern != "" {
+		f.Visible = f.Visible.Narrow(func(k naming.ServiceKey) bool {
+			return (group == "" || k.Group == group) && (pattern == "" || naming.Matches(pattern, k.Name))
+		})
 	}
 	return f, nil
 }
@@ -60,16 +60,16 @@ func withSearch(f appconfig.Filter, text string) (appconfig.Filter, error) {
 	if len(text) > maxSearchBytes {
 		return f, tooLong("q", maxSearchBytes, "search for a shorter text", "parameter q has %d bytes: the limit is %d", len(text), maxSearchBytes)
 	}
-	pattern, selects := strings.ToLower(strings.TrimSpace(text)), f.Key
+	pattern := strings.ToLower(strings.TrimSpace(text))
 	if pattern == "" {
 		return f, nil
 	}
 	if !strings.Contains(pattern, "*") {
 		pattern = "*" + pattern + "*"
 	}
-	f.Key = func(k naming.ServiceKey) bool {
-		return naming.Matches(pattern, strings.ToLower(k.Name)) && (selects == nil || selects(k))
-	}
+	f.Visible = f.Visible.Narrow(func(k naming.ServiceKey) bool {
+		return naming.Matches(pattern, strings.ToLower(k.Name))
+	})
 	return f, nil
 }
 

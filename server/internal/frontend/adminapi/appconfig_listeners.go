@@ -92,9 +92,9 @@ func listListened(q *request, asked api.AddressListenersQuery, _ none) (list api
 	if err := q.RequireIdentifies(access.WriteConfig, naming.ServiceKey{Namespace: filter.Namespace}); err != nil {
 		return list, err
 	}
-	filter.Key = q.Identified(access.WriteConfig, filter.Key)
+	filter.Visible = q.Identified(access.WriteConfig, filter.Visible)
 	sel.Address, sel.Present = ip.Unmap().String(), true
-	all, missing := q.Backend.Listeners.ListenedBy(q.Context(), sel.Address, filter.Namespace, filter.Key)
+	all, missing := q.Backend.Listeners.ListenedBy(q.Context(), sel.Address, filter.Namespace, filter.Visible)
 	var keys []naming.ServiceKey
 	total := 0
 	for _, l := range all {

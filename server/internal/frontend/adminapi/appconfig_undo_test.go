@@ -22,7 +22,7 @@ import (
 func (n *node) stateOfAll(t *testing.T, namespace string) map[string]map[string]string {
 	t.Helper()
 	state := make(map[string]map[string]string)
-	all := appconfig.Filter{Namespace: namespace, Content: func(string) bool { return true }}
+	all := appconfig.Filter{Visible: naming.AllVisible(), Namespace: namespace, Content: func(string) bool { return true }}
 	for c, err := range n.backend.Configs.All(t.Context(), all, naming.ServiceKey{}) {
 		require.NoError(t, err)
 		state[c.Name] = maps.Collect(attribute.Of(&c.Config).All())

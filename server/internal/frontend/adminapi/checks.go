@@ -34,9 +34,9 @@ func listChecks(q *request, query endpoint.ChecksQuery) (api.Checks, error) {
 	if state != "" {
 		out.Checks = slices.DeleteFunc(out.Checks, func(c api.CheckState) bool { return c.State != state })
 	}
-	if visible := q.Visible(); visible != nil {
+	if visible := q.Visible(); !visible.ShowsAll() {
 		out.Checks = slices.DeleteFunc(append([]api.CheckState{}, out.Checks...), func(c api.CheckState) bool {
-			return !visible(naming.ServiceKey{Namespace: c.Namespace, Group: c.Group, Name: c.Service})
+			return !visible.Shows(naming.ServiceKey{Namespace: c.Namespace, Group: c.Group, Name: c.Service})
 		})
 	}
 	return out, nil

@@ -41,7 +41,7 @@ func listEvents(q *request, query api.EventQuery, _ none) (api.Events, error) {
 	}
 	reader := events.Reader{
 		Services: q.Visible(), Configs: q.Backend.Accounts.MentionedConfigs(q.Caller(), ""),
-		Identified: q.Identified(access.WriteService, nil),
+		Identified: q.Identified(access.WriteService, naming.AllVisible()),
 	}
 	page, err := q.Backend.Events.QueryWithConfigs(q.Context(), query, reader)
 	q.Backend.Applications.Name(q.Context(), &page)

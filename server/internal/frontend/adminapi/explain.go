@@ -11,6 +11,7 @@ import (
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemapi"
 	"rollcall/internal/text/selection"
+	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/monitor/explain"
 	"rollcall/server/internal/request/paging"
@@ -71,7 +72,7 @@ func (q *request) explainQuestion(query api.ExplainQuery) (question explain.Ques
 	if err := selection.CheckExplain(query); err != nil {
 		return question, err
 	}
-	question.Identified = q.Identified(access.WriteService, nil)
+	question.Identified = q.Identified(access.WriteService, naming.AllVisible())
 	if query.Client != "" {
 		if err := q.RequireIdentifies(access.WriteService, question.Service); err != nil {
 			return question, err

@@ -255,5 +255,5 @@ func (q *request) instanceResult(svc naming.ServiceKey, i *api.Instance) api.Ins
 // showsService reports whether the answer to a write may show the data of a service.
 func (q *request) showsService(svc naming.ServiceKey) bool {
 	visible := q.Visible()
-	return visible == nil || visible(svc)
+	return visible.Shows(svc)
 }

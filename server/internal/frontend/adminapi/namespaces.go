@@ -55,7 +55,7 @@ func (q *request) namespaceIDs(configs map[string]int) []string {
 	visible := q.Visible()
 	return slices.DeleteFunc(slices.Compact(ids), func(id string) bool {
 		k := naming.ServiceKey{Namespace: id}
-		return visible != nil && !visible(k) && !q.Backend.Accounts.ListsConfig(q.Caller(), k)
+		return !visible.Shows(k) && !q.Backend.Accounts.ListsConfig(q.Caller(), k)
 	})
 }
 
@@ -66,18 +66,18 @@ func (q *request) describeNamespace(id string, configs map[string]int) (api.Name
 	setting := q.Backend.Proposals.Setting(id)
 	n.Approvers, n.ApprovalExcept = setting.Approvers, setting.Except
 	lists := q.Backend.Accounts.MentionedConfigs(q.Caller(), id)
-	if configs[id] == 0 || lists == nil {
+	if configs[id] == 0 || lists.ShowsAll() {
 		n.Configurations = configs[id]
 		return n, nil
 	}
-	found, err := q.Backend.Configs.Keys(q.Context(), appconfig.Filter{Namespace: id, Key: lists})
+	found, err := q.Backend.Configs.Keys(q.Context(), appconfig.Filter{Namespace: id, Visible: lists})
 	n.Configurations = len(found)
 	return n, err
 }
 
 // namespaceExists reports whether a namespace was created, or has a service, a configuration or approval.
 func (q *request) namespaceExists(id string) bool {
-	n := q.Backend.Registry.NamespaceUsage(id, nil)
+	n := q.Backend.Registry.NamespaceUsage(id, naming.AllVisible())
 	return n.Created || n.Services > 0 || q.Backend.Configs.Counts()[id] > 0 || q.Backend.Proposals.Setting(id).Version != 0
 }
 

@@ -56,7 +56,7 @@ func getOverview(q *request, _, _ none) (api.Overview, error) {
 func (q *request) countExpiredInOutage(namespace string) (total int) {
 	visible := q.Visible()
 	for k := range q.Backend.Overview.Outages() {
-		if (namespace == "" || k.Namespace == namespace) && (visible == nil || visible(k)) && q.Backend.Registry.Unlisted(k) {
+		if (namespace == "" || k.Namespace == namespace) && visible.Shows(k) && q.Backend.Registry.Unlisted(k) {
 			total++
 		}
 	}
@@ -65,8 +65,9 @@ func (q *request) countExpiredInOutage(namespace string) (total int) {
 
 func (q *request) countListedConfigs() (total int) {
 	for id, count := range q.Backend.Configs.Counts() {
-		if lists := q.Backend.Accounts.MentionedConfigs(q.Caller(), id); lists != nil {
-			keys, _ := q.Backend.Configs.Keys(q.Context(), appconfig.Filter{Namespace: id, Key: lists}) // the problem undecryptable reports an error
+		if lists := q.Backend.Accounts.MentionedConfigs(q.Caller(), id); !lists.ShowsAll() {
+			// The problem undecryptable reports an error.
+			keys, _ := q.Backend.Configs.Keys(q.Context(), appconfig.Filter{Namespace: id, Visible: lists})
 			count = len(keys)
 		}
 		total += count

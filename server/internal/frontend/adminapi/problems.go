@@ -17,9 +17,13 @@ import (
 
 // problemReader selects the services that the caller may read or write, and the configurations that it may list.
 func (q *request) problemReader() overview.Reader {
-	reader := overview.Reader{Configs: q.Backend.Accounts.MentionedConfigs(q.Caller(), "")}
-	if visible, caller := q.Visible(), q.Caller(); visible != nil {
-		reader.Services = func(k naming.ServiceKey) bool { return visible(k) || caller.May(access.WriteService, k) }
+	caller := q.Caller()
+	readable := q.Visible()
+	reader := overview.Reader{Services: readable, Configs: q.Backend.Accounts.MentionedConfigs(caller, "")}
+	if !readable.ShowsAll() {
+		reader.Services = naming.VisibleIf(func(k naming.ServiceKey) bool {
+			return readable.Shows(k) || caller.May(access.WriteService, k)
+		})
 	}
 	return reader
 }
@@ -30,7 +34,8 @@ func listProblems(q *request, _, _ none) (api.List[api.Problem], error) {
 	}
 	reader := q.problemReader()
 	all := q.Backend.Overview.Latest.Readable(reader)
-	return api.List[api.Problem]{Items: all, Total: len(all), Partial: reader.Services != nil || reader.Configs != nil}, nil
+	partial := !reader.Services.ShowsAll() || !reader.Configs.ShowsAll()
+	return api.List[api.Problem]{Items: all, Total: len(all), Partial: partial}, nil
 }
 
 func serviceProblems(q *request, name api.ServiceName, _ none) (api.List[api.Problem], error) {

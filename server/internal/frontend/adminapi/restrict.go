@@ -38,7 +38,7 @@ func (q *request) markPartial(result any) {
 	case *api.List[api.ConfigListener]:
 		r.Partial = q.lacks(configs, inDefault) || !q.Identifies(access.WriteConfig, q.scope(inDefault))
 	case *api.List[api.ServiceConfig]:
-		r.Partial = q.Backend.Accounts.ListedConfigs(q.Caller(), "") != nil
+		r.Partial = !q.Backend.Accounts.ListedConfigs(q.Caller(), "").ShowsAll()
 	case *api.List[api.Namespace]:
 		r.Partial = q.lacks(services, inAll) || !q.Backend.Accounts.MentionsConfig(q.Caller(), q.scope(inAll))
 	case *api.Events:

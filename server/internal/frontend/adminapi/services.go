@@ -58,7 +58,7 @@ func listServices(q *request, asked api.ServicesQuery, _ none) (out api.ServiceL
 		visible := q.VisibleIn(query.Namespace, "")
 		out.Groups = r.Groups(query.Namespace, maxGroups, visible)
 		for k := range query.Outages {
-			if k.Namespace == query.Namespace && (visible == nil || visible(k)) {
+			if k.Namespace == query.Namespace && visible.Shows(k) {
 				out.Groups = append(out.Groups, k.Group)
 			}
 		}

@@ -199,7 +199,7 @@ func (s *stream) updates(c live.Changes) (out []api.Update) {
 	}
 	services := api.Update{Topic: api.TopicServices, Reset: c.MoreServices}
 	for _, svc := range c.Services {
-		if visible == nil || visible(svc) {
+		if visible.Shows(svc) {
 			services.Services = append(services.Services, api.ServiceNameOf(svc))
 		}
 	}
@@ -209,15 +209,15 @@ func (s *stream) updates(c live.Changes) (out []api.Update) {
 	shown := slices.DeleteFunc(c.Events, func(e api.Event) bool {
 		switch {
 		case e.Service == "" && e.DataID == "":
-			return visible != nil && !s.Caller().May(access.ReadOperator, naming.ServiceKey{})
+			return !visible.ShowsAll() && !s.Caller().May(access.ReadOperator, naming.ServiceKey{})
 		case s.Namespace != "" && s.Namespace != e.Namespace:
 			return true
 		case e.DataID != "":
 			return !s.Backend.Accounts.MentionsConfig(s.Caller(), naming.ServiceKey{Namespace: e.Namespace, Group: e.Group, Name: e.DataID})
 		}
-		return visible != nil && !visible(naming.ServiceKey{Namespace: e.Namespace, Group: e.Group, Name: e.Service})
+		return !visible.Shows(naming.ServiceKey{Namespace: e.Namespace, Group: e.Group, Name: e.Service})
 	})
-	identified := s.Identified(access.WriteService, nil)
+	identified := s.Identified(access.WriteService, naming.AllVisible())
 	for n := range shown {
 		events.HideClient(&shown[n], identified)
 	}

@@ -98,7 +98,7 @@ const encryptedWait = "encrypted."
 // may identify all of them.
 func (q *request) encodeWait(state any, write access.Permission) (string, error) {
 	text, err := confirm.Encode(state)
-	if err != nil || q.Identified(write, nil) == nil {
+	if err != nil || q.Identified(write, naming.AllVisible()).ShowsAll() {
 		return text, err
 	}
 	return encryptedWait + base64.RawURLEncoding.EncodeToString(q.Sealer().Protect([]byte(text))), nil

@@ -86,7 +86,7 @@ func (s *Server) Changed(svc naming.ServiceKey) { s.index.update(svc) }
 // Run answers from the time when the registry is ready until ctx ends, and then closes the server.
 func (s *Server) Run(ctx context.Context) error {
 	for _, namespace := range s.index.namespaces {
-		for _, k := range s.registry.Search(naming.Search{Namespace: namespace}) {
+		for _, k := range s.registry.Search(naming.Search{Namespace: namespace, Visible: naming.AllVisible()}) {
 			s.index.update(k)
 		}
 	}

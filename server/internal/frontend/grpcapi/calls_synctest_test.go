@@ -161,7 +161,7 @@ func TestCalls(t *testing.T) {
 				require.NoError(t, n.registry.RegisterAddress(t.Context(), service("p"), durable))
 				require.Equal(t, c.answer, x.call(t, c.typ, c.body))
 				var published []string
-				for _, svc := range n.registry.Search(naming.Search{Namespace: "public"}) {
+				for _, svc := range n.registry.Search(naming.Search{Visible: naming.AllVisible(), Namespace: "public"}) {
 					for _, p := range n.registry.Publishers(svc) {
 						i := p.Instance
 						published = append(published, fmt.Sprintf("%s %s %s %s w=%v healthy=%v enabled=%v %v", svc.Name, strings.Replace(p.Client, id, "ID", 1), i.Key().Address(), i.Cluster, i.Weight, i.Healthy, i.Enabled, i.Metadata))

@@ -40,7 +40,9 @@ type Registry interface {
 	Deregister(ctx context.Context, svc naming.ServiceKey, connection string, k naming.InstanceKey) error
 	DeregisterAddress(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey) error
 	List(svc naming.ServiceKey, f naming.Filter, age time.Duration) (*naming.ServiceInfo, error)
-	ServicePage(namespace, group, selector string, no, size int64, visible func(naming.ServiceKey) bool) (names []string, count int, err error)
+	ServicePage(
+		namespace, group, selector string, no, size int64, visible naming.Visibility,
+	) (names []string, count int, err error)
 }
 
 // Backend is everything that a request can call once it has passed the gate.

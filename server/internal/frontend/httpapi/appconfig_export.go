@@ -101,9 +101,9 @@ func (q *request) exportedByFilter() (keys []naming.ServiceKey, err error) {
 	}
 	filter := appconfig.Filter{
 		Namespace: namespace,
-		Key: func(k naming.ServiceKey) bool {
+		Visible: naming.VisibleIf(func(k naming.ServiceKey) bool {
 			return (group == "" || k.Group == group) && naming.Matches(pattern, k.Name)
-		},
+		}),
 		Version: func(v *appconfig.Version) bool { return app == "" || v.App == app },
 	}
 	if app == "" { // then a configuration that cannot be decrypted fails the export, and is not left out

@@ -16,7 +16,7 @@ import (
 // readableConfigs selects the configurations of the request's namespace that the caller may read.
 func (q *request) readableConfigs() appconfig.Filter {
 	namespace := q.configNamespace()
-	return appconfig.Filter{Namespace: namespace, Key: q.guard.ListedConfigs(q.pass.Caller(), namespace)}
+	return appconfig.Filter{Namespace: namespace, Visible: q.guard.ListedConfigs(q.pass.Caller(), namespace)}
 }
 
 // checkListedNamespace refuses an invalid namespace, whose list would be empty, unless it is a pattern.
@@ -35,16 +35,14 @@ func (q *request) searchFilter(patterns bool, content string) (appconfig.Filter,
 	}
 	restricts := func(wanted string) bool { return wanted != "" && (!patterns || strings.Trim(wanted, "*") != "") }
 	f := q.readableConfigs()
-	if readable, namespace := f.Key, f.Namespace; patterns && strings.Contains(namespace, "*") {
+	if namespace := f.Namespace; patterns && strings.Contains(namespace, "*") {
 		f.Namespace = ""
-		f.Key = func(k naming.ServiceKey) bool {
-			return fits(k.Namespace, namespace) && (readable == nil || readable(k))
-		}
+		f.Visible = f.Visible.Narrow(func(k naming.ServiceKey) bool { return fits(k.Namespace, namespace) })
 	}
-	if readable, id, group := f.Key, q.Word("dataId"), strings.TrimSpace(q.renamed("group", "groupName", q.isV3())); restricts(id) || restricts(group) {
-		f.Key = func(k naming.ServiceKey) bool {
-			return fits(k.Name, id) && fits(k.Group, group) && (readable == nil || readable(k))
-		}
+	id := q.Word("dataId")
+	group := strings.TrimSpace(q.renamed("group", "groupName", q.isV3()))
+	if restricts(id) || restricts(group) {
+		f.Visible = f.Visible.Narrow(func(k naming.ServiceKey) bool { return fits(k.Name, id) && fits(k.Group, group) })
 	}
 	types, typesErr := q.List("types", "type")
 	tags, tagsErr := q.configTags()

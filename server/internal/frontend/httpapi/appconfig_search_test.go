@@ -106,7 +106,7 @@ func TestSearch_WithoutConditionsVisitsOnlyThePage(t *testing.T) {
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/nacos/v1/cs/configs", nil)
 		q := &request{Request: r, guard: n.guard, pass: pass, params: params{"tenant": "shop", "dataId": "*", "group": ""}}
 		filter, err := q.searchFilter(true, "**")
-		require.Equal(t, appconfig.Filter{Namespace: "shop"}, filter)
+		require.Equal(t, appconfig.Filter{Visible: naming.AllVisible(), Namespace: "shop"}, filter)
 		return err
 	}))
 }

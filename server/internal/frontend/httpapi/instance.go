@@ -506,7 +506,7 @@ func (s *Server) changeMetadata(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if visible := q.pass.Visible(); len(keys) == 0 && visible != nil && !visible(svc) {
+	if visible := q.pass.Visible(); len(keys) == 0 && !visible.Shows(svc) {
 		changed = nil // it would list all instances to a caller who may not read them
 	}
 	updated := make([]string, 0, len(changed))

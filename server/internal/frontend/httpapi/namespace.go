@@ -39,10 +39,10 @@ func namespaceJSON(n naming.Namespace, configs int, v3 bool) raw {
 // caller may read.
 func (q *request) describeNamespace(n naming.Namespace, total int, v3 bool) (raw, error) {
 	readable := q.guard.ListedConfigs(q.pass.Caller(), n.ID)
-	if readable == nil {
+	if readable.ShowsAll() {
 		return namespaceJSON(n, total, v3), nil
 	}
-	keys, err := q.configs.Keys(q.Context(), appconfig.Filter{Namespace: n.ID, Key: readable})
+	keys, err := q.configs.Keys(q.Context(), appconfig.Filter{Namespace: n.ID, Visible: readable})
 	return namespaceJSON(n, len(keys), v3), err
 }
 
@@ -51,7 +51,7 @@ func (s *Server) namespaces(q *request) (any, error) {
 	var list []raw
 	visible, totals := q.pass.Visible(), q.configs.Counts()
 	for _, n := range q.registry.Namespaces() {
-		if k := (naming.ServiceKey{Namespace: n.ID}); visible != nil && !visible(k) && !q.guard.ListsConfig(q.pass.Caller(), k) {
+		if k := (naming.ServiceKey{Namespace: n.ID}); !visible.Shows(k) && !q.guard.ListsConfig(q.pass.Caller(), k) {
 			continue
 		}
 		described, err := q.describeNamespace(n, totals[n.ID], q.isV3())

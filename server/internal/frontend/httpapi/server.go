@@ -35,7 +35,9 @@ type Registry interface {
 
 	List(svc naming.ServiceKey, f naming.Filter, age time.Duration) (*naming.ServiceInfo, error)
 	Service(svc naming.ServiceKey) (naming.Service, bool)
-	ServicePage(namespace, group, selector string, no, size int64, visible func(naming.ServiceKey) bool) (names []string, count int, err error)
+	ServicePage(
+		namespace, group, selector string, no, size int64, visible naming.Visibility,
+	) (names []string, count int, err error)
 	CreateService(ctx context.Context, svc naming.ServiceKey, s naming.Settings) error
 	UpdateService(ctx context.Context, svc naming.ServiceKey, c naming.SettingsChange) error
 	DeleteService(ctx context.Context, svc naming.ServiceKey) error

@@ -170,7 +170,7 @@ func (j *judge) judgeWarnings(before map[warning]time.Time) map[warning]time.Tim
 		if !listed.Alarming {
 			continue
 		}
-		p := listed.Describe(func(naming.ServiceKey) bool { return false })
+		p := listed.Describe(naming.VisibleIf(func(naming.ServiceKey) bool { return false }))
 		a, w, pending := j.application(p.Service), warning{p.Service, p.Code}, 10*time.Minute
 		if p.Code == api.ProblemNoInstances {
 			pending = time.Minute
@@ -191,10 +191,14 @@ func (j *judge) judgeWarnings(before map[warning]time.Time) map[warning]time.Tim
 // judgeFixes reads the advice of all problems of services, also that of notices. Only a suspect can have an undo.
 func (j *judge) judgeFixes() {
 	for k := range j.reporter.Latest.OfServices() {
-		if !slices.ContainsFunc(j.history.ChangedBefore(k, nil), func(c api.PrecedingChange) bool { return c.Suspect }) {
+		if !slices.ContainsFunc(j.history.ChangedBefore(k, naming.AllVisible()), func(c api.PrecedingChange) bool {
+			return c.Suspect
+		}) {
 			continue
 		}
-		for _, p := range j.reporter.Latest.About(problem.Service(k), overview.Reader{}) {
+		for _, p := range j.reporter.Latest.About(problem.Service(k), overview.Reader{
+			Configs: naming.AllVisible(), Services: naming.AllVisible(),
+		}) {
 			match, a := rollback.FindStringSubmatch(p.Remedy), j.application(k.Name)
 			if match == nil {
 				continue

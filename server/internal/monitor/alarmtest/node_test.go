@@ -113,6 +113,8 @@ func (w *week) Publishers() map[string]int {
 
 // mute is what the team does about a job that has callers.
 func (w *week) mute(k naming.ServiceKey) {
-	_, err := w.reporter.Mute(context.Background(), overview.Reader{}, nil, api.ProblemNoInstances, k, 720*time.Hour)
+	_, err := w.reporter.Mute(context.Background(), overview.Reader{
+		Configs: naming.AllVisible(), Services: naming.AllVisible(),
+	}, nil, api.ProblemNoInstances, k, 720*time.Hour)
 	w.check(err)
 }

@@ -35,7 +35,7 @@ type serviceCount struct {
 func NewCounts(nodes *fanout.Nodes, engine *push.Engine, search func(naming.Search) []naming.ServiceKey) *Counts {
 	return &Counts{ask: fanout.Register(nodes, "subscription counts", func(_ context.Context, q countsQuestion) (out []serviceCount, _ error) {
 		if len(q.Services) == 0 {
-			q.Services = search(naming.Search{Namespace: q.Namespace})
+			q.Services = search(naming.Search{Namespace: q.Namespace, Visible: naming.AllVisible()})
 		}
 		for _, k := range q.Services {
 			if n := len(engine.Subscribers(k)); n > 0 {

@@ -198,17 +198,23 @@ func (d *Directory) describe(s Session) (c api.Client, subscriptions []push.Prog
 }
 
 // Client returns the client with an id, nil if no node that has answered knows it. visible selects its
-// services; nil: all.
-func (d *Directory) Client(ctx context.Context, id string, visible func(naming.ServiceKey) bool) (found *api.ClientDetails, missing []string) {
+// services.
+func (d *Directory) Client(
+	ctx context.Context, id string, visible naming.Visibility,
+) (found *api.ClientDetails, missing []string) {
 	answers, missing := d.askClient.AskAll(ctx, fanout.Timeout, id)
 	for _, a := range answers { // two nodes have an HTTP client for a while after it has moved
 		if a.Value != nil && (found == nil || a.Value.LastActive.After(found.LastActive)) {
 			found = a.Value
 		}
 	}
-	if found != nil && visible != nil {
-		found.Publishes = slices.DeleteFunc(found.Publishes, func(p api.Publication) bool { return !visible(p.ServiceKey()) })
-		found.Subscribes = slices.DeleteFunc(found.Subscribes, func(s api.Subscriber) bool { return !visible(s.ServiceKey()) })
+	if found != nil && !visible.ShowsAll() {
+		found.Publishes = slices.DeleteFunc(found.Publishes, func(p api.Publication) bool {
+			return !visible.Shows(p.ServiceKey())
+		})
+		found.Subscribes = slices.DeleteFunc(found.Subscribes, func(s api.Subscriber) bool {
+			return !visible.Shows(s.ServiceKey())
+		})
 	}
 	return found, missing
 }

@@ -68,7 +68,7 @@ func (d *Directory) eachCaller(visit func(calls)) {
 
 // Graph returns the callers of a service, their callers and so on up to a depth, and likewise its callees.
 // A service that visible refuses is omitted as a callee, and gives no caller its name; nil refuses none.
-func (d *Directory) Graph(ctx context.Context, svc naming.ServiceKey, depth int, visible func(naming.ServiceKey) bool) api.Graph {
+func (d *Directory) Graph(ctx context.Context, svc naming.ServiceKey, depth int, visible naming.Visibility) api.Graph {
 	g := api.Graph{ServiceName: api.ServiceNameOf(svc)}
 	g.Instances, g.Healthy = d.health(svc)
 	s, _ := d.router.Service(svc)
@@ -91,9 +91,11 @@ func (d *Directory) Graph(ctx context.Context, svc naming.ServiceKey, depth int,
 }
 
 // countCalls returns the callers of used and the callees of providers, with the number of clients of each.
-func countCalls(answers []fanout.Answer[[]calls], used, providers map[naming.ServiceKey]bool, visible func(naming.ServiceKey) bool) (callers, callees map[api.Neighbor]int) {
+func countCalls(
+	answers []fanout.Answer[[]calls], used, providers map[naming.ServiceKey]bool, visible naming.Visibility,
+) (callers, callees map[api.Neighbor]int) {
 	callers, callees = make(map[api.Neighbor]int), make(map[api.Neighbor]int)
-	hidden := func(svc naming.ServiceKey) bool { return visible != nil && !visible(svc) }
+	hidden := func(svc naming.ServiceKey) bool { return !visible.Shows(svc) }
 	for _, a := range answers {
 		for _, c := range a.Value {
 			c.Publishes = slices.DeleteFunc(c.Publishes, hidden)

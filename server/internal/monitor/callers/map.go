@@ -111,13 +111,13 @@ func (d *Directory) localMap(_ context.Context, namespace string) (a mapAnswer, 
 
 // Map returns who subscribes to whom in a namespace. It omits the services that visible refuses; nil refuses none.
 // describe returns the vertex of a service, without its clients.
-func (d *Directory) Map(ctx context.Context, namespace string, visible func(naming.ServiceKey) bool,
+func (d *Directory) Map(ctx context.Context, namespace string, visible naming.Visibility,
 	describe func(naming.ServiceKey) api.Vertex,
 ) api.Map {
 	answers, missing := d.askMap.AskAll(ctx, fanout.Timeout, namespace)
 	m := api.Map{Vertices: []api.Vertex{}, Edges: []api.Edge{}, Missing: missing}
 	hidden := func(n api.Neighbor) bool {
-		return n.Kind == api.NeighborService && visible != nil && !visible(serviceOf(n))
+		return n.Kind == api.NeighborService && !visible.Shows(serviceOf(n))
 	}
 	counts := newEdgeCounts()
 	for _, a := range answers {

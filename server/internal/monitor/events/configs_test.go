@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/naming"
 )
 
 func TestLog_EventsOfConfigurations_StayApartAndSurviveARestart(t *testing.T) {
@@ -20,7 +21,9 @@ func TestLog_EventsOfConfigurations_StayApartAndSurviveARestart(t *testing.T) {
 	require.Empty(t, n.all(t, api.EventQuery{}))
 	n.stop()
 
-	list, err := cluster{}.start(t, "n1", dir).QueryWithConfigs(t.Context(), api.EventQuery{DataID: "shop"}, Reader{})
+	list, err := cluster{}.start(t, "n1", dir).QueryWithConfigs(t.Context(), api.EventQuery{DataID: "shop"}, Reader{
+		Configs: naming.AllVisible(), Identified: naming.AllVisible(), Services: naming.AllVisible(),
+	})
 	require.NoError(t, err)
 	require.Len(t, list.Items, 2)
 	e.ID, e.Time, e.Node, e.Count = list.Items[0].ID, list.Items[0].Time, "n1", 1

@@ -21,14 +21,14 @@ func TestPushFailed_MessageIsStored_SentAndHidden(t *testing.T) {
 
 	c := cluster{}
 	c.start(t, "n1", dir).all(t, api.EventQuery{})
-	page, err := c.start(t, "n2", t.TempDir()).Newest(t.Context(), api.EventQuery{}, nil, 10)
+	page, err := c.start(t, "n2", t.TempDir()).Newest(t.Context(), api.EventQuery{}, naming.AllVisible(), 10)
 	require.NoError(t, err)
 	require.Len(t, page.Items, 1)
 	e := &page.Items[0]
 	require.Len(t, e.Text, maxText)
 	require.Equal(t, e.Text, message.Text(e.TextMessage.Decode()))
 
-	HideClient(e, func(naming.ServiceKey) bool { return false })
+	HideClient(e, naming.VisibleIf(func(naming.ServiceKey) bool { return false }))
 	require.Equal(t, map[string]string{"agent": api.Hidden}, e.TextMessage.Decode().Params)
 	require.Equal(t, e.Text, message.Text(e.TextMessage.Decode()))
 }

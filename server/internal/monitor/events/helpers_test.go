@@ -86,7 +86,7 @@ func alone(tb testing.TB) *node {
 func (n *node) all(t *testing.T, q api.EventQuery) (events []api.Event) {
 	t.Helper()
 	for {
-		page, err := n.Query(t.Context(), q, nil)
+		page, err := n.Query(t.Context(), q, naming.AllVisible())
 		require.NoError(t, err)
 		events = append(events, page.Items...)
 		if q.After = page.Next; q.After == "" {

@@ -9,9 +9,9 @@ import (
 )
 
 // HideClient removes what identifies a client from the event of a service, unless identified accepts that service.
-// A nil filter accepts all. Operators and nodes stay as actors, and instances keep their addresses.
-func HideClient(e *api.Event, identified func(naming.ServiceKey) bool) {
-	if e.Service == "" || identified == nil || identified(serviceOf(e)) {
+// Operators and nodes stay as actors, and instances keep their addresses.
+func HideClient(e *api.Event, identified naming.Visibility) {
+	if e.Service == "" || identified.Shows(serviceOf(e)) {
 		return
 	}
 	if e.Actor != "" && !hasPublicActor(e) {

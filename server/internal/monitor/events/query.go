@@ -19,16 +19,21 @@ import (
 const maxRound = 2 * api.MaxPageSize
 
 // Query returns a page of the events of all nodes, newest first, without those of configurations. visible
-// selects the services that the caller may see; nil: all, and the events of nodes. It waits [fanout.Timeout]
+// selects the services that the caller may see; all include the events of nodes. It waits [fanout.Timeout]
 // for a node that does not answer. The only errors are those of an invalid query and of the context.
-func (l *Log) Query(ctx context.Context, q api.EventQuery, visible func(naming.ServiceKey) bool) (api.Events, error) {
-	return l.query(ctx, q, Reader{Services: visible}, []naming.ServiceKey{})
+func (l *Log) Query(ctx context.Context, q api.EventQuery, visible naming.Visibility) (api.Events, error) {
+	return l.query(ctx, q, serviceReader(visible), []naming.ServiceKey{})
 }
 
-// Reader has the filters of a caller; nil: all.
+// Reader has the filters of a caller.
 type Reader struct {
-	Services, Configs func(naming.ServiceKey) bool
-	Identified        func(naming.ServiceKey) bool // see [HideClient]
+	Services, Configs naming.Visibility
+	Identified        naming.Visibility // see [HideClient]
+}
+
+// serviceReader returns the reader of a query that leaves out the events of configurations, and hides no client.
+func serviceReader(visible naming.Visibility) Reader {
+	return Reader{Services: visible, Configs: naming.AllVisible(), Identified: naming.AllVisible()}
 }
 
 // QueryWithConfigs is [Log.Query] that includes the events of configurations.
@@ -38,14 +43,14 @@ func (l *Log) QueryWithConfigs(ctx context.Context, q api.EventQuery, reader Rea
 
 // Newest is [Log.Query] for the newest events up to any limit, without a total. It ignores the page of the query.
 // Next is set if there are more.
-func (l *Log) Newest(ctx context.Context, q api.EventQuery, visible func(naming.ServiceKey) bool, limit int) (api.Events, error) {
+func (l *Log) Newest(ctx context.Context, q api.EventQuery, visible naming.Visibility, limit int) (api.Events, error) {
 	f, err := filterOf(q)
 	if err != nil {
 		return api.Events{}, err
 	}
 	f.OnlyConfigs = []naming.ServiceKey{}
 	s := search{log: l, filter: f, counted: true}
-	out, err := s.run(ctx, q, Reader{Services: visible}, limit, position{Time: math.MaxInt64})
+	out, err := s.run(ctx, q, serviceReader(visible), limit, position{Time: math.MaxInt64})
 	return out, cmp.Or(err, ctx.Err())
 }
 
@@ -83,7 +88,8 @@ func (s *search) run(ctx context.Context, q api.EventQuery, reader Reader, size 
 		before, more = s.readRound(ctx, before, round)
 	}
 	out := s.result
-	if reader.Identified != nil && q.Actor+q.Address != "" { // the nodes have also counted the matches of hidden values
+	if !reader.Identified.ShowsAll() &&
+		q.Actor+q.Address != "" { // the nodes have also counted the matches of hidden values
 		out.Total = 0
 	}
 	if len(out.Items) > size {
@@ -100,16 +106,16 @@ func (s *search) run(ctx context.Context, q api.EventQuery, reader Reader, size 
 }
 
 // withWords narrows a selection to the names that contain all words of a text. The other nodes get those names.
-func withWords(visible func(naming.ServiceKey) bool, text string) func(naming.ServiceKey) bool {
+func withWords(visible naming.Visibility, text string) naming.Visibility {
 	words := strings.Fields(strings.ToLower(text))
 	if len(words) == 0 {
 		return visible
 	}
-	return func(k naming.ServiceKey) bool {
+	return visible.Narrow(func(k naming.ServiceKey) bool {
 		name := strings.ToLower(k.Name)
 		lacks := func(word string) bool { return !strings.Contains(name, word) }
-		return !slices.ContainsFunc(words, lacks) && (visible == nil || visible(k))
-	}
+		return !slices.ContainsFunc(words, lacks)
+	})
 }
 
 // readPage reads a cursor of the form time-id, which nodes of all releases use for events.
@@ -134,7 +140,7 @@ type search struct {
 	result api.Events
 
 	counted    bool // the result needs no further total
-	identified func(naming.ServiceKey) bool
+	identified naming.Visibility
 }
 
 // ask asks the nodes that have answered so far.
@@ -145,23 +151,26 @@ func ask[Q, A any](ctx context.Context, s *search, q fanout.Question[Q, A], ques
 }
 
 // restrict limits the filter to visible services and configurations, so that other nodes count only those.
-func (s *search) restrict(ctx context.Context, services, configs func(naming.ServiceKey) bool) {
+func (s *search) restrict(ctx context.Context, services, configs naming.Visibility) {
 	f := &s.filter
 	config := naming.ServiceKey{Namespace: f.Service.Namespace, Group: f.Service.Group, Name: f.DataID}
 	if f.DataID == api.AllConfigs {
 		config.Name = ""
 	}
-	if services != nil && f.DataID == "" {
+	if !services.ShowsAll() && f.DataID == "" {
 		f.Only = s.visibleKeys(ctx, s.log.services, f.Service, services)
 	}
-	if configs != nil && f.Service.Name == "" {
+	if !configs.ShowsAll() && f.Service.Name == "" {
 		f.OnlyConfigs = s.visibleKeys(ctx, s.log.configs, config, configs)
 	}
 }
 
 // visibleKeys returns the visible ones of the keys that the nodes list, or of the key that the query names.
 // The result is not nil.
-func (s *search) visibleKeys(ctx context.Context, list fanout.Question[filter, []naming.ServiceKey], named naming.ServiceKey, visible func(naming.ServiceKey) bool) []naming.ServiceKey {
+func (s *search) visibleKeys(
+	ctx context.Context, list fanout.Question[filter, []naming.ServiceKey], named naming.ServiceKey,
+	visible naming.Visibility,
+) []naming.ServiceKey {
 	keys := []naming.ServiceKey{named}
 	if named.Name == "" {
 		keys = []naming.ServiceKey{}
@@ -170,7 +179,7 @@ func (s *search) visibleKeys(ctx context.Context, list fanout.Question[filter, [
 		}
 		slices.SortFunc(keys, naming.ServiceKey.Compare)
 	}
-	return slices.DeleteFunc(slices.Compact(keys), func(k naming.ServiceKey) bool { return !visible(k) })
+	return slices.DeleteFunc(slices.Compact(keys), func(k naming.ServiceKey) bool { return !visible.Shows(k) })
 }
 
 // readRound adds the events before a position, up to the one from which on some node has more to send. It
@@ -198,7 +207,7 @@ func (s *search) readRound(ctx context.Context, before position, size int) (end 
 	}
 	for _, e := range events {
 		HideClient(&e, s.identified)
-		if s.identified == nil || s.filter.matches(&e) { // a filter must not confirm a hidden value
+		if s.identified.ShowsAll() || s.filter.matches(&e) { // a filter must not confirm a hidden value
 			s.result.Items = append(s.result.Items, e)
 		}
 	}

@@ -43,7 +43,7 @@ func TestQuery_PagesShowEachChangeOnce(t *testing.T) {
 		require.True(t, slices.IsSortedFunc(got, func(a, b api.Event) int { return b.Time.Compare(a.Time) }))
 	}
 	c["n3"] = nil
-	page, err := c["n1"].Query(t.Context(), api.EventQuery{Page: api.Page{Size: 500}}, nil)
+	page, err := c["n1"].Query(t.Context(), api.EventQuery{Page: api.Page{Size: 500}}, naming.AllVisible())
 	require.NoError(t, err)
 	require.Equal(t, []string{"n3"}, page.Missing)
 	require.Equal(t, 200, page.Total)
@@ -85,7 +85,7 @@ func TestQuery_Filters(t *testing.T) {
 		c["n2"].addAt(began.Add(time.Duration(k)*time.Second), e)
 	}
 	ids := func(q api.EventQuery, visible func(naming.ServiceKey) bool) (out string) {
-		page, err := c["n1"].Query(t.Context(), q, visible)
+		page, err := c["n1"].Query(t.Context(), q, naming.AllVisible().Narrow(visible))
 		require.NoError(t, err)
 		for _, e := range page.Items {
 			out += e.ID
@@ -117,7 +117,7 @@ func TestQuery_Filters(t *testing.T) {
 	require.Equal(t, "32", ids(api.EventQuery{}, onlyG))
 	require.Empty(t, ids(api.EventQuery{ServiceName: api.ServiceName{Service: "a"}}, onlyG))
 	require.Empty(t, ids(api.EventQuery{}, func(naming.ServiceKey) bool { return false }))
-	page, err := c["n1"].Query(t.Context(), api.EventQuery{Page: api.Page{Size: 1}}, onlyG)
+	page, err := c["n1"].Query(t.Context(), api.EventQuery{Page: api.Page{Size: 1}}, naming.VisibleIf(onlyG))
 	require.NoError(t, err)
 	require.Equal(t, 2, page.Total)
 
@@ -125,7 +125,7 @@ func TestQuery_Filters(t *testing.T) {
 		"kind": {Kind: "gone"}, "address": {Address: "127.0.0.1:99999"}, "since": {Since: began, Until: began.Add(-1)},
 		"size": {Page: api.Page{Size: 501}}, "after": {Page: api.Page{After: "x"}}, "namespace": {ServiceName: api.ServiceName{Namespace: "a b"}},
 	} {
-		_, err := c["n1"].Query(t.Context(), q, nil)
+		_, err := c["n1"].Query(t.Context(), q, naming.AllVisible())
 		require.ErrorContains(t, err, field)
 	}
 }
@@ -137,7 +137,7 @@ func TestQuery_Words_FindPartsOfVisibleNames(t *testing.T) {
 	}
 	c["n2"].NodeStarted("n2", 1)
 	total := func(q api.EventQuery, visible func(naming.ServiceKey) bool) int {
-		page, err := c["n1"].Query(t.Context(), q, visible)
+		page, err := c["n1"].Query(t.Context(), q, naming.AllVisible().Narrow(visible))
 		require.NoError(t, err)
 		return page.Total
 	}

@@ -121,7 +121,7 @@ func TestLog_RestartShowsEachEventOnce(t *testing.T) {
 			n.Watch(c)
 		}
 	}
-	page, err := n.Query(t.Context(), api.EventQuery{}, nil)
+	page, err := n.Query(t.Context(), api.EventQuery{}, naming.AllVisible())
 	require.NoError(t, err)
 	require.Equal(t, want, page.Items)
 	require.Equal(t, want[1].Time, page.Since)

@@ -65,8 +65,8 @@ type Question struct {
 	Address         *selection.Address // nil: the instances of the service that need attention
 	Cluster, Client string
 	Removed         bool
-	Visible         func(naming.ServiceKey) bool // nil: all
-	Identified      func(naming.ServiceKey) bool // the services whose clients the answer may identify; nil: all
+	Visible         naming.Visibility
+	Identified      naming.Visibility // the services whose clients the answer may identify
 	Size            int
 	After           string // Next of the page before
 }
@@ -92,7 +92,7 @@ func (x *Explainer) Explain(ctx context.Context, q Question) (out api.Explanatio
 	for n, key := range page {
 		s := all.subjects[key]
 		f := x.factsOf(s, gathered[s.service], all.history)
-		if f.instance != nil && q.Identified != nil && !q.Identified(s.service) {
+		if f.instance != nil && !q.Identified.Shows(s.service) {
 			instances.HidePublishers(f.instance)
 		}
 		out.Items[n], out.Missing = explain(f), union(out.Missing, f.missing)

@@ -104,7 +104,9 @@ func (x *Explainer) gather(ctx context.Context, q Question, svc naming.ServiceKe
 	if service.Settings != nil && !service.Settings.NoThreshold {
 		calls.Go(func() { // the query is valid
 			kinds := kindList(api.EventProtected, api.EventServiceChanged, api.EventServiceCreated)
-			settings, _ = x.from.Events.Query(ctx, api.EventQuery{ServiceName: api.ServiceNameOf(svc), Kind: kinds}, nil)
+			settings, _ = x.from.Events.Query(ctx, api.EventQuery{
+				ServiceName: api.ServiceNameOf(svc), Kind: kinds,
+			}, naming.AllVisible())
 		})
 	}
 	calls.Wait()

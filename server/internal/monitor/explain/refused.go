@@ -30,8 +30,8 @@ func (x *Explainer) refusals(ctx context.Context, q Question) (out []api.Problem
 	for _, a := range answers {
 		all = append(all, a.Value.Refused...)
 	}
-	if q.Service.Name == "" && q.Visible != nil {
-		all = slices.DeleteFunc(all, func(c problemapi.Condition) bool { return !q.Visible(c.Subject.Key) })
+	if q.Service.Name == "" && !q.Visible.ShowsAll() {
+		all = slices.DeleteFunc(all, func(c problemapi.Condition) bool { return !q.Visible.Shows(c.Subject.Key) })
 	}
 	for _, c := range foremost(all) {
 		out = append(out, message.Condition(c))

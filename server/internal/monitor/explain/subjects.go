@@ -114,7 +114,7 @@ func (x *Explainer) history(ctx context.Context, q Question) (api.Events, error)
 	query.Kind = kindList(kinds...)
 	visible := q.Visible
 	if q.Service.Name != "" { // the caller may read it
-		visible = nil
+		visible = naming.AllVisible()
 	}
 	return x.from.Events.Newest(ctx, query, visible, maxEvents)
 }

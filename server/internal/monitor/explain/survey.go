@@ -36,7 +36,7 @@ type access struct {
 }
 
 func accessOf(q Question, k naming.ServiceKey) access {
-	return access{k, q.Visible == nil || q.Visible(k), q.Identified == nil || q.Identified(k)}
+	return access{k, q.Visible.Shows(k), q.Identified.Shows(k)}
 }
 
 // survey finds the subjects of a question, or returns those of an earlier page if its caller had the same access. It adds
@@ -51,11 +51,11 @@ func (x *Explainer) survey(ctx context.Context, asked Question, gathered map[nam
 		return recent, nil
 	}
 	out, q := &survey{access: []access{accessOf(asked, asked.Service)}}, asked
-	q.Visible = func(k naming.ServiceKey) bool {
+	q.Visible = naming.VisibleIf(func(k naming.ServiceKey) bool {
 		a := accessOf(asked, k)
 		out.access = append(out.access, a)
 		return a.visible
-	}
+	})
 	subjects, total := x.present(q)
 	// With a service and an address, the facts do not depend on the events: a silent node delays both at once.
 	var early panics.WaitGroup

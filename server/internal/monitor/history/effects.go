@@ -213,8 +213,8 @@ func (t *Tracker) mostSurvivedLocked(p *publication) bool {
 
 // ChangedBefore returns the publications that the failed instances of a service were sent before they departed, without
 // their texts and their present state. Those that most of them got are first, and then the newest. Suspect is set if
-// the evidence is strong. It counts the healthy services that visible accepts; nil: all.
-func (t *Tracker) ChangedBefore(k naming.ServiceKey, visible func(naming.ServiceKey) bool) (out []api.PrecedingChange) {
+// the evidence is strong. It counts the healthy services that visible accepts.
+func (t *Tracker) ChangedBefore(k naming.ServiceKey, visible naming.Visibility) (out []api.PrecedingChange) {
 	t.lockCurrent()
 	defer t.mu.Unlock()
 	s := t.departed[k]
@@ -229,7 +229,7 @@ func (t *Tracker) ChangedBefore(k naming.ServiceKey, visible func(naming.Service
 		}
 		survivors, _ := t.spreadLocked(p)
 		for _, other := range survivors {
-			isVisible := visible == nil || visible(other)
+			isVisible := visible.Shows(other)
 			if isVisible && other != k && t.all[other].Timeline.InTraffic > 0 {
 				c.HealthyServices++
 			}

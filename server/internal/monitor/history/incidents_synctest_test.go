@@ -221,7 +221,7 @@ func TestChangedBefore_ListsWhatTheLostInstancesWereSent(t *testing.T) {
 		receive(n1, v, orders(), 4, ByAddress)
 		receive(n1, v, orders(), 4, Unsure)
 		receive(n1, v, named("stock"), 9, ByConnection)
-		require.Empty(t, n1.ChangedBefore(orders(), nil), "nothing has ended")
+		require.Empty(t, n1.ChangedBefore(orders(), naming.AllVisible()), "nothing has ended")
 		pass(4 * time.Second)
 		f.crash(1, 2, 3)
 		send(n1, 9, 1, 4) // the rollback
@@ -232,9 +232,11 @@ func TestChangedBefore_ListsWhatTheLostInstancesWereSent(t *testing.T) {
 			Lost: api.Reach{Instances: 3, Sent: 2, Unknown: 1}, Remaining: api.Reach{Instances: 1, Sent: 1},
 			Suspect: true, HealthyServices: 1, SameAddress: true,
 		}
-		require.Equal(t, []api.PrecedingChange{want}, n1.ChangedBefore(orders(), nil))
-		require.Zero(t, n1.ChangedBefore(orders(), func(k naming.ServiceKey) bool { return k == orders() })[0].HealthyServices)
-		require.Empty(t, n1.ChangedBefore(named("stock"), nil))
+		require.Equal(t, []api.PrecedingChange{want}, n1.ChangedBefore(orders(), naming.AllVisible()))
+		require.Zero(t, n1.ChangedBefore(orders(), naming.VisibleIf(func(k naming.ServiceKey) bool {
+			return k == orders()
+		}))[0].HealthyServices)
+		require.Empty(t, n1.ChangedBefore(named("stock"), naming.AllVisible()))
 
 		pass(departureLife)
 		n1.mu.Lock()
@@ -253,10 +255,10 @@ func TestReceived_RefutesOnlyAMatchByAddress(t *testing.T) {
 		f.crash(1)
 		receive(n1, weak, orders(), 1, 0)
 		receive(n1, strong, orders(), 1, 0)
-		changes := n1.ChangedBefore(orders(), nil)
+		changes := n1.ChangedBefore(orders(), naming.AllVisible())
 		require.Len(t, changes, 1)
 		require.Equal(t, strong.Number, changes[0].Version)
-		require.Len(t, n1.Timeline(orders(), api.PeriodHour, nil).Marks, 1)
+		require.Len(t, n1.Timeline(orders(), api.PeriodHour, naming.AllVisible()).Marks, 1)
 	})
 }
 
@@ -269,7 +271,7 @@ func TestChangedBefore_LeavesOutAnIncidentThatWasOver(t *testing.T) {
 		f.register(3, 4)
 		send(n1, 4, 3, 4)
 		f.crash(3, 4)
-		changes := n1.ChangedBefore(orders(), nil)
+		changes := n1.ChangedBefore(orders(), naming.AllVisible())
 		require.Len(t, changes, 1)
 		require.Equal(t, api.Reach{Instances: 2, Sent: 2}, changes[0].Lost)
 	})
@@ -285,7 +287,7 @@ func TestChangedBefore_APublicationDuringACrashLoopIsNoSuspect(t *testing.T) {
 				pass(time.Minute)
 				f.register(1)
 			}
-			for _, c := range n1.ChangedBefore(orders(), nil) {
+			for _, c := range n1.ChangedBefore(orders(), naming.AllVisible()) {
 				if c.Suspect {
 					out = append(out, c.Version)
 				}
@@ -351,7 +353,10 @@ func TestTracker_WeighsAPublication(t *testing.T) {
 				c.then(f, n1)
 				pass(lossDelay)
 				require.Equal(t, c.want, fmt.Sprint(incidents(n1)))
-				require.Equal(t, c.suspect, slices.ContainsFunc(n1.ChangedBefore(orders(), nil), func(c api.PrecedingChange) bool { return c.Suspect }))
+				require.Equal(t, c.suspect, slices.ContainsFunc(n1.ChangedBefore(orders(),
+					naming.AllVisible()), func(c api.PrecedingChange) bool {
+					return c.Suspect
+				}))
 			})
 		})
 	}
@@ -416,7 +421,7 @@ func TestChangedBefore_MeasuresTheLeadToThePresentOutage(t *testing.T) {
 			pass(time.Second)
 			age := time.Since(first)
 			f.crash(1)
-			changes := n1.ChangedBefore(orders(), nil)
+			changes := n1.ChangedBefore(orders(), naming.AllVisible())
 			require.Equal(t, []int64{1000, age.Milliseconds()}, []int64{changes[0].LeadMs, changes[1].LeadMs})
 			require.Equal(t, recovered >= Steady, changes[0].Suspect)
 			require.Equal(t, recovered < Steady, changes[1].Suspect, "a recovery ends the evidence against a change")
@@ -432,12 +437,12 @@ func TestChangedBefore_MeasuresTheLeadToTheFirstEnd(t *testing.T) {
 		pass(time.Second)
 		for range 2 * restartCount {
 			f.crash(1)
-			require.EqualValues(t, 1000, n1.ChangedBefore(orders(), nil)[0].LeadMs)
+			require.EqualValues(t, 1000, n1.ChangedBefore(orders(), naming.AllVisible())[0].LeadMs)
 			f.register(1)
 		}
 		pass(time.Minute)
 		f.crash(1)
-		require.EqualValues(t, 1000, n1.ChangedBefore(orders(), nil)[0].LeadMs)
+		require.EqualValues(t, 1000, n1.ChangedBefore(orders(), naming.AllVisible())[0].LeadMs)
 	})
 }
 
@@ -449,8 +454,8 @@ func TestChangedBefore_CountsOrderlyExits_ButSuspectsNothing(t *testing.T) {
 		f.end(consistency.CauseClient, 1)
 		f.end(consistency.CauseClient, 2)
 		pass(3 * time.Hour)
-		require.Equal(t, api.Reach{Instances: 2, Sent: 2}, n1.ChangedBefore(orders(), nil)[0].Lost)
-		require.False(t, n1.ChangedBefore(orders(), nil)[0].Suspect)
+		require.Equal(t, api.Reach{Instances: 2, Sent: 2}, n1.ChangedBefore(orders(), naming.AllVisible())[0].Lost)
+		require.False(t, n1.ChangedBefore(orders(), naming.AllVisible())[0].Suspect)
 	})
 }
 

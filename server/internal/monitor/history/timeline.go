@@ -155,8 +155,8 @@ func (l *timeline) expire(now time.Time) {
 // gap is a time that the history does not cover.
 type gap struct{ From, To time.Time }
 
-// Timeline returns the past of a service for a valid period. It has the publications that readable accepts; nil: all.
-func (t *Tracker) Timeline(k naming.ServiceKey, period string, readable func(naming.ServiceKey) bool) api.Timeline {
+// Timeline returns the past of a service for a valid period. It has the publications that readable accepts.
+func (t *Tracker) Timeline(k naming.ServiceKey, period string, readable naming.Visibility) api.Timeline {
 	l, gaps := t.timelineOf(k)
 	c, s, now := hourScale(), l.Hour, time.Now().UTC()
 	if period == api.PeriodDay {
@@ -174,7 +174,7 @@ func (t *Tracker) Timeline(k naming.ServiceKey, period string, readable func(nam
 	}
 	for _, m := range l.Marks {
 		d := m.describe()
-		isVisible := d.Config == nil || readable == nil || readable(d.Config.ConfigKey())
+		isVisible := d.Config == nil || readable.Shows(d.Config.ConfigKey())
 		if isVisible && !d.Time.Before(out.Start) {
 			out.Marks = append(out.Marks, d)
 		}

@@ -21,7 +21,7 @@ import (
 
 // lastBuckets returns the end of the timeline of orders as low-high-last, with r for each restart and ? if it is unobserved.
 func lastBuckets(t *Tracker, period string, count int) (out []string) {
-	all := t.Timeline(orders(), period, nil).Buckets
+	all := t.Timeline(orders(), period, naming.AllVisible()).Buckets
 	for _, b := range all[len(all)-count:] {
 		text := fmt.Sprintf("%d-%d-%d%s", b.Low, b.High, b.Last, slices.Repeat([]byte("r"), b.Restarts))
 		if b.Unobserved {
@@ -42,7 +42,7 @@ func TestTimeline_HasTheCountsOfEachStep(t *testing.T) {
 		pass(2 * time.Minute)
 		require.Equal(t, []string{"?", "3-3-3", "3-3-3", "1-3-2r", "2-2-2", "2-2-2"}, lastBuckets(n1, api.PeriodHour, 6))
 		require.Equal(t, []string{"?", "1-3-2r"}, lastBuckets(n1, api.PeriodDay, 2))
-		hour := n1.Timeline(orders(), api.PeriodHour, nil)
+		hour := n1.Timeline(orders(), api.PeriodHour, naming.AllVisible())
 		require.Equal(t, time.Now().UTC().Truncate(time.Minute), hour.Start.Add(59*time.Duration(hour.StepSeconds)*time.Second))
 
 		pass(day)
@@ -72,7 +72,7 @@ func TestTimeline_MarksPublicationsDrainsAndNewVersions(t *testing.T) {
 		send(n1, 9, 2, 3)
 		send(n1, 10)
 		marks := func(readable func(naming.ServiceKey) bool) (out []string) {
-			for _, m := range n1.Timeline(orders(), api.PeriodHour, readable).Marks {
+			for _, m := range n1.Timeline(orders(), api.PeriodHour, naming.AllVisible().Narrow(readable)).Marks {
 				out = append(out, fmt.Sprintf("%s %s %d x%d %v", m.Kind, m.Value, m.Version, m.Count, m.Config))
 			}
 			return out
@@ -102,8 +102,8 @@ func incident(f *fixture, tracker *Tracker) {
 func requireIncident(t *testing.T, tracker *Tracker) {
 	t.Helper()
 	require.Equal(t, []string{"instances-lost 3 of 1"}, incidents(tracker))
-	require.Len(t, tracker.ChangedBefore(orders(), nil), 1)
-	require.Len(t, tracker.Timeline(orders(), api.PeriodHour, nil).Marks, 1)
+	require.Len(t, tracker.ChangedBefore(orders(), naming.AllVisible()), 1)
+	require.Len(t, tracker.Timeline(orders(), api.PeriodHour, naming.AllVisible()).Marks, 1)
 }
 
 func TestTracker_AStartingNodeCopiesAPeer(t *testing.T) {

@@ -121,13 +121,13 @@ func (t *Tracker) adoptLosses(ctx context.Context) bool {
 }
 
 // Gone asks all nodes for the links that have gone while their copies were in use, and returns the oldest first.
-// It counts only visible services; nil: all.
-func (t *Tracker) Gone(ctx context.Context, visible func(naming.ServiceKey) bool) (out []Gone) {
+// It counts only visible services.
+func (t *Tracker) Gone(ctx context.Context, visible naming.Visibility) (out []Gone) {
 	answers, _ := t.askLosses.AskAll(ctx, fanout.Timeout, struct{}{})
 	called := make(map[lossKey]loss)
 	for _, a := range answers {
 		for _, r := range a.Value {
-			if r.Called && (visible == nil || visible(r.Service)) {
+			if r.Called && visible.Shows(r.Service) {
 				called[r.lossKey] = r.loss
 			}
 		}

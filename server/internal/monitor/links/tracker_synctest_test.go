@@ -188,13 +188,13 @@ func TestTracker_ReportsALinkThatHasGone_UntilItNoLongerMatters(t *testing.T) {
 				pass(time.Second)
 				f.disconnect("link")
 				want := []Gone{{"nacos", time.Now().UTC(), []naming.ServiceKey{service("orders")}, 2}}
-				require.Equal(t, want, f.n1.Gone(t.Context(), nil))
-				require.Empty(t, f.n1.Gone(t.Context(), func(naming.ServiceKey) bool { return false }))
+				require.Equal(t, want, f.n1.Gone(t.Context(), naming.AllVisible()))
+				require.Empty(t, f.n1.Gone(t.Context(), naming.VisibleIf(func(naming.ServiceKey) bool { return false })))
 				f.n2 = f.start("n2", "n1")
 				pass(time.Minute)
-				require.Equal(t, want, f.n1.Gone(t.Context(), nil), "the node of the callers has restarted")
+				require.Equal(t, want, f.n1.Gone(t.Context(), naming.AllVisible()), "the node of the callers has restarted")
 				end(f)
-				require.Empty(t, f.n1.Gone(t.Context(), nil))
+				require.Empty(t, f.n1.Gone(t.Context(), naming.AllVisible()))
 			})
 		})
 	}
@@ -221,7 +221,7 @@ func TestTracker_ReportsNoLinkThatIsNotNeeded(t *testing.T) {
 			run(t, func(t *testing.T, f *fixture) {
 				before(f)
 				f.disconnect("link")
-				require.Empty(t, f.n1.Gone(t.Context(), nil))
+				require.Empty(t, f.n1.Gone(t.Context(), naming.AllVisible()))
 			})
 		})
 	}

@@ -16,11 +16,11 @@ import (
 const checkPrefix = "check-"
 
 // checkProblems sums up the failing health checks of all nodes by service.
-func checkProblems(failing []checks.Trouble, visible func(naming.ServiceKey) bool) (out []finding) {
+func checkProblems(failing []checks.Trouble, visible naming.Visibility) (out []finding) {
 	for _, state := range []string{api.CheckMisconfigured, api.CheckUnreachable, api.CheckDisputed} {
 		counts, refusals := make(map[naming.ServiceKey]int), make(map[naming.ServiceKey]probe.Refusal)
 		for _, t := range failing {
-			if t.State == state && (visible == nil || visible(t.Service)) {
+			if t.State == state && visible.Shows(t.Service) {
 				counts[t.Service] += t.Instances
 				refusals[t.Service] = max(refusals[t.Service], t.Refusal) // of several, the same one in each report
 			}

@@ -17,7 +17,7 @@ func TestCheckProblems_RefusedAddress_NamesTheTrueFix(t *testing.T) {
 		probe.RefusedUnlisted: "fix.check-allow", probe.RefusedAlways: "fix.other-address", 0: "fix.correct-check",
 	} {
 		trouble := checks.Trouble{Service: naming.ServiceKey{Name: "db"}, State: api.CheckMisconfigured, Instances: 1, Refusal: refusal}
-		problems := shorten(checkProblems([]checks.Trouble{trouble}, nil))
+		problems := shorten(checkProblems([]checks.Trouble{trouble}, naming.AllVisible()))
 		require.Equal(t, api.ProblemCheckMisconfigured, problems[0].Code)
 		require.Equal(t, fix, problems[0].RemedyMessage.Decode().Code)
 	}

@@ -12,10 +12,13 @@ import (
 	"rollcall/server/internal/cluster/fanout"
 )
 
-// Reader has the filters for the services and configurations that a caller may see; nil: all.
+// Reader has the filters for the services and configurations that a caller may see.
 type Reader struct {
-	Services, Configs func(naming.ServiceKey) bool
+	Services, Configs naming.Visibility
 }
+
+// unrestricted returns the reader of the node's own work.
+func unrestricted() Reader { return Reader{naming.AllVisible(), naming.AllVisible()} }
 
 // sees requires permission for the whole namespace if a subject names nothing in it.
 func (r Reader) sees(about problem.Subject) bool {
@@ -24,13 +27,13 @@ func (r Reader) sees(about problem.Subject) bool {
 		visible = r.Configs
 	}
 	k.Group, k.Name = cmp.Or(k.Group, "*"), cmp.Or(k.Name, "*")
-	if visible == nil || k.Namespace == "" {
+	if visible.ShowsAll() || k.Namespace == "" {
 		return true
 	}
-	if !visible(k) {
+	if !visible.Shows(k) {
 		return false
 	}
-	return about.Other.Name == "" || visible(about.Other)
+	return about.Other.Name == "" || visible.Shows(about.Other)
 }
 
 // row is a condition with the nodes that report it.

@@ -26,15 +26,21 @@ func onTwoNodes(reader Reader, judged []api.Problem, conditions ...problemapi.Co
 func TestConditions_OneCauseGivesOneRow(t *testing.T) {
 	t.Parallel()
 	leaderless := condition(problem.NoLeader, problem.Self())
-	rows := onTwoNodes(Reader{}, nil, leaderless)
+	rows := onTwoNodes(Reader{Configs: naming.AllVisible(), Services: naming.AllVisible()}, nil, leaderless)
 	require.Len(t, rows, 1)
 	require.Contains(t, rows[0].Text, "on n1, n2")
 
-	rows = onTwoNodes(Reader{}, []api.Problem{{Code: api.ProblemNodeReadOnly, Node: "n1"}}, leaderless)
+	rows = onTwoNodes(Reader{
+		Configs: naming.AllVisible(), Services: naming.AllVisible(),
+	}, []api.Problem{{Code: api.ProblemNodeReadOnly, Node: "n1"}}, leaderless)
 	require.Len(t, rows, 1)
 	require.Equal(t, "n2", rows[0].Node)
-	require.Empty(t, onTwoNodes(Reader{}, []api.Problem{{Code: api.ProblemNoQuorum}}, leaderless))
-	require.Len(t, onTwoNodes(Reader{}, nil, leaderless, condition(problem.LogUnusable, problem.Self())), 1)
+	require.Empty(t, onTwoNodes(Reader{
+		Configs: naming.AllVisible(), Services: naming.AllVisible(),
+	}, []api.Problem{{Code: api.ProblemNoQuorum}}, leaderless))
+	require.Len(t, onTwoNodes(Reader{
+		Configs: naming.AllVisible(), Services: naming.AllVisible(),
+	}, nil, leaderless, condition(problem.LogUnusable, problem.Self())), 1)
 }
 
 func TestConditions_ListAndCountOnlyWhatTheReaderMaySee(t *testing.T) {
@@ -47,8 +53,8 @@ func TestConditions_ListAndCountOnlyWhatTheReaderMaySee(t *testing.T) {
 		}
 	}
 	rows := onTwoNodes(Reader{
-		Services: func(k naming.ServiceKey) bool { return k.Namespace == "own" },
-		Configs:  func(naming.ServiceKey) bool { return false },
+		Services: naming.VisibleIf(func(k naming.ServiceKey) bool { return k.Namespace == "own" }),
+		Configs:  naming.VisibleIf(func(naming.ServiceKey) bool { return false }),
 	}, nil, all...)
 	require.Len(t, rows, maxNamed+1)
 	for _, p := range rows[:maxNamed] {
@@ -61,7 +67,7 @@ func TestConditions_ListAndCountOnlyWhatTheReaderMaySee(t *testing.T) {
 func TestConditions_TravelBetweenReleases(t *testing.T) {
 	t.Parallel()
 	later := problemapi.Condition{Kind: "later", Code: "new", Severity: api.SeverityDegraded, Params: map[string]string{"detail": "why"}}
-	rows := onTwoNodes(Reader{}, nil, later)
+	rows := onTwoNodes(Reader{Configs: naming.AllVisible(), Services: naming.AllVisible()}, nil, later)
 	require.Equal(t, "a newer version reports later at n1, n2: why", rows[0].Text)
 	require.Equal(t, api.SeverityDegraded, rows[0].Severity)
 }

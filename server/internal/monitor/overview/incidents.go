@@ -14,7 +14,7 @@ import (
 
 // incidentProblems returns the services with lost or restarting instances, those with the most first. A loss that may be
 // a scale-down is a notice.
-func incidentProblems(shares []fanout.Answer[share], visible func(naming.ServiceKey) bool) (out []finding) {
+func incidentProblems(shares []fanout.Answer[share], visible naming.Visibility) (out []finding) {
 	var all []history.Incident
 	witnesses := make(map[naming.ServiceKey][]string)
 	for _, s := range shares {
@@ -34,7 +34,7 @@ func incidentProblems(shares []fanout.Answer[share], visible func(naming.Service
 	// Several nodes can report the same incident. The sort has put the most certain and largest report first.
 	listed := make(map[key]bool)
 	for _, t := range all {
-		if listed[key{t.Code, t.Service}] || visible != nil && !visible(t.Service) {
+		if listed[key{t.Code, t.Service}] || !visible.Shows(t.Service) {
 			continue
 		}
 		listed[key{t.Code, t.Service}] = true

@@ -36,7 +36,7 @@ func (l *Latest) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		next := time.After(gatherInterval)
 		panics.Log(l.log, panics.Catch(func() error {
-			l.reporter.gather(ctx, Reader{}, gatherInterval*9/10)
+			l.reporter.gather(ctx, unrestricted(), gatherInterval*9/10)
 			return nil
 		}))
 		select {

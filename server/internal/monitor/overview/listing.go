@@ -31,7 +31,7 @@ type Listed struct {
 	Muted     bool
 	Evidence  Evidence
 	// Describe returns an alarming problem, with the configurations that changed before and that readable accepts.
-	Describe func(readable func(naming.ServiceKey) bool) api.Problem
+	Describe func(readable naming.Visibility) api.Problem
 }
 
 // Evidence has the requirements for declaring a problem over once it is no longer listed.
@@ -63,8 +63,8 @@ func (l *Latest) listingOf(began time.Time, g gathered) Listing {
 			Key: f.key(), Code: f.code, Namespace: f.about.Key.Namespace, Muted: !f.mutedUntil.IsZero(),
 			Evidence: Evidence{Nodes: f.witnesses, Size: f.size},
 			Alarming: f.describe != nil && f.unnamed == 0 && f.severity != api.SeverityNotice,
-			Describe: func(readable func(naming.ServiceKey) bool) api.Problem {
-				return l.reporter.describe([]finding{f}, Reader{Configs: readable})[0]
+			Describe: func(readable naming.Visibility) api.Problem {
+				return l.reporter.describe([]finding{f}, Reader{Services: naming.AllVisible(), Configs: readable})[0]
 			},
 		}
 		if k := problem.KindOf(f.kind); k != nil {

@@ -28,12 +28,12 @@ func (r *Reporter) Dismiss(ctx context.Context, k naming.ServiceKey) error {
 	if onlyOthers { // only the dismissal of an outage is a write with an entry of its own
 		consistency.Audit(ctx, history.DismissalNote(k))
 	}
-	r.gather(ctx, Reader{}, gatherInterval) // so that the pages of this node no longer show the problem
+	r.gather(ctx, unrestricted(), gatherInterval) // so that the pages of this node no longer show the problem
 	return nil
 }
 
 // outageProblems returns the services whose callers have no instance in traffic.
-func outageProblems(shares []fanout.Answer[share], visible func(naming.ServiceKey) bool) (out []finding) {
+func outageProblems(shares []fanout.Answer[share], visible naming.Visibility) (out []finding) {
 	var reports []history.Report
 	witnesses := make(map[naming.ServiceKey][]string)
 	for _, s := range shares {
@@ -42,7 +42,7 @@ func outageProblems(shares []fanout.Answer[share], visible func(naming.ServiceKe
 			witnesses[r.Downtime.Service] = append(witnesses[r.Downtime.Service], s.Node)
 		}
 	}
-	outages := slices.DeleteFunc(history.Merge(reports), func(o history.Outage) bool { return visible != nil && !visible(o.Service) })
+	outages := slices.DeleteFunc(history.Merge(reports), func(o history.Outage) bool { return !visible.Shows(o.Service) })
 	for _, o := range outages {
 		f := ofService(api.ProblemNoInstances, o.Service, func() api.Problem { return outageProblem(o) })
 		f.witnesses = witnesses[o.Service]

@@ -187,7 +187,7 @@ func (r *Reporter) gather(ctx context.Context, reader Reader, maxPortAge time.Du
 	conditions := joinConditions(shares, judged, reader)
 	r.weigh(conditions)
 	g.findings = append(judged, conditions...)
-	if visible == nil && reader.Configs == nil && ctx.Err() == nil {
+	if visible.ShowsAll() && reader.Configs.ShowsAll() && ctx.Err() == nil {
 		for n, f := range g.findings {
 			if problemapi.IsIncident(f.code) {
 				state := r.from.History.State(f.about.Key)

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/request/panics"
 )
@@ -25,6 +26,9 @@ func TestReport_PanicOfTheSurvey_EndsOnlyTheRequest(t *testing.T) {
 			return share{}, nil
 		}),
 	}
-	err := panics.Catch(func() error { r.Report(t.Context(), Reader{}); return nil })
+	err := panics.Catch(func() error {
+		r.Report(t.Context(), Reader{Configs: naming.AllVisible(), Services: naming.AllVisible()})
+		return nil
+	})
 	require.ErrorAs(t, err, new(*panics.Error))
 }

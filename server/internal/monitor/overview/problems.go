@@ -64,7 +64,7 @@ func (r *Reporter) services(q registry.ServiceQuery) []api.ServiceRow {
 }
 
 // healthProblems returns the protected services, and then the others with unhealthy instances.
-func (r *Reporter) healthProblems(visible func(naming.ServiceKey) bool) (out []finding) {
+func (r *Reporter) healthProblems(visible naming.Visibility) (out []finding) {
 	protected := make(map[naming.ServiceKey]bool)
 	for _, s := range r.services(registry.ServiceQuery{State: api.ServiceProtected, Visible: visible}) {
 		k := s.ServiceKey()
@@ -131,7 +131,7 @@ func (r *Reporter) withCauses(k naming.ServiceKey, text *api.Message) *api.Messa
 }
 
 // drainProblems reads the services that have overrides. The oldest drain is first.
-func (r *Reporter) drainProblems(visible func(naming.ServiceKey) bool, now time.Time) (out []api.Problem) {
+func (r *Reporter) drainProblems(visible naming.Visibility, now time.Time) (out []api.Problem) {
 	for _, row := range r.services(registry.ServiceQuery{State: api.ServiceOverridden, Visible: visible}) {
 		if row.Disabled > 0 {
 			s, _ := r.from.Registry.Service(row.ServiceKey())

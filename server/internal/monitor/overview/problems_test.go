@@ -40,7 +40,9 @@ func TestCheckProblems_AreSummedFilteredAndBounded(t *testing.T) {
 	for n := range 2 * 14 { // two nodes
 		troubles = append(troubles, checks.Trouble{Service: naming.ServiceKey{Name: fmt.Sprint("db", n/2)}, State: api.CheckUnreachable, Instances: 1})
 	}
-	problems := shorten(checkProblems(troubles, func(k naming.ServiceKey) bool { return k.Name != "db0" }))
+	problems := shorten(checkProblems(troubles, naming.VisibleIf(func(k naming.ServiceKey) bool {
+		return k.Name != "db0"
+	})))
 	require.Len(t, problems, maxNamed+1)
 	require.Equal(t, "db1", problems[0].Service)
 	require.Equal(t, 2, problems[0].Count)
@@ -54,7 +56,11 @@ func TestOutageProblems_AreFilteredAndBounded(t *testing.T) {
 		r.Downtime.Service.Name = fmt.Sprint("db", n)
 		s.Outages = append(s.Outages, r)
 	}
-	problems := shorten(outageProblems([]fanout.Answer[share]{{Node: "n1", Value: s}}, func(k naming.ServiceKey) bool { return k.Name != "db0" }))
+	problems := shorten(outageProblems([]fanout.Answer[share]{
+		{Node: "n1", Value: s},
+	}, naming.VisibleIf(func(k naming.ServiceKey) bool {
+		return k.Name != "db0"
+	})))
 	require.Len(t, problems, maxNamed+1)
 	require.Equal(t, "db1", problems[0].Service)
 	require.Equal(t, 2, problems[0].Count)

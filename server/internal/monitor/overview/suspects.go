@@ -30,7 +30,7 @@ func (r *Reporter) addChanges(problems []api.Problem, reader Reader) []api.Probl
 		svc := naming.ServiceKey{Namespace: p.Namespace, Group: p.Group, Name: p.Service}
 		changes := r.judgeChanges(r.from.History.ChangedBefore(svc, reader.Services), p.Severity, kept)
 		changes = slices.DeleteFunc(changes, func(c api.PrecedingChange) bool {
-			return reader.Configs != nil && !reader.Configs(c.ConfigKey())
+			return !reader.Configs.Shows(c.ConfigKey())
 		})
 		if len(changes) == 0 {
 			continue

@@ -130,8 +130,10 @@ func (m *Matcher) versionsAt(ctx context.Context, addresses []string) (out []his
 	return out
 }
 
-// Timeline returns the past of a service for a valid period. It has the publications that readable accepts; nil: all.
-func (m *Matcher) Timeline(ctx context.Context, k naming.ServiceKey, period string, readable func(naming.ServiceKey) bool) api.Timeline {
+// Timeline returns the past of a service for a valid period. It has the publications that readable accepts.
+func (m *Matcher) Timeline(
+	ctx context.Context, k naming.ServiceKey, period string, readable naming.Visibility,
+) api.Timeline {
 	services := []naming.ServiceKey{k}
 	found, _ := m.match(ctx, services, m.addressesOf(ctx, services))
 	m.record(found)
@@ -139,7 +141,7 @@ func (m *Matcher) Timeline(ctx context.Context, k naming.ServiceKey, period stri
 	// Nobody remembers the readers of older versions. The present listeners stand for them.
 	listened, _ := m.Listened(ctx, k)
 	for _, c := range listened {
-		if readable == nil || readable(c.ConfigKey()) {
+		if readable.Shows(c.ConfigKey()) {
 			m.markOlder(&line, c.ConfigName)
 		}
 	}

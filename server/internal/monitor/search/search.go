@@ -38,9 +38,9 @@ type Finder struct {
 // Query is a valid [api.SearchQuery], with what its caller may read.
 type Query struct {
 	Text, Namespace   string
-	Services, Configs func(naming.ServiceKey) bool // nil: all
-	Listened          func(naming.ServiceKey) bool // the configurations whose listeners it may identify; nil: all
-	Operator          bool                         // clients and nodes
+	Services, Configs naming.Visibility
+	Listened          naming.Visibility // the configurations whose listeners it may identify
+	Operator          bool              // clients and nodes
 }
 
 // Find returns the best hits.
@@ -127,16 +127,14 @@ func (f *Finder) addServices(best *ranking, q Query) int {
 			}
 		}
 		for k := range expired {
-			if best.fit(k.Grouped()) > none && (q.Services == nil || q.Services(k)) {
+			if best.fit(k.Grouped()) > none && q.Services.Shows(k) {
 				best.add(hitOf(api.HitService, k), best.fit(k.Name))
 			}
 		}
 		return here.Total
 	}
 	listed.Namespace = ""
-	listed.Visible = func(k naming.ServiceKey) bool {
-		return k.Namespace != q.Namespace && (q.Services == nil || q.Services(k))
-	}
+	listed.Visible = q.Services.Narrow(func(k naming.ServiceKey) bool { return k.Namespace != q.Namespace })
 	for _, row := range append(here.Rows, f.Registry.Services(listed).Rows...) {
 		best.add(hitOf(api.HitService, row.ServiceKey()), best.fit(row.Service))
 	}
@@ -149,9 +147,9 @@ func (f *Finder) addConfigs(ctx context.Context, best *ranking, q Query) (here i
 	if !strings.Contains(pattern, "*") {
 		pattern = "*" + pattern + "*"
 	}
-	filter := appconfig.Filter{Key: func(k naming.ServiceKey) bool {
-		return naming.Matches(pattern, strings.ToLower(k.Name)) && (q.Configs == nil || q.Configs(k))
-	}}
+	filter := appconfig.Filter{Visible: q.Configs.Narrow(func(k naming.ServiceKey) bool {
+		return naming.Matches(pattern, strings.ToLower(k.Name))
+	})}
 	keys, err := f.Configs.Keys(ctx, filter)
 	if err != nil {
 		return 0, err

@@ -30,7 +30,7 @@ func (f *Finder) addSimilar(ctx context.Context, best *ranking, q Query) error {
 	if !isName || len(text) < minSimilarBytes || len(text) > maxSimilarBytes {
 		return nil
 	}
-	configs, err := f.Configs.Keys(ctx, appconfig.Filter{Key: q.Configs})
+	configs, err := f.Configs.Keys(ctx, appconfig.Filter{Visible: q.Configs})
 	if err != nil {
 		return err
 	}

@@ -208,7 +208,7 @@ func wasDismissed(d *data, entries audit.View) bool {
 func describe(c *Config, listed overview.Listed, now time.Time) data {
 	d := data{Text: "there are too many problems to announce each; `rollcall status` counts them", Severity: api.SeverityWarning}
 	if listed.Key != furtherProblems {
-		p := listed.Describe(func(k naming.ServiceKey) bool { return c.covers(k.Namespace) })
+		p := listed.Describe(naming.VisibleIf(func(k naming.ServiceKey) bool { return c.covers(k.Namespace) }))
 		d = data{
 			Text: withoutDetails(p.TextMessage, now), Fix: withoutDetails(p.RemedyMessage, now),
 			Code: p.Code, Severity: p.Severity, Since: p.Since.UTC(),

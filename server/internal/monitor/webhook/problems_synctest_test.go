@@ -32,7 +32,7 @@ func incidentOf(service string, code api.ProblemCode) overview.Listed {
 	p.ChangedBefore = &api.ChangedBefore{Items: []api.PrecedingChange{{Text: "a.yaml, version 2"}}}
 	return overview.Listed{
 		Key: service, Code: code, Namespace: "public", Alarming: true, Evidence: overview.Evidence{Nodes: []string{"n2"}, Size: 4},
-		Describe: func(func(naming.ServiceKey) bool) api.Problem { return p },
+		Describe: func(naming.Visibility) api.Problem { return p },
 	}
 }
 

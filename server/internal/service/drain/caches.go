@@ -85,7 +85,9 @@ func (d *Drainer) springDetector(callers []recentCaller) func(recentCaller) bool
 			continue
 		}
 		read[c.Namespace] = true
-		for _, svc := range d.registry.Search(naming.Search{Namespace: c.Namespace, NotEmpty: true}) {
+		for _, svc := range d.registry.Search(naming.Search{
+			Namespace: c.Namespace, NotEmpty: true, Visible: naming.AllVisible(),
+		}) {
 			for _, p := range d.registry.Publishers(svc) {
 				if quirks.RegisteredBySpringCloud(p.Instance) {
 					publishers[p.Client], hosts[naming.CanonicalHost(p.Instance.IP)] = true, true

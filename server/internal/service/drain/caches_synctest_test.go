@@ -31,7 +31,8 @@ func (*springMachine) Publishers(naming.ServiceKey) []naming.Published {
 func (d *duo) caches() (count int, left time.Duration) {
 	d.t.Helper()
 	m := new(springMachine)
-	h, err := New(m, m, d.n1.Waiter).Await(d.t.Context(), new(Wait), db(), api.HoldersQuery{Address: "::1"}, nil, Limits{})
+	h, err := New(m, m, d.n1.Waiter).Await(d.t.Context(), new(Wait), db(), api.HoldersQuery{Address: "::1"},
+		naming.AllVisible(), Limits{})
 	require.NoError(d.t, err)
 	return h.Caching, time.Duration(h.CachingMs) * time.Millisecond
 }
@@ -119,7 +120,8 @@ func TestAwait_WaitsForTheCachesWithinItsLimits(t *testing.T) {
 				s.Subscribe(db(), naming.Filter{})
 				d.confirm(s)
 				m, began := new(springMachine), time.Now()
-				h, err := New(m, m, d.n1.Waiter).Await(t.Context(), new(Wait), db(), api.HoldersQuery{Address: "::1"}, nil, c.limits)
+				h, err := New(m, m, d.n1.Waiter).Await(t.Context(), new(Wait), db(), api.HoldersQuery{Address: "::1"},
+					naming.AllVisible(), c.limits)
 				require.NoError(t, err)
 				require.Equal(t, c.took, time.Since(began))
 				require.Equal(t, c.left.Milliseconds(), h.CachingMs)

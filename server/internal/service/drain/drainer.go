@@ -19,7 +19,7 @@ import (
 type Registry interface {
 	Decide(ctx context.Context, scope consistency.Scope, change func(*consistency.Tx) error) error
 	ServiceInfo(svc naming.ServiceKey, f naming.Filter) *naming.ServiceInfo
-	InstancesWhere(namespace string, match func(*naming.Instance) bool, visible func(naming.ServiceKey) bool) []consistency.Datum
+	InstancesWhere(namespace string, match func(*naming.Instance) bool, visible naming.Visibility) []consistency.Datum
 	Search(q naming.Search) []naming.ServiceKey
 	Publishers(svc naming.ServiceKey) []naming.Published
 	AbsentInstances(within naming.ServiceKey) []registry.AbsentInstance
@@ -52,7 +52,7 @@ func New(r Registry, instances Instances, waiter *Waiter) *Drainer {
 // Await continues a wait for the instances that a query names, within a key as in [Selection]. Without a service it waits for
 // the visible ones that have or recently had such an instance. It writes nothing, so it can follow a drain or a deregistration.
 func (d *Drainer) Await(
-	ctx context.Context, w *Wait, within naming.ServiceKey, q api.HoldersQuery, visible func(naming.ServiceKey) bool, l Limits,
+	ctx context.Context, w *Wait, within naming.ServiceKey, q api.HoldersQuery, visible naming.Visibility, l Limits,
 ) (api.Holders, error) {
 	f, err := selection.Parse(api.InstanceFilter{Address: q.Address, Cluster: q.Cluster})
 	if err != nil {
@@ -85,7 +85,7 @@ func (d *Drainer) Await(
 }
 
 // Continue continues the wait of a drain. The caller must be allowed to read its services.
-func (d *Drainer) Continue(ctx context.Context, w *Wait, visible func(naming.ServiceKey) bool, l Limits) api.Holders {
+func (d *Drainer) Continue(ctx context.Context, w *Wait, visible naming.Visibility, l Limits) api.Holders {
 	return d.await(ctx, w, *w.Drain, l, visible)
 }
 

@@ -21,7 +21,7 @@ const maxNamed = 5
 const repeat = "repeat the command to wait again"
 
 // callerObstacles describes why callers may still get, or still have, one of the targets.
-func (d *Drainer) callerObstacles(h *api.Holders, targets []Target, visible func(naming.ServiceKey) bool) (all []api.Obstacle) {
+func (d *Drainer) callerObstacles(h *api.Holders, targets []Target, visible naming.Visibility) (all []api.Obstacle) {
 	note := func(applies bool, text *api.Message, fix string) {
 		if applies {
 			all = append(all, message.Obstacle(text, fix))
@@ -50,12 +50,12 @@ func (d *Drainer) callerObstacles(h *api.Holders, targets []Target, visible func
 }
 
 // subscriberObstacles groups the pending subscribers by cause.
-func subscriberObstacles(h *api.Holders, visible func(naming.ServiceKey) bool) (all []api.Obstacle) {
+func subscriberObstacles(h *api.Holders, visible naming.Visibility) (all []api.Obstacle) {
 	var disconnected, denied, hidden int
 	var links []string
 	for _, s := range h.Pending {
 		switch {
-		case visible != nil && !visible(s.ServiceKey()):
+		case !visible.Shows(s.ServiceKey()):
 			hidden++
 		case s.Disconnected:
 			disconnected++
@@ -102,7 +102,7 @@ func (d *Drainer) listed(targets []Target) (count int, services []naming.Service
 
 // emptiedObstacles describes the services whose callers have no other instance, and adds them to h. Such a caller may
 // keep its last list.
-func emptiedObstacles(h *api.Holders, w *Wait, visible func(naming.ServiceKey) bool) []api.Obstacle {
+func emptiedObstacles(h *api.Holders, w *Wait, visible naming.Visibility) []api.Obstacle {
 	if len(w.unserved) == 0 {
 		return nil
 	}
@@ -120,7 +120,9 @@ func emptiedObstacles(h *api.Holders, w *Wait, visible func(naming.ServiceKey) b
 }
 
 // addressObstacles describes the other services in which callers use the addresses of a scope, and adds them to h.
-func (d *Drainer) addressObstacles(ctx context.Context, h *api.Holders, s Scope, visible func(naming.ServiceKey) bool) (all []api.Obstacle) {
+func (d *Drainer) addressObstacles(
+	ctx context.Context, h *api.Holders, s Scope, visible naming.Visibility,
+) (all []api.Obstacle) {
 	shown := d.otherUses(ctx, s, h.Complete, visible)
 	for _, svc := range shown {
 		h.OtherServices = append(h.OtherServices, api.ServiceNameOf(svc))
@@ -130,7 +132,7 @@ func (d *Drainer) addressObstacles(ctx context.Context, h *api.Holders, s Scope,
 			"drain it in those too: without a service and a namespace, a drain covers all that you may write"))
 	}
 	// No answer may show whether a hidden service has an address. A whole host often has the processes of other teams.
-	if visible != nil && len(s.Hosts) > 0 {
+	if !visible.ShowsAll() && len(s.Hosts) > 0 {
 		all = append(all, lasting(message.New("stop.unreadable"), "ask someone who may read all services"))
 	}
 	return all
@@ -138,7 +140,9 @@ func (d *Drainer) addressObstacles(ctx context.Context, h *api.Holders, s Scope,
 
 // otherUses returns the visible services that have an instance in traffic at an address of a scope, besides its targets.
 // With askCallers, an instance also counts while callers may still use it, as just after another drain.
-func (d *Drainer) otherUses(ctx context.Context, s Scope, askCallers bool, visible func(naming.ServiceKey) bool) (used []naming.ServiceKey) {
+func (d *Drainer) otherUses(
+	ctx context.Context, s Scope, askCallers bool, visible naming.Visibility,
+) (used []naming.ServiceKey) {
 	own, addresses := byService(s.Targets), make(targets)
 	for _, t := range s.Targets {
 		addresses[Target{IP: naming.CanonicalHost(t.IP), Port: t.Port}] = true
@@ -186,8 +190,8 @@ func lasting(text *api.Message, fix string) api.Obstacle {
 }
 
 // only returns the visible ones of some services.
-func only(services []naming.ServiceKey, visible func(naming.ServiceKey) bool) []naming.ServiceKey {
-	return slices.DeleteFunc(slices.Clone(services), func(svc naming.ServiceKey) bool { return visible != nil && !visible(svc) })
+func only(services []naming.ServiceKey, visible naming.Visibility) []naming.ServiceKey {
+	return slices.DeleteFunc(slices.Clone(services), func(svc naming.ServiceKey) bool { return !visible.Shows(svc) })
 }
 
 // serviceList names the first of some services, with their groups and namespaces unless those are the default ones.

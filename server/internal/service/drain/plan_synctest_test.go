@@ -47,7 +47,7 @@ func (*machine) ServiceInfo(naming.ServiceKey, naming.Filter) *naming.ServiceInf
 	return new(naming.ServiceInfo)
 }
 
-func (m *machine) InstancesWhere(string, func(*naming.Instance) bool, func(naming.ServiceKey) bool) (all []consistency.Datum) {
+func (m *machine) InstancesWhere(string, func(*naming.Instance) bool, naming.Visibility) (all []consistency.Datum) {
 	all = make([]consistency.Datum, len(m.services))
 	for n, name := range m.services {
 		all[n].Service, all[n].Instance = serviceKey(name), new(naming.NewInstance("::1", 80))
@@ -97,8 +97,8 @@ func (r role) Allow(svc naming.ServiceKey) error {
 	return nil
 }
 
-func (r role) Visible() func(naming.ServiceKey) bool {
-	return func(svc naming.ServiceKey) bool { return slices.Contains(r.reads, svc.Name) }
+func (r role) Visible() naming.Visibility {
+	return naming.VisibleIf(func(svc naming.ServiceKey) bool { return slices.Contains(r.reads, svc.Name) })
 }
 
 // plan selects the instances at the address of the machine.

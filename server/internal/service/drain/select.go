@@ -19,13 +19,13 @@ var ErrNoService = errors.New("no such service")
 
 // Permissions are those of the caller of a request; see access.Pass.
 type Permissions interface {
-	Allow(svc naming.ServiceKey) error     // to change its instances
-	Visible() func(naming.ServiceKey) bool // the services that the caller may read; nil: all
+	Allow(svc naming.ServiceKey) error // to change its instances
+	Visible() naming.Visibility        // the services that the caller may read
 }
 
 func mayRead(p Permissions, svc naming.ServiceKey) bool {
 	visible := p.Visible()
-	return visible == nil || visible(svc)
+	return visible.Shows(svc)
 }
 
 // Selection names the instances of a drain.
@@ -136,7 +136,7 @@ func (d *Drainer) servicesOf(s Selection) (services []naming.ServiceKey) {
 	if s.Filter.Addresses == nil {
 		return nil
 	}
-	for _, datum := range d.registry.InstancesWhere(s.Within.Namespace, s.Filter.MatchesAddress, nil) {
+	for _, datum := range d.registry.InstancesWhere(s.Within.Namespace, s.Filter.MatchesAddress, naming.AllVisible()) {
 		if s.Within.Group == "" || s.Within.Group == datum.Service.Group {
 			services = append(services, datum.Service)
 		}

@@ -33,8 +33,8 @@ type Limits struct {
 }
 
 // await continues a wait until no caller uses the instances of a scope, and decides whether their processes are safe to
-// stop. visible selects the services that the result may name; nil: all.
-func (d *Drainer) await(ctx context.Context, w *Wait, s Scope, l Limits, visible func(naming.ServiceKey) bool) api.Holders {
+// stop. visible selects the services that the result may name.
+func (d *Drainer) await(ctx context.Context, w *Wait, s Scope, l Limits, visible naming.Visibility) api.Holders {
 	h, cache := d.awaitCallers(ctx, w, s.Targets, l)
 	h.Obstacles = slices.Concat(s.LeftOut, d.callerObstacles(&h, s.Targets, visible))
 	if cache != nil {

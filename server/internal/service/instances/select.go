@@ -65,8 +65,8 @@ func appendDescribed(list []api.Instance, s *naming.Service, published []*naming
 
 // PageQuery selects a page of instances.
 type PageQuery struct {
-	Within  naming.ServiceKey            // one service, or without a name all that have its other parts; an empty part stands for any
-	Visible func(naming.ServiceKey) bool // among those without a name; nil: all
+	Within  naming.ServiceKey // one service, or without a name all that have its other parts; an empty part stands for any
+	Visible naming.Visibility // among those without a name
 	Filter  selection.Filter
 	Search  string // a part of ip:port
 	Size    int
@@ -125,11 +125,12 @@ func (d *Directory) servicesOf(q PageQuery) iter.Seq[naming.ServiceKey] {
 		return slices.Values([]naming.ServiceKey{q.Within})
 	}
 	wanted := func(k naming.ServiceKey) bool {
-		return (q.Within.Group == "" || q.Within.Group == k.Group) && (q.Visible == nil || q.Visible(k))
+		return (q.Within.Group == "" || q.Within.Group == k.Group) && q.Visible.Shows(k)
 	}
 	if q.Filter.Addresses != nil {
 		var found []naming.ServiceKey
-		for _, datum := range d.registry.InstancesWhere(q.Within.Namespace, q.Filter.MatchesAddress, wanted) {
+		for _, datum := range d.registry.InstancesWhere(q.Within.Namespace, q.Filter.MatchesAddress,
+			naming.VisibleIf(wanted)) {
 			found = append(found, datum.Service)
 		}
 		return slices.Values(slices.Compact(found))

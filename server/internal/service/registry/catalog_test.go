@@ -28,13 +28,16 @@ func TestSearch(t *testing.T) {
 		q    naming.Search
 		want []naming.ServiceKey
 	}{
-		{naming.Search{}, []naming.ServiceKey{other, service("ab"), service("empty")}},
-		{naming.Search{Namespace: "public"}, []naming.ServiceKey{service("ab"), service("empty")}},
-		{naming.Search{Namespace: "nobody"}, nil},
-		{naming.Search{NotEmpty: true}, []naming.ServiceKey{other, service("ab")}},
-		{naming.Search{Name: " a.b "}, []naming.ServiceKey{other}},
-		{naming.Search{Group: "-"}, []naming.ServiceKey{other}},
-		{naming.Search{Name: ".*"}, nil},
+		{naming.Search{Visible: naming.AllVisible()}, []naming.ServiceKey{other, service("ab"), service("empty")}},
+		{
+			naming.Search{Visible: naming.AllVisible(), Namespace: "public"},
+			[]naming.ServiceKey{service("ab"), service("empty")},
+		},
+		{naming.Search{Visible: naming.AllVisible(), Namespace: "nobody"}, nil},
+		{naming.Search{Visible: naming.AllVisible(), NotEmpty: true}, []naming.ServiceKey{other, service("ab")}},
+		{naming.Search{Visible: naming.AllVisible(), Name: " a.b "}, []naming.ServiceKey{other}},
+		{naming.Search{Visible: naming.AllVisible(), Group: "-"}, []naming.ServiceKey{other}},
+		{naming.Search{Visible: naming.AllVisible(), Name: ".*"}, nil},
 	} {
 		require.Equal(t, c.want, f.Search(c.q), "%+v", c.q)
 	}
@@ -118,7 +121,7 @@ func TestNamespaces(t *testing.T) {
 	fault(t, naming.FaultNamespace, f.renameNamespace(t, "public", "n"))
 	require.Equal(t, []string{"public=public", "dev=Other"}, ids(f))
 	require.Equal(t, []string{"public=public", "dev=Other"}, ids(f.reopen(t)), "after a restart")
-	require.Empty(t, f.Search(naming.Search{}), "a namespace is no service")
+	require.Empty(t, f.Search(naming.Search{Visible: naming.AllVisible()}), "a namespace is no service")
 
 	require.NoError(t, f.CreateNamespace(t.Context(), f.router.Direct(), naming.Namespace{Name: "made up"}))
 	made := f.Namespaces()[1] // digits come before letters

@@ -18,7 +18,7 @@ import (
 
 // listed tells whether a service is listed.
 func (f *fixture) listed(k naming.ServiceKey) bool {
-	names, _, _ := f.ServicePage(k.Namespace, k.Group, "", 1, 1000, nil)
+	names, _, _ := f.ServicePage(k.Namespace, k.Group, "", 1, 1000, naming.AllVisible())
 	_, ok := f.Service(k)
 	return ok && slices.Contains(names, k.Name)
 }

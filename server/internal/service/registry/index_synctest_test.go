@@ -83,16 +83,16 @@ func requireIndexAgrees(t *testing.T, f *fixture, keys []naming.ServiceKey, seen
 			}
 		}
 	}
-	require.Equal(t, listed, f.Search(naming.Search{}))
+	require.Equal(t, listed, f.Search(naming.Search{Visible: naming.AllVisible()}))
 	for _, limit := range []int{0, 1, 3, len(keys)} {
-		scanned := f.LargestServices(limit, func(naming.ServiceKey) bool { return true })
-		require.Equal(t, scanned, f.LargestServices(limit, nil))
+		scanned := f.LargestServices(limit, naming.VisibleIf(func(naming.ServiceKey) bool { return true }))
+		require.Equal(t, scanned, f.LargestServices(limit, naming.AllVisible()))
 	}
 	c := f.Counts()
 	require.Equal(t, []int{len(listed), instances, len(addresses)}, []int{c.Services, c.Instances, c.PersistentPublishers})
 	for _, state := range api.ServiceStates() {
 		for _, visible := range []func(naming.ServiceKey) bool{nil, func(naming.ServiceKey) bool { return true }} {
-			rows, counts := f.allRows(t, ServiceQuery{State: state, Visible: visible, Size: 2})
+			rows, counts := f.allRows(t, ServiceQuery{State: state, Visible: naming.AllVisible().Narrow(visible), Size: 2})
 			require.Equal(t, byState[state], rows, state)
 			require.Equal(t, len(listed), counts.All)
 		}
@@ -103,8 +103,9 @@ func requireIndexAgrees(t *testing.T, f *fixture, keys []naming.ServiceKey, seen
 // requireFailingFirst compares the order api.SortFailing with the rows, and its short way with a pass over all services.
 func requireFailingFirst(t *testing.T, f *fixture, services int) {
 	t.Helper()
-	rows, _ := f.allRows(t, ServiceQuery{Sort: api.SortFailing, Size: 2})
-	scanned, _ := f.allRows(t, ServiceQuery{Sort: api.SortFailing, Size: 20, Visible: func(naming.ServiceKey) bool { return true }})
+	rows, _ := f.allRows(t, ServiceQuery{Visible: naming.AllVisible(), Sort: api.SortFailing, Size: 2})
+	each := naming.VisibleIf(func(naming.ServiceKey) bool { return true })
+	scanned, _ := f.allRows(t, ServiceQuery{Sort: api.SortFailing, Size: 20, Visible: each})
 	require.Equal(t, scanned, rows)
 	require.Len(t, rows, services)
 	var classes []int
@@ -129,7 +130,9 @@ func TestIndex_ManyServices_PagesAreWholeInEveryOrder(t *testing.T) {
 			api.SortName: "s000", api.SortInstances: "s002", api.SortUnhealthy: "s002", api.SortChanged: "s199", api.SortSubscribers: "s100",
 			api.SortFailing: "s002",
 		} {
-			rows, _ := f.allRows(t, ServiceQuery{Namespace: "public", Sort: sort, Subscribers: subscribers, Size: 64})
+			rows, _ := f.allRows(t, ServiceQuery{
+				Visible: naming.AllVisible(), Namespace: "public", Sort: sort, Subscribers: subscribers, Size: 64,
+			})
 			var got []string
 			for _, row := range rows {
 				got = append(got, row.Service)
@@ -137,7 +140,7 @@ func TestIndex_ManyServices_PagesAreWholeInEveryOrder(t *testing.T) {
 			require.Equal(t, first, got[0], sort)
 			require.Equal(t, names, slices.Sorted(slices.Values(got)), sort)
 		}
-		page, count, err := f.ServicePage("public", "g", "", 3, 70, nil)
+		page, count, err := f.ServicePage("public", "g", "", 3, 70, naming.AllVisible())
 		require.NoError(t, err)
 		require.Equal(t, names[140:], page)
 		require.Equal(t, 200, count)
@@ -152,13 +155,19 @@ func TestRegistry_FindsHostsAndLargestUsers(t *testing.T) {
 	f.register(t, elsewhere, host("2001:db8::1"))
 	inShop := func(k naming.ServiceKey) bool { return k.Namespace == "shop" }
 
-	require.Len(t, f.InstancesOfHost("", "[2001:db8::1]", 0, nil), 3)
-	require.Len(t, f.InstancesOfHost("public", "2001:db8::1", 80, nil), 2)
-	require.Empty(t, f.InstancesOfHost("", "2001:db8::1", 81, nil))
-	require.Len(t, f.InstancesOfHost("", "2001:db8::1", 0, inShop), 1)
+	require.Len(t, f.InstancesOfHost("", "[2001:db8::1]", 0, naming.AllVisible()), 3)
+	require.Len(t, f.InstancesOfHost("public", "2001:db8::1", 80, naming.AllVisible()), 2)
+	require.Empty(t, f.InstancesOfHost("", "2001:db8::1", 81, naming.AllVisible()))
+	require.Len(t, f.InstancesOfHost("", "2001:db8::1", 0, naming.VisibleIf(inShop)), 1)
 
-	require.Equal(t, []api.ServiceUsage{{ServiceName: api.ServiceNameOf(service("b")), Instances: 2}}, f.LargestServices(1, nil))
-	require.Equal(t, []api.ServiceUsage{{ServiceName: api.ServiceNameOf(elsewhere), Instances: 1}}, f.LargestServices(3, inShop))
-	require.Equal(t, "public", f.LargestNamespaces(1, nil)[0].ID)
-	require.Equal(t, []api.Namespace{{ID: "shop", Services: 1, Instances: 1}}, f.LargestNamespaces(3, inShop))
+	require.Equal(t, []api.ServiceUsage{
+		{ServiceName: api.ServiceNameOf(service("b")), Instances: 2},
+	}, f.LargestServices(1, naming.AllVisible()))
+	require.Equal(t, []api.ServiceUsage{
+		{ServiceName: api.ServiceNameOf(elsewhere), Instances: 1},
+	}, f.LargestServices(3, naming.VisibleIf(inShop)))
+	require.Equal(t, "public", f.LargestNamespaces(1, naming.AllVisible())[0].ID)
+	require.Equal(t, []api.Namespace{
+		{ID: "shop", Services: 1, Instances: 1},
+	}, f.LargestNamespaces(3, naming.VisibleIf(inShop)))
 }

@@ -20,12 +20,13 @@ var stateNames = [stateCount]string{ //nolint:gochecknoglobals // a constant tab
 type ServiceQuery struct {
 	Namespace, Group    string // empty: all
 	Search, State, Sort string
-	Visible             func(naming.ServiceKey) bool // nil: all
-	Subscribers         map[naming.ServiceKey]int    // for api.SortSubscribers
-	Outages             map[naming.ServiceKey]bool   // for api.SortFailing: services whose callers have lost all instances, also expired ones
-	Losing              map[naming.ServiceKey]int    // for api.SortFailing: the numbers of lost or restarting instances
-	After               Position                     // zero: the first page
-	Size                int
+	Visible             naming.Visibility
+	Subscribers         map[naming.ServiceKey]int // for api.SortSubscribers
+	// Outages has, for api.SortFailing, the services whose callers have lost all instances, also expired ones.
+	Outages map[naming.ServiceKey]bool
+	Losing  map[naming.ServiceKey]int // for api.SortFailing: the numbers of lost or restarting instances
+	After   Position                  // zero: the first page
+	Size    int
 }
 
 // Position is the place of a service in an order.
@@ -51,21 +52,23 @@ type ServiceRows struct {
 // Otherwise it visits each service of the namespace or group.
 func (r *Registry) Services(q ServiceQuery) ServiceRows {
 	r.index.review()
-	in, fits := scope{q.Namespace, q.Group}, both(q.Visible, r.textFilter(q.Search))
+	in := scope{q.Namespace, q.Group}
+	fits := q.Visible.Narrow(r.textFilter(q.Search))
 	if q.Namespace == "" && q.Group != "" {
-		in, fits = scope{}, both(func(k naming.ServiceKey) bool { return k.Group == q.Group }, fits)
+		in = scope{}
+		fits = fits.Narrow(func(k naming.ServiceKey) bool { return k.Group == q.Group })
 	}
 	wanted := state(max(slices.Index(stateNames[:], q.State), 0)) //nolint:gosec // an index of stateNames
 	var page []Position                                           // with one more, if there is a next page
 	var t tally
 	indexedOrder := cmp.Or(q.Sort, api.SortName) == api.SortName || q.Sort == api.SortFailing
-	if fits == nil && indexedOrder {
+	if fits.ShowsAll() && indexedOrder {
 		t, _ = r.index.count(in)
 		page = r.indexedPage(&q, in, wanted, min(q.Size+1, t[wanted]))
 	} else {
 		first := paging.NewFirst(q.Size+1, Position.compare)
 		for e := range r.index.entries(in) {
-			if fits != nil && !fits(e.key()) {
+			if !fits.ShowsAll() && !fits.Shows(e.key()) {
 				continue
 			}
 			t.add(e.states, 1)
@@ -78,7 +81,7 @@ func (r *Registry) Services(q ServiceQuery) ServiceRows {
 	// A service with an outage may have expired from the index. It is still shown, as empty and with the highest rank.
 	for k := range q.Outages {
 		expired := states(1<<stateListed | 1<<stateEmpty)
-		if !in.contains(k) || !r.Unlisted(k) || !accepts(fits, k) {
+		if !in.contains(k) || !r.Unlisted(k) || !fits.Shows(k) {
 			continue
 		}
 		t.add(expired, 1)
@@ -196,12 +199,12 @@ func (r *Registry) ServiceRow(k naming.ServiceKey) api.ServiceRow {
 }
 
 // Groups returns the first groups of a namespace that have a visible service, sorted.
-func (r *Registry) Groups(namespace string, limit int, visible func(naming.ServiceKey) bool) []string {
+func (r *Registry) Groups(namespace string, limit int, visible naming.Visibility) []string {
 	groups := []string{}
 	for after, more := (naming.ServiceKey{}), true; more && len(groups) < limit; {
 		more = false
 		for e := range r.index.scan(r.index.all, scope{namespace: namespace}, after) {
-			if accepts(visible, e.key()) {
+			if visible.Shows(e.key()) {
 				more = true
 				groups = append(groups, e.in.group)
 				after = naming.ServiceKey{Namespace: namespace, Group: e.in.group + "\x00"} // precedes the next group

@@ -15,7 +15,7 @@ func (r *Registry) Search(q naming.Search) []naming.ServiceKey {
 	fits := searchFilter(q)
 	for e := range r.index.entries(scope{namespace: q.Namespace}) {
 		hidden := q.NotEmpty && e.states.has(stateEmpty)
-		if !hidden && accepts(fits, e.key()) {
+		if !hidden && fits.Shows(e.key()) {
 			out = append(out, e.key())
 		}
 	}
@@ -43,43 +43,29 @@ func (r *Registry) SearchPage(q naming.Search, no, size int64) (keys []naming.Se
 	return r.numberedPage(scope{namespace: q.Namespace}, q.NotEmpty, searchFilter(q), no, size)
 }
 
-// searchFilter returns the filter for the texts and the rights of a search; nil if it has none.
-func searchFilter(q naming.Search) func(naming.ServiceKey) bool {
+// searchFilter returns the services that a search may show and whose names have its texts.
+func searchFilter(q naming.Search) naming.Visibility {
 	name, group := strings.TrimSpace(q.Name), strings.TrimSpace(q.Group)
 	if name == "" && group == "" {
 		return q.Visible
 	}
-	return both(func(k naming.ServiceKey) bool {
+	return q.Visible.Narrow(func(k naming.ServiceKey) bool {
 		return strings.Contains(k.Name, name) && strings.Contains(k.Group, group)
-	}, q.Visible)
-}
-
-// accepts applies a filter. A nil filter accepts everything.
-func accepts(filter func(naming.ServiceKey) bool, k naming.ServiceKey) bool {
-	return filter == nil || filter(k)
-}
-
-// both joins two filters, of which nil accepts everything.
-func both(a, b func(naming.ServiceKey) bool) func(naming.ServiceKey) bool {
-	switch {
-	case a == nil:
-		return b
-	case b == nil:
-		return a
-	}
-	return func(k naming.ServiceKey) bool { return a(k) && b(k) }
+	})
 }
 
 // ServicePage returns a page of the sorted names of a group's services, and the number of all
 // of them. The first page has the number 1; a page after the last one is empty. A selector
 // filters services by metadata; the error is of FaultSelector if its syntax is wrong. Services that
-// are not visible do not count; nil: all are.
-func (r *Registry) ServicePage(namespace, group, selector string, no, size int64, visible func(naming.ServiceKey) bool) (names []string, count int, err error) {
+// are not visible do not count.
+func (r *Registry) ServicePage(
+	namespace, group, selector string, no, size int64, visible naming.Visibility,
+) (names []string, count int, err error) {
 	fits, err := r.selected(selector)
 	if err != nil || group == "" {
 		return nil, 0, err
 	}
-	keys, count := r.numberedPage(scope{namespace, group}, false, both(visible, fits), no, size)
+	keys, count := r.numberedPage(scope{namespace, group}, false, visible.Narrow(fits), no, size)
 	for _, k := range keys {
 		names = append(names, k.Name)
 	}
@@ -88,7 +74,9 @@ func (r *Registry) ServicePage(namespace, group, selector string, no, size int64
 
 // numberedPage returns a page of a scope and the number of all matches. Without a filter the index
 // knows that number, and the scan ends with the page.
-func (r *Registry) numberedPage(s scope, notEmpty bool, fits func(naming.ServiceKey) bool, no, size int64) (keys []naming.ServiceKey, count int) {
+func (r *Registry) numberedPage(
+	s scope, notEmpty bool, fits naming.Visibility, no, size int64,
+) (keys []naming.ServiceKey, count int) {
 	t, _ := r.index.count(s)
 	known := t[stateListed]
 	if notEmpty {
@@ -96,12 +84,12 @@ func (r *Registry) numberedPage(s scope, notEmpty bool, fits func(naming.Service
 	}
 	skipped := max(no, 1) - 1 // pages
 	emptyPage := size <= 0 || known == 0 || int64(known-1)/size < skipped
-	if fits == nil && emptyPage {
+	if fits.ShowsAll() && emptyPage {
 		return nil, known
 	}
 	for e := range r.index.entries(s) {
 		hidden := notEmpty && e.states.has(stateEmpty)
-		if hidden || !accepts(fits, e.key()) {
+		if hidden || !fits.Shows(e.key()) {
 			continue
 		}
 		if size > 0 && int64(count)/size == skipped {
@@ -109,7 +97,7 @@ func (r *Registry) numberedPage(s scope, notEmpty bool, fits func(naming.Service
 		}
 		count++
 		pageComplete := int64(len(keys)) == size || count == known
-		if fits == nil && pageComplete {
+		if fits.ShowsAll() && pageComplete {
 			return keys, known
 		}
 	}
@@ -117,17 +105,19 @@ func (r *Registry) numberedPage(s scope, notEmpty bool, fits func(naming.Service
 }
 
 // InstancesOfHost returns the published instances at a host, in every spelling of it, sorted by
-// service. Port 0 stands for any port, an empty namespace for all, and a nil filter for all
-// services. It scans the instances of the namespace without copying them.
-func (r *Registry) InstancesOfHost(namespace, ip string, port int, visible func(naming.ServiceKey) bool) []consistency.Datum {
+// service. Port 0 stands for any port, and an empty namespace for all.
+// It scans the instances of the namespace without copying them.
+func (r *Registry) InstancesOfHost(namespace, ip string, port int, visible naming.Visibility) []consistency.Datum {
 	return r.InstancesWhere(namespace, atHost(ip, port), visible)
 }
 
 // InstancesWhere is [Registry.InstancesOfHost] for any condition.
-func (r *Registry) InstancesWhere(namespace string, at func(*naming.Instance) bool, visible func(naming.ServiceKey) bool) []consistency.Datum {
+func (r *Registry) InstancesWhere(
+	namespace string, at func(*naming.Instance) bool, visible naming.Visibility,
+) []consistency.Datum {
 	var out []consistency.Datum
 	for e := range r.index.entries(scope{namespace: namespace}) {
-		if found := r.router.Matching(e.key(), at); found != nil && accepts(visible, e.key()) {
+		if found := r.router.Matching(e.key(), at); found != nil && visible.Shows(e.key()) {
 			out = append(out, found...)
 		}
 	}

@@ -34,13 +34,13 @@ func TestServicePage_Selector(t *testing.T) {
 		"SERVICE.label.owner = 'me'":                              {"b"},
 		"INSTANCE.metadata.zone.a = 'west'":                       nil,
 	} {
-		names, count, err := f.ServicePage("public", "g", expression, 1, 10, nil)
+		names, count, err := f.ServicePage("public", "g", expression, 1, 10, naming.AllVisible())
 		require.NoError(t, err, expression)
 		require.Equal(t, want, names, expression)
 		require.Len(t, want, count)
 	}
 	for _, bad := range []string{"x", "INSTANCE.metadata.=1", "INSTANCE.zone='east'", "HOST.metadata.zone='east'", "INSTANCE.tag.zone='east'", "INSTANCE.metadata.zone", "&", "a=b"} {
-		_, _, err := f.ServicePage("public", "g", bad, 1, 10, nil)
+		_, _, err := f.ServicePage("public", "g", bad, 1, 10, naming.AllVisible())
 		fault(t, naming.FaultSelector, err)
 	}
 }

@@ -48,16 +48,16 @@ func TestServicePage(t *testing.T) {
 		{math.MaxInt32, math.MaxInt32, nil},
 		{math.MaxInt64, math.MaxInt64, nil},
 	} {
-		names, count, err := f.ServicePage("public", "g", "", c.no, c.size, nil)
+		names, count, err := f.ServicePage("public", "g", "", c.no, c.size, naming.AllVisible())
 		require.NoError(t, err)
 		require.Equal(t, c.want, names, "page %d of %d", c.no, c.size)
 		require.Equal(t, 6, count)
 	}
-	names, count, err := f.ServicePage("public", "nobody", "", 1, 10, nil)
+	names, count, err := f.ServicePage("public", "nobody", "", 1, 10, naming.AllVisible())
 	require.NoError(t, err)
 	require.Empty(t, names)
 	require.Zero(t, count)
-	names, _, err = f.ServicePage("dev", "g", "", 1, 10, nil)
+	names, _, err = f.ServicePage("dev", "g", "", 1, 10, naming.AllVisible())
 	require.NoError(t, err)
 	require.Equal(t, []string{"s9"}, names)
 }
@@ -68,8 +68,10 @@ func TestServiceKeys_OfAllNamespaces(t *testing.T) {
 	f.register(t, service("a"), host("10.0.0.1"))
 	f.register(t, dev, host("10.0.0.1"))
 	require.NoError(t, f.DeregisterAddress(t.Context(), dev, true, naming.InstanceKey{IP: "10.0.0.1", Port: 80}))
-	require.Equal(t, []naming.ServiceKey{dev, service("a")}, f.Search(naming.Search{}))
-	require.Equal(t, []naming.ServiceKey{service("a")}, f.Search(naming.Search{Namespace: "public"}))
+	require.Equal(t, []naming.ServiceKey{dev, service("a")}, f.Search(naming.Search{Visible: naming.AllVisible()}))
+	require.Equal(t, []naming.ServiceKey{service("a")}, f.Search(naming.Search{
+		Visible: naming.AllVisible(), Namespace: "public",
+	}))
 }
 
 func TestService_CreateUpdateDelete(t *testing.T) {

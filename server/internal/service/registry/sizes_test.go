@@ -30,10 +30,12 @@ func TestLargestServices_MoreThanAreKeptGrowAndShrink_MatchAScan(t *testing.T) {
 	} {
 		for step, n := range random.Perm(len(instances)) {
 			if resize(n, size()); step%16 == 15 {
-				require.Equal(t, f.LargestServices(5, func(naming.ServiceKey) bool { return true }), f.LargestServices(5, nil))
+				require.Equal(t, f.LargestServices(5, naming.VisibleIf(func(naming.ServiceKey) bool {
+					return true
+				})), f.LargestServices(5, naming.AllVisible()))
 				require.LessOrEqual(t, f.index.sizes.tree.Len(), keptSizes)
 			}
 		}
 	}
-	require.Empty(t, f.LargestServices(5, nil))
+	require.Empty(t, f.LargestServices(5, naming.AllVisible()))
 }

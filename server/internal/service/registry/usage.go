@@ -27,13 +27,13 @@ func (r *Registry) Limits() api.Limits {
 	}
 }
 
-// NamespaceUsage returns a namespace with the usage of its visible services; nil: all. The namespace
+// NamespaceUsage returns a namespace with the usage of its visible services. The namespace
 // need not exist. Its configurations are not counted.
-func (r *Registry) NamespaceUsage(id string, visible func(naming.ServiceKey) bool) api.Namespace {
+func (r *Registry) NamespaceUsage(id string, visible naming.Visibility) api.Namespace {
 	n, err := r.Namespace(id)
 	out := api.Namespace{ID: id, Name: n.Name, Description: n.Description, Production: n.Production, Created: err == nil}
 	var held consistency.Usage
-	if visible == nil {
+	if visible.ShowsAll() {
 		t, _ := r.index.count(scope{namespace: id})
 		held, _ = r.usage(id)
 		out.Services = t[stateListed]
@@ -44,7 +44,7 @@ func (r *Registry) NamespaceUsage(id string, visible func(naming.ServiceKey) boo
 		}
 	} else {
 		for e := range r.index.entries(scope{namespace: id}) {
-			if visible(e.key()) {
+			if visible.Shows(e.key()) {
 				st, _ := r.router.Stat(e.key())
 				held = held.Plus(consistency.Usage{Instances: st.Instances, Bytes: st.Bytes})
 				out.Services++
@@ -68,7 +68,7 @@ func (r *Registry) NamespacesWithServices() []string { return r.index.namespaceI
 const instanceKB = 1
 
 // LargestNamespaces returns at most limit namespaces, those first whose visible services take the most memory.
-func (r *Registry) LargestNamespaces(limit int, visible func(naming.ServiceKey) bool) []api.Namespace {
+func (r *Registry) LargestNamespaces(limit int, visible naming.Visibility) []api.Namespace {
 	out := []api.Namespace{}
 	for _, id := range r.index.namespaceIDs() {
 		if n := r.NamespaceUsage(id, visible); n.Services > 0 {
@@ -80,16 +80,16 @@ func (r *Registry) LargestNamespaces(limit int, visible func(naming.ServiceKey) 
 	return out[:min(len(out), limit)]
 }
 
-// LargestServices returns at most limit visible services, those first that take the most memory. With
-// a filter it visits each entry of the index; for nil, see [index.largest].
-func (r *Registry) LargestServices(limit int, visible func(naming.ServiceKey) bool) []api.ServiceUsage {
+// LargestServices returns at most limit visible services, those first that take the most memory. Unless
+// all are visible, it visits each entry of the index; see [index.largest].
+func (r *Registry) LargestServices(limit int, visible naming.Visibility) []api.ServiceUsage {
 	var largest []Position
-	if visible == nil && limit <= keptSizes {
+	if visible.ShowsAll() && limit <= keptSizes {
 		largest = r.index.largest(limit)
 	} else {
 		first := paging.NewFirst(limit, Position.compare)
 		for e := range r.index.entries(scope{}) {
-			if e.sizeKB() > 0 && accepts(visible, e.key()) {
+			if e.sizeKB() > 0 && visible.Shows(e.key()) {
 				first.Add(Position{e.sizeKB(), e.key()})
 			}
 		}
