@@ -23,6 +23,7 @@ import (
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/internal/system/socket"
+	"rollcall/internal/testing/nodetest"
 	"rollcall/naming"
 )
 
@@ -38,6 +39,9 @@ func nodeConfig(t *testing.T) Config {
 }
 
 func newNode(cfg Config) (*Node, error) {
+	if err := nodetest.CheckBind(cfg.Bind); err != nil {
+		return nil, err
+	}
 	return New(cfg, "test", problem.NewReporter(nil))
 }
 

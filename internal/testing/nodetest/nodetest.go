@@ -1,4 +1,5 @@
-// Package nodetest gives the tests of this module the settings that package clienttest does not offer to its users.
+// Package nodetest has the rule that keeps the nodes of tests on their machine, and the settings that package
+// clienttest does not offer to its users.
 package nodetest
 
 import (

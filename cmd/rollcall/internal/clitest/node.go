@@ -16,6 +16,7 @@ import (
 	"rollcall/internal/admin"
 	"rollcall/internal/endpoint"
 	"rollcall/internal/problem"
+	"rollcall/internal/testing/nodetest"
 	"rollcall/internal/testing/providertest"
 	"rollcall/server"
 )
@@ -52,6 +53,7 @@ func StartWithoutUsers(t *testing.T, edits ...func(*server.Config)) *Node {
 	for _, edit := range edits {
 		edit(&cfg)
 	}
+	require.NoError(t, nodetest.CheckBind(cfg.Bind))
 	n, err := server.New(cfg, "test", problem.NewReporter(nil))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, n.Close()) })
