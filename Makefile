@@ -50,6 +50,12 @@ RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(TEST) -short -timeout 30m -race 
 # Go's test cache does not know the binary, so it is off.
 INTEGRATION = cd integration && ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(TEST) -count=1 -timeout 1h
 
+# The packages of integration that are named after a subject. They all start at once, because the harness admits their
+# tests by the room on the machine.
+SUBJECTS := ./protocol ./ephemeral ./persistent ./nodes ./drain ./appconfig ./access ./checks ./monitor ./sdk ./deploy \
+  ./migration ./capacity
+ALL_SUBJECTS := -p $(words $(SUBJECTS)) $(SUBJECTS)
+
 # The tests of these packages start whole nodes.
 NODE_PACKAGES := ./server ./client ./client/clienttest ./cmd/... ./raftstore ./deploy ./docs ./examples
 
@@ -78,8 +84,9 @@ test-race-core: ## the stores and push with the race detector
 	$(RACE) ./consistency/... ./distro ./raftstore ./push
 
 test-integration: build ## simulated clusters, the Go SDKs of Nacos, and two failovers of real processes
-	$(INTEGRATION) -short . ./lifecycle ./compat ./wire ./fleet ./manual ./soak ./benchplot ./benchtables
-	$(INTEGRATION) -run '^Test(Cluster_AcknowledgedWritesSurviveKillsOfTheLeader|Ephemeral_KilledNodeIsNotSeen)$$' .
+	$(INTEGRATION) -short -p 4 $(filter-out ./capacity,$(SUBJECTS)) \
+	  . ./lifecycle ./compat ./wire ./fleet ./manual ./soak ./benchplot ./benchtables
+	$(INTEGRATION) -run '^Test(Cluster_AcknowledgedWritesSurviveKillsOfTheLeader|Ephemeral_KilledNodeIsNotSeen)$$' ./persistent ./ephemeral
 
 test-browser: build $(UI)/node_modules ## one short pass through the console in Chromium
 	$(INTEGRATION) -run '^Test(FirstStart_|Service_Newcomer|Configuration_FromCreation|Shell_FirstLoad)' ./console
@@ -99,10 +106,10 @@ test-race: ## all packages with the race detector
 	$(RACE) ./...
 
 test-cluster: build ## clusters of real processes: faults, upgrades, proxies and DNS
-	$(INTEGRATION) -skip '^Test(Chaos$$|Runtimes|Helm_|Kubernetes_)' .
+	$(INTEGRATION) -skip '^Test(Chaos$$|Runtimes|Helm_|Kubernetes_)' $(ALL_SUBJECTS)
 
 test-chaos: build ## random faults for CHAOS (5m); SEED=n repeats the choices of a run
-	export ROLLCALL_LONG=1 ROLLCALL_TEST_CHAOS=$(or $(CHAOS),5m) ROLLCALL_TEST_SEED=$(SEED); $(INTEGRATION) -v -run '^TestChaos$$' .
+	export ROLLCALL_LONG=1 ROLLCALL_TEST_CHAOS=$(or $(CHAOS),5m) ROLLCALL_TEST_SEED=$(SEED); $(INTEGRATION) -v -run '^TestChaos$$' ./nodes
 
 test-simulations: ## 500 seeds of simulate, 10 of simulate-nodes, and two weeks of test-alarms
 	$(MAKE) simulate test-alarms SEEDS=500 WEEKS=2
@@ -119,12 +126,12 @@ test-fleet: build ## all real SDKs under nine events (EVENTS=regexp, SDKS=regexp
 	  -run '^Test$(if $(ROLLCALL_TEST_NACOS),Nacos,Fleet)$$/$(or $(EVENTS),^(kill|pause|upgrade|all-down|drain-one-ip|stop-balancer|rebalance|reset|batch)$$)'
 
 test-clients: build ## unmodified clients and frameworks in their own runtimes
-	$(INTEGRATION) -v -run '$(or $(RUN),^TestRuntimes)' .
+	$(INTEGRATION) -v -run '$(or $(RUN),^TestRuntimes)' $(ALL_SUBJECTS)
 
 test-deploy: build ## the Helm chart and the alert rules (needs helm and promtool)
 	command -v helm && command -v promtool
 	$(TEST) -count=1 ./deploy
-	$(INTEGRATION) -run '^Test(Helm|Kubernetes)_' .
+	$(INTEGRATION) -run '^Test(Helm|Kubernetes)_' ./deploy
 
 test-compose: build ## the image and the compose file (needs a container engine)
 	scripts/test-compose.sh

@@ -1,5 +1,5 @@
 // Package deploy_test checks the dashboard and the alert rules. The tests of the chart are in
-// integration/helm_test.go.
+// integration/deploy/helm_test.go.
 package deploy_test
 
 import (

@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path"
@@ -43,25 +44,14 @@ func reserve(tb testing.TB, nodes int) {
 	if simulation.Active() || isAdmitted(tb.Name()) {
 		return
 	}
-	dir := filepath.Join(os.TempDir(), fmt.Sprint("rollcall-nodes-", os.Getuid()))
-	require.NoError(tb, os.MkdirAll(dir, 0o700))
-	lock := func(name string, how int) (unlock func()) {
-		file, err := os.Create(filepath.Join(dir, name))
-		require.NoError(tb, err)
-		unlock = func() { _ = file.Close() }
-		if syscall.Flock(int(file.Fd()), how) != nil {
-			unlock()
-			return nil
-		}
-		return unlock
-	}
+	AwaitTurn(tb)
 	admitted.Store(tb.Name(), true)
 	tb.Cleanup(func() { admitted.Delete(tb.Name()) })
 	admission.Lock()
 	defer admission.Unlock()
-	leaveQueue := lock("queue", syscall.LOCK_EX)
-	require.NotNil(tb, leaveQueue, "lock a file in %s", dir)
-	defer leaveQueue()
+	queue, err := lockFile("queue", syscall.LOCK_EX)
+	require.NoError(tb, err)
+	defer func() { _ = queue.Close() }()
 
 	if raceDetector() {
 		nodes *= 3 // such a node needs several times the CPU
@@ -69,8 +59,7 @@ func reserve(tb testing.TB, nodes int) {
 	slots := nodesPerCPU * runtime.NumCPU()
 	for missing := min(nodes, slots); ; <-time.After(100 * time.Millisecond) {
 		for slot := 0; slot < slots && missing > 0; slot++ {
-			if unlock := lock(fmt.Sprint(slot), syscall.LOCK_EX|syscall.LOCK_NB); unlock != nil {
-				tb.Cleanup(unlock)
+			if tryLock(tb, fmt.Sprint(slot)) {
 				missing--
 			}
 		}
@@ -78,6 +67,46 @@ func reserve(tb testing.TB, nodes int) {
 			return
 		}
 	}
+}
+
+// reserveCPU waits until fewer simulations run on the machine than it has CPUs, and counts this one until it ends.
+func reserveCPU(tb testing.TB) {
+	tb.Helper()
+	for ; ; <-time.After(20 * time.Millisecond) {
+		for cpu := range runtime.NumCPU() {
+			if tryLock(tb, fmt.Sprint("simulation-", cpu)) {
+				return
+			}
+		}
+	}
+}
+
+// tryLock takes a lock until the test ends. It returns false if another test has it.
+func tryLock(tb testing.TB, name string) bool {
+	tb.Helper()
+	lock, err := lockFile(name, syscall.LOCK_EX|syscall.LOCK_NB)
+	if errors.Is(err, syscall.EWOULDBLOCK) {
+		return false
+	}
+	require.NoError(tb, err)
+	tb.Cleanup(func() { _ = lock.Close() })
+	return true
+}
+
+// lockFile takes a lock that is valid for all test processes of this user. Closing the file releases it.
+func lockFile(name string, how int) (*os.File, error) {
+	dir := filepath.Join(os.TempDir(), fmt.Sprint("rollcall-nodes-", os.Getuid()))
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, err
+	}
+	file, err := os.Create(filepath.Join(dir, name))
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(file.Fd()), how); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
 }
 
 func isAdmitted(test string) bool {

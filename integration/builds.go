@@ -28,7 +28,8 @@ func PreviousBuild(tb testing.TB) (path string) {
 func BuildRevision(tb testing.TB, revision string) (source, path string) {
 	tb.Helper()
 	skipBuildIfShort(tb)
-	module, err := moduleDir()
+	defer machine.takeIfSerial(tb)()
+	module, err := ModuleDir()
 	require.NoError(tb, err)
 	git := func(args ...string) (string, error) {
 		cmd := exec.CommandContext(context.Background(), "git", args...)
@@ -46,7 +47,7 @@ func BuildRevision(tb testing.TB, revision string) (source, path string) {
 	source, archive := tb.TempDir(), filepath.Join(tb.TempDir(), "source.tar")
 	out, err := git("archive", "--output", archive, commit)
 	require.NoError(tb, err, out)
-	require.NoError(tb, run("tar", "-xf", archive, "-C", source))
+	require.NoError(tb, RunCommand("tar", "-xf", archive, "-C", source))
 
 	path = filepath.Join(module, "bin", "releases", commit, "rollcall")
 	require.NoError(tb, os.MkdirAll(filepath.Dir(path), 0o750))
@@ -61,8 +62,8 @@ func BuildRevision(tb testing.TB, revision string) (source, path string) {
 	return source, path
 }
 
-// skewEnv is how many seconds the clock of a SkewedBuild is ahead.
-const skewEnv = "SKEWED_CLOCK_SECONDS"
+// SkewEnv is how many seconds the clock of a SkewedBuild is ahead.
+const SkewEnv = "SKEWED_CLOCK_SECONDS"
 
 // skewed is added to package time. It must not use packages that use that.
 const skewed = `package time
@@ -72,7 +73,7 @@ import "syscall"
 var skew = readSkew()
 
 func readSkew() (seconds int64) {
-	text, _ := syscall.Getenv("` + skewEnv + `")
+	text, _ := syscall.Getenv("` + SkewEnv + `")
 	sign := int64(1)
 	for n, c := range []byte(text) {
 		switch {
@@ -99,7 +100,7 @@ func SkewedBuild(tb testing.TB) (path string) {
 	text, err := os.ReadFile(original)
 	require.NoError(tb, err)
 	require.Equal(tb, 1, strings.Count(string(text), "func Now() Time {\n\t"+reads), "%s reads the clock in another way: adapt SkewedBuild", original)
-	return overlaid(tb, map[string]string{
+	return Overlaid(tb, map[string]string{
 		original: strings.Replace(string(text), reads, reads+"\tsec += skew\n", 1), filepath.Join(folder, "skew.go"): skewed,
 	})
 }
@@ -119,7 +120,7 @@ func updateOperation(u consistency.Update) *Operation {
 // the new format to store a record whose name begins with "trial".
 func NextBuild(tb testing.TB) (path string) {
 	tb.Helper()
-	module, err := moduleDir()
+	module, err := ModuleDir()
 	require.NoError(tb, err)
 	original := filepath.Join(module, "raftstore", "command.go")
 	b, err := os.ReadFile(original)
@@ -132,13 +133,14 @@ func NextBuild(tb testing.TB) (path string) {
 		require.Equal(tb, 1, strings.Count(text, before), "%s does not contain %q once", original, before)
 		text = strings.Replace(text, before, after, 1)
 	}
-	return overlaid(tb, map[string]string{original: text + nextUpdate})
+	return Overlaid(tb, map[string]string{original: text + nextUpdate})
 }
 
-// overlaid builds the server with other content of some source files.
-func overlaid(tb testing.TB, files map[string]string) (path string) {
+// Overlaid builds the server with other content of some source files.
+func Overlaid(tb testing.TB, files map[string]string) (path string) {
 	tb.Helper()
 	skipBuildIfShort(tb)
+	defer machine.takeIfSerial(tb)()
 	dir := tb.TempDir()
 	replace := make(map[string]string)
 	for name, content := range files {
@@ -149,7 +151,7 @@ func overlaid(tb testing.TB, files map[string]string) (path string) {
 	require.NoError(tb, err)
 	list := filepath.Join(dir, "overlay.json")
 	require.NoError(tb, os.WriteFile(list, overlay, 0o600))
-	module, err := moduleDir()
+	module, err := ModuleDir()
 	require.NoError(tb, err)
 	path = filepath.Join(dir, "rollcall")
 	compile(tb, module, path, "-ldflags=-s -w", "-overlay", list)
@@ -161,7 +163,7 @@ func compile(tb testing.TB, source, path string, flags ...string) {
 	tb.Helper()
 	cmd := exec.CommandContext(context.Background(), "go", append(append([]string{"build", "-trimpath", "-o", path}, flags...), "./cmd/rollcall")...)
 	cmd.Dir = source
-	cmd.Env = append(cleanEnv(), "CGO_ENABLED=0")
+	cmd.Env = append(CleanEnv(), "CGO_ENABLED=0")
 	out, err := cmd.CombinedOutput()
 	require.NoError(tb, err, "%s", out)
 }

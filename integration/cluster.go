@@ -34,13 +34,13 @@ func StartCluster(tb testing.TB, n int, options ...Option) *Cluster {
 		require.NoError(tb, err)
 		c.Nodes = append(c.Nodes, node)
 	}
-	c.introduce(n)
+	c.Introduce(n)
 	tb.Cleanup(func() {
 		defer c.requireNoneLeft(tb)
 		for k, node := range c.Nodes {
 			node.Close()
 			if tb.Failed() {
-				tb.Logf("output of node n%d:\n%s", k+1, node.log.tail())
+				tb.Logf("output of node n%d:\n%s", k+1, node.log.Tail())
 			}
 			if report := node.Trouble(); report != "" {
 				tb.Errorf("node n%d:\n%s", k+1, report)
@@ -51,24 +51,24 @@ func StartCluster(tb testing.TB, n int, options ...Option) *Cluster {
 	return c
 }
 
-// introduce adds the flags for name, expected nodes and join addresses to each node that
+// Introduce adds the flags for name, expected nodes and join addresses to each node that
 // has no name yet.
-func (c *Cluster) introduce(expect int) {
+func (c *Cluster) Introduce(expect int) {
 	var gossip []string
 	for _, node := range c.Nodes {
-		host := node.host
+		host := node.Host
 		if node.joins != "" {
 			host = node.joins
 		}
-		gossip = append(gossip, net.JoinHostPort(host, strconv.Itoa(node.port-1001)))
+		gossip = append(gossip, net.JoinHostPort(host, strconv.Itoa(node.Port-1001)))
 	}
 	gossip = slices.Compact(gossip)
 	for k, node := range c.Nodes {
-		if node.name != "" {
+		if node.Name != "" {
 			continue
 		}
-		node.name = fmt.Sprintf("%s%d", cmp.Or(node.letter, "n"), k+1)
-		node.args = append(node.args, "--node", node.name,
+		node.Name = fmt.Sprintf("%s%d", cmp.Or(node.Letter, "n"), k+1)
+		node.Args = append(node.Args, "--node", node.Name,
 			"--bootstrap-expect", strconv.Itoa(expect), "--join", strings.Join(gossip, ","))
 	}
 }
@@ -96,7 +96,7 @@ func (c *Cluster) Join(tb testing.TB, options ...Option) *Node {
 	node, err := NewNode(append([]Option{WithDataDir(filepath.Join(tb.TempDir(), fmt.Sprintf("n%d", len(c.Nodes)+1)))}, options...)...)
 	require.NoError(tb, err)
 	c.Nodes = append(c.Nodes, node)
-	c.introduce(0)
+	c.Introduce(0)
 	require.NoError(tb, node.start())
 	return node
 }
@@ -125,7 +125,7 @@ func (c *Cluster) Running() []*Node {
 }
 
 // Name returns the name of a node.
-func (c *Cluster) Name(n *Node) string { return n.name }
+func (c *Cluster) Name(n *Node) string { return n.Name }
 
 // requireNoneLeft requires that no process of a node outlived it.
 func (c *Cluster) requireNoneLeft(tb testing.TB) {
@@ -139,7 +139,7 @@ func (c *Cluster) requireNoneLeft(tb testing.TB) {
 		args := strings.Split(string(line), "\x00")
 		for _, node := range c.Nodes {
 			if at := slices.Index(args, "--data-dir"); at >= 0 && at+1 < len(args) && args[at+1] == node.dataDir {
-				tb.Errorf("a process of node %s is left: %s", node.name, path)
+				tb.Errorf("a process of node %s is left: %s", node.Name, path)
 			}
 		}
 	}
@@ -186,7 +186,7 @@ func (c *Cluster) Add(tb testing.TB, options ...Option) *Node {
 	first := c.Nodes[0]
 	node := StartNode(tb, append([]Option{WithArgs(
 		"--node", fmt.Sprintf("n%d", len(c.Nodes)+1), "--bootstrap-expect", "0",
-		"--join", net.JoinHostPort(first.host, strconv.Itoa(first.port-1001)),
+		"--join", net.JoinHostPort(first.Host, strconv.Itoa(first.Port-1001)),
 	)}, options...)...)
 	c.Nodes = append(c.Nodes, node)
 	return node

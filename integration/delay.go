@@ -121,12 +121,12 @@ func (d *delayer) close() {
 // until all cables are mended. Where the kernel cannot, the test is skipped.
 func (n *Network) Delay(tb testing.TB, node *Node, delay, jitter time.Duration) {
 	tb.Helper()
-	d, err := startDelayer(node.netns, delay, jitter)
+	d, err := startDelayer(node.Netns, delay, jitter)
 	if err != nil {
 		tb.Skipf("SKIP: packets cannot be delayed here: %v", err)
 	}
 	n.mu.Lock()
 	n.delayers = append(n.delayers, d)
 	n.mu.Unlock()
-	n.rule(tb, node, "-A OUTPUT -o eth0 -j NFQUEUE --queue-num 0")
+	n.Rule(tb, node, "-A OUTPUT -o eth0 -j NFQUEUE --queue-num 0")
 }

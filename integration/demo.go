@@ -12,7 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-const demoTimeout = 3 * time.Minute
+// DemoTimeout is the timeout for any step of the demo.
+const DemoTimeout = 3 * time.Minute
 
 // Demo is a running `rollcall demo`, as its visitor sees it.
 type Demo struct {
@@ -24,19 +25,24 @@ type Demo struct {
 
 	env    []string
 	cmd    *exec.Cmd
-	output logBuffer
+	output LogBuffer
 	exited chan struct{}
 }
 
 // StartDemo returns when the demo has printed its suggestions. The visitor has the variables of env, as NAME=VALUE.
 func StartDemo(tb testing.TB, env ...string) *Demo {
 	tb.Helper()
-	path, err := binary.get()
+	AwaitTurn(tb)
+	path, err := Binary()
 	require.NoError(tb, err)
 	d := &Demo{Home: tb.TempDir(), exited: make(chan struct{})}
 	d.env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + d.Home, "TMPDIR=" + d.Home}, env...)
 	d.cmd = exec.CommandContext(context.Background(), path, "demo")
-	d.cmd.Env, d.cmd.Dir, d.cmd.Stdout, d.cmd.Stderr, d.cmd.SysProcAttr = d.env, d.Home, &d.output, &d.output, childAttr()
+	d.cmd.Env = d.env
+	d.cmd.Dir = d.Home
+	d.cmd.Stdout = &d.output
+	d.cmd.Stderr = &d.output
+	d.cmd.SysProcAttr = ChildAttr()
 	require.NoError(tb, d.cmd.Start())
 	go func() {
 		_ = d.cmd.Wait() // ProcessState has the result
@@ -45,7 +51,7 @@ func StartDemo(tb testing.TB, env ...string) *Demo {
 	tb.Cleanup(func() {
 		d.Stop(tb, os.Interrupt)
 		if tb.Failed() {
-			tb.Log(d.output.tail())
+			tb.Log(d.output.Tail())
 		}
 	})
 	ready := d.Await(tb, 0, `(?s)Console: (\S+)(.*)\nCtrl-C`)
@@ -62,7 +68,8 @@ func (d *Demo) Output() string { return d.output.String() }
 // Await waits for a pattern in the output from an offset on, and returns its submatches.
 func (d *Demo) Await(tb testing.TB, offset int, pattern string) []string {
 	tb.Helper()
-	wanted, deadline := regexp.MustCompile(pattern), time.After(demoTimeout)
+	wanted := regexp.MustCompile(pattern)
+	deadline := time.After(DemoTimeout)
 	for {
 		if match := wanted.FindStringSubmatch(d.Output()[offset:]); match != nil {
 			return match
@@ -100,7 +107,7 @@ func (d *Demo) Stop(tb testing.TB, signal os.Signal) int {
 	_ = d.cmd.Process.Signal(signal)
 	select {
 	case <-d.exited:
-	case <-time.After(demoTimeout):
+	case <-time.After(DemoTimeout):
 		_ = d.cmd.Process.Kill()
 		require.FailNow(tb, "the demo has not exited", "after %v", signal)
 	}

@@ -42,7 +42,7 @@ type Fleet struct {
 	// unanswered holds the addresses of instances for which a registration got no response. The client then
 	// closes its connection, so the node may remove the instance.
 	unanswered map[string]bool
-	removals   []string
+	Removals   []string
 	lost       map[string]bool // addresses of running clients that a subscriber stopped seeing as healthy
 	empties    []string
 	refused    []string // calls that failed at every node
@@ -57,7 +57,7 @@ const (
 	fleetCall   = 3 * time.Second // the longest that a call may take
 	fleetCheck  = 5 * time.Second // an idle connection is checked each time
 	fleetChecks = 3               // that fail before the client changes its node
-	fleetRedo   = 3 * time.Second // until a client is back
+	FleetRedo   = 3 * time.Second // until a client is back
 	fleetBeat   = 5 * time.Second
 	javaTries   = 4 // of each call, with [Fleet.Java]
 )
@@ -69,7 +69,7 @@ var busy = make(chan struct{}, 2*runtime.NumCPU()) //nolint:gochecknoglobals // 
 // NewFleet is StartFleet for callers without a test; they call Stop.
 func NewFleet(nodes ...*Node) *Fleet {
 	return &Fleet{
-		Redo: fleetRedo, nodes: nodes, done: make(chan struct{}), clients: make(map[string][]*grpcClient),
+		Redo: FleetRedo, nodes: nodes, done: make(chan struct{}), clients: make(map[string][]*grpcClient),
 		instances: make(map[string]map[string]bool), unanswered: make(map[string]bool), lost: make(map[string]bool),
 	}
 }
@@ -176,7 +176,7 @@ func (f *Fleet) Beat(service string, n int) {
 func (f *Fleet) Subscribe(n int, services []string, at ...*Node) {
 	for k := range n {
 		node := at[k%len(at)]
-		s := &watcher{fleet: f, seen: make(map[string]shortInfo)}
+		s := &watcher{fleet: f, seen: make(map[string]ShortInfo)}
 		s.client = &grpcClient{setUp: func(c *Conn) error { return s.subscribe(c, services) }, message: s.message}
 		f.mu.Lock()
 		f.watchers = append(f.watchers, s)
@@ -232,7 +232,7 @@ func (g *grpcClient) notes() string {
 func (f *Fleet) run(client *grpcClient, node *Node) {
 	for {
 		c, err := TryConnect(node.GRPCAddr(), WithCallTime(fleetCall))
-		client.note("connect to %s: %v", node.name, err)
+		client.note("connect to %s: %v", node.Name, err)
 		if err == nil {
 			to := f.other(node)
 			ended := false
@@ -282,7 +282,7 @@ func (f *Fleet) stay(c *Conn, node *Node, client *grpcClient) (to *Node, ended b
 			client.leave(c)
 			return node, true
 		case <-c.Ended():
-			client.note("the stream ended: %v", c.streamErr())
+			client.note("the stream ended: %v", c.StreamErr())
 			return f.other(node), false
 		case <-check.C:
 			failed = 0
@@ -297,7 +297,7 @@ func (f *Fleet) stay(c *Conn, node *Node, client *grpcClient) (to *Node, ended b
 			if failed == checks {
 				return f.other(node), false
 			}
-		case <-c.arrived:
+		case <-c.Arrived:
 			for {
 				m, ok := c.TryNext(0)
 				if !ok {
@@ -333,15 +333,15 @@ func (f *Fleet) named(m Message, node *Node) *Node {
 	}
 	_ = json.Unmarshal(m.Body, &to)
 	for _, n := range f.known() {
-		if n.host == to.IP && strconv.Itoa(n.HTTPPort()) == to.Port {
+		if n.Host == to.IP && strconv.Itoa(n.HTTPPort()) == to.Port {
 			return n
 		}
 	}
 	return f.other(node)
 }
 
-// pause waits; false when the fleet ended meanwhile.
-func (f *Fleet) pause(d time.Duration) bool {
+// Pause waits; false when the fleet ended meanwhile.
+func (f *Fleet) Pause(d time.Duration) bool {
 	select {
 	case <-f.done:
 		return false
@@ -370,7 +370,8 @@ func (f *Fleet) deregister(c *Conn, service, ip string) {
 	f.mu.Lock()
 	delete(f.instances[service], ip+":80")
 	f.mu.Unlock()
-	_, _ = c.TryCall("InstanceRequest", Service{Name: service}.fields().With(Fields{"type": "deregisterInstance", "instance": Instance(ip, 80)}))
+	_, _ = c.TryCall("InstanceRequest",
+		Service{Name: service}.Fields().With(Fields{"type": "deregisterInstance", "instance": Instance(ip, 80)}))
 }
 
 // acknowledged records a registration, unless the client has ended meanwhile.
@@ -389,26 +390,27 @@ func (f *Fleet) beat(service, ip string) {
 	p := url.Values{"serviceName": {service}, "ip": {ip}, "port": {"80"}}
 	registered := false
 	for first := true; ; first = false {
-		if first && !f.pause(rand.N(fleetBeat/5)) {
+		if first && !f.Pause(rand.N(fleetBeat/5)) {
 			return
 		}
 		if !registered {
-			if _, ok := f.call(web, http.MethodPost, "/nacos/v1/ns/instance", p); ok {
+			if _, ok := f.Call(web, http.MethodPost, "/nacos/v1/ns/instance", p); ok {
 				registered = true
 				f.acknowledged(service, ip)
 			}
-		} else if body, ok := f.call(web, http.MethodPut, "/nacos/v1/ns/instance/beat", p); ok && strings.Contains(body, "20404") {
+		} else if body, ok := f.Call(web, http.MethodPut, "/nacos/v1/ns/instance/beat", p); ok &&
+			strings.Contains(body, "20404") {
 			registered = false
 			continue
 		}
-		if !f.pause(fleetBeat) {
+		if !f.Pause(fleetBeat) {
 			return
 		}
 	}
 }
 
-// call makes a call to a node, and where that fails to the others, as the SDKs do.
-func (f *Fleet) call(web *http.Client, method, path string, p url.Values) (body string, ok bool) {
+// Call makes a call to a node, and where that fails to the others, as the SDKs do.
+func (f *Fleet) Call(web *http.Client, method, path string, p url.Values) (body string, ok bool) {
 	var failed []string
 	nodes := f.known()
 	for _, k := range rand.Perm(len(nodes)) {
@@ -456,12 +458,12 @@ func try(web *http.Client, method, address string) (string, error) {
 type watcher struct {
 	fleet  *Fleet
 	client *grpcClient
-	seen   map[string]shortInfo // by service: the last list; guarded by the fleet's mu
+	seen   map[string]ShortInfo // by service: the last list; guarded by the fleet's mu
 }
 
-// shortInfo is the part of a list that fleets check. They look at thousands of lists, so they do
+// ShortInfo is the part of a list that fleets check. They look at thousands of lists, so they do
 // not decode the rest.
-type shortInfo struct {
+type ShortInfo struct {
 	Name        string `json:"name"`
 	LastRefTime int64  `json:"lastRefTime"`
 	Hosts       []struct {
@@ -476,10 +478,10 @@ func (s *watcher) subscribe(c *Conn, services []string) error {
 		var r struct {
 			ErrorCode   int       `json:"errorCode"`
 			Message     string    `json:"message"`
-			ServiceInfo shortInfo `json:"serviceInfo"`
+			ServiceInfo ShortInfo `json:"serviceInfo"`
 		}
-		body := Service{Name: service}.fields().With(Fields{"subscribe": true, "clusters": ""})
-		if err := c.ask("SubscribeServiceRequest", body, &r); err != nil {
+		body := Service{Name: service}.Fields().With(Fields{"subscribe": true, "clusters": ""})
+		if err := c.Ask("SubscribeServiceRequest", body, &r); err != nil {
 			return err
 		}
 		if r.ErrorCode != 0 {
@@ -495,14 +497,14 @@ func (s *watcher) message(c *Conn, m Message) {
 		return
 	}
 	var push struct {
-		ServiceInfo shortInfo `json:"serviceInfo"`
+		ServiceInfo ShortInfo `json:"serviceInfo"`
 	}
 	if err := json.Unmarshal(m.Body, &push); err == nil {
 		s.look(c, push.ServiceInfo.Name, push.ServiceInfo)
 	}
 }
 
-func (s *watcher) look(c *Conn, service string, info shortInfo) {
+func (s *watcher) look(c *Conn, service string, info ShortInfo) {
 	has, healthy := make(map[string]bool, len(info.Hosts)), make(map[string]bool, len(info.Hosts))
 	for _, h := range info.Hosts {
 		has[h.IP] = true
@@ -525,7 +527,8 @@ func (s *watcher) look(c *Conn, service string, info shortInfo) {
 				f.lost[h.IP] = true
 			}
 			if alive++; !has[h.IP] && !f.unanswered[h.IP] {
-				f.removals = append(f.removals, fmt.Sprintf("%s %s at %s %s%s", service, h.IP, c.addr, time.Now().Format("05.000"), f.did(service, h.IP)))
+				f.Removals = append(f.Removals,
+					fmt.Sprintf("%s %s at %s %s%s", service, h.IP, c.addr, time.Now().Format("05.000"), f.did(service, h.IP)))
 			}
 		}
 	}
@@ -539,14 +542,14 @@ func (f *Fleet) Informed(tb testing.TB) {
 	tb.Helper()
 	var outdated string
 	require.Eventually(tb, func() bool {
-		outdated = f.outdated()
+		outdated = f.Outdated()
 		return outdated == ""
 	}, time.Minute, 50*time.Millisecond, "a subscriber has an outdated list: %v", said{&outdated})
 }
 
-// outdated describes a list of a subscriber that differs from the published instances, "" if
+// Outdated describes a list of a subscriber that differs from the published instances, "" if
 // there is none.
-func (f *Fleet) outdated() string {
+func (f *Fleet) Outdated() string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for k, s := range f.watchers {
@@ -610,7 +613,7 @@ func (f *Fleet) Complete(tb testing.TB, within time.Duration, nodes ...*Node) {
 	began := time.Now()
 	var wrong string
 	require.Eventually(tb, func() bool {
-		wrong = f.wrong(nodes)
+		wrong = f.Wrong(nodes)
 		return wrong == ""
 	}, 2*within, 50*time.Millisecond, "lists are not what is published: %v", said{&wrong})
 	require.Less(tb, time.Since(began), within, "the lists were right too late")
@@ -627,8 +630,8 @@ func (s said) String() string { return *s.text }
 func (f *Fleet) Holds(tb testing.TB, d time.Duration, nodes ...*Node) {
 	tb.Helper()
 	for end := time.Now().Add(d); time.Now().Before(end); {
-		require.Empty(tb, f.wrong(nodes))
-		if !f.pause(200 * time.Millisecond) {
+		require.Empty(tb, f.Wrong(nodes))
+		if !f.Pause(200 * time.Millisecond) {
 			return
 		}
 	}
@@ -640,9 +643,9 @@ func (f *Fleet) Watched(tb testing.TB, n int) {
 	require.Eventually(tb, func() bool { lists, _ := f.Seen(); return lists >= n }, 2*time.Minute, 20*time.Millisecond)
 }
 
-// wrong describes the first list that differs from the published instances, "" if none
+// Wrong describes the first list that differs from the published instances, "" if none
 // does.
-func (f *Fleet) wrong(nodes []*Node) string {
+func (f *Fleet) Wrong(nodes []*Node) string {
 	f.mu.Lock()
 	published := make(map[string]map[string]bool)
 	for service, instances := range f.instances {
@@ -656,7 +659,7 @@ func (f *Fleet) wrong(nodes []*Node) string {
 			if err != nil {
 				return err.Error()
 			}
-			var info shortInfo
+			var info ShortInfo
 			if err := json.Unmarshal([]byte(r.Body), &info); err != nil {
 				return err.Error()
 			}
@@ -718,7 +721,7 @@ func (f *Fleet) Unharmed(tb testing.TB) {
 	defer f.mu.Unlock()
 	tb.Logf("%d lists looked at, clients moved %d times, %d registered without an answer", lists, moves, len(f.unanswered))
 	some := func(all []string) []string { return all[:min(len(all), 10)] }
-	require.Empty(tb, some(f.removals), "%d instances vanished that live", len(f.removals))
+	require.Empty(tb, some(f.Removals), "%d instances vanished that live", len(f.Removals))
 	require.Empty(tb, some(f.empties), "%d empty lists", len(f.empties))
 	require.Empty(tb, some(f.refused), "%d calls failed at every node", len(f.refused))
 }

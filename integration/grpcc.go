@@ -125,7 +125,7 @@ func WithAnswer(f Fields) GRPCOption {
 
 // WithCallTime bounds the calls, those of the handshake among them; 20 s by default.
 func WithCallTime(d time.Duration) GRPCOption {
-	return func(c *Conn) { c.callTime = d }
+	return func(c *Conn) { c.CallTime = d }
 }
 
 // WithHandler passes the messages of the server to a function, instead of keeping them for [Conn.Next].
@@ -160,7 +160,7 @@ func WithLibrary(name string) GRPCOption {
 // Conn is one connection of a client, that is: one TCP connection. It never
 // dials a second time.
 type Conn struct {
-	transport credentials.TransportCredentials // nil: plain text
+	Transport credentials.TransportCredentials // nil: plain text
 
 	ID string // the connectionId of the server check
 
@@ -170,21 +170,21 @@ type Conn struct {
 	setup    Fields
 	answer   Fields // to pushes and the like; nil: none
 	alive    Fields // to ClientDetectionRequest; nil: none
-	callTime time.Duration
+	CallTime time.Duration
 	dial     func(ctx context.Context, network, addr string) (net.Conn, error)
 	handle   func(Message)     // nil: messages are kept
 	headers  map[string]string // of each unary call
 
-	cc     *grpc.ClientConn
-	stream grpc.ClientStream
-	sendMu sync.Mutex // guards sending on the stream
-	ended  chan struct{}
-	cancel context.CancelFunc
+	ClientConn *grpc.ClientConn
+	Stream     grpc.ClientStream
+	sendMu     sync.Mutex // guards sending on the stream
+	ended      chan struct{}
+	cancel     context.CancelFunc
 
 	mu       sync.Mutex
 	raw      net.Conn
-	messages []Message
-	arrived  chan struct{} // a token when messages grew
+	Messages []Message
+	Arrived  chan struct{} // a token when messages grew
 	endErr   error
 }
 
@@ -210,16 +210,16 @@ func TryDial(addr string, options ...GRPCOption) (*Conn, error) {
 		answer:  Fields{"resultCode": 200, "errorCode": 0, "success": true},
 		alive:   Fields{"resultCode": 200, "errorCode": 0, "success": true},
 		ended:   make(chan struct{}),
-		arrived: make(chan struct{}, 1),
+		Arrived: make(chan struct{}, 1),
 
-		callTime: callTime,
+		CallTime: callTime,
 		dial:     socket.Dial,
 	}
 	for _, o := range options {
 		o(c)
 	}
 	cc, err := grpc.NewClient("passthrough:///"+addr,
-		grpc.WithTransportCredentials(cmp.Or(c.transport, insecure.NewCredentials())),
+		grpc.WithTransportCredentials(cmp.Or(c.Transport, insecure.NewCredentials())),
 		grpc.WithDefaultCallOptions(grpc.ForceCodec(wire.Codec{}), grpc.MaxCallRecvMsgSize(64<<20)),
 		grpc.WithContextDialer(c.dialOnce),
 		grpc.WithUserAgent(c.library),
@@ -227,7 +227,7 @@ func TryDial(addr string, options ...GRPCOption) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.cc = cc
+	c.ClientConn = cc
 	return c, nil
 }
 
@@ -269,7 +269,7 @@ func (c *Conn) handshake() error {
 	if err := c.TrySend("ConnectionSetupRequest", c.setup); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), c.callTime)
+	ctx, cancel := context.WithTimeout(context.Background(), c.CallTime)
 	defer cancel()
 	for wait := time.Millisecond; ; wait *= 2 { // a busy machine does not get more work
 		health, err := c.TryCall("HealthCheckRequest", Fields{"headers": Fields{}, "module": "internal"})
@@ -313,12 +313,13 @@ func (c *Conn) OpenStream(tb testing.TB) {
 func (c *Conn) openStream() error {
 	ctx, cancel := context.WithCancel(context.Background())
 	desc := &grpc.StreamDesc{StreamName: "requestBiStream", ServerStreams: true, ClientStreams: true}
-	stream, err := c.cc.NewStream(ctx, desc, streamPath)
+	stream, err := c.ClientConn.NewStream(ctx, desc, streamPath)
 	if err != nil {
 		cancel()
 		return err
 	}
-	c.stream, c.cancel = stream, cancel
+	c.Stream = stream
+	c.cancel = cancel
 	go c.read(stream)
 	return nil
 }
@@ -340,17 +341,17 @@ func (c *Conn) read(stream grpc.ClientStream) {
 			answer = c.alive
 		}
 		if answer != nil {
-			_ = c.respond(m, answer)
+			_ = c.Respond(m, answer)
 		}
 		if c.handle != nil {
 			c.handle(m)
 			continue
 		}
 		c.mu.Lock()
-		c.messages = append(c.messages, m)
+		c.Messages = append(c.Messages, m)
 		c.mu.Unlock()
 		select {
-		case c.arrived <- struct{}{}:
+		case c.Arrived <- struct{}{}:
 		default:
 		}
 	}
@@ -359,10 +360,11 @@ func (c *Conn) read(stream grpc.ClientStream) {
 // Answer answers a message of the server; body is completed by its requestId.
 func (c *Conn) Answer(tb testing.TB, m Message, body Fields) {
 	tb.Helper()
-	require.NoError(tb, c.respond(m, body))
+	require.NoError(tb, c.Respond(m, body))
 }
 
-func (c *Conn) respond(m Message, body Fields) error {
+// Respond answers a request of the node.
+func (c *Conn) Respond(m Message, body Fields) error {
 	types := map[string]string{
 		"NotifySubscriberRequest":             "NotifySubscriberResponse",
 		"ClientDetectionRequest":              "ClientDetectionResponse",
@@ -385,13 +387,13 @@ func (c *Conn) Send(tb testing.TB, kind string, body any) {
 
 // TrySend is Send without a test.
 func (c *Conn) TrySend(kind string, body any) error {
-	data, err := toJSON(body)
+	data, err := ToJSON(body)
 	if err != nil {
 		return err
 	}
 	c.sendMu.Lock()
 	defer c.sendMu.Unlock()
-	return c.stream.SendMsg(&wire.Payload{Type: kind, ClientIP: c.clientIP, Body: data})
+	return c.Stream.SendMsg(&wire.Payload{Type: kind, ClientIP: c.clientIP, Body: data})
 }
 
 // Call makes a unary call; it requires an answer, not a success. A body of type
@@ -405,15 +407,15 @@ func (c *Conn) Call(tb testing.TB, kind string, body any) Reply {
 
 // TryCall is Call for callers that expect failures of the transport.
 func (c *Conn) TryCall(kind string, body any) (Reply, error) {
-	data, err := toJSON(body)
+	data, err := ToJSON(body)
 	if err != nil {
 		return Reply{}, err
 	}
 	return c.Invoke(&wire.Payload{Type: kind, ClientIP: c.clientIP, Headers: c.headers, Body: data})
 }
 
-// ask is TryCall for callers that need few fields of a long answer.
-func (c *Conn) ask(kind string, body, answer any) error {
+// Ask is TryCall for callers that need few fields of a long answer.
+func (c *Conn) Ask(kind string, body, answer any) error {
 	data, err := c.TryCallRaw(kind, body)
 	if err != nil {
 		return err
@@ -423,7 +425,7 @@ func (c *Conn) ask(kind string, body, answer any) error {
 
 // TryCallRaw is TryCall that returns the JSON of the answer without decoding it.
 func (c *Conn) TryCallRaw(kind string, body any) ([]byte, error) {
-	data, err := toJSON(body)
+	data, err := ToJSON(body)
 	if err != nil {
 		return nil, err
 	}
@@ -432,9 +434,9 @@ func (c *Conn) TryCallRaw(kind string, body any) ([]byte, error) {
 }
 
 func (c *Conn) exchange(message any) (p wire.Payload, err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), c.callTime)
+	ctx, cancel := context.WithTimeout(context.Background(), c.CallTime)
 	defer cancel()
-	err = c.cc.Invoke(ctx, unaryPath, message, &p)
+	err = c.ClientConn.Invoke(ctx, unaryPath, message, &p)
 	return p, err
 }
 
@@ -460,7 +462,7 @@ func (c *Conn) Invoke(message any) (Reply, error) {
 func (c *Conn) Next(tb testing.TB, timeout time.Duration) Message {
 	tb.Helper()
 	m, ok := c.TryNext(timeout)
-	require.True(tb, ok, "no message within %s (stream: %v)", timeout, c.streamErr())
+	require.True(tb, ok, "no message within %s (stream: %v)", timeout, c.StreamErr())
 	return m
 }
 
@@ -471,19 +473,19 @@ func (c *Conn) TryNext(timeout time.Duration) (Message, bool) {
 	ended := c.ended
 	for {
 		c.mu.Lock()
-		if len(c.messages) > 0 {
-			m := c.messages[0]
-			c.messages = c.messages[1:]
+		if len(c.Messages) > 0 {
+			m := c.Messages[0]
+			c.Messages = c.Messages[1:]
 			c.mu.Unlock()
 			return m, true
 		}
 		c.mu.Unlock()
 		select {
-		case <-c.arrived:
+		case <-c.Arrived:
 		case <-ended:
 			ended = nil // read messages that arrived before the end, then wait out
 			select {
-			case c.arrived <- struct{}{}:
+			case c.Arrived <- struct{}{}:
 			default:
 			}
 		case <-deadline.C:
@@ -519,7 +521,7 @@ func (c *Conn) PushUntil(tb testing.TB, timeout time.Duration, want func(Service
 	for {
 		m, ok := c.TryNext(time.Until(deadline))
 		if !ok {
-			require.Fail(tb, "no such push", "within %s; the last one had %v (stream: %v)", timeout, last.Addrs(), c.streamErr())
+			require.Fail(tb, "no such push", "within %s; the last one had %v (stream: %v)", timeout, last.Addrs(), c.StreamErr())
 		}
 		if m.Type != "NotifySubscriberRequest" {
 			continue
@@ -583,7 +585,8 @@ func (c *Conn) Alive() bool {
 // Ended is closed when the stream has ended.
 func (c *Conn) Ended() <-chan struct{} { return c.ended }
 
-func (c *Conn) streamErr() error {
+// StreamErr returns the error that has ended the stream.
+func (c *Conn) StreamErr() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if errors.Is(c.endErr, io.EOF) {
@@ -597,8 +600,8 @@ func (c *Conn) Close() {
 	if c.cancel != nil {
 		c.cancel()
 	}
-	_ = c.cc.Close()
-	if c.stream != nil {
+	_ = c.ClientConn.Close()
+	if c.Stream != nil {
 		<-c.ended
 	}
 }
@@ -617,7 +620,8 @@ func (c *Conn) Abort(tb testing.TB) {
 	require.NoError(tb, raw.Close())
 }
 
-func toJSON(body any) ([]byte, error) {
+// ToJSON encodes the body of a request.
+func ToJSON(body any) ([]byte, error) {
 	switch b := body.(type) {
 	case string:
 		return []byte(b), nil

@@ -13,7 +13,8 @@ type Service struct {
 	Name      string
 }
 
-func (s Service) fields() Fields {
+// Fields returns the fields that identify the service in a gRPC request.
+func (s Service) Fields() Fields {
 	if s.Namespace == "" {
 		s.Namespace = "public"
 	}
@@ -52,46 +53,46 @@ func Instance(ip string, port any, more ...Fields) Fields {
 // Register registers one instance.
 func (c *Conn) Register(tb testing.TB, s Service, instance Fields) Reply {
 	tb.Helper()
-	return c.Call(tb, "InstanceRequest", s.fields().With(Fields{"type": "registerInstance", "instance": instance}))
+	return c.Call(tb, "InstanceRequest", s.Fields().With(Fields{"type": "registerInstance", "instance": instance}))
 }
 
 // TryRegister is Register without a test.
 func (c *Conn) TryRegister(s Service, instance Fields) (Reply, error) {
-	return c.TryCall("InstanceRequest", s.fields().With(Fields{"type": "registerInstance", "instance": instance}))
+	return c.TryCall("InstanceRequest", s.Fields().With(Fields{"type": "registerInstance", "instance": instance}))
 }
 
 // Deregister deregisters one instance.
 func (c *Conn) Deregister(tb testing.TB, s Service, instance Fields) Reply {
 	tb.Helper()
-	return c.Call(tb, "InstanceRequest", s.fields().With(Fields{"type": "deregisterInstance", "instance": instance}))
+	return c.Call(tb, "InstanceRequest", s.Fields().With(Fields{"type": "deregisterInstance", "instance": instance}))
 }
 
 // Batch registers a batch.
 func (c *Conn) Batch(tb testing.TB, s Service, instances ...Fields) Reply {
 	tb.Helper()
 	list := append([]Fields{}, instances...)
-	return c.Call(tb, "BatchInstanceRequest", s.fields().With(Fields{"type": "batchRegisterInstance", "instances": list}))
+	return c.Call(tb, "BatchInstanceRequest", s.Fields().With(Fields{"type": "batchRegisterInstance", "instances": list}))
 }
 
 // RegisterPersistent registers a persistent instance.
 func (c *Conn) RegisterPersistent(tb testing.TB, s Service, instance Fields) Reply {
 	tb.Helper()
 	return c.Call(tb, "PersistentInstanceRequest",
-		s.fields().With(Fields{"type": "registerInstance", "instance": instance.With(Fields{"ephemeral": false})}))
+		s.Fields().With(Fields{"type": "registerInstance", "instance": instance.With(Fields{"ephemeral": false})}))
 }
 
 // DeregisterPersistent deregisters a persistent instance.
 func (c *Conn) DeregisterPersistent(tb testing.TB, s Service, instance Fields) Reply {
 	tb.Helper()
 	return c.Call(tb, "PersistentInstanceRequest",
-		s.fields().With(Fields{"type": "deregisterInstance", "instance": instance.With(Fields{"ephemeral": false})}))
+		s.Fields().With(Fields{"type": "deregisterInstance", "instance": instance.With(Fields{"ephemeral": false})}))
 }
 
 // List asks for the instances of the clusters (comma separated, "" for all).
 func (c *Conn) List(tb testing.TB, s Service, clusters string, healthyOnly bool) ServiceInfo {
 	tb.Helper()
 	reply := c.Call(tb, "ServiceQueryRequest",
-		s.fields().With(Fields{"cluster": clusters, "healthyOnly": healthyOnly, "udpPort": 0})).OK(tb)
+		s.Fields().With(Fields{"cluster": clusters, "healthyOnly": healthyOnly, "udpPort": 0})).OK(tb)
 	require.NotNil(tb, reply.ServiceInfo, reply.Body)
 	return *reply.ServiceInfo
 }
@@ -112,7 +113,7 @@ func (c *Conn) Unsubscribe(tb testing.TB, s Service, clusters string) ServiceInf
 func (c *Conn) subscription(tb testing.TB, s Service, clusters string, subscribe bool) ServiceInfo {
 	tb.Helper()
 	reply := c.Call(tb, "SubscribeServiceRequest",
-		s.fields().With(Fields{"clusters": clusters, "subscribe": subscribe})).OK(tb)
+		s.Fields().With(Fields{"clusters": clusters, "subscribe": subscribe})).OK(tb)
 	require.NotNil(tb, reply.ServiceInfo, reply.Body)
 	return *reply.ServiceInfo
 }
@@ -121,5 +122,5 @@ func (c *Conn) subscription(tb testing.TB, s Service, clusters string, subscribe
 func (c *Conn) Services(tb testing.TB, namespace, group string, page, size int) Reply {
 	tb.Helper()
 	return c.Call(tb, "ServiceListRequest",
-		Service{Namespace: namespace, Group: group}.fields().With(Fields{"pageNo": page, "pageSize": size, "selector": ""}))
+		Service{Namespace: namespace, Group: group}.Fields().With(Fields{"pageNo": page, "pageSize": size, "selector": ""}))
 }

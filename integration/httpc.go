@@ -29,7 +29,8 @@ func (p Params) With(more Params) Params {
 	return all
 }
 
-func (p Params) encode() string {
+// Encode returns the parameters as a query or form.
+func (p Params) Encode() string {
 	values := url.Values{}
 	for k, v := range p {
 		values.Set(k, v)
@@ -81,21 +82,22 @@ func WithoutLogin() HTTPOption {
 // AddUser creates a user and returns its password.
 func (n *Node) AddUser(tb testing.TB, name string, roles ...string) string {
 	tb.Helper()
-	password := fmt.Sprintf("correct horse %d of %d", n.port/100, n.port%100) // a node refuses a password with 12345
-	n.addUser(tb, name, password, roles)
+	password := fmt.Sprintf("correct horse %d of %d", n.Port/100, n.Port%100) // a node refuses a password with 12345
+	n.AddUserWith(tb, name, password, roles)
 	return password
 }
 
 // AddApplication creates a user without a password and returns its token.
 func (n *Node) AddApplication(tb testing.TB, name string, roles ...string) string {
 	tb.Helper()
-	n.addUser(tb, name, "", roles)
+	n.AddUserWith(tb, name, "", roles)
 	var made struct{ Secret string }
 	n.Do(tb, "POST", "/rollcall/v1/secrets", Params{"username": name}).JSON(tb, &made)
 	return made.Secret
 }
 
-func (n *Node) addUser(tb testing.TB, name, password string, roles []string) {
+// AddUserWith creates a user with a given password.
+func (n *Node) AddUserWith(tb testing.TB, name, password string, roles []string) {
 	tb.Helper()
 	a := n.Do(tb, "POST", "/rollcall/v1/users", Params{"username": name, "password": password, "roles": strings.Join(roles, ","), "force": "true"})
 	require.Equal(tb, 200, a.Status, a.Body)
@@ -106,15 +108,15 @@ func (n *Node) addUser(tb testing.TB, name, password string, roles []string) {
 func (n *Node) Do(tb testing.TB, method, path string, p Params, options ...HTTPOption) Response {
 	tb.Helper()
 	if method == http.MethodGet || method == http.MethodDelete {
-		return n.Raw(tb, method, path, p.encode(), "", options...)
+		return n.Raw(tb, method, path, p.Encode(), "", options...)
 	}
-	return n.Raw(tb, method, path, "", p.encode(), options...)
+	return n.Raw(tb, method, path, "", p.Encode(), options...)
 }
 
 // Query sends all parameters in the query, whatever the method.
 func (n *Node) Query(tb testing.TB, method, path string, p Params, options ...HTTPOption) Response {
 	tb.Helper()
-	return n.Raw(tb, method, path, p.encode(), "", options...)
+	return n.Raw(tb, method, path, p.Encode(), "", options...)
 }
 
 // Raw sends query and body unchanged. A body that is not empty is declared as a form unless
@@ -146,7 +148,7 @@ func (n *Node) TryRaw(method, path, query, body string, options ...HTTPOption) (
 	for _, o := range options {
 		o(req)
 	}
-	resp, err := n.http.Do(req)
+	resp, err := n.HTTP.Do(req)
 	if err != nil {
 		return Response{}, err
 	}

@@ -7,6 +7,6 @@ func WithOwnAddresses() Option {
 	last := 1
 	return func(n *Node) {
 		last++
-		n.host = fmt.Sprint("127.0.0.", last)
+		n.Host = fmt.Sprint("127.0.0.", last)
 	}
 }

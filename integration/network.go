@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
@@ -11,7 +12,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -23,8 +23,8 @@ import (
 // all on one bridge that the test can reach. Connections between nodes can be broken. It
 // needs root, ip and iptables, except in a simulation, which can only partition hosts and TCP ports.
 type Network struct {
-	tag   string // in all names
-	third int    // of the addresses 10.213.third.n
+	Tag    string // in all names
+	Subnet int    // of the addresses 10.213.Subnet.n
 
 	mu    sync.Mutex
 	name  string           // of all nodes together; empty: there is none
@@ -34,12 +34,9 @@ type Network struct {
 	delayers []*delayer
 }
 
-//nolint:gochecknoglobals // the networks of one process have different addresses
-var networks atomic.Int32
-
-// networkMissing returns the reason why this machine cannot create network namespaces, ""
+// NetworkMissing returns the reason why this machine cannot create network namespaces, ""
 // if it can.
-func networkMissing() string {
+func NetworkMissing() string {
 	if os.Getuid() != 0 {
 		return "network namespaces need root"
 	}
@@ -58,26 +55,23 @@ func StartNetwork(tb testing.TB) *Network {
 	if simulation.Active() {
 		return &Network{hosts: make(map[*Node]string)}
 	}
-	if missing := networkMissing(); missing != "" {
+	if missing := NetworkMissing(); missing != "" {
 		tb.Skip("SKIP: " + missing)
 	}
 	n := &Network{hosts: make(map[*Node]string)}
-	cable := ""
-	for err := error(nil); err == nil; _, err = net.InterfaceByName(cable) { // those of other processes
-		n.third = (int(networks.Add(1)) + os.Getpid()%50*4) % 256
-		cable = "rc" + strconv.Itoa(n.third) + "x" // names of interfaces are short
-	}
-	n.tag = fmt.Sprintf("rc%x-%d", os.Getpid(), n.third)
-	hub := n.tag + "-hub"
+	n.Subnet = reserveSubnet(tb)
+	cable := cableOf(n.Subnet)
+	n.Tag = fmt.Sprintf("rc%x-%d", os.Getpid(), n.Subnet)
+	hub := n.Tag + "-hub"
 	tb.Cleanup(func() {
 		n.endDelays()
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		for _, ns := range n.hosts {
-			_ = run("ip", "netns", "del", ns)
+			_ = RunCommand("ip", "netns", "del", ns)
 			_ = os.RemoveAll(filepath.Join("/etc/netns", ns))
 		}
-		_ = run("ip", "netns", "del", hub)
+		_ = RunCommand("ip", "netns", "del", hub)
 	})
 	for _, command := range []string{
 		"ip netns add " + hub,
@@ -86,20 +80,40 @@ func StartNetwork(tb testing.TB) *Network {
 		"ip link add " + cable + " type veth peer name root netns " + hub,
 		"ip netns exec " + hub + " ip link set root master br0",
 		"ip netns exec " + hub + " ip link set root up",
-		"ip addr add " + n.address(testHost) + "/24 dev " + cable,
+		"ip addr add " + n.Address(TestHost) + "/24 dev " + cable,
 		"ip link set " + cable + " up",
 	} {
-		if err := run(strings.Fields(command)...); err != nil {
+		if err := RunCommand(strings.Fields(command)...); err != nil {
 			tb.Skipf("SKIP: no network namespaces here: %v", err)
 		}
 	}
 	return n
 }
 
-// testHost is the number of the test's own host in the network.
-const testHost = 254
+// reserveSubnet returns the number of a subnet that no other test on this machine has, until this test ends.
+func reserveSubnet(tb testing.TB) int {
+	tb.Helper()
+	for _, subnet := range rand.Perm(256) {
+		if !tryLock(tb, fmt.Sprint("subnet-", subnet)) {
+			continue
+		}
+		// The kernel removes the interface of an ended test with a delay, and a killed test leaves it behind.
+		if _, err := net.InterfaceByName(cableOf(subnet)); err != nil {
+			return subnet
+		}
+	}
+	require.FailNow(tb, "all subnets of 10.213.0.0/16 are in use")
+	return 0
+}
 
-func run(command ...string) error {
+// cableOf returns the name of the test's interface in a subnet. Such names must be short.
+func cableOf(subnet int) string { return "rc" + strconv.Itoa(subnet) + "x" }
+
+// TestHost is the number of the test's own host in the network.
+const TestHost = 254
+
+// RunCommand runs a program. Its error contains the output.
+func RunCommand(command ...string) error {
 	out, err := exec.CommandContext(context.Background(), command[0], command[1:]...).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("%s: %w: %s", strings.Join(command, " "), err, out)
@@ -107,11 +121,12 @@ func run(command ...string) error {
 	return nil
 }
 
-func (n *Network) address(host int) string {
+// Address returns the IP address of the host with that number.
+func (n *Network) Address(host int) string {
 	switch {
 	case !simulation.Active():
-		return fmt.Sprintf("10.213.%d.%d", n.third, host)
-	case host == testHost:
+		return fmt.Sprintf("10.213.%d.%d", n.Subnet, host)
+	case host == TestHost:
 		return simulation.ClientHost
 	}
 	return fmt.Sprint("127.213.0.", host) // a real socket that is opened by mistake stays on this machine
@@ -123,21 +138,22 @@ func (n *Network) On() Option {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		n.next++
-		ns := fmt.Sprintf("%s-%d", n.tag, n.next)
+		ns := fmt.Sprintf("%s-%d", n.Tag, n.next)
 		n.hosts[node] = ns
-		node.netns, node.host = ns, n.address(n.next)
-		cable := fmt.Sprintf("rc%dx%d", n.third, n.next)
+		node.Netns = ns
+		node.Host = n.Address(n.next)
+		cable := fmt.Sprintf("rc%dx%d", n.Subnet, n.next)
 		node.prepare = func() error {
 			for _, command := range []string{
 				"ip netns add " + ns,
-				"ip link add eth0 netns " + ns + " type veth peer name " + cable + " netns " + n.tag + "-hub",
-				"ip netns exec " + n.tag + "-hub ip link set " + cable + " master br0",
-				"ip netns exec " + n.tag + "-hub ip link set " + cable + " up",
-				"ip netns exec " + ns + " ip addr add " + node.host + "/24 dev eth0",
+				"ip link add eth0 netns " + ns + " type veth peer name " + cable + " netns " + n.Tag + "-hub",
+				"ip netns exec " + n.Tag + "-hub ip link set " + cable + " master br0",
+				"ip netns exec " + n.Tag + "-hub ip link set " + cable + " up",
+				"ip netns exec " + ns + " ip addr add " + node.Host + "/24 dev eth0",
 				"ip netns exec " + ns + " ip link set eth0 up",
 				"ip netns exec " + ns + " ip link set lo up",
 			} {
-				if err := run(strings.Fields(command)...); err != nil {
+				if err := RunCommand(strings.Fields(command)...); err != nil {
 					return err
 				}
 			}
@@ -153,8 +169,8 @@ func (n *Network) Named(name string) Option {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		n.name, node.joins = name, name
-		node.port = 8848 // one for all: the name has none of its own
-		ns := node.netns
+		node.Port = 8848 // one for all: the name has none of its own
+		ns := node.Netns
 		prepare := node.prepare
 		node.prepare = func() error {
 			// ip mounts the files of this folder over /etc in the namespace.
@@ -180,7 +196,7 @@ func (n *Network) writeHostsLocked() error {
 	var text strings.Builder
 	text.WriteString("127.0.0.1 localhost\n")
 	for node := range n.hosts {
-		text.WriteString(node.host + " " + n.name + "\n")
+		text.WriteString(node.Host + " " + n.name + "\n")
 	}
 	for _, ns := range n.hosts {
 		if err := os.WriteFile(filepath.Join("/etc/netns", ns, "hosts"), []byte(text.String()), 0o600); err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -195,13 +211,13 @@ func (n *Network) Move(tb testing.TB, node *Node) {
 	tb.Helper()
 	n.mu.Lock()
 	n.next++
-	to := n.address(n.next)
+	to := n.Address(n.next)
 	n.mu.Unlock()
-	require.NoError(tb, run("ip", "netns", "exec", node.netns, "ip", "addr", "flush", "dev", "eth0"))
-	require.NoError(tb, run("ip", "netns", "exec", node.netns, "ip", "addr", "add", to+"/24", "dev", "eth0"))
+	require.NoError(tb, RunCommand("ip", "netns", "exec", node.Netns, "ip", "addr", "flush", "dev", "eth0"))
+	require.NoError(tb, RunCommand("ip", "netns", "exec", node.Netns, "ip", "addr", "add", to+"/24", "dev", "eth0"))
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	node.host = to
+	node.Host = to
 	require.NoError(tb, n.writeHostsLocked())
 }
 
@@ -215,16 +231,16 @@ func (n *Network) Cut(tb testing.TB, a, b *Node) {
 // CutOneWay drops the packets from one node to another.
 func (n *Network) CutOneWay(tb testing.TB, from, to *Node) {
 	tb.Helper()
-	n.drop(tb, from.host, to)
+	n.drop(tb, from.Host, to)
 }
 
 func (n *Network) drop(tb testing.TB, from string, to *Node) {
 	tb.Helper()
 	if simulation.Active() {
-		simulation.Current().Drop(from, to.host)
+		simulation.Current().Drop(from, to.Host)
 		return
 	}
-	n.rule(tb, to, "-A INPUT -s "+from+" -j DROP")
+	n.Rule(tb, to, "-A INPUT -s "+from+" -j DROP")
 }
 
 // ClosePort drops all packets of a protocol ("tcp", "udp") between a node's port and
@@ -233,7 +249,7 @@ func (n *Network) ClosePort(tb testing.TB, protocol string, node *Node, port int
 	tb.Helper()
 	if simulation.Active() {
 		require.Equal(tb, "tcp", protocol, "a simulation closes only TCP ports")
-		simulation.Current().Block(other.host, net.JoinHostPort(node.host, strconv.Itoa(port)))
+		simulation.Current().Block(other.Host, net.JoinHostPort(node.Host, strconv.Itoa(port)))
 		return
 	}
 	for _, end := range []string{"--dport", "--sport"} {
@@ -241,14 +257,14 @@ func (n *Network) ClosePort(tb testing.TB, protocol string, node *Node, port int
 		if end == "--sport" {
 			at, from = other, node
 		}
-		n.rule(tb, at, fmt.Sprintf("-A INPUT -s %s -p %s %s %d -j DROP", from.host, protocol, end, port))
+		n.Rule(tb, at, fmt.Sprintf("-A INPUT -s %s -p %s %s %d -j DROP", from.Host, protocol, end, port))
 	}
 }
 
 // Lose drops a share of the packets from one node to another.
 func (n *Network) Lose(tb testing.TB, from, to *Node, share float64) {
 	tb.Helper()
-	n.rule(tb, to, fmt.Sprintf("-A INPUT -s %s -m statistic --mode random --probability %.2f -j DROP", from.host, share))
+	n.Rule(tb, to, fmt.Sprintf("-A INPUT -s %s -m statistic --mode random --probability %.2f -j DROP", from.Host, share))
 }
 
 // Isolate breaks all connections between a node and the others; the test still reaches it.
@@ -264,7 +280,7 @@ func (n *Network) Isolate(tb testing.TB, node *Node, others ...*Node) {
 // CutTest drops the packets from the test, clients included, to a node.
 func (n *Network) CutTest(tb testing.TB, node *Node) {
 	tb.Helper()
-	n.drop(tb, n.address(testHost), node)
+	n.drop(tb, n.Address(TestHost), node)
 }
 
 // Heal mends all cables.
@@ -281,8 +297,8 @@ func (n *Network) Heal(tb testing.TB) {
 	}
 	n.mu.Unlock()
 	for _, node := range nodes {
-		n.rule(tb, node, "-F INPUT")
-		n.rule(tb, node, "-F OUTPUT")
+		n.Rule(tb, node, "-F INPUT")
+		n.Rule(tb, node, "-F OUTPUT")
 	}
 	n.endDelays()
 }
@@ -298,7 +314,9 @@ func (n *Network) endDelays() {
 	}
 }
 
-func (n *Network) rule(tb testing.TB, at *Node, rule string) {
+// Rule runs iptables with these arguments on the host of a node.
+func (n *Network) Rule(tb testing.TB, at *Node, rule string) {
 	tb.Helper()
-	require.NoError(tb, run(append([]string{"ip", "netns", "exec", at.netns, "iptables", "-w"}, strings.Fields(rule)...)...))
+	require.NoError(tb,
+		RunCommand(append([]string{"ip", "netns", "exec", at.Netns, "iptables", "-w"}, strings.Fields(rule)...)...))
 }

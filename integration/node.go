@@ -24,13 +24,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/internal/system/socket"
+	"rollcall/internal/testing/nodetest"
 	"rollcall/internal/testing/program"
 	"rollcall/internal/testing/simulation"
 )
 
+// The limits for the process of a node.
 const (
-	readyTimeout = 60 * time.Second
-	stopTimeout  = 30 * time.Second
+	ReadyTimeout = 60 * time.Second
+	StopTimeout  = 30 * time.Second
 	logTail      = 24 << 10 // bytes of a node's output that a failed test prints
 )
 
@@ -45,16 +47,17 @@ type build struct {
 //nolint:gochecknoglobals // one build per test process
 var binary build
 
-func (b *build) get() (string, error) {
-	b.once.Do(func() { b.err = b.make() })
-	return b.path, b.err
+// Binary returns the path of the server under test. It builds the server unless ROLLCALL_BINARY is set.
+func Binary() (string, error) {
+	binary.once.Do(func() { binary.err = binary.make() })
+	return binary.path, binary.err
 }
 
 func (b *build) make() error {
 	if b.path = os.Getenv("ROLLCALL_BINARY"); b.path != "" {
 		return nil
 	}
-	module, err := moduleDir()
+	module, err := ModuleDir()
 	if err != nil {
 		return err
 	}
@@ -79,9 +82,9 @@ func (b *build) make() error {
 // raceDetector reports whether nodes are built with the race detector.
 func raceDetector() bool { return os.Getenv("ROLLCALL_RACE") == "1" }
 
-// moduleDir finds the server's module: the first directory above the working
+// ModuleDir finds the server's module: the first directory above the working
 // directory that holds cmd/rollcall.
-func moduleDir() (string, error) {
+func ModuleDir() (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return "", err
@@ -110,27 +113,27 @@ type Option func(*Node)
 
 // WithArgs adds flags to the command line, after those that the harness sets.
 func WithArgs(args ...string) Option {
-	return func(n *Node) { n.args = append(n.args, args...) }
+	return func(n *Node) { n.Args = append(n.Args, args...) }
 }
 
 // WithEnv adds KEY=VALUE pairs to the environment of the process.
 func WithEnv(pairs ...string) Option {
-	return func(n *Node) { n.env = append(n.env, pairs...) }
+	return func(n *Node) { n.Env = append(n.Env, pairs...) }
 }
 
 // WithProgram starts another binary than the one under test.
 func WithProgram(path string) Option {
-	return func(n *Node) { n.program = path }
+	return func(n *Node) { n.Program = path }
 }
 
-// WithoutSecret lets others on this machine join the node, as earlier versions do.
+// WithoutSecret lets others on this machine join the node.
 func WithoutSecret() Option {
-	return func(n *Node) { n.open = true }
+	return func(n *Node) { n.NoSecret = true }
 }
 
 // WithSecret gives the node a secret file with this content, instead of the secret that all others share.
 func WithSecret(content string) Option {
-	return func(n *Node) { n.secret = content }
+	return func(n *Node) { n.Secret = content }
 }
 
 // WithDataDir keeps the node's data in dir instead of a temporary folder.
@@ -140,21 +143,21 @@ func WithDataDir(dir string) Option {
 
 // Node is one server process, from the outside.
 type Node struct {
-	name    string // in a cluster
-	letter  string // that its name begins with; empty: n
-	host    string // its address
-	port    int
-	joins   string       // name or address where others look for it; empty: host
-	netns   string       // the network namespace that it runs in; empty: that of the test
-	prepare func() error // makes the namespace
-	program string       // the server's binary; empty: the one under test
-	open    bool         // it has no secret
-	secret  string       // content of its secret file; empty: commonSecret
-	dataDir string
-	args    []string
-	env     []string
-	log     logBuffer
-	http    *http.Client
+	Name     string // in a cluster
+	Letter   string // that its name begins with; empty: n
+	Host     string // its address
+	Port     int
+	joins    string       // name or address where others look for it; empty: host
+	Netns    string       // the network namespace that it runs in; empty: that of the test
+	prepare  func() error // makes the namespace
+	Program  string       // the server's binary; empty: the one under test
+	NoSecret bool         // it has no secret
+	Secret   string       // content of its secret file; empty: commonSecret
+	dataDir  string
+	Args     []string
+	Env      []string
+	log      LogBuffer
+	HTTP     *http.Client
 
 	mu   sync.Mutex
 	last *process // nil before the first start
@@ -170,10 +173,10 @@ func StartNode(tb testing.TB, options ...Option) *Node {
 	tb.Cleanup(func() {
 		n.Close()
 		if tb.Failed() {
-			tb.Logf("output of the node on port %d:\n%s", n.port, n.log.tail())
+			tb.Logf("output of the node on port %d:\n%s", n.Port, n.log.Tail())
 		}
 		if report := n.Trouble(); report != "" {
-			tb.Errorf("node on port %d:\n%s", n.port, report)
+			tb.Errorf("node on port %d:\n%s", n.Port, report)
 		}
 	})
 	require.NoError(tb, n.start())
@@ -183,11 +186,11 @@ func StartNode(tb testing.TB, options ...Option) *Node {
 // NewNode returns a node that has not been started, for callers without a test;
 // they call Start and Close themselves.
 func NewNode(options ...Option) (*Node, error) {
-	port, err := freePort()
+	port, err := FreePort()
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{host: "127.0.0.1", port: port, http: newHTTPClient()}
+	n := &Node{Host: "127.0.0.1", Port: port, HTTP: newHTTPClient()}
 	for _, o := range options {
 		o(n)
 	}
@@ -205,7 +208,7 @@ func NewNode(options ...Option) (*Node, error) {
 // NodeAt returns a running node that this package did not start, with gRPC at port + 1000.
 // It cannot be stopped or started.
 func NodeAt(host string, port int) *Node {
-	return &Node{host: host, port: port, http: newHTTPClient()}
+	return &Node{Host: host, Port: port, HTTP: newHTTPClient()}
 }
 
 // newHTTPClient drops idle connections before a node does, which is after 10 s for one that was never used. A POST that
@@ -216,23 +219,23 @@ func newHTTPClient() *http.Client {
 
 // Ready reports whether /readyz answers 200. After a crash lists are shown some seconds later.
 func (n *Node) Ready() bool {
-	return n.statusOf(context.Background(), "http://"+n.Addr()+"/readyz") == http.StatusOK
+	return n.StatusOf(context.Background(), "http://"+n.Addr()+"/readyz") == http.StatusOK
 }
 
 // Start starts the process and waits until it is ready and shows lists.
 func (n *Node) Start() error { return n.start() }
 
 // Addr is the HTTP address, host:port.
-func (n *Node) Addr() string { return net.JoinHostPort(n.host, strconv.Itoa(n.port)) }
+func (n *Node) Addr() string { return net.JoinHostPort(n.Host, strconv.Itoa(n.Port)) }
 
 // GRPCAddr is the address of the gRPC port for SDKs.
-func (n *Node) GRPCAddr() string { return net.JoinHostPort(n.host, strconv.Itoa(n.GRPCPort())) }
+func (n *Node) GRPCAddr() string { return net.JoinHostPort(n.Host, strconv.Itoa(n.GRPCPort())) }
 
 // HTTPPort is the main port.
-func (n *Node) HTTPPort() int { return n.port }
+func (n *Node) HTTPPort() int { return n.Port }
 
 // GRPCPort is the port for SDKs that speak gRPC.
-func (n *Node) GRPCPort() int { return n.port + 1000 }
+func (n *Node) GRPCPort() int { return n.Port + 1000 }
 
 // DataDir is the folder given to --data-dir.
 func (n *Node) DataDir() string { return n.dataDir }
@@ -245,6 +248,16 @@ func (n *Node) PID() (int, error) {
 	}
 	return p.cmd.Process.Pid, nil
 }
+
+// Cmd returns the command of the last process.
+func (n *Node) Cmd() *exec.Cmd {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.last.cmd
+}
+
+// LogTail returns the end of the output.
+func (n *Node) LogTail() string { return n.log.Tail() }
 
 // Logs returns the output of the process, of all its runs.
 func (n *Node) Logs() string { return n.log.String() }
@@ -288,7 +301,7 @@ func (n *Node) Stop(tb testing.TB) time.Duration {
 	began := time.Now()
 	code, err := n.Terminate()
 	require.NoError(tb, err)
-	require.Zero(tb, code, "exit code after SIGTERM\n%s", n.log.tail())
+	require.Zero(tb, code, "exit code after SIGTERM\n%s", n.log.Tail())
 	return time.Since(began)
 }
 
@@ -305,9 +318,9 @@ func (n *Node) Terminate() (int, error) {
 	select {
 	case <-p.exited:
 		return p.code, nil
-	case <-time.After(stopTimeout):
+	case <-time.After(StopTimeout):
 		n.Close()
-		return 0, fmt.Errorf("the node did not end within %s of SIGTERM", stopTimeout)
+		return 0, fmt.Errorf("the node did not end within %s of SIGTERM", StopTimeout)
 	}
 }
 
@@ -316,7 +329,7 @@ func (n *Node) Kill(tb testing.TB) {
 	tb.Helper()
 	p, err := n.process()
 	require.NoError(tb, err)
-	n.signal(tb, syscall.SIGKILL)
+	n.Signal(tb, syscall.SIGKILL)
 	<-p.exited
 }
 
@@ -334,13 +347,13 @@ func (n *Node) Restart(tb testing.TB) {
 // the sockets, so the node's timers keep running.
 func (n *Node) Pause(tb testing.TB) {
 	tb.Helper()
-	n.signal(tb, syscall.SIGSTOP)
+	n.Signal(tb, syscall.SIGSTOP)
 }
 
 // Resume continues a paused process.
 func (n *Node) Resume(tb testing.TB) {
 	tb.Helper()
-	n.signal(tb, syscall.SIGCONT)
+	n.Signal(tb, syscall.SIGCONT)
 }
 
 // Close kills the process if it runs. It may be called at any time.
@@ -360,7 +373,8 @@ func (n *Node) process() (*process, error) {
 	return n.last, nil
 }
 
-func (n *Node) signal(tb testing.TB, sig syscall.Signal) {
+// Signal sends a signal to the running process.
+func (n *Node) Signal(tb testing.TB, sig syscall.Signal) {
 	tb.Helper()
 	p, err := n.process()
 	require.NoError(tb, err)
@@ -381,16 +395,30 @@ func (n *Node) Launch() error {
 	return err
 }
 
+// AwaitReady waits until a node is ready after [Node.Launch].
+func (n *Node) AwaitReady() error {
+	p, err := n.process()
+	if err != nil {
+		return err
+	}
+	return n.waitReady(p.exited)
+}
+
 func (n *Node) launch() (exited chan struct{}, err error) {
 	args := append([]string{
-		"server", "--port", strconv.Itoa(n.port), "--data-dir", n.dataDir, "--bind", n.host,
+		"server", "--port", strconv.Itoa(n.Port), "--data-dir", n.dataDir, "--bind", n.Host,
 	}, n.anonymous()...)
-	args = append(args, n.args...)
-	if !n.open {
-		if err := os.WriteFile(n.secretFile(), []byte(cmp.Or(n.secret, commonSecret())), 0o600); err != nil {
+	args = append(args, n.Args...)
+	if n.Netns == "" {
+		if err := nodetest.CheckBind(bindOf(args)); err != nil {
 			return nil, err
 		}
-		args = append(args, "--secret-file", n.secretFile())
+	}
+	if !n.NoSecret {
+		if err := os.WriteFile(n.SecretFile(), []byte(cmp.Or(n.Secret, CommonSecret())), 0o600); err != nil {
+			return nil, err
+		}
+		args = append(args, "--secret-file", n.SecretFile())
 	}
 	start := n.execute
 	if simulation.Active() {
@@ -403,8 +431,21 @@ func (n *Node) launch() (exited chan struct{}, err error) {
 	n.mu.Lock()
 	n.last = p
 	n.mu.Unlock()
-	n.http.CloseIdleConnections() // those to the former process
+	n.HTTP.CloseIdleConnections() // those to the former process
 	return p.exited, nil
+}
+
+// bindOf returns the value of the last --bind, which overrides the others, the environment and the settings file.
+func bindOf(args []string) (bind string) {
+	for k, arg := range args {
+		if value, found := strings.CutPrefix(arg, "--bind="); found {
+			bind = value
+		}
+		if k > 0 && args[k-1] == "--bind" {
+			bind = arg
+		}
+	}
+	return bind
 }
 
 // OperatorToken returns the token with which the operator of the node's machine may do everything; empty:
@@ -419,22 +460,23 @@ func (n *Node) OperatorToken() string {
 
 // anonymous returns the flags for clients without a login on other hosts, which those of a network are.
 func (n *Node) anonymous() []string {
-	if n.netns == "" {
+	if n.Netns == "" {
 		return nil
 	}
 	return []string{"--anonymous", "write", "--anonymous-from", "0.0.0.0/0"}
 }
 
-func (n *Node) secretFile() string { return n.dataDir + ".secret" }
+// SecretFile returns the path given to --secret-file.
+func (n *Node) SecretFile() string { return n.dataDir + ".secret" }
 
-// commonSecret returns the secret of all clusters of this process.
-func commonSecret() string {
+// CommonSecret returns the secret of all clusters of this process.
+func CommonSecret() string {
 	b := sha256.Sum256(fmt.Append(nil, "a secret for the tests of process ", os.Getpid()))
 	return base64.StdEncoding.EncodeToString(b[:])
 }
 
-// cleanEnv returns the environment without variables that configure a node or the tests.
-func cleanEnv() []string {
+// CleanEnv returns the environment without variables that configure a node or the tests.
+func CleanEnv() []string {
 	var env []string
 	for _, pair := range os.Environ() {
 		if !strings.HasPrefix(pair, "ROLLCALL_") {
@@ -445,39 +487,40 @@ func cleanEnv() []string {
 }
 
 func (n *Node) waitReady(exited <-chan struct{}) error {
-	ctx, cancel := context.WithTimeout(context.Background(), readyTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), ReadyTimeout)
 	defer cancel()
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		if status, text := n.get(ctx, "http://"+n.Addr()+"/readyz"); status == http.StatusOK && !strings.Contains(text, "after a crash") {
+		if status, text := n.Get(ctx, "http://"+n.Addr()+"/readyz"); status == http.StatusOK &&
+			!strings.Contains(text, "after a crash") {
 			return nil
 		}
 		select {
 		case <-exited:
-			return fmt.Errorf("the node ended while it was starting\n%s", n.log.tail())
+			return fmt.Errorf("the node ended while it was starting\n%s", n.log.Tail())
 		case <-ctx.Done():
-			return fmt.Errorf("the node was not ready within %s\n%s", readyTimeout, n.log.tail())
+			return fmt.Errorf("the node was not ready within %s\n%s", ReadyTimeout, n.log.Tail())
 		case <-tick.C:
 		}
 	}
 }
 
-// statusOf returns the status of a GET, or 0 when there is no answer.
-func (n *Node) statusOf(ctx context.Context, url string) int {
-	status, _ := n.get(ctx, url)
+// StatusOf returns the status of a GET, or 0 when there is no answer.
+func (n *Node) StatusOf(ctx context.Context, url string) int {
+	status, _ := n.Get(ctx, url)
 	return status
 }
 
-// get returns the status and the body of a GET; the status is 0 when there is no answer.
-func (n *Node) get(ctx context.Context, url string) (status int, text string) {
+// Get returns the status and the body of a GET; the status is 0 when there is no answer.
+func (n *Node) Get(ctx context.Context, url string) (status int, text string) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
 		return 0, ""
 	}
-	resp, err := n.http.Do(req)
+	resp, err := n.HTTP.Do(req)
 	if err != nil {
 		return 0, ""
 	}
@@ -486,25 +529,26 @@ func (n *Node) get(ctx context.Context, url string) (status int, text string) {
 	return resp.StatusCode, string(b)
 }
 
-// logBuffer collects the output of a process and of its later runs.
-type logBuffer struct {
+// LogBuffer collects the output of a process and of its later runs.
+type LogBuffer struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
 }
 
-func (b *logBuffer) Write(p []byte) (int, error) {
+func (b *LogBuffer) Write(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.buf.Write(p)
 }
 
-func (b *logBuffer) String() string {
+func (b *LogBuffer) String() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.buf.String()
 }
 
-func (b *logBuffer) tail() string {
+// Tail returns as much of the end of the output as a failed test prints.
+func (b *LogBuffer) Tail() string {
 	s := b.String()
 	if len(s) > logTail {
 		return "..." + s[len(s)-logTail:]
@@ -516,16 +560,16 @@ func (b *logBuffer) tail() string {
 func (n *Node) Tool(tb testing.TB, args ...string) (stdout, stderr string, code int) {
 	tb.Helper()
 	args, token := append(args, "--server", n.Addr()), "ROLLCALL_TOKEN="+n.OperatorToken()
-	var out, errs logBuffer
+	var out, errs LogBuffer
 	if simulation.Active() {
 		call := program.Call{Args: args, Env: []string{token}, Home: os.TempDir(), Out: &out, Err: &errs}
 		code = program.Run(context.Background(), call)
 		return out.String(), errs.String(), code
 	}
-	path, err := binary.get()
+	path, err := Binary()
 	require.NoError(tb, err)
 	cmd := exec.CommandContext(context.Background(), path, args...)
-	cmd.Env = append(cleanEnv(), token)
+	cmd.Env = append(CleanEnv(), token)
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	if err := cmd.Run(); err != nil {
 		var exit *exec.ExitError

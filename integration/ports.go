@@ -36,9 +36,9 @@ type given struct {
 //nolint:gochecknoglobals // the ports of a machine are one
 var givenPorts given
 
-// freePort returns a main port whose derived ports are also free. It returns each port only once, because the
+// FreePort returns a main port whose derived ports are also free. It returns each port only once, because the
 // clients of a test can outlive it.
-func freePort() (int, error) {
+func FreePort() (int, error) {
 	givenPorts.mu.Lock()
 	defer givenPorts.mu.Unlock()
 	if simulation.Active() { // all its ports are free

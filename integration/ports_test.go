@@ -12,7 +12,7 @@ import (
 )
 
 func TestPortFree_LeavesThePortFreeWhileProcessesStart(t *testing.T) {
-	port, err := freePort()
+	port, err := FreePort()
 	require.NoError(t, err)
 	var starts sync.WaitGroup
 	defer starts.Wait()

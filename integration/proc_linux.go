@@ -2,8 +2,8 @@ package integration
 
 import "syscall"
 
-// childAttr makes the kernel kill a node when its test process ends without clean-up, for
+// ChildAttr makes the kernel kill a node when its test process ends without clean-up, for
 // example after a test timeout.
-func childAttr() *syscall.SysProcAttr {
+func ChildAttr() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }

@@ -29,20 +29,21 @@ type process struct {
 
 // execute starts the node as a process of the system.
 func (n *Node) execute(args []string) (_ *process, err error) {
-	path := n.program
+	path := n.Program
 	if path == "" {
-		path, err = binary.get()
+		path, err = Binary()
 	}
 	if err != nil {
 		return nil, err
 	}
-	if n.netns != "" { // ip becomes the process that it starts
-		path, args = "ip", append([]string{"netns", "exec", n.netns, path}, args...)
+	if n.Netns != "" { // ip becomes the process that it starts
+		args = append([]string{"netns", "exec", n.Netns, path}, args...)
+		path = "ip"
 	}
 	cmd := exec.CommandContext(context.Background(), path, args...)
-	cmd.Env = append(cleanEnv(), n.env...)
+	cmd.Env = append(CleanEnv(), n.Env...)
 	cmd.Stdout, cmd.Stderr = &n.log, &n.log
-	cmd.SysProcAttr = childAttr()
+	cmd.SysProcAttr = ChildAttr()
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start the node: %w", err)
 	}
@@ -60,7 +61,7 @@ func (n *Node) execute(args []string) (_ *process, err error) {
 // Goroutines cannot be killed. So SIGKILL takes the network, the data directory and the output away from the node,
 // which then shuts down unnoticed. For that, each run reaches its data through a symbolic link of its own.
 func (n *Node) simulate(args []string) (*process, error) {
-	if n.program != "" {
+	if n.Program != "" {
 		return nil, errors.New("a simulation cannot run another build")
 	}
 	if err := os.MkdirAll(n.dataDir, 0o700); err != nil {
@@ -78,7 +79,8 @@ func (n *Node) simulate(args []string) (*process, error) {
 
 	p := &process{exited: make(chan struct{})}
 	var once sync.Once
-	host, port := n.host, n.port
+	host := n.Host
+	port := n.Port
 	exit := func(code int) {
 		once.Do(func() {
 			simulation.Current().Crash(host, portsOf(port)...)
@@ -88,7 +90,7 @@ func (n *Node) simulate(args []string) (*process, error) {
 	}
 	ctx, terminate := context.WithCancel(context.Background())
 	out := outputUntil{&n.log, p.exited}
-	go func() { exit(program.Run(ctx, program.Call{Args: args, Env: n.env, Home: home, Out: out, Err: out})) }()
+	go func() { exit(program.Run(ctx, program.Call{Args: args, Env: n.Env, Home: home, Out: out, Err: out})) }()
 	p.signal = func(sig os.Signal) error {
 		switch sig {
 		case syscall.SIGSTOP:

@@ -36,9 +36,9 @@ type Datagram struct {
 // buffer until they are read. Those of services that it never asked for are passed over:
 // they are meant for a socket that had the port before and was closed.
 type UDP struct {
-	conn  net.PacketConn
-	ack   bool
-	asked map[string]bool // names of services, with their groups
+	Socket  net.PacketConn
+	AutoAck bool
+	asked   map[string]bool // names of services, with their groups
 }
 
 // ListenUDP opens a socket on 127.0.0.1. With ack every datagram that is read is
@@ -48,12 +48,12 @@ func ListenUDP(tb testing.TB, ack bool) *UDP {
 	conn, err := socket.ListenPacket("127.0.0.1:0")
 	require.NoError(tb, err)
 	tb.Cleanup(func() { _ = conn.Close() })
-	return &UDP{conn: conn, ack: ack, asked: make(map[string]bool)}
+	return &UDP{Socket: conn, AutoAck: ack, asked: make(map[string]bool)}
 }
 
 // Port is the local port, for the parameter udpPort.
 func (u *UDP) Port() string {
-	return strconv.Itoa(u.conn.LocalAddr().(*net.UDPAddr).Port)
+	return strconv.Itoa(u.Socket.LocalAddr().(*net.UDPAddr).Port)
 }
 
 // Subscribe asks for a list the way a 1.x client does, which subscribes the
@@ -73,35 +73,36 @@ func (u *UDP) Subscribe(tb testing.TB, n *Node, p Params, options ...HTTPOption)
 // Next returns the next datagram.
 func (u *UDP) Next(tb testing.TB, timeout time.Duration) Datagram {
 	tb.Helper()
-	d, ok := u.next(tb, timeout)
+	d, ok := u.TryNext(tb, timeout)
 	require.True(tb, ok, "no datagram within %s", timeout)
 	return d
 }
 
-func (u *UDP) next(tb testing.TB, timeout time.Duration) (Datagram, bool) {
+// TryNext returns the next datagram, or false after the timeout.
+func (u *UDP) TryNext(tb testing.TB, timeout time.Duration) (Datagram, bool) {
 	tb.Helper()
-	require.NoError(tb, u.conn.SetReadDeadline(time.Now().Add(timeout)))
+	require.NoError(tb, u.Socket.SetReadDeadline(time.Now().Add(timeout)))
 	for {
 		buf := make([]byte, 64<<10)
-		size, from, err := u.conn.ReadFrom(buf)
+		size, from, err := u.Socket.ReadFrom(buf)
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			return Datagram{}, false
 		}
 		require.NoError(tb, err)
-		d := read(tb, buf[:size])
+		d := ParseDatagram(tb, buf[:size])
 		if !u.asked[d.Info.Name] {
 			continue
 		}
 		d.From = from
-		if u.ack {
+		if u.AutoAck {
 			u.Ack(tb, d, `"`+strconv.FormatInt(d.LastRefTime, 10)+`"`)
 		}
 		return d, true
 	}
 }
 
-// read takes a datagram apart that has just come.
-func read(tb testing.TB, wire []byte) Datagram {
+// ParseDatagram takes a datagram apart that has just come.
+func ParseDatagram(tb testing.TB, wire []byte) Datagram {
 	tb.Helper()
 	d := Datagram{Wire: wire, At: time.Now()}
 	text := d.Wire
@@ -134,7 +135,7 @@ func (u *UDP) Ack(tb testing.TB, d Datagram, number string) {
 // Send sends any text to where a datagram came from.
 func (u *UDP) Send(tb testing.TB, d Datagram, text string) {
 	tb.Helper()
-	_, err := u.conn.WriteTo([]byte(text), d.From)
+	_, err := u.Socket.WriteTo([]byte(text), d.From)
 	require.NoError(tb, err)
 }
 
@@ -144,7 +145,7 @@ func (u *UDP) Until(tb testing.TB, timeout time.Duration, want func(ServiceInfo)
 	deadline := time.Now().Add(timeout)
 	var last ServiceInfo
 	for {
-		d, ok := u.next(tb, time.Until(deadline))
+		d, ok := u.TryNext(tb, time.Until(deadline))
 		require.True(tb, ok, "no such datagram within %s; the last one had %v", timeout, last.Addrs())
 		last = d.Info
 		if want(last) {
@@ -156,6 +157,6 @@ func (u *UDP) Until(tb testing.TB, timeout time.Duration, want func(ServiceInfo)
 // Quiet requires that no datagram arrives for the time given.
 func (u *UDP) Quiet(tb testing.TB, d time.Duration) {
 	tb.Helper()
-	got, ok := u.next(tb, d)
+	got, ok := u.TryNext(tb, d)
 	require.False(tb, ok, "an unexpected datagram: %s", got.Text)
 }

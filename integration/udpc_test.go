@@ -10,17 +10,17 @@ import (
 // former owner of its port.
 func TestUDP_PassesOverWhatItDidNotAskFor(t *testing.T) {
 	t.Parallel()
-	n := sharedNode(t)
+	n := SharedNode(t)
 	former := ListenUDP(t, true)
-	s := newService(t)
+	s := NewService(t)
 	former.Subscribe(t, n, s.Params())
-	former.Next(t, soon)
-	socket := &UDP{conn: former.conn, ack: true, asked: make(map[string]bool)}
-	other := newService(t)
+	former.Next(t, Soon)
+	socket := &UDP{Socket: former.Socket, AutoAck: true, asked: make(map[string]bool)}
+	other := NewService(t)
 	socket.Subscribe(t, n, other.Params())
-	socket.Next(t, soon)
-	register(t, n, s.at("10.0.0.1", 1))
-	socket.Quiet(t, secs(1))
-	register(t, n, other.at("10.0.0.1", 1))
-	require.Equal(t, "DEFAULT_GROUP@@"+other.Name, socket.Next(t, soon).Info.Name)
+	socket.Next(t, Soon)
+	Register(t, n, s.At("10.0.0.1", 1))
+	socket.Quiet(t, Secs(1))
+	Register(t, n, other.At("10.0.0.1", 1))
+	require.Equal(t, "DEFAULT_GROUP@@"+other.Name, socket.Next(t, Soon).Info.Name)
 }

@@ -16,7 +16,7 @@ test-alarms: ## count false and missing alarms in WEEKS (100) simulated weeks
 test-full-size: build ## the tests of RUN=regexp at the size that the manual promises
 	$(if $(RUN),,$(error select tests with RUN=regexp, because all of them take hours))
 	ROLLCALL_LONG=1 $(TEST) -count=1 -timeout 0 ./...
-	export ROLLCALL_LONG=1; $(INTEGRATION) -timeout 0 -v .
+	export ROLLCALL_LONG=1; $(INTEGRATION) -timeout 0 -v $(ALL_SUBJECTS)
 
 soak: build ## three nodes under a steady mix for SOAK (80m); fails on growth, and draws it in bin/soak
 	rm -rf bin/soak
@@ -32,7 +32,7 @@ fuzz: ## each fuzz target for FUZZTIME (1m)
 	  done
 
 test-nacos: build ## imports, links and moves against the Nacos at ROLLCALL_TEST_NACOS (RUN=regexp)
-	export ROLLCALL_LONG=1; $(INTEGRATION) -v -run '$(or $(RUN),_RealNacos)' .
+	export ROLLCALL_LONG=1; $(INTEGRATION) -v -run '$(or $(RUN),_RealNacos)' -p 1 ./appconfig ./migration
 
 test-nacos-client: ## the Go SDK against the Nacos at ROLLCALL_TEST_NACOS
 	$(TEST) -count=1 -timeout 30m -v -run '_Nacos$$' ./client
@@ -93,4 +93,5 @@ bench-growth: ## cost of an operation by number of instances, drawn in bin/growt
 
 .PHONY: bench-cluster
 bench-cluster: build ## benchmarks of three real processes (BENCH=regexp)
-	cd integration && ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -run '^$$' -bench '$(BENCH)' -benchtime 1x -timeout 30m .
+	cd integration && ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -run '^$$' -bench '$(BENCH)' -benchtime 1x -timeout 30m \
+	  -p 1 $(SUBJECTS)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Starts docker-compose.yml from a fresh image and runs the tests of
-# integration/compose_test.go against its containers.
+# integration/deploy/compose_test.go against its containers.
 #
 # For root it starts dockerd if it is installed and not running, and stops it at the end.
 # Without a container engine it prints a SKIP line and exits 0.
@@ -128,6 +128,6 @@ poll 60 all_healthy || fail "ready, but a container's own health check does not 
 
 step "use it from outside"
 export ROLLCALL_TEST_COMPOSE=$N1_HTTP,$N2_HTTP,$N3_HTTP ROLLCALL_TEST_COMPOSE_COMMAND=$compose_command
-go test -C integration -count=1 -run '^TestCompose_' . || fail "see above"
+go test -C integration -count=1 -run '^TestCompose_' ./deploy || fail "see above"
 
 printf '\nPASS: test-compose\n\n'

@@ -45,16 +45,17 @@ func Current() *Network { return current }
 // whatever precedes the call runs twice.
 func Run(t *testing.T, test func(*testing.T)) {
 	t.Helper()
-	run(t, test, os.Args[0])
+	run(t, test, func() {}, os.Args[0])
 }
 
-// RunAtLowPriority is [Run] for packages whose other tests have real deadlines.
-func RunAtLowPriority(t *testing.T, test func(*testing.T)) {
+// RunAtLowPriority is [Run] for packages whose other tests have real deadlines. The simulation starts when admit
+// returns.
+func RunAtLowPriority(t *testing.T, test func(*testing.T), admit func()) {
 	t.Helper()
-	run(t, test, "nice", os.Args[0])
+	run(t, test, admit, "nice", os.Args[0])
 }
 
-func run(t *testing.T, test func(*testing.T), program string, args ...string) {
+func run(t *testing.T, test func(*testing.T), admit func(), program string, args ...string) {
 	t.Helper()
 	t.Parallel()
 	if os.Getenv(simulatedEnv) == t.Name() {
@@ -63,6 +64,7 @@ func run(t *testing.T, test func(*testing.T), program string, args ...string) {
 	}
 	slots <- struct{}{}
 	defer func() { <-slots }()
+	admit()
 	only := "^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$"
 	if deadline, ok := t.Deadline(); ok { // the process must not outlive this one, and its stacks must be printed
 		args = append(args, "-test.timeout", (time.Until(deadline) / 10 * 9).String())

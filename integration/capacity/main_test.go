@@ -1,0 +1,9 @@
+package capacity
+
+import (
+	"testing"
+
+	"rollcall/integration"
+)
+
+func TestMain(m *testing.M) { integration.Main(m) }

@@ -1,0 +1,9 @@
+package checks
+
+import (
+	"testing"
+
+	"rollcall/integration"
+)
+
+func TestMain(m *testing.M) { integration.Main(m) }

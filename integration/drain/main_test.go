@@ -1,0 +1,10 @@
+package drain
+
+import (
+	"testing"
+
+	_ "rollcall/cmd/rollcall/inprocess"
+	"rollcall/integration"
+)
+
+func TestMain(m *testing.M) { integration.Main(m) }

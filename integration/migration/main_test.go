@@ -1,0 +1,10 @@
+package migration
+
+import (
+	"testing"
+
+	_ "rollcall/cmd/rollcall/inprocess"
+	"rollcall/integration"
+)
+
+func TestMain(m *testing.M) { integration.Main(m) }

@@ -1,0 +1,9 @@
+package sdk
+
+import (
+	"testing"
+
+	"rollcall/integration"
+)
+
+func TestMain(m *testing.M) { integration.Main(m) }
