@@ -249,6 +249,9 @@ linters:
         - name: context-as-argument
         - name: receiver-naming
         - name: error-naming
+        # A decision that ignores its Tx may have called a function that makes another one. Name it _ if it only reads.
+        - name: unused-parameter
+          arguments: [{allow-regex: '^([^t]|t[^x]|tx.|t$)'}]
     sloglint:
       no-mixed-args: true
       static-msg: true

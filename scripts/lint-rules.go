@@ -26,3 +26,16 @@ func mixedCondition(m dsl.Matcher) {
 		At(m["operand"]).
 		Report("&& and || are mixed: name the parts, or add parentheses")
 }
+
+// secondDecision reports a function with a Tx that writes past it. The leader would not check the reads of the first
+// decision, and the write could run twice.
+func secondDecision(m dsl.Matcher) {
+	m.Match(
+		`func($*params) $*_ { $*body }`,
+		`func $_($*params) $*_ { $*body }`,
+		`func ($_ $_) $_($*params) $*_ { $*body }`,
+	).
+		Where(m["params"].Text.Matches(`\btx \*consistency\.Tx`) && !m.File().Name.Matches(`_test\.go$`) &&
+			m["body"].Text.Matches(`\.(Decide|Direct|Current|(router|records)\.UntilUnchanged)\(|\bq\.decide\(`)).
+		Report("this function has a Tx: write through it")
+}
