@@ -17,7 +17,7 @@ func loadWith(t *testing.T, variables input.Variables, args ...string) (blamesFl
 	flags := pflag.NewFlagSet("test", pflag.ContinueOnError)
 	AddFlags(flags)
 	if flags.Parse(args) != nil {
-		return false, nil // the value never reaches the rules
+		return false, nil //nolint:nilerr // the value never reaches the rules
 	}
 	_, _, err = Load("", flags, variables)
 	_, blamesFlag = errors.AsType[FlagError](err)
