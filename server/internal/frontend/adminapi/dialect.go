@@ -2,33 +2,20 @@ package adminapi
 
 import (
 	"bytes"
-	"cmp"
-	"encoding/hex"
 	"encoding/json"
 	jsonv2 "encoding/json/v2"
-	"errors"
-	"fmt"
-	"io"
 	"maps"
-	"mime"
 	"net/http"
 	"net/url"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
-	"unicode/utf16"
 	"unicode/utf8"
 
-	"rollcall/internal/config/contents"
-
-	"github.com/tidwall/gjson"
-
 	"rollcall/api"
+	"rollcall/internal/config/contents"
 	"rollcall/internal/endpoint"
-	"rollcall/internal/text/entries"
-	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
 )
@@ -38,9 +25,6 @@ const maxBody = 4 << 20
 
 // maxContentBody has room for the largest configuration with each byte escaped as \u00XX, and its attributes.
 const maxContentBody = 6*contents.MaxSize + 1<<20
-
-// embeddedStruct matches the name of a Go type in the path of a field. Fields of the API begin in lower case.
-var embeddedStruct = regexp.MustCompile(`\.[A-Z]\w*`)
 
 // none stands for the query, the body or the result of an endpoint that has none.
 type none = endpoint.None
@@ -211,101 +195,4 @@ func expected(t reflect.Type) string {
 	default:
 		return "a value of type " + s.Type
 	}
-}
-
-// readBody reads a JSON body of type t; with nil, the body must be empty.
-func (q *request) readBody(t reflect.Type, limit int64, into any) error {
-	if t == reflect.TypeFor[endpoint.Zip]() {
-		return nil
-	}
-	body, err := io.ReadAll(http.MaxBytesReader(q.w, q.Body, limit))
-	media, _, _ := mime.ParseMediaType(q.Header.Get("Content-Type")) // an unreadable type is empty
-	switch _, large := errors.AsType[*http.MaxBytesError](err); {
-	case large:
-		return &api.Error{
-			Code: api.CodeLimit, Reason: string(naming.RuleLength), Field: "body", Limit: limit,
-			Text: fmt.Sprintf("the body is larger than %d bytes", limit), Hint: "divide it into several requests",
-		}
-	case err != nil:
-		return badValue("body", "send it again", "the body is incomplete: %v", err)
-	case t == nil && len(body) > 0:
-		return unexpectedField("body", "send parameters in the query", "this endpoint reads no body")
-	case t == nil:
-		return nil
-	case media != web.JSON:
-		return badValue("body", "send JSON with Content-Type: application/json, for example with curl --json",
-			"the content type is %q", web.Printable(media))
-	case !utf8.Valid(body):
-		return badValue("body", "convert it to UTF-8", "the body is not valid UTF-8")
-	case hasLoneSurrogate(body):
-		return badValue("body", "send whole characters", `the body has half of a surrogate pair, from \ud800 to \udfff`)
-	}
-	if err := entries.Check(body); err != nil {
-		return badValue("body", "divide it into several requests", "the body cannot be read: %v", err)
-	}
-	err = json.Unmarshal(body, into)
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		path := embeddedStruct.ReplaceAllString(strings.TrimSuffix("body."+wrong.Field, "."), "")
-		return badValue(inBody(path), "send "+expected(wrong.Type), "%s has a JSON %s", path, web.Printable(wrong.Value))
-	}
-	if err != nil {
-		return badValue("body", "/openapi.yaml has its schema", "the body cannot be read: %s", web.Printable(err.Error()))
-	}
-	return checkFields("body", gjson.ParseBytes(body), web.SchemaOf(t))
-}
-
-// inBody returns the name of a field for [api.Error], given a path such as body.rule.tag.
-func inBody(path string) string { return strings.TrimPrefix(path, "body.") }
-
-// hasLoneSurrogate reports whether JSON has an escape that encoding/json would replace with U+FFFD.
-func hasLoneSurrogate(body []byte) bool {
-	unit := func(at int) rune { // of the escape \uXXXX there; 0: there is none
-		var code [2]byte
-		if at+6 > len(body) || body[at] != '\\' || body[at+1] != 'u' {
-			return 0
-		}
-		_, _ = hex.Decode(code[:], body[at+2:at+6]) // the decoder refuses other digits
-		return rune(code[0])<<8 | rune(code[1])
-	}
-	for at := 0; at < len(body); at++ {
-		switch first := unit(at); {
-		case utf16.IsSurrogate(first):
-			if utf16.DecodeRune(first, unit(at+6)) == utf8.RuneError {
-				return true
-			}
-			at += 11
-		case body[at] == '\\':
-			at++
-		}
-	}
-	return false
-}
-
-// checkFields refuses input that encoding/json ignores: unknown and repeated fields, names in another
-// letter case, and null for a value that is no pointer.
-func checkFields(path string, value gjson.Result, s *web.Schema) error {
-	if value.Type == gjson.Null && s.Type != "" && !s.Nullable {
-		return missingValue(inBody(path), "send a value of type "+s.Type, "%s is null", path)
-	}
-	if s.Type != "object" && s.Type != "array" {
-		return nil
-	}
-	seen := make(map[string]bool)
-	var err error
-	value.ForEach(func(key, element gjson.Result) bool {
-		name := key.String() // the index in an array
-		at, inner := path+"."+web.Printable(name), cmp.Or(s.Items, s.Values, s.Properties[name])
-		switch {
-		case value.Type == gjson.Null:
-		case inner == nil:
-			err = unexpectedField(inBody(at), listKnown("fields", slices.Sorted(maps.Keys(s.Properties))), "unknown field %s", at)
-		case seen[name]:
-			err = unexpectedField(inBody(at), "send it once", "%s is repeated", at)
-		default:
-			err = checkFields(at, element, inner)
-		}
-		seen[name] = true
-		return err == nil
-	})
-	return err
 }

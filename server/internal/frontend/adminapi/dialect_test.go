@@ -88,11 +88,17 @@ func TestDialect_RefusesBadInput(t *testing.T) {
 		`{"weight":1,"weight":2}`:           "body.weight is repeated",
 		`{"metadata":{"a":"","\u0061":""}}`: "body.metadata.a is repeated",
 		`{"rules":[{},{"x":1}]}`:            "unknown field body.rules.1.x; the fields are action, resource",
+		`{"rules":null}`:                    "body.rules is null; send a value of type array",
+		`{"rules":[{"action":true}]}`:       "body.rules.0.action has a JSON bool; send a value of type string",
+		`{"metadata":{"a/b":1}}`:            "body.metadata.a/b has a JSON number",
+		`{"metadata":{"a":"\ud800"}}`:       "half of a surrogate pair",
 		`{"rules":[null]}`:                  "body.rules.0 is null",
 		"{\"metadata\":{\"a\":\"\xff\"}}":   "not valid UTF-8",
 	} {
 		n.send(t, echo, nil, web.JSON, body).requireError(t, 400, api.CodeInvalid, words)
 	}
+	n.send(t, endpoint.ReplaceOverride.String()+"?service=a", nil, web.JSON, `{"override":{"time":"today"}}`).
+		requireError(t, 400, api.CodeInvalid, `body.override.time cannot be read: parsing time "today"`)
 	n.send(t, echo, nil, "application/x-www-form-urlencoded", "{}").requireError(t, 400, api.CodeInvalid, "Content-Type: application/json")
 	n.send(t, echo, nil, web.JSON, "{}"+strings.Repeat(" ", maxBody-1)).requireError(t, 413, api.CodeLimit, "4194304 bytes")
 	n.send(t, "GET /rollcall/v1/session", nil, web.JSON, "{}").requireError(t, 400, api.CodeInvalid, "reads no body")
