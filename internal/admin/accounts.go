@@ -28,7 +28,8 @@ func (c *Client) Login(ctx context.Context, name, password string) (token string
 		}
 	}
 	if refused, ok := errors.AsType[*refusedError](err); ok && wrongLogin(refused) {
-		refused.text, refused.advice = strings.Replace(refused.text, unknownUser, "wrong user or password.", 1), ""
+		refused.text = c.answered(refused.status, strings.Replace(refused.message, unknownUser, "wrong user or password.", 1))
+		refused.advice = ""
 	}
 	if err == nil && answer.Token == "" {
 		err = c.unexpectedAnswer()
@@ -36,7 +37,7 @@ func (c *Client) Login(ctx context.Context, name, password string) (token string
 	return answer.Token, answer.TTL, err
 }
 
-func wrongLogin(e *refusedError) bool { return strings.Contains(e.text, unknownUser) }
+func wrongLogin(e *refusedError) bool { return strings.Contains(e.message, unknownUser) }
 
 // AddUser creates a user. Without a password it is an application, which needs a secret. hash is a
 // password hash of Nacos instead of a password. The first user must be forced if clients without a

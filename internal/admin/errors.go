@@ -26,6 +26,7 @@ var ErrNotRollcall = errors.New("the server is not a Rollcall node")
 type refusedError struct {
 	status, code int // code: Nacos's own number, 0 if the answer has none
 	text         string
+	message      string // as the server has sent it, unless it is an api.Error
 	advice       string // follows the text: how to log in to Rollcall
 	cause        error  // an *api.Error, ErrNotRollcall, or nil
 	body         []byte // set only if it is an api.Error, which may have further fields
@@ -79,26 +80,33 @@ func (c *Client) refusal(status int, header http.Header, text []byte) error {
 		return e
 	}
 	e := &refusedError{status: status}
-	var message string
-	e.code, message = c.messageOf(status, text[:min(len(text), 64<<10)])
-	if cause := causeOf(status, header, message); cause != nil {
-		e.cause = cause
-		if cause.Reason == api.ReasonRemovalPending { // the status would suggest that nothing was stored
-			e.text = printable.Text(message)
-			return e
-		}
+	e.code, e.message = c.messageOf(status, text[:min(len(text), 64<<10)])
+	e.text = c.answered(status, e.message)
+	cause := causeOf(status, header, e.message)
+	if cause == nil {
+		return e
 	}
-	if strings.HasSuffix(message, unknownUser) {
+	e.cause = cause
+	// A node puts the rule that it has applied after the words of Nacos.
+	rule, hasRule := strings.CutPrefix(e.message, unknownUser+" ")
+	switch {
+	case cause.Reason == api.ReasonRemovalPending: // the status would suggest that nothing was stored
+		e.text = printable.Text(e.message)
+	case cause.Reason != api.ReasonCredentials:
+	case hasRule: // the caller has named no user
+		e.text = c.answered(status, rule+".")
 		e.advice = loginAdvice
-		if header.Get(api.ErrorHeader) != "" { // the form-style endpoints of a node use the words of Nacos
-			e.text = "the credentials are missing, wrong or expired."
-			return e
-		}
-	} else if rule, ok := strings.CutPrefix(message, unknownUser+" "); ok && strings.HasSuffix(rule, "log in") {
-		message = rule + " with `rollcall login USER`" // the caller has named no user
+	case header.Get(api.ErrorHeader) != "": // the form-style endpoints of a node use the words of Nacos
+		e.text = "the credentials are missing, wrong or expired."
+		e.advice = loginAdvice
+	case strings.HasSuffix(e.message, unknownUser):
+		e.advice = loginAdvice
 	}
-	e.text = fmt.Sprintf("%s answered %d %s: %s", c.base.Host, status, http.StatusText(status), printable.Text(message))
 	return e
+}
+
+func (c *Client) answered(status int, message string) string {
+	return fmt.Sprintf("%s answered %d %s: %s", c.base.Host, status, http.StatusText(status), printable.Text(message))
 }
 
 // messageOf reads an error of Nacos, of a form-style endpoint or of a proxy. code is that of Nacos, or 0.

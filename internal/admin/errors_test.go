@@ -18,8 +18,14 @@ import (
 
 func TestRefusal_WithoutALoginNamesTheCommand(t *testing.T) {
 	c := &Client{base: &url.URL{Host: "n1"}}
-	err := c.refusal(http.StatusForbidden, nil, []byte("user not found! Without credentials, this machine may only read: use --data-dir, or log in"))
-	require.EqualError(t, err, "n1 answered 403 Forbidden: Without credentials, this machine may only read: use --data-dir, or log in with `rollcall login USER`")
+	reason := func(r string) http.Header { return http.Header{api.ErrorHeader: {"code=unauthenticated&reason=" + r}} }
+	for _, header := range []http.Header{reason(api.ReasonCredentials), nil} { // the Nacos endpoints have no header
+		err := c.refusal(http.StatusForbidden, header, []byte("user not found! This machine may only read"))
+		require.EqualError(t, err, "n1 answered 403 Forbidden: This machine may only read. "+
+			"Log in with `rollcall login USER` or `rollcall login --provider NAME`")
+	}
+	err := c.refusal(http.StatusForbidden, reason(api.ReasonLoginLimit), []byte("user not found! Wait, then log in"))
+	require.NotContains(t, err.Error(), "rollcall login")
 }
 
 func TestRefusal_HasCodeAndReasonInEveryStyle(t *testing.T) {
