@@ -62,18 +62,14 @@ type allReader struct {
 func (r *allReader) read(ctx context.Context) error {
 	wanted := r.selected.Service
 	if wanted.Name == "" {
-		err := r.readPages(ctx, api.ServiceName{Namespace: api.AllNamespaces, Group: wanted.Group})
-		if needsService := r.count == 0 && cli.HasCode(err, api.CodeInvalid); !needsService { // as a node of 0.6.0 does
-			return err
-		}
+		return r.readPages(ctx, api.ServiceName{Namespace: api.AllNamespaces, Group: wanted.Group})
 	}
 	services, err := r.client.FindServices(ctx, api.ServicesQuery{Namespace: api.AllNamespaces, Group: wanted.Group, Search: wanted.Name}, 0)
 	if err != nil {
 		return err
 	}
 	for _, row := range services.Items {
-		otherService := wanted.Name != "" && row.Service != wanted.Name
-		if row.Instances == 0 || otherService {
+		if row.Instances == 0 || row.Service != wanted.Name {
 			continue
 		}
 		err := r.readPages(ctx, row.ServiceName)

@@ -28,10 +28,7 @@ prologue='
   trap "exit 1" HUP INT PIPE TERM
 
   receive() { printf %s "$2" | base64 -d >"$work/$1"; }
-  prepare() {
-    rollcall prepare-node --help >/dev/null 2>&1 || fail "nothing was changed, because this script needs 0.6.0: upgrade the package"
-    rollcall prepare-node "$PWD" $work "$@" || fail "nothing was changed"
-  }
+  prepare() { rollcall prepare-node "$PWD" $work "$@" || fail "nothing was changed"; }
   running() { [ "$(systemctl is-active rollcall)" = active ]; }
   read_state() {
     state=$(prepare state)
