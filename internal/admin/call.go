@@ -104,6 +104,9 @@ func (c *Client) stream(
 	}
 	maps.Copy(r.Header, header)
 	r.Header.Set("User-Agent", c.agent)
+	if c.consistent && route.Method == http.MethodGet && !q.Has("consistent") { // the node would wait twice
+		r.Header.Set(endpoint.ConsistentHeader, "true")
+	}
 	httpcall.Authorize(r, c.currentToken())
 	if body != nil && r.Header.Get("Content-Type") == "" {
 		r.Header.Set("Content-Type", "application/octet-stream")

@@ -74,9 +74,8 @@ func dialServer(at address.Server, dial dialFunc) dialFunc {
 	}
 }
 
-// Consistent returns a Client with linearizable reads of services and instances: they include
-// every persistent write that any node has acknowledged before. They need a leader. Only
-// Rollcall supports it.
+// Consistent returns a Client with linearizable reads: each includes every persistent write that any node has
+// acknowledged before, and needs a leader. Only Rollcall supports it. A form-style endpoint ignores it.
 func (c *Client) Consistent() *Client {
 	other := *c
 	other.consistent = true

@@ -14,6 +14,13 @@ func (c *Client) Nodes(ctx context.Context) ([]api.NodeState, error) {
 	return list.Nodes, err
 }
 
+// AwaitConsistent returns when the node has every persistent write that was acknowledged before. It needs a leader.
+// It is for a caller that goes on with too many reads to make each of them consistent.
+func (c *Client) AwaitConsistent(ctx context.Context) error {
+	_, err := c.Consistent().Call(ctx, endpoint.GetSession, nil, nil) // it needs no permission
+	return err
+}
+
 // Drain moves the clients of the server to other nodes; with false it accepts clients again.
 // It does not wait for the clients.
 func (c *Client) Drain(ctx context.Context, on bool) error {

@@ -8,6 +8,10 @@ import (
 // Prefix begins the paths that only a Rollcall node serves.
 const Prefix = "/rollcall/v1/"
 
+// ConsistentHeader makes a node wait, before it reads, until it has every persistent write that was acknowledged. It
+// applies to each GET of an [Endpoint]. A node of 0.7.0 ignores it, while it would refuse an unknown parameter.
+const ConsistentHeader = "Rollcall-Consistent"
+
 // bulkTimeout limits a call that handles many instances or large contents, or waits for an identity provider.
 const bulkTimeout = time.Minute
 

@@ -59,6 +59,9 @@ func call[Q, B, R any](
 				if err := q.readBody(r.Body, limit, &body); err != nil {
 					return err
 				}
+				if err := q.awaitConsistent(); err != nil {
+					return err
+				}
 				result, err := handler(q, query, body)
 				if err == nil {
 					q.restrict(&result)
@@ -78,6 +81,14 @@ func call[Q, B, R any](
 		}
 		return r
 	}
+}
+
+// awaitConsistent waits for the acknowledged writes if a read has [endpoint.ConsistentHeader].
+func (q *request) awaitConsistent() error {
+	if q.Method != http.MethodGet || q.Header.Get(endpoint.ConsistentHeader) != "true" {
+		return nil
+	}
+	return q.Backend.Registry.AwaitConsistent(q.Context())
 }
 
 // answerBuffers spares each page of a long list four times its size in garbage.

@@ -105,6 +105,16 @@ func TestDialect_RefusesBadInput(t *testing.T) {
 	n.do(t, "GET /rollcall/v1/session?a=1", nil, nil).requireError(t, 400, api.CodeInvalid, "has no parameters")
 }
 
+func TestDialect_OnlyAConsistentReadNeedsALeader(t *testing.T) {
+	n := start(t)
+	consistent := http.Header{endpoint.ConsistentHeader: {"true"}}
+	request := endpoint.ListConfigs.String()
+	require.Equal(t, 200, n.do(t, request, consistent, nil).status)
+	n.noLeader.Store(true)
+	require.Equal(t, 200, n.do(t, request, nil, nil).status)
+	n.do(t, request, consistent, nil).requireError(t, 503, api.CodeUnavailable, "leader")
+}
+
 func TestDialect_UnknownPathsAndMethods(t *testing.T) {
 	n := start(t)
 	for _, path := range []string{"", "/", "/nope", "/session/", "//session", "/x/../session", "/users/a/b", "/%ff"} {

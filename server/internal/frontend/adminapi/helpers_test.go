@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -55,6 +56,20 @@ type node struct {
 	address    string
 	backend    *Backend
 	persistent *storetest.Fake
+	noLeader   atomic.Bool // consistent reads fail
+}
+
+// follower is the persistent store of a node, which may lack a leader.
+type follower struct {
+	*storetest.Fake
+	noLeader *atomic.Bool
+}
+
+func (f follower) WaitConsistent(context.Context) error {
+	if f.noLeader.Load() {
+		return consistency.ErrNoLeader
+	}
+	return nil
 }
 
 // operator is one of two nodes. Tests embed it and add the calls that they make.
@@ -125,7 +140,8 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	require.NoError(t, err)
 	ephemeral, err := distro.New(distro.Config{Node: "n1", Boot: 1}, problem.NewReporter(nil))
 	require.NoError(t, err)
-	log, router := problem.NewReporter(nil), consistency.NewRouter(ephemeral, n.persistent)
+	log := problem.NewReporter(nil)
+	router := consistency.NewRouter(ephemeral, follower{n.persistent, &n.noLeader})
 	wheel, state := timers.New(log.Logger), new(presence.DrainState)
 	tracker := presence.New(presence.Config{Grace: wait, MoveGrace: wait, Remember: wait}, router, ephemeral, wheel, state, log.Logger)
 	guard := access.New(cfg, router, peernet.New("", log), log, nil)

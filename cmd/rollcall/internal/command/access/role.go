@@ -148,13 +148,13 @@ func ruleOf(args []string) api.Rule { return api.Rule{Action: args[1], Resource:
 
 // findRole returns a role by its stored name, or else by the name that the command line has for it.
 func findRole(ctx context.Context, cl *admin.Client, name string) (api.Role, error) {
-	roles, err := cl.CallForm(ctx, endpoint.ListRoles, endpoint.AccountsQuery{})
+	roles, err := cl.CallForm(ctx, endpoint.ListRoles, endpoint.AccountsQuery{Consistent: true})
 	for _, want := range []string{name, cli.RoleName(name)} {
 		if n := slices.IndexFunc(roles, func(r api.Role) bool { return r.Name == want }); n >= 0 {
 			return roles[n], nil
 		}
 	}
-	return api.Role{Name: name}, err // the server knows whether it has just been made
+	return api.Role{Name: name}, err
 }
 
 func removeRole(ctx context.Context, cl *admin.Client, name string) error {
@@ -180,7 +180,7 @@ func allow(c *cobra.Command, cl *admin.Client, name string, r api.Rule) (done st
 	if err != nil {
 		return "", err
 	}
-	if err := cl.AddRule(ctx, name, r); err != nil { // in any case, because the list can lag behind a removal
+	if err := cl.AddRule(ctx, name, r); err != nil { // in any case, because somebody may have removed the rule since
 		return "", err
 	}
 	after, _ := findRole(ctx, cl, name) // only for the warning

@@ -29,7 +29,8 @@ type diffCommand struct {
 	prune                bool
 
 	command *cobra.Command
-	server  *admin.Client
+	server  *admin.Client                         // its reads are consistent, because they decide the exit code
+	local   *admin.Client                         // for the contents of versions that server has listed
 	fetched map[naming.ServiceKey]api.ConfigState // see readAhead
 }
 
@@ -56,7 +57,8 @@ func newDiff(t *cli.Tool) *cobra.Command {
 
 Gray releases are not compared; a warning names each configuration that has some.
 
-The exit code is 0 without differences, 3 with differences, and 1 if the comparison has failed.`,
+The exit code is 0 without differences, 3 with differences, and 1 if the comparison has failed.
+The comparison includes every acknowledged write, so it fails if the cluster has no leader.`,
 		Example: `  rollcall appconfig diff ./configs
   rollcall appconfig diff shop.yaml ./shop.yaml
   rollcall appconfig diff shop.yaml --from-number 3 --to-number 5
@@ -95,7 +97,9 @@ func (d *diffCommand) check(c *cobra.Command, args []string) error {
 }
 
 func (d *diffCommand) run(c *cobra.Command, cl *admin.Client, args []string) (err error) {
-	d.command, d.server = c, cl
+	d.command = c
+	d.server = cl.Consistent()
+	d.local = cl
 	k := keyOf(d.Tool, "")
 	if len(args) > 0 {
 		k.Name = args[0]
@@ -209,7 +213,7 @@ func (d *diffCommand) noteApproval(found []diffItem) {
 	if d.toNamespace != "" || d.command.Flags().Changed("from-number") {
 		return
 	}
-	approval := cli.ReadApproval(d.command.Context(), d.server, d.Namespace)
+	approval := cli.ReadApproval(d.command.Context(), d.local, d.Namespace)
 	required := func(i diffItem) bool { return approval.RequiredFor(naming.ServiceKey{Group: i.Group, Name: i.DataID}) }
 	if slices.ContainsFunc(found, required) {
 		mentionApproval(d.command, d.Namespace)

@@ -18,7 +18,7 @@ func (d *diffCommand) listedSide(s api.ConfigState) diffSide {
 	return diffSide{
 		label: s.Namespace + "/" + s.Group + "/" + s.DataID, md5: s.MD5, attributes: onlyListed(attribute.Of(&s)), stored: &s,
 		content: func() (string, error) {
-			c, err := d.read(keyOfState(&s))
+			c, err := d.readListed(&s)
 			return c.Content, err
 		},
 	}
@@ -49,7 +49,11 @@ func (d *diffCommand) readSide(c api.Config) diffSide {
 
 // presentSide reads a configuration, which need not exist.
 func (d *diffCommand) presentSide(k naming.ServiceKey) (diffSide, error) {
-	c, err := d.read(k)
+	return d.sideIfPresent(d.server.ReadConfig(d.command.Context(), k))
+}
+
+// sideIfPresent returns the side for the result of a read.
+func (d *diffCommand) sideIfPresent(c api.Config, err error) (diffSide, error) {
 	if cli.HasCode(err, api.CodeNotFound) {
 		return diffSide{}, nil
 	}
@@ -126,7 +130,7 @@ func (d *diffCommand) completeAttributes(sides map[[2]string]diffSide, configs [
 	for some := range slices.Chunk(configs, readAtOnce) {
 		d.readAhead(some)
 		for _, s := range some {
-			full, err := d.presentSide(keyOfState(s))
+			full, err := d.sideIfPresent(d.readListed(s))
 			if err != nil {
 				return err
 			}

@@ -8,8 +8,9 @@ import (
 // readAtOnce is the number of configurations of one request. Usual names then fit into the URL that a proxy accepts.
 const readAtOnce = 100
 
-// readAhead fetches configurations for [diffCommand.read] with one request for each namespace, and drops the previous
-// ones. It ignores errors, such as that of a 0.6.0 node: read then asks for each, and reports the cause.
+// readAhead fetches configurations for [diffCommand.readListed] with one request for each namespace, and drops the
+// previous ones. It ignores errors, because a proxy may refuse the URL of many long names. readListed then asks for
+// each, and reports a cause that remains.
 func (d *diffCommand) readAhead(configs []*api.ConfigState) {
 	names := make(map[string][]string)
 	for _, s := range configs {
@@ -17,19 +18,28 @@ func (d *diffCommand) readAhead(configs []*api.ConfigState) {
 	}
 	d.fetched = make(map[naming.ServiceKey]api.ConfigState)
 	for namespace := range names {
-		found, _ := d.server.ReadContents(d.command.Context(), namespace, names[namespace])
+		found, _ := d.local.ReadContents(d.command.Context(), namespace, names[namespace])
 		for _, s := range found {
 			d.fetched[keyOfState(&s)] = s
 		}
 	}
 }
 
-// read returns a configuration with its content and all attributes.
-func (d *diffCommand) read(k naming.ServiceKey) (api.Config, error) {
-	if s, ok := d.fetched[k]; ok {
+// readListed returns a listed configuration with its content and all attributes. A local read is enough if it has the
+// listed version.
+func (d *diffCommand) readListed(listed *api.ConfigState) (api.Config, error) {
+	ctx := d.command.Context()
+	k := keyOfState(listed)
+	s, ok := d.fetched[k]
+	if !ok {
+		c, _ := d.local.ReadConfig(ctx, k) // the consistent read reports an error
+		s = c.ConfigState
+	}
+	if s.Number == listed.Number && s.MD5 == listed.MD5 {
 		return api.Config{ConfigState: s}, nil
 	}
-	return d.server.ReadConfig(d.command.Context(), k)
+	// A load balancer has chosen a node that lags, or the configuration has changed since it was listed.
+	return d.server.ReadConfig(ctx, k)
 }
 
 // unread returns the configurations whose contents a comparison of some pairs is going to read.

@@ -99,7 +99,7 @@ func (e *editCommand) run(c *cobra.Command, cl *admin.Client, args []string) err
 
 // readEditable returns the live version, or the reason why it cannot be edited here.
 func (e *editCommand) readEditable(c *cobra.Command, cl *admin.Client, k naming.ServiceKey) (api.Config, error) {
-	config, err := cl.ReadConfig(c.Context(), k)
+	config, err := cl.Consistent().ReadConfig(c.Context(), k)
 	set := hint.Config("set", k) + " FILE"
 	switch {
 	case cli.HasCode(err, api.CodeNotFound):

@@ -58,7 +58,8 @@ func openFiles(t *cli.Tool, c *cobra.Command, cl *admin.Client, source, ofDump s
 // report the cause.
 func hasGroup(t *cli.Tool, c *cobra.Command, cl *admin.Client, group string) bool {
 	return slices.ContainsFunc([]bool{false, true}, func(gray bool) bool {
-		found, _ := cl.FindConfigs(c.Context(), api.ConfigsQuery{Namespace: t.Namespace, Group: group, Gray: gray})
+		q := api.ConfigsQuery{Namespace: t.Namespace, Group: group, Gray: gray}
+		found, _ := cl.Consistent().FindConfigs(c.Context(), q)
 		return len(found) > 0
 	})
 }

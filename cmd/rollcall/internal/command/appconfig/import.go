@@ -74,6 +74,10 @@ func (o *importCommand) run(c *cobra.Command, cl *admin.Client, args []string) e
 	if err != nil {
 		return err
 	}
+	// The contents here decide what is copied, and the exit code.
+	if err := cl.AwaitConsistent(c.Context()); err != nil {
+		return err
+	}
 	i := nacosimport.NewImporter(nacos, args[0], cl, t.Namespace, func(format string, args ...any) { nacosimport.Note(c, format, args...) })
 	i.DryRun, i.Follows, i.Mirrors = o.dryRun, o.follow, o.follow
 	where := "the namespace " + t.Namespace

@@ -87,7 +87,7 @@ func (a *approveCommand) beginWait(c *cobra.Command, cl *admin.Client, id string
 	if *a.wait.limit == 0 {
 		return nil
 	}
-	r, err := cl.ReadProposal(c.Context(), api.ProposalQuery{ID: id})
+	r, err := cl.Consistent().ReadProposal(c.Context(), api.ProposalQuery{ID: id})
 	if err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ The command changes nothing and fails if somebody else publishes in the meantime
 
 func (r *rollbackCommand) run(c *cobra.Command, cl *admin.Client, args []string) error {
 	k := keyOf(r.tool, args[0])
-	history, err := cl.ConfigHistory(c.Context(), k)
+	history, err := cl.Consistent().ConfigHistory(c.Context(), k)
 	if err != nil {
 		return err
 	}

@@ -70,7 +70,11 @@ func checkNamespaceID(c *cobra.Command, cl *admin.Client, id string) error {
 	if id == "" || id == naming.DefaultNamespace {
 		return nil
 	}
-	list, _ := cl.All(c.Context(), endpoint.ListNamespaces, api.Page{}) // the write reports a server that fails
+	list, err := cl.Consistent().All(c.Context(), endpoint.ListNamespaces, api.Page{})
+	// The write reports other errors. Without a leader it would only wait a second time.
+	if cli.HasCode(err, api.CodeUnavailable) {
+		return fmt.Errorf("nothing was changed: %w", err)
+	}
 	var used bool
 	var doubts []string
 	for _, n := range list.Items {

@@ -210,7 +210,7 @@ func newRemove(t *cli.Tool) *cobra.Command {
 		Check:   checkID,
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			if !t.Yes { // a mistyped id needs no confirmation
-				list, err := cl.All(c.Context(), endpoint.ListNamespaces, api.Page{})
+				list, err := cl.Consistent().All(c.Context(), endpoint.ListNamespaces, api.Page{})
 				if err != nil {
 					return err
 				}

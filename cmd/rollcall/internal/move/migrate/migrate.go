@@ -105,7 +105,8 @@ func (m *Migration) Run(ctx context.Context) (*Report, error) {
 }
 
 func (r *run) connect(ctx context.Context) (err error) {
-	if _, err := r.Rollcall.All(ctx, endpoint.ListNamespaces, api.Page{}); err != nil {
+	// The later reads decide writes and the exit code, so the node must first have every acknowledged write.
+	if _, err := r.Rollcall.Consistent().All(ctx, endpoint.ListNamespaces, api.Page{}); err != nil {
 		return err
 	}
 	r.limits, err = r.Rollcall.Call(ctx, endpoint.GetLimits, nil, nil)

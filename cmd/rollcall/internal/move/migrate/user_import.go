@@ -64,11 +64,11 @@ func (i *userImport) leaveOut(format string, args ...any) {
 }
 
 func (i *userImport) run(ctx context.Context) (err error) {
-	i.users, err = i.to.CallForm(ctx, endpoint.ListUsers, endpoint.AccountsQuery{})
+	i.users, err = i.to.CallForm(ctx, endpoint.ListUsers, endpoint.AccountsQuery{Consistent: true})
 	if err != nil {
 		return err
 	}
-	i.roles, err = i.to.CallForm(ctx, endpoint.ListRoles, endpoint.AccountsQuery{})
+	i.roles, err = i.to.CallForm(ctx, endpoint.ListRoles, endpoint.AccountsQuery{Consistent: true})
 	if err != nil {
 		return err
 	}
