@@ -21,9 +21,5 @@ func Simulate(t *testing.T, test func(*testing.T)) {
 		return
 	}
 	require.NotNil(t, program.Run, "import rollcall/cmd/rollcall/inprocess")
-	simulation.RunAtLowPriority(t, test, func() {
-		if machine.serial != nil { // a dozen packages run at once
-			reserveCPU(t)
-		}
-	})
+	simulation.RunAtLowPriority(t, test, func() { reserveCPU(t) })
 }
