@@ -38,7 +38,8 @@
 //   - Unconfirmed: the same, for an entry that this node did not list.
 //   - Ended: the entry is deregistered or removed, or the grace period of its node is over.
 //
-// The first three are listable. An entry is held if it is Attached, not adopted, and not covered so far.
+// The first three are listable, even if they are covered. An entry is held if it is Attached, not adopted, and was not
+// covered when the node last resolved the address.
 //
 // Below, "before" and "after" exclude equal stamps. A stamp that is not set is 0, which is before all others.
 //
@@ -54,6 +55,8 @@
 //	HTTP registration                           Time                   unchanged
 //	HTTP deregistration                         Time                   Time
 //
+// "Unchanged" refers to the entry that the node itself has written for the publisher.
+//
 // A deregistration makes its entry Ended, also at a node that had no entry. A withdrawal, for an instance that a
 // publisher merely no longer lists, is a deregistration that does not end the life.
 //
@@ -64,9 +67,9 @@
 //   - S3. A link that has reconnected withdraws a copy as the publisher that has registered it. The new entry then
 //     continues the statement of the listed one, even if that is from another node.
 //   - S4. An answer of the client sets Heard, and nothing else.
-//   - S5. A connection that ends becomes an Orphan. Heard falls to one second before the end if it is later, but not
-//     below Time. If the client has closed the connection itself, ReturnBy is set to the time by which a reconnect is
-//     expected.
+//   - S5. A connection that ends becomes an Orphan. A Heard within the last second before the end falls to the start of
+//     that second, but not below Time. If the client has closed the connection itself, ReturnBy is set to the time by
+//     which a reconnect is expected.
 //   - S6. A removal without a request, such as an expiry, changes no stamp.
 //   - S7. A heartbeat needs a listed entry of its client. The node that gets the heartbeat takes over: it writes the
 //     listed statement as its own entry, not adopted, with the heartbeat as Heard. But if the listed entry is its own,
@@ -99,7 +102,8 @@
 //
 // # Responses
 //
-// [Respond] says what a node must do about its own registration e. Only other entries of the same kind matter.
+// [Respond] says what a node must do about its own registration e, unless that has Ended. Only other
+// entries of the same kind matter.
 //
 // An entry o challenges a connection e if o deregisters e, is newer than e, or has a Left after e.Heard. It challenges
 // an HTTP entry e if o.Heard is at or after e.Heard. The liveness of o does not matter.
@@ -133,7 +137,8 @@
 // without ReturnBy is present now; any other one was present until the later of Heard and ReturnBy. Of several that
 // tie, the first in the slice wins.
 //
-// Step 2 takes the inherited life. That is the life of s if it has one already, otherwise that of p, otherwise empty.
+// Step 2 takes the inherited life. That is the life of s if s is being corrected, otherwise that of p, otherwise
+// empty.
 //
 // Step 3 classifies the registration, and changes the inherited life accordingly. The first class that fits applies:
 //
