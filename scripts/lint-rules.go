@@ -39,3 +39,35 @@ func secondDecision(m dsl.Matcher) {
 			m["body"].Text.Matches(`\.(Decide|Direct|Current|(router|records)\.UntilUnchanged)\(|\bq\.decide\(`)).
 		Report("this function has a Tx: write through it")
 }
+
+// matchedSentence refuses product code that cuts, edits or matches the text of an error or of an answer. The text of a
+// library or of Nacos needs a nolint comment that names its source.
+func matchedSentence(m dsl.Matcher) {
+	const (
+		advice   = "programs read codes: use errors.Is, a typed cause or a message code"
+		searches = `^(Cut|Contains|Count|Equal|Has|Index|LastIndex|Replace|Trim($|Left|Right|Prefix|Suffix)|Split|Fields)`
+	)
+	isProduct := func() bool {
+		return !m.File().Name.Matches(`_test\.go$`) && !m.File().PkgPath.Matches(`^rollcall/integration|test$`)
+	}
+	isError := func(v dsl.Var) bool { return v.Type.Implements("error") && isProduct() }
+
+	m.Match(`strings.$f($*_, $err.Error(), $*_)`).
+		Where(isError(m["err"]) && m["f"].Text.Matches(searches)).
+		Report(advice)
+	m.Match(`$re.$f($*_, $err.Error(), $*_)`).
+		Where(isError(m["err"]) && m["f"].Text.Matches(`^(Match|Find|Replace)`)).
+		Report(advice)
+	m.Match(`$err.Error() == $_`, `$err.Error() != $_`, `$_ == $err.Error()`, `$_ != $err.Error()`,
+		`switch $err.Error() { $*_ }`).
+		Where(isError(m["err"])).
+		Report(advice)
+	m.Match(`$text := $err.Error(); $*rest`).
+		Where(isError(m["err"]) && m["rest"].Contains(`strings.$_($text, $_, $*_)`)).
+		Report(advice)
+	// These fields also hold the input of a search, so only a literal with words counts.
+	m.Match(`strings.$f($_.$field, $words, $*_)`, `$_.$field == $words`, `$_.$field != $words`).
+		Where(isProduct() && m["field"].Text.Matches(`^(Text|Hint|Message|Remedy|Summary)$`) &&
+			m["words"].Text.Matches(`^".*(\pL | \pL)`)).
+		Report(advice)
+}
