@@ -103,7 +103,7 @@ type Event struct {
 	// App is the application of an actor that is a gRPC connection, as long as its node remembers it. The stream lacks it.
 	App  string `json:"app,omitempty"`
 	Text string `json:"text,omitempty"` // for people; at most 200 bytes, like Old and New
-	// TextMessage is Text for programs, in the events of pushes and checks.
+	// TextMessage is Text for programs, in the events of pushes, checks, missed heartbeats and timed drains.
 	TextMessage EncodedMessage `json:"textMessage,omitempty"`
 	// Old and New have the fields that changed, such as "weight=1" and "weight=5".
 	Old string `json:"old,omitempty"`

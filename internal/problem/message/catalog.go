@@ -336,6 +336,7 @@ var catalog = map[string]string{
 	"nodes.missing":        "no answer from {missing}[; if its node {node} is dead, it stays listed for the grace period]",
 
 	// Texts of events.
+	"event.drained-until":       "until {until}[: {reason}]",
 	"event.push-failed":         "the subscriber refused a push or did not acknowledge it[; its agent is {agent}]",
 	"event.push-denied":         "the subscriber may not read the service, so the node sends it no list[; its agent is {agent}]",
 	"event.subscriber-dropped":  "the UDP subscriber stopped querying[; its agent is {agent}]",

@@ -3,11 +3,11 @@ package events
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"time"
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/problem/message"
 	"rollcall/naming"
 )
 
@@ -85,10 +85,11 @@ func (l *Log) describeInstance(e *api.Event, c *consistency.Change) {
 	case c.Before.Healthy != c.After.Healthy && c.Cause != consistency.CauseRegistered:
 		e.Kind = healthKind(c.After.Healthy)
 		if c.Cause == consistency.CauseHeartbeatExpired {
-			e.Text = fmt.Sprint("no heartbeat for ", max(l.heartbeats.Effective(c.Service, c.Before).BeatTimeout(), naming.MinBeatTime))
+			say(e, noHeartbeat(l.heartbeats.Effective(c.Service, c.Before).BeatTimeout()))
 		}
 		if c.After.Unreachable {
 			e.Text = cmp.Or(e.Text, "its node "+c.Version.Node+" is lost") + ", and " + c.Actor + " could reach it before and no longer can"
+			e.TextMessage = "" // it would have only the first clause
 		}
 	default:
 		e.Kind = api.EventChanged
@@ -96,11 +97,15 @@ func (l *Log) describeInstance(e *api.Event, c *consistency.Change) {
 	}
 }
 
+func noHeartbeat(timeout time.Duration) *api.Message {
+	return message.New("health.no-heartbeat", "duration", max(timeout, naming.MinBeatTime))
+}
+
 func (l *Log) describeRemoval(e *api.Event, c *consistency.Change) {
 	switch c.Cause {
 	case consistency.CauseHeartbeatExpired:
 		e.Kind = api.EventExpired
-		e.Text = fmt.Sprint("no heartbeat for ", max(l.heartbeats.Effective(c.Service, c.Before).DeleteTimeout(), naming.MinBeatTime))
+		say(e, noHeartbeat(l.heartbeats.Effective(c.Service, c.Before).DeleteTimeout()))
 	case consistency.CauseConnectionClosed:
 		e.Kind, e.Text = api.EventConnectionLost, "connection "+c.Publisher+" ended, and its client did not return"
 	case consistency.CauseNodeLost:
@@ -128,10 +133,7 @@ func describeOverride(e *api.Event, c *consistency.Change, published *naming.Ins
 	case is != nil && (was == nil || !was.Since.Equal(is.Since) || !was.Until.Equal(is.Until) || was.Reason != is.Reason):
 		e.Kind, e.Text = api.EventDrained, is.Reason
 		if !is.Until.IsZero() {
-			e.Text = "until " + is.Until.UTC().Format(time.RFC3339)
-			if is.Reason != "" {
-				e.Text += ": " + is.Reason
-			}
+			say(e, message.New("event.drained-until", "until", is.Until.UTC().Format(time.RFC3339), "reason", is.Reason))
 		}
 	case is == nil && was != nil:
 		e.Kind = api.EventUndrained

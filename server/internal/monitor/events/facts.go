@@ -45,7 +45,11 @@ func (l *Log) CheckNoticed(n checks.Notice) {
 func setMessage(e *api.Event, value string) {
 	value = strings.ToValidUTF8(value, "?")
 	wording := len(message.Text(messageOf(e.Kind, value))) - len(value)
-	m := messageOf(e.Kind, printable.Clip(value, maxText-wording))
+	say(e, messageOf(e.Kind, printable.Clip(value, maxText-wording)))
+}
+
+// say gives an event a message, and the text of that message.
+func say(e *api.Event, m *api.Message) {
 	e.Text = message.Text(m)
 	e.TextMessage = m.Encode()
 }

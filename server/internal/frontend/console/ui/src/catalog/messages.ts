@@ -314,6 +314,7 @@ export const templates: Record<string, string> = {
   'nodes.missing': '{missing} 未应答[；若其所在节点 {node} 已宕机，该实例在宽限期内仍会列出]',
 
   'event.push-failed': '订阅者拒绝了推送，或未确认[；SDK 为 {agent}]',
+  'event.drained-until': '至 {until}[：{reason}]',
   'event.push-denied': '订阅者没有该服务的读权限，节点不向其发送实例列表[；SDK 为 {agent}]',
   'event.subscriber-dropped': 'UDP 订阅者已停止查询[；SDK 为 {agent}]',
   'event.check-disputed': '本节点探测不到该实例，但其他节点可以，实例保持健康[：{detail:detail}]',

@@ -135,8 +135,9 @@ const selfExplaining = /^(connection-lost|replaced|changed|node-.*|(un)?protecte
 
 /** Returns why an event has happened, as phrases. */
 function reasons(e: Event): ComponentChildren[] {
-  const silence = e.cause === 'heartbeat expired' && /^no heartbeat for (\S+)$/.exec(e.text ?? '')?.[1]
-  const [, end, reason] = (e.kind === 'drained' && /^until (\d{4}-[\d-]+T[\d:]+Z)(?:: (.*))?$/s.exec(e.text ?? '')) || []
+  const paramsOf = (code: string) => (e.text && e.textMessage?.code === code && e.textMessage.params) || {}
+  const silence = paramsOf('health.no-heartbeat').duration
+  const { until: end, reason } = paramsOf('event.drained-until')
   const cause = e.cause !== 'registered' || e.kind !== 'registered' ? e.cause : undefined
   const ofUser = (text?: string) => text && <Text whole>{text}</Text>
   const said = e.text && !silence && e.cause !== 'snapshot' && !selfExplaining.test(e.kind) && (
