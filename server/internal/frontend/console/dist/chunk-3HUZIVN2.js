@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-SIR5K6V4.js";import"./chunk-I47HCKTA.js";import"./chunk-ZTBJVHO7.js";import"./chunk-LD4IEZG2.js";import"./chunk-LI54XMJB.js";import"./chunk-ZROEBFNU.js";import"./chunk-VQYOIJ5H.js";import"./chunk-J2FGEQML.js";import"./chunk-RKY23ASI.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

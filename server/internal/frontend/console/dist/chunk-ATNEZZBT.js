@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-RUEE65VW.js";import"./chunk-CKZ66FIE.js";import"./chunk-5CHWLDZW.js";import"./chunk-HXCII2S2.js";import"./chunk-SADQY3KY.js";import"./chunk-ZROEBFNU.js";import"./chunk-VQYOIJ5H.js";import"./chunk-J2FGEQML.js";import"./chunk-JPWBRDMS.js";import"./chunk-RKY23ASI.js";import"./app.js";export{o as Replace};
