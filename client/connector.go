@@ -137,6 +137,7 @@ func (k *connector) login(ctx context.Context, to server) {
 // use makes conn the current connection and sends all registrations and subscriptions
 // over it.
 func (k *connector) use(conn connection) {
+	//nolint:sloglint // it is a constant, but of another package
 	k.client.log.Info(clienthook.LogConnected, "server", conn.state().server.String(), "conn", conn.state().id)
 	k.client.metrics.connects.Inc()
 	k.set(conn)

@@ -122,7 +122,7 @@ func TestTx_WithAnyContext_IsCheckedByTheLeader(t *testing.T) {
 	var results []error
 	r := consistency.NewRouter(storetest.NewFake(), f)
 	require.NoError(t, r.Decide(t.Context(), consistency.Everything, func(tx *consistency.Tx) error {
-		err := tx.Update(context.Background(), named("a")) //nolint:usetesting // it is unrelated to the decision
+		err := tx.Update(context.Background(), named("a")) // it is unrelated to the decision
 		results = append(results, err)
 		return err
 	}))

@@ -116,7 +116,7 @@ func (t *Watches) Check(k naming.ServiceKey, exists func(naming.ServiceKey) bool
 // Watch watches the services that match a pattern. A service exists while it has an instance.
 func (e *Engine) Watch(q WatchRequest) (*Watch, error) {
 	return e.watches.Add(q, func() []naming.ServiceKey {
-		return e.source.Search(naming.Search{Namespace: q.Pattern.Namespace, NotEmpty: true})
+		return e.source.Search(naming.Search{Namespace: q.Pattern.Namespace, NotEmpty: true, Visible: naming.AllVisible()})
 	})
 }
 

@@ -186,7 +186,9 @@ func (m *markedNode) plant(t *testing.T, port int) {
 }
 
 // walk passes on the response to each request for the marked key: those of all endpoints, and of all types of gRPC.
-func (m *markedNode) walk(t *testing.T, endpoints []*describedEndpoint, writes bool, visit func(request, response string)) {
+func (m *markedNode) walk(
+	t *testing.T, endpoints []*describedEndpoint, writes bool, visit func(request, response string),
+) {
 	t.Helper()
 	marked := keyOf("shop/OPEN/orders")
 	for _, e := range endpoints {

@@ -52,7 +52,10 @@ func TestResolve(t *testing.T) {
 	t.Parallel()
 	first, second := registered(Connection, "a", 1), registered(Connection, "b", 5)
 	http, adopted := registered(Heartbeat, "a", 1), registered(Heartbeat, "b", 1).with(func(e *Entry) { e.Adopted = true })
-	expired := registered(Heartbeat, "c", 1).with(func(e *Entry) { e.Liveness, e.Expired = Ended, true })
+	expired := registered(Heartbeat, "c", 1).with(func(e *Entry) {
+		e.Liveness = Ended
+		e.Expired = true
+	})
 	for name, c := range map[string]struct {
 		all    []Entry
 		listed []string

@@ -92,7 +92,7 @@ func refusedValue(wrong *json.SemanticError, s *web.Schema) error {
 
 // describeValue returns the kind of a wrong value, and a number with its digits. A string may be a secret.
 func describeValue(wrong *json.SemanticError) string {
-	switch wrong.JSONKind { //nolint:exhaustive // the others are no values, or have the right name
+	switch wrong.JSONKind {
 	case '{':
 		return "object"
 	case '[':

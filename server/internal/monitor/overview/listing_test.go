@@ -9,7 +9,6 @@ import (
 	"rollcall/api"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemapi"
-	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
 )
 
@@ -19,9 +18,8 @@ func TestListing_NeitherAnExplainedConditionNorASilentNodeLooksLikeAnEnd(t *test
 	condition := problemapi.Condition{Kind: k.Name, Code: problemapi.CodeOf(k), Severity: problemapi.KindSeverity(k)}
 	shares := []fanout.Answer[share]{{Node: "n1", Value: share{Conditions: []problemapi.Condition{condition}}}, {Node: "n2", Value: share{Recovering: true}}}
 	list := func(judged ...finding) Listing {
-		l, shown := new(Latest), joinConditions(shares, judged, Reader{
-			Configs: naming.AllVisible(), Services: naming.AllVisible(),
-		})
+		l := new(Latest)
+		shown := joinConditions(shares, judged, unrestricted())
 		l.store(time.Now(), gathered{findings: shown, explained: explainedConditions(shares, shown), silent: silentNodes(nil, shares, []string{"n3"})})
 		return l.Listing()
 	}
