@@ -44,7 +44,7 @@ func TestArchitecture_NamesExist(t *testing.T) {
 	for _, name := range regexp.MustCompile("`([a-z]+)\\.([A-Z]\\w*)\\.?([A-Z]\\w*)?`").FindAllStringSubmatch(page, -1) {
 		declaration := regexp.MustCompile(`(?m)^(type|func) ` + name[2] + `\b`)
 		if name[3] != "" {
-			declaration = regexp.MustCompile(`(?m)^func \(\w+ \*?` + name[2] + `\) ` + name[3] + `\(`)
+			declaration = regexp.MustCompile(`(?m)^func \(\w+ \*?` + name[2] + `\) ` + name[3] + `[(\[]`)
 		}
 		found := false
 		for _, code := range read(t, "../"+name[1]+"/*.go", "../*/internal/"+name[1]+"/*.go", "../cmd/*/internal/"+name[1]+"/*.go", "../server/internal/*/"+name[1]+"/*.go", "../internal/"+name[1]+"/*.go") {

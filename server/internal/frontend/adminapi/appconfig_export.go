@@ -187,7 +187,7 @@ func (h hinted) Unwrap() []error { return []error{h.answer, h.cause} }
 
 func withHint(err error, hint string) error {
 	e := translate(err)
-	return hinted{&api.Error{Code: e.Code, Text: e.Text, Hint: hint}, err}
+	return hinted{&api.Error{Code: e.Code, Reason: e.Reason, Text: e.Text, Hint: hint}, err}
 }
 
 // someOf lists the first few of some names.

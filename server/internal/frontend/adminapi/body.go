@@ -57,10 +57,15 @@ func (q *request) readBody(t reflect.Type, limit int64, into any) error {
 
 // refusedJSON returns the error of the API for an error of the decoder.
 func refusedJSON(err error, body []byte, s *web.Schema) error {
+	if !utf8.Valid(body) {
+		return badValue("body", "convert it to UTF-8", "the body is not valid UTF-8")
+	}
 	// The decoder stops at the first fault, but a wrong type in a broken text would mislead.
 	grammarOnly := json.JoinOptions(jsontext.AllowInvalidUTF8(true), jsontext.AllowDuplicateNames(true))
-	if err := json.Unmarshal(body, new(jsontext.Value), grammarOnly); err != nil {
-		return badValue("body", "/openapi.yaml has its schema", "the body cannot be read: %s", web.Printable(err.Error()))
+	grammar := json.Unmarshal(body, new(jsontext.Value), grammarOnly)
+	if broken, ok := errors.AsType[*jsontext.SyntacticError](grammar); ok {
+		return badValue("body", "/openapi.yaml has its schema",
+			"the body cannot be read after %d bytes: %v", broken.ByteOffset, broken.Err)
 	}
 	if wrong, ok := errors.AsType[*json.SemanticError](err); ok {
 		return refusedValue(wrong, s)
@@ -69,10 +74,7 @@ func refusedJSON(err error, body []byte, s *web.Schema) error {
 		path := bodyPath(broken.JSONPointer)
 		return unexpectedField(inBody(path), "send it once", "%s is repeated", path)
 	}
-	// Two faults of the encoding remain, for which the decoder exports no error.
-	if !utf8.Valid(body) {
-		return badValue("body", "convert it to UTF-8", "the body is not valid UTF-8")
-	}
+	// One fault of the encoding remains, for which the decoder exports no error.
 	return badValue("body", "send whole characters", `the body has half of a surrogate pair, from \ud800 to \udfff`)
 }
 

@@ -147,7 +147,9 @@ func deregisterInstances(q *request, target api.InstanceTarget, _ none) (out api
 		}
 		return err
 	}
-	if found, _ := q.selectInstances(svc, f); len(found) == 0 || slices.ContainsFunc(found, isPersistent) {
+	found, _ := q.selectInstances(svc, f)
+	mayLackPersistent := len(found) == 0 && q.Backend.Registry.Kind(svc) != naming.KindEphemeral
+	if mayLackPersistent || slices.ContainsFunc(found, isPersistent) {
 		err = q.decide(consistency.ServiceScope(svc), remove)
 		return out, err
 	}

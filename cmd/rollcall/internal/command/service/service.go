@@ -39,7 +39,7 @@ func newRemove(t *cli.Tool) *cobra.Command {
 		Check:   selector.Service(t, &svc),
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			// Ask only if it can work. A caller may have permission to write but not to read.
-			s, err := cl.Call(c.Context(), endpoint.GetService, api.ServiceNameOf(svc), nil)
+			s, err := cl.Consistent().Call(c.Context(), endpoint.GetService, api.ServiceNameOf(svc), nil)
 			if e, ok := errors.AsType[*api.Error](err); err != nil && (!ok || e.Code != api.CodeForbidden) {
 				return err
 			}
