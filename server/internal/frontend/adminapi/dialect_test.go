@@ -80,7 +80,7 @@ func TestDialect_RefusesBadInput(t *testing.T) {
 		``:                                  "the body cannot be read",
 		`{} {}`:                             "the body cannot be read",
 		strings.Repeat("[", 100_000):        "the body cannot be read",
-		`{"weight":2,}`:                     "the body cannot be read after 12 bytes: invalid character '}' at start of string",
+		`{"weight":2,}`:                     "the body cannot be read after 12 bytes: invalid character '}'",
 		"\xff\xfe{\x00}\x00":                "not valid UTF-8; convert it to UTF-8",
 		`null`:                              "body is null",
 		`[]`:                                "body has a JSON array; send a value of type object",
