@@ -14,6 +14,8 @@ import (
 func TestPortFree_LeavesThePortFreeWhileProcessesStart(t *testing.T) {
 	port, err := FreePort()
 	require.NoError(t, err)
+	// Before its first process, Go clones once without the fork lock, to learn whether the kernel has pidfd.
+	require.NoError(t, exec.CommandContext(t.Context(), "true").Run())
 	var starts sync.WaitGroup
 	defer starts.Wait()
 	ctx, stop := context.WithCancel(t.Context())

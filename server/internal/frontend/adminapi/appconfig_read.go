@@ -130,7 +130,12 @@ func configHistory(q *request, asked api.ConfigHistoryQuery, _ none) (out api.Li
 	if err != nil {
 		return out, err
 	}
-	history, err := q.Backend.Configs.NewestHistory(q.Context(), k) // a rollback chooses its target from it
+	var history []*appconfig.Version
+	if q.isConsistent() { // it has waited for the leader already
+		history, err = q.Backend.Configs.History(k)
+	} else {
+		history, err = q.Backend.Configs.NewestHistory(q.Context(), k) // the console chooses a rollback's target from it
+	}
 	switch {
 	case err != nil:
 		return out, err

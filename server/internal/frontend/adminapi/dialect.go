@@ -83,9 +83,14 @@ func call[Q, B, R any](
 	}
 }
 
-// awaitConsistent waits for the acknowledged writes if a read has [endpoint.ConsistentHeader].
+// isConsistent reports whether the request is a read with [endpoint.ConsistentHeader].
+func (q *request) isConsistent() bool {
+	return q.Method == http.MethodGet && q.Header.Get(endpoint.ConsistentHeader) == "true"
+}
+
+// awaitConsistent waits for the acknowledged writes if the request asks for that.
 func (q *request) awaitConsistent() error {
-	if q.Method != http.MethodGet || q.Header.Get(endpoint.ConsistentHeader) != "true" {
+	if !q.isConsistent() {
 		return nil
 	}
 	return q.Backend.Registry.AwaitConsistent(q.Context())
