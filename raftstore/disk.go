@@ -53,7 +53,9 @@ func (s *Store) watchDisk() {
 // checkOutdated makes the store unready while the cluster has committed writes that its disk does not take. Such a
 // write may have revoked an access. The store stays unready without a leader, because clients have cached newer data.
 func (s *Store) checkOutdated() {
-	if s.logs.writeError() == nil && !s.outdated.Load() {
+	// After a restart, no write may fail for half a minute: the leader pauses between entries that were refused before.
+	startsFull := s.ready.Load() == readyNot && s.logs.spaceError() != nil
+	if s.logs.writeError() == nil && !startsFull && !s.outdated.Load() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, slowWork)
