@@ -247,7 +247,7 @@ func TestMetrics(t *testing.T) {
 		})
 		n := c.node("n1")
 		for lead := c.leader(); lead != n; lead = c.leader() {
-			_ = lead.raft.LeadershipTransferToServer(n.id, "").Error() // again when it failed
+			_ = lead.transferTo(raft.Server{ID: n.id}, lead.raft.CurrentTerm()) // again when it failed
 		}
 		require.NoError(t, n.Publish(t.Context(), publication(service(1), host(1))))
 		takeSnapshot(t, n.Store)

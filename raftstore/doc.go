@@ -102,6 +102,8 @@
 //     for each entry under way returns the results to the callers.
 //   - watchLeader dials the leader after a connection has ended, until Close. If its port refuses,
 //     a goroutine for each other voter asks for its [Stats].
+//   - run (inbox) passes requests to the library, until the transport closes.
+//   - offer runs for each attempt to transfer leadership, until the voter answers or the transport times out.
 //   - awaitReady makes the store ready once, then ends.
 //   - compact takes a snapshot when one is due and shrinks the log, until Close.
 //   - watchDisk detects stalls, a damaged log and a full disk, until Close.
@@ -213,6 +215,9 @@
 //     goroutines, so otherwise the node would keep leadership and accept nothing.
 //   - A follower whose disk has not taken committed writes is unready until it has them, or restarts.
 //   - A leader with a full disk transfers leadership to a voter with free space.
+//   - The store transfers leadership itself, because the library's transfer can leave a leader that refuses
+//     writes until it restarts; see transfer.go.
+//   - A request to start an election is valid for one term, so a late one deposes no later leader; see inbox.go.
 //   - The only voter starts with the timeouts of a follower and gets shorter ones at once.
 //     When a timeout becomes shorter, the library checks whether there is a leader. So a
 //     standalone node accepts writes a few milliseconds after its start.

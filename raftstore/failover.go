@@ -3,6 +3,7 @@ package raftstore
 import (
 	"cmp"
 	"context"
+	"slices"
 	"sync"
 	"syscall"
 
@@ -46,7 +47,7 @@ func (s *Store) replaceEndedLeader() {
 	for follows() {
 		if s.isChosen(ctx, id, term) && follows() {
 			s.log.Info("raft leader has ended, starting an election", "peer", s.view().name(string(id)), "term", term)
-			s.standForElection()
+			s.standForElection(term)
 			return
 		}
 		pause.For(ctx, retryDelay)
@@ -70,37 +71,68 @@ func (s *Store) refuses(ctx context.Context, id raft.ServerID, stored raft.Serve
 	return false
 }
 
-// isChosen asks the other voters, and reports whether this node is the one that replaces the leader of a term. All
-// choose the longest log, and then the smallest id, so that their votes do not split.
+// candidate is a voter that could replace the leader.
+type candidate struct {
+	Stats
+	id       raft.ServerID
+	readOnly bool
+}
+
+// isChosen asks the other voters, and reports whether this node is the one that replaces the leader of a term.
 func (s *Store) isChosen(ctx context.Context, leader raft.ServerID, term uint64) bool {
 	voters, view := s.voters(), s.view()
-	answers := make([]Stats, len(voters))
+	all := make([]candidate, len(voters))
 	var asked sync.WaitGroup
 	for n, id := range voters {
-		if id != s.id && id != leader && view.byID[string(id)].Alive {
-			asked.Go(func() { answers[n], _ = s.peers.Stats(ctx, string(id)) }) // no answer is no agreement
+		if peer := view.byID[string(id)]; id != s.id && id != leader && peer.Alive {
+			asked.Go(func() {
+				if stats, err := s.peers.Stats(ctx, string(id)); err == nil {
+					all[n] = candidate{stats, id, peer.ReadOnly}
+				}
+			})
 		}
 	}
 	asked.Wait()
-	own, votes, agreed := s.Stats(), false, 1
-	for n, other := range answers {
-		if voters[n] == s.id {
-			votes = true
-		} else if cmp.Or(cmp.Compare(other.Term, own.Term), cmp.Compare(other.LastIndex, own.LastIndex), cmp.Compare(s.id, voters[n])) > 0 {
-			return false
-		} else if other.LostTerm == term {
-			agreed++
-		}
+	if n := slices.Index(voters, s.id); n >= 0 {
+		all[n] = candidate{s.Stats(), s.id, s.diskFault() != nil}
 	}
-	return votes && agreed > len(voters)/2
+	all = slices.DeleteFunc(all, func(c candidate) bool { return c.id == "" }) // no answer is no vote
+	return choose(all, len(voters)/2+1, term) == s.id
 }
 
-// standForElection sends this node the message with which a leader hands over. It is the library's only way to an election
-// before the timeout, and to the votes of followers that still know a leader.
-func (s *Store) standForElection() {
-	q := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(s.id)}}
-	own := withID(s.id, raft.ServerAddress(s.streams.Listener.Addr().String())) // the advertised one may be unreachable from here
-	if err := s.transport.Transport.TimeoutNow(s.id, own, q, new(raft.TimeoutNowResponse)); err != nil {
-		s.log.Debug("election waits for the heartbeat timeout", "err", err)
+// choose returns the voter that replaces the leader of a term, or nothing unless a quorum has lost that leader. All
+// voters choose the same, so that their votes do not split: among those that can win, one that can write to its disk,
+// then the newest log, then the smallest id.
+func choose(all []candidate, quorum int, term uint64) raft.ServerID {
+	lacksQuorum := func(agrees func(candidate) bool) bool {
+		votes := 0
+		for _, voter := range all {
+			if agrees(voter) {
+				votes++
+			}
+		}
+		return votes < quorum
 	}
+	if lacksQuorum(func(voter candidate) bool { return voter.LostTerm == term }) {
+		return ""
+	}
+	able := slices.DeleteFunc(slices.Clone(all), func(c candidate) bool {
+		return lacksQuorum(func(voter candidate) bool { return compareLogs(c, voter) >= 0 })
+	})
+	// A node with a full disk stands only if no other can win. It transfers leadership once they have its entries.
+	if slices.ContainsFunc(able, func(c candidate) bool { return !c.readOnly }) {
+		able = slices.DeleteFunc(able, func(c candidate) bool { return c.readOnly })
+	}
+	return slices.MaxFunc(able, func(a, b candidate) int { return cmp.Or(compareLogs(a, b), cmp.Compare(b.id, a.id)) }).id
+}
+
+// compareLogs orders logs as a voter does: by the term of the last entry, and then by its index.
+func compareLogs(a, b candidate) int {
+	return cmp.Or(cmp.Compare(a.Term, b.Term), cmp.Compare(a.LastIndex, b.LastIndex))
+}
+
+// standForElection sends this node the message with which the leader of a term hands over. It is the library's only way
+// to an election before the timeout, and to the votes of followers that still know a leader.
+func (s *Store) standForElection(term uint64) {
+	s.transport.inbox.send(s.transport.inbox.ownCh, timeoutNow(s.id, term))
 }

@@ -3,9 +3,7 @@ package raftstore
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -282,47 +280,4 @@ func list(names []string) string {
 	}
 	slices.Sort(names)
 	return strings.Join(names, ", ")
-}
-
-// StepDown transfers leadership to another voter if this node leads a cluster. It tries
-// one voter after the other, each for up to an election timeout. After an error this
-// node still leads.
-func (s *Store) StepDown() error {
-	node := s.node()
-	if node == nil || len(s.voters()) < 2 {
-		return nil
-	}
-	faults := []error{errors.New("no other voter took over leadership")}
-	for _, to := range s.successors() {
-		if node.State() != raft.Leader {
-			return nil
-		}
-		err := node.LeadershipTransferToServer(to.ID, to.Address).Error()
-		if err == nil || errors.Is(err, raft.ErrNotLeader) || errors.Is(err, raft.ErrRaftShutdown) {
-			return nil
-		}
-		faults = append(faults, fmt.Errorf("transfer leadership to server %s: %w", to.ID, err))
-	}
-	if node.State() != raft.Leader {
-		return nil
-	}
-	return errors.Join(faults...)
-}
-
-// successors returns the other voters that are reachable and can write to their disk,
-// the most up-to-date ones first.
-func (s *Store) successors() []raft.Server {
-	view, health := s.view(), s.health.Load()
-	lag := func(server raft.Server) uint64 {
-		if health == nil || health.Servers[server.ID] == nil || !health.Servers[server.ID].Health.Healthy {
-			return math.MaxUint64
-		}
-		return math.MaxUint64 - 1 - health.Servers[server.ID].Stats.LastIndex
-	}
-	servers := slices.DeleteFunc(s.servers(), func(server raft.Server) bool {
-		peer := view.byID[string(server.ID)]
-		return server.ID == s.id || server.Suffrage != raft.Voter || !peer.Alive || peer.ReadOnly || !s.transport.reachable(server.ID)
-	})
-	slices.SortStableFunc(servers, func(a, b raft.Server) int { return cmp.Compare(lag(a), lag(b)) })
-	return servers
 }

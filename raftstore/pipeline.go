@@ -111,7 +111,7 @@ func (p *pipeline) sendCommits(send func(*raft.AppendEntriesRequest) (done bool)
 		commit := p.s.raft.CommitIndex() // read before the check that it is of our term
 		index := max(commit, p.s.fsm.index.load())
 		next := p.sent.Load()
-		leads := next != nil && p.s.raft.State() == raft.Leader && p.s.raft.CurrentTerm() == next.Term && p.s.stalled() == nil
+		leads := next != nil && p.s.leadsIn(next.Term) && p.s.stalled() == nil
 		if leads && min(commit, next.PrevLogEntry) > next.LeaderCommitIndex {
 			args := *next
 			args.LeaderCommitIndex = min(commit, next.PrevLogEntry)

@@ -120,8 +120,19 @@ func (s *Store) Stats() Stats {
 	if node == nil {
 		return Stats{LastContact: -1}
 	}
-	term, _ := strconv.ParseUint(node.Stats()["last_log_term"], 10, 64)
-	return Stats{Term: term, LastIndex: node.LastIndex(), LastContact: lastContact(node), LostTerm: s.lostTerm.Load()}
+	library := node.Stats()
+	number := func(key string) uint64 {
+		n, _ := strconv.ParseUint(library[key], 10, 64)
+		return n
+	}
+	last := "last_log"
+	if number("last_snapshot_index") > number("last_log_index") { // the log ends before a snapshot from the leader
+		last = "last_snapshot"
+	}
+	return Stats{
+		Term: number(last + "_term"), LastIndex: number(last + "_index"),
+		LastContact: lastContact(node), LostTerm: s.lostTerm.Load(),
+	}
 }
 
 func lastContact(node *raft.Raft) time.Duration {

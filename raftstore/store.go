@@ -241,6 +241,7 @@ func (s *Store) startLocked() error {
 	s.callers.Go(s.manage)
 	s.callers.Go(s.verified.run)
 	s.wg.Go(s.asked.run)
+	s.wg.Go(func() { s.transport.inbox.run(s.transport.Transport.Consumer(), node.CurrentTerm) })
 	s.wg.Go(func() { s.watch(observationCh) })
 	s.wg.Go(s.awaitReady)
 	s.wg.Go(s.compact)

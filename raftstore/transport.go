@@ -20,6 +20,7 @@ type peerTransport struct {
 	s             *Store
 	confirmations *confirmations
 	leases        leases
+	inbox         *inbox
 
 	mu          sync.Mutex
 	unreachable map[raft.ServerID]chan struct{}              // servers that did not answer the last heartbeat; closed by the next answer
@@ -28,7 +29,7 @@ type peerTransport struct {
 
 func newPeerTransport(s *Store, in raft.Transport) *peerTransport {
 	return &peerTransport{
-		Transport: in, s: s, confirmations: newConfirmations(),
+		Transport: in, s: s, confirmations: newConfirmations(), inbox: newInbox(),
 		leases:      leases{answered: make(map[raft.ServerID]time.Time), sending: make(map[raft.ServerID]bool)},
 		unreachable: make(map[raft.ServerID]chan struct{}),
 		accepted:    make(map[raft.ServerID]*raft.AppendEntriesRequest),
@@ -44,6 +45,9 @@ func (t *peerTransport) address(id raft.ServerID, stored raft.ServerAddress) raf
 	}
 	return address
 }
+
+// Consumer implements raft.Transport.
+func (t *peerTransport) Consumer() <-chan raft.RPC { return t.inbox.outCh }
 
 func (t *peerTransport) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAddress) (raft.AppendPipeline, error) {
 	if err := t.s.stalled(); err != nil {
@@ -203,6 +207,7 @@ func (t *peerTransport) TimeoutNow(id raft.ServerID, to raft.ServerAddress, args
 
 // Close implements raft.WithClose.
 func (t *peerTransport) Close() error {
+	t.inbox.cancel()
 	if c, ok := t.Transport.(raft.WithClose); ok {
 		return c.Close()
 	}
