@@ -52,6 +52,7 @@ func (n *Operator) State() *peerpb.StateReply {
 			Node: l.Node, Boot: l.Boot, Instances: int64(l.Instances), Length: l.Length, Digest: l.Digest, Gone: l.Death.String(),
 		}
 	}
+	_, listed := n.Ephemeral.Counts()
 	load, _ := Machine()
 	notReady := n.Registry.AcceptsClients()
 	var providers []string
@@ -76,7 +77,7 @@ func (n *Operator) State() *peerpb.StateReply {
 		Leader: s.LeaderName, Version: n.Version, Stale: s.Stale, ReadOnly: errorText(s.ReadOnly),
 		NoLeader: n.noLeader(s), Undecryptable: errorText(n.Secrets.Undecryptable()), Warnings: n.Secrets.Warnings(), Secrets: n.Secrets.Fingerprints(),
 		DataLost: n.Persistent.DataLost(), Load: load, Cpu: min(load/float64(runtime.NumCPU()), 1), Providers: providers,
-		CertificateName: certificateName,
+		CertificateName: certificateName, Instances: new(int64(listed)),
 	}
 }
 
@@ -185,10 +186,20 @@ func nodeState(s *peerpb.StateReply) api.NodeState {
 		Format: s.GetFormat(), DataLost: s.GetDataLost(), Providers: s.GetProviders(),
 		CertificateName: s.GetCertificateName(), Moving: int(s.GetMoving()), Maintenance: s.GetMaintenance(),
 	}
-	for _, h := range s.GetHoldings() {
-		o.Instances += int(h.GetInstances())
-	}
+	o.Instances = listedInstances(s)
 	return o
+}
+
+// listedInstances returns how many ephemeral instances a node lists. A node of release 0.7.0 reports only its replicas.
+// Their sum counts an instance twice while that of a lost node still has it, and its client has registered elsewhere.
+func listedInstances(s *peerpb.StateReply) (n int) {
+	if s != nil && s.Instances != nil {
+		return int(s.GetInstances())
+	}
+	for _, h := range s.GetHoldings() {
+		n += int(h.GetInstances())
+	}
+	return n
 }
 
 // CompareNodes adds to the nodes whether they agree about ephemeral instances.

@@ -534,6 +534,7 @@ type StateReply struct {
 	CertificateName string                 `protobuf:"bytes,30,opt,name=certificate_name,json=certificateName,proto3" json:"certificate_name,omitempty"` // a name in the certificate for clients, if that lacks the IP address
 	Moving          int32                  `protobuf:"varint,31,opt,name=moving,proto3" json:"moving,omitempty"`                                         // gRPC connections that were asked to move, or may come back
 	Maintenance     bool                   `protobuf:"varint,32,opt,name=maintenance,proto3" json:"maintenance,omitempty"`                               // an operator has drained it, and it is not shutting down
+	Instances       *int64                 `protobuf:"varint,33,opt,name=instances,proto3,oneof" json:"instances,omitempty"`                             // ephemeral ones that it lists; absent: release 0.7.0
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -776,6 +777,13 @@ func (x *StateReply) GetMaintenance() bool {
 		return x.Maintenance
 	}
 	return false
+}
+
+func (x *StateReply) GetInstances() int64 {
+	if x != nil && x.Instances != nil {
+		return *x.Instances
+	}
+	return 0
 }
 
 // RebalanceRequest asks a node to move its surplus of gRPC clients to other nodes.
@@ -2315,7 +2323,7 @@ const file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDesc = ""
 	"\n" +
 	"contact_ms\x18\x03 \x01(\x12R\tcontactMs\x12\x1b\n" +
 	"\tlost_term\x18\x04 \x01(\x04R\blostTerm\"\x0e\n" +
-	"\fStateRequest\"\xde\x06\n" +
+	"\fStateRequest\"\x8f\a\n" +
 	"\n" +
 	"StateReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x17\n" +
@@ -2349,7 +2357,10 @@ const file_server_internal_cluster_peers_internal_peerpb_peer_proto_rawDesc = ""
 	"\tproviders\x18\x1d \x03(\tR\tproviders\x12)\n" +
 	"\x10certificate_name\x18\x1e \x01(\tR\x0fcertificateName\x12\x16\n" +
 	"\x06moving\x18\x1f \x01(\x05R\x06moving\x12 \n" +
-	"\vmaintenance\x18  \x01(\bR\vmaintenanceJ\x04\b\x03\x10\x04J\x04\b\x16\x10\x17\"*\n" +
+	"\vmaintenance\x18  \x01(\bR\vmaintenance\x12!\n" +
+	"\tinstances\x18! \x01(\x03H\x00R\tinstances\x88\x01\x01B\f\n" +
+	"\n" +
+	"_instancesJ\x04\b\x03\x10\x04J\x04\b\x16\x10\x17\"*\n" +
 	"\x10RebalanceRequest\x12\x16\n" +
 	"\x06factor\x18\x01 \x01(\x01R\x06factor\"\x10\n" +
 	"\x0eRebalanceReply\"\x9b\x01\n" +
@@ -2533,6 +2544,7 @@ func file_server_internal_cluster_peers_internal_peerpb_peer_proto_init() {
 	if File_server_internal_cluster_peers_internal_peerpb_peer_proto != nil {
 		return
 	}
+	file_server_internal_cluster_peers_internal_peerpb_peer_proto_msgTypes[10].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
