@@ -9,12 +9,16 @@ log_in() { echo 'waiting for a login' && await rollcall login admin --password-f
 
 publish() { published=$((published + 1)) && rollcall appconfig set "c$published" <<<"content $published"; }
 
-# keys_changed: waits until the newest backup of n1 has the present data, as promised after a restore or a change of keys.
-keys_changed() { echo 'waiting for a backup' && await backup_is_current && promised=$published; }
+# keys_changed [INDEX]: waits until the newest backup of n1 has the present data, as promised after a restore or a change
+# of keys. A restore into this cluster keeps the keys and lists no difference in them, so INDEX is one before their change.
+keys_changed() { echo 'waiting for a backup' && await backup_is_current "${1:-0}" && promised=$published; }
 
 backup_is_current() {
-  fetch_backup && rollcall snapshot restore newest.snapshot --dry-run -o json | jq -e '.differences | length == 0'
+  fetch_backup && rollcall snapshot restore newest.snapshot --dry-run -o json |
+    jq -e --argjson before "$1" '.index > $before and (.differences | length == 0)'
 }
+
+log_index() { rollcall snapshot save - | rollcall snapshot inspect - -o json | jq -e .index; }
 
 fetch_backup() { ssh -n n1 'cd /var/backups/rollcall && cat "$(ls -t | head -1)"' >newest.snapshot; }
 
@@ -26,8 +30,9 @@ change_setting() {
 trust() { rollcall ca >new.pem && mv new.pem production/ca.pem; }
 
 rotate_ca() {
-  rollcall ca rotate && trust && rollcall ca rotate --switch --yes && rollcall ca rotate --drop --yes && trust && log_in &&
-    keys_changed
+  local before
+  rollcall ca rotate && trust && rollcall ca rotate --switch --yes && before=$(log_index) &&
+    rollcall ca rotate --drop --yes && trust && log_in && keys_changed "$before"
 }
 
 distribute() { cat "$@" >production/secret && production/install.sh n1 n2 n3; }
