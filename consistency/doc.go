@@ -15,6 +15,8 @@
 //     set stay unset, and fields that this version does not know are kept. A change whose
 //     validity depends on the stored value has a condition, and is repeated after
 //     [ErrConflict].
+//   - An update costs time in proportion to its own size and that of its records, because all readers wait for it.
+//     A store bounds the update when it accepts it ([Update.Check]), and never when it applies it.
 //   - A write carries its [Cause], its actor and its request id. A context carries deadline,
 //     cancellation and the caller's identity, which is copied into the write.
 //   - The table emits each [Change] on every node that applies it. That is the only source of

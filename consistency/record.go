@@ -164,7 +164,8 @@ func Fields(v any) ([]Field, error) {
 	return fields, nil
 }
 
-// Apply returns the value of the record after the update; nil: there is none.
+// Apply returns the value of the record after the update; nil: there is none. It decodes and encodes the record once,
+// whatever the number of fields.
 func (u *Update) Apply(value []byte) ([]byte, error) {
 	switch {
 	case u.Delete:
@@ -172,13 +173,13 @@ func (u *Update) Apply(value []byte) ([]byte, error) {
 	case u.Value != nil:
 		return u.Value, nil
 	}
-	var err error
+	d := draft{text: value}
 	for _, f := range u.Set {
-		if value, err = setField(value, f.Path, f.Value); err != nil {
+		if err := d.setField(f); err != nil {
 			return nil, fmt.Errorf("set field %q of record %s/%s: %w", f.Path, u.Collection, u.Name, err)
 		}
 	}
-	return value, nil
+	return d.encode()
 }
 
 // EncryptsCredentials reports whether the update stores a check with [naming.Checker.Encrypted]. An older release would
@@ -190,33 +191,6 @@ func (u *Update) EncryptsCredentials() bool {
 	value, _ := u.Apply(nil) // an invalid update stores nothing
 	cluster := decode[naming.Cluster](value)
 	return cluster != nil && cluster.Checker.Encrypted != ""
-}
-
-func setField(object json.RawMessage, path []string, value json.RawMessage) (json.RawMessage, error) {
-	if len(path) == 0 {
-		return value, nil
-	}
-	var fields map[string]json.RawMessage
-	if len(object) > 0 {
-		if err := json.Unmarshal(object, &fields); err != nil {
-			return nil, err
-		}
-	}
-	inner, err := setField(fields[path[0]], path[1:], value)
-	if err != nil {
-		return nil, err
-	}
-	if fields == nil {
-		fields = make(map[string]json.RawMessage)
-	}
-	fields[path[0]] = inner
-	if len(inner) == 0 {
-		delete(fields, path[0])
-	}
-	if len(fields) == 0 {
-		return nil, nil
-	}
-	return json.Marshal(fields)
 }
 
 // holderLocked returns the service that holds a record. It adds a missing one.

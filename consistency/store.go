@@ -63,7 +63,7 @@ type Persistent interface {
 	// AppliedIndex returns a number that grows with each write that this node applies.
 	AppliedIndex() uint64
 	// Update changes one record. It fails with ErrConflict if its condition or its [Basis] does not hold.
-	// Otherwise it blocks and fails as Publish does.
+	// It refuses what [Update.Check] refuses. Otherwise it blocks and fails as Publish does.
 	Update(ctx context.Context, u Update) error
 	// Record returns a record; its version is 0 if there is none.
 	Record(k RecordKey) Record

@@ -168,6 +168,9 @@ func noteLine(a consistency.Author, node string, n *consistency.Note) *AuditLine
 // AuditedUpdate encodes a change of a record for [Store.Write], with the author of ctx. A change that an
 // operator asks for gets a line, whatever its collection is.
 func AuditedUpdate(ctx context.Context, node string, u consistency.Update) ([]byte, error) {
+	if err := u.Check(); err != nil {
+		return nil, err
+	}
 	u = u.By(ctx, node)
 	op := updateOperation(u)
 	if a := consistency.AuthorOf(ctx); a.Auditor != nil && u.Cause == consistency.CauseOperator {

@@ -218,7 +218,9 @@ func encode(op *Operation) ([]byte, error) {
 		return nil, fmt.Errorf("encode operation: %w", err)
 	}
 	if len(b) > maxOperationBytes {
-		return nil, fmt.Errorf("a write of %d bytes is too large, the limit is %d", len(b), maxOperationBytes)
+		return nil, &naming.InvalidError{Fault: naming.FaultValue, Rule: naming.RuleQuota, Text: fmt.Sprintf(
+			"a write of %d bytes is too large, the limit is %d. Divide it into several requests",
+			len(b), maxOperationBytes)}
 	}
 	return b, nil
 }

@@ -104,6 +104,9 @@ func (f *Fake) Interrupt(fn func()) {
 
 // Update implements [consistency.Persistent].
 func (f *Fake) Update(ctx context.Context, u consistency.Update) (err error) {
+	if err := u.Check(); err != nil {
+		return err
+	}
 	f.mu.Lock()
 	fn := f.interrupt
 	f.interrupt = nil
