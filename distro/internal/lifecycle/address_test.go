@@ -220,9 +220,11 @@ func nameOf(e *Entry) string {
 func isTombstone(e *Entry) bool { return e.Liveness != Attached && e.Liveness != Orphan }
 
 func className(s Statement, opened naming.Stamp, all []Entry) string {
-	r := registration{s, opened, predecessor(s, all)}
+	r := newRegistration(s, opened, all)
 	names := []string{
 		reconnect: "reconnect", firstSeen: "firstSeen", restart: "restart", overlappingSuccessor: "overlappingSuccessor",
+		otherProtocol: "otherProtocol",
 	}
-	return names[r.classify(all)]
+	class, _ := r.classify(all)
+	return names[class]
 }

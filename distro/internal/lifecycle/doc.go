@@ -103,7 +103,7 @@
 // # Responses
 //
 // [Respond] says what a node must do about its own registration e, unless that has Ended. Only other
-// entries of the same kind matter.
+// entries of the same kind matter, except for Left, which counts in the whole layer.
 //
 // An entry o challenges a connection e if o deregisters e, is newer than e, or has a Left after e.Heard. It challenges
 // an HTTP entry e if o.Heard is at or after e.Heard. The liveness of o does not matter.
@@ -138,7 +138,9 @@
 // tie, the first in the slice wins.
 //
 // Step 2 takes the inherited life. That is the life of s if s is being corrected, otherwise that of p, otherwise
-// empty.
+// empty. But one process never uses both gRPC and HTTP. So if the life is that of p, and p has another kind than s,
+// Born comes from the candidate of the kind of s that was present last. It is unset if there is none, or if that
+// candidate is deregistered, has expired, or has a ReturnBy before opened.
 //
 // Step 3 classifies the registration, and changes the inherited life accordingly. The first class that fits applies:
 //
@@ -147,13 +149,21 @@
 //     before opened. Born and Restarted become s.Since.
 //   - firstSeen: s has no life yet. There is no p, or p is not listable and p.ReturnBy is unset or before opened.
 //     Born becomes s.Since. Restarted stays, because nothing proves that a process has ended.
-//   - reconnect: anything else, which includes a second process beside a running one. The life stays as it is.
+//   - otherProtocol: the inherited Born is unset. Born becomes s.Since. Left and Restarted stay, because the process
+//     of p may still run, and its overrides must not end.
+//   - reconnect: anything else, which includes a second process beside a running one of its kind. The life stays.
 //
-// One more class overrules these three:
+// One more class overrules these four. An overlappingSuccessor has registered while a process was still running that
+// has deregistered since. Let b be the Born that s would get. There are two ways:
 //
-//   - overlappingSuccessor: s is an own entry, and some deregistered entry has the Born that s would get, a Since
-//     before s.Since, and a Time after s.Since. So s has registered while that process was still running. Born and
-//     Restarted become s.Since, and Left becomes the stamp just before it.
+//   - O1. s is a gRPC connection, and a deregistered one has the Born b, a Since before s.Since, and a Time after
+//     s.Since. Born becomes s.Since.
+//   - O2. s is an own entry, and a deregistered entry of the other own kind has a Born before b and a Time after b. No
+//     held entry of that kind has a Born before b, and the inherited Left is earlier than the stamp just before b.
+//     Born becomes b.
+//
+// In both, Restarted becomes the new Born, and Left the stamp just before it. Two HTTP processes are one publisher, so
+// neither rule applies: the deregistration removes the successor too, whose next registration is a restart.
 //
 // Step 4 looks for a missed deregistration. It raises Left to the Left of any entry, if that stamp is before s.Since
 // and no process has outlived it. A process has outlived a stamp if it has an own entry whose Since is before the
@@ -189,4 +199,6 @@
 //     deregistration, but not yet the entry of a second process. It would end the overrides of that process, and
 //     nothing could restore them.
 //   - Connections and HTTP clients do not cover each other, because one process is never both.
+//   - Only a deregistration hands an address over to a process that has overlapped. A client that has merely timed out
+//     may return, and must then still be drained.
 package lifecycle

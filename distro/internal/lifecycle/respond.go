@@ -50,13 +50,12 @@ func respondForHeartbeat(e *Entry, lastHeartbeat naming.Stamp, all []Entry) Resp
 
 // Challenged reports whether another entry has a statement that the client of e is not known to have outlived.
 func Challenged(e *Entry, all []Entry) bool {
-	return anyRival(e, all, func(o *Entry) bool {
-		if e.Kind == Heartbeat {
-			return o.Heard >= e.Heard // an adoption has equal stamps
-		}
-		// Even a deregistration that does not cover e needs an answer. Otherwise it would end the overrides of e at
-		// the next reconnect; see outlived.
-		deregisteredSince := o.Life.Left > e.Heard
-		return newer(o, e) || deregisters(o, e) || deregisteredSince
-	})
+	if e.Kind == Heartbeat {
+		return anyRival(e, all, func(o *Entry) bool { return o.Heard >= e.Heard }) // an adoption has equal stamps
+	}
+	// Even a deregistration that does not cover e needs an answer, also that of an HTTP client. Otherwise it would end
+	// the overrides of e at the next reconnect; see outlived.
+	deregisteredSince := func(o *Entry) bool { return o != e && o.Kind.sameLayer(e.Kind) && o.Life.Left > e.Heard }
+	mayBeItsClient := func(o *Entry) bool { return newer(o, e) || deregisters(o, e) }
+	return anyOf(all, deregisteredSince) || anyRival(e, all, mayBeItsClient)
 }

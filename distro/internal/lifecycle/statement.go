@@ -20,6 +20,9 @@ const (
 // own reports whether the instance is registered in this cluster.
 func (k Kind) own() bool { return k == Connection || k == Heartbeat }
 
+// otherProtocol reports whether one kind is gRPC and the other HTTP, so that they belong to different processes.
+func (k Kind) otherProtocol(o Kind) bool { return k != o && k.sameLayer(o) }
+
 // sameLayer reports whether clients see the instances of two kinds with equal priority.
 func (k Kind) sameLayer(o Kind) bool {
 	bothOwn := k.own() && o.own()
