@@ -48,6 +48,8 @@ type ConfigState struct {
 	CreatedMs int64  `json:"createdMs,omitempty"`
 	Live      bool   `json:"live,omitempty"`   // clients get it
 	Broken    bool   `json:"broken,omitempty"` // it was published with a syntax error
+	// GrayName is the name that a client of Nacos has given to a gray release for labels.
+	GrayName string `json:"grayName,omitempty"`
 	// Batch is the import, clone, bulk removal or undo that has written the version, if any.
 	Batch Batch `json:"batch,omitzero"`
 	// Approval is the proposal that has written the version, if any.

@@ -9,32 +9,73 @@ import (
 	"rollcall/server/internal/config/gray"
 )
 
-// aliasNote begins the note of a version that was published with [Write.Alias]. The alias follows.
+// aliasNote begins the note in which 0.7.0 stores an alias. The alias follows.
 const aliasNote = "grayName="
 
 // AliasOf returns the name that a client of Nacos has given to a release for labels; empty if there is none.
-// A later version without an alias inherits it, for as long as the history has the one with the alias.
 func AliasOf(v *Version, history []*Version) string {
-	for ; v != nil && v.Rule.Labels != ""; v = versionIn(history, v.Replaces) {
-		if alias, ok := strings.CutPrefix(v.Note, aliasNote); ok {
-			return alias
-		}
-	}
-	return ""
+	alias, _ := findAlias(v, history)
+	return alias
 }
 
-// AuthorsNote returns the note of a version, unless it only has the alias.
-func (v *Version) AuthorsNote() string {
-	if v.Rule.Labels != "" && strings.HasPrefix(v.Note, aliasNote) {
-		return ""
+// findAlias is [AliasOf]. A version of 0.7.0 inherits the alias of the one that it replaces, so the alias is lost if
+// the history lacks that.
+func findAlias(v *Version, history []*Version) (alias string, lost bool) {
+	for ; v != nil; v = versionIn(history, v.Replaces) {
+		if v.Alias != nil {
+			return *v.Alias, false
+		}
+		if v.Rule.Labels == "" || v.Replaces == 0 {
+			return "", false
+		}
+	}
+	return "", true
+}
+
+// setAlias gives the next version of a release for labels the alias of the write, or else that of the release.
+func (d *draft) setAlias(w Write) error {
+	if d.next.Rule.Labels == "" {
+		return nil
+	}
+	if w.Alias != "" && !(Aliased{Rule: w.Rule}).Is(w.Alias) {
+		d.next.Alias = &w.Alias
+		return nil
+	}
+	history, err := d.base.history()
+	d.next.Alias = new(AliasOf(d.present, history))
+	return err
+}
+
+// storedNote returns the note for the record of a version. An empty one repeats the alias, so that nodes of 0.7.0 know
+// the name during a rolling upgrade.
+func (v *Version) storedNote() string {
+	if v.Note == "" && v.OwnAlias() != "" {
+		return aliasNote + v.OwnAlias()
 	}
 	return v.Note
 }
+
+// readStoredNote undoes [Version.storedNote], and takes the alias of a version of 0.7.0 from its note.
+func (v *Version) readStoredNote() {
+	alias, found := strings.CutPrefix(v.Note, aliasNote)
+	switch {
+	case !found || v.Rule.Labels == "":
+	case v.Alias == nil:
+		v.Alias = &alias
+	case *v.Alias == alias:
+		v.Note = ""
+	}
+}
+
+// OwnAlias is [AliasOf] without a history. It is empty for a version of 0.7.0 that has only inherited its alias.
+func (v *Version) OwnAlias() string { return *cmp.Or(v.Alias, new(string)) }
 
 // Aliased is a live gray release.
 type Aliased struct {
 	Rule  Rule
 	Alias string // see [AliasOf]
+	// AliasLost means that the release may have had an alias in a version that 0.7.0 has dropped.
+	AliasLost bool
 }
 
 // Is reports whether a name is that of the rule, or the alias.
@@ -56,22 +97,10 @@ func (s *Store) Aliases(ctx context.Context, k naming.ServiceKey) ([]Aliased, er
 func (c *snapshot) aliases() (all []Aliased, err error) {
 	history, err := c.history()
 	for _, l := range c.releases() {
-		all = append(all, Aliased{l.Rule, AliasOf(versionIn(history, l.Number), history)})
+		alias, lost := findAlias(versionIn(history, l.Number), history)
+		all = append(all, Aliased{Rule: l.Rule, Alias: alias, AliasLost: lost})
 	}
 	return all, err
-}
-
-// noteAlias makes the alias of a write its note, unless it is the name of the rule. It refuses an author's note in
-// that form, which would name the release without the checks of an alias.
-func (w *Write) noteAlias() error {
-	if w.Rule.Labels != "" && strings.HasPrefix(w.Note, aliasNote) {
-		return invalidValue("note", "is %q: the note of a release for labels must not begin with %s, which marks the "+
-			"name that a client of Nacos has given to it. Choose another note", naming.Clip(w.Note), aliasNote)
-	}
-	if w.Alias != "" && !(Aliased{Rule: w.Rule}).Is(w.Alias) {
-		w.Note = aliasNote + w.Alias
-	}
-	return nil
 }
 
 // checkAlias refuses a publication with an alias that would have another effect in Nacos. There the name identifies
@@ -98,7 +127,7 @@ func (c *snapshot) checkAlias(w Write) error {
 	if !isNew || (Aliased{Rule: w.Rule}).Is(w.Alias) {
 		return nil
 	}
-	return checkPrecedence(Aliased{w.Rule, w.Alias}, all)
+	return checkPrecedence(Aliased{Rule: w.Rule, Alias: w.Alias}, all)
 }
 
 // Name returns the alias, or else the name of the rule.

@@ -97,6 +97,9 @@ func (s *Store) prepare(
 			d.discarded, err = d.checkBase(w)
 		}
 		if err == nil && d.next != nil {
+			err = d.setAlias(w)
+		}
+		if err == nil && d.next != nil {
 			err = s.authorize(&d, w)
 		}
 		return err

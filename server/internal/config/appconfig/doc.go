@@ -51,8 +51,8 @@
 //   - The age of a former version counts from its replacement. So the content that ran for a year can be
 //     restored after a bad change.
 //   - [Store.Set] treats Dubbo's mappings and definitions specially; see package quirks.
-//   - The rule identifies a gray release. The name that a client of Nacos gives it is an alias in the note of the
-//     version, which every format has and the audit shows; see alias.go.
+//   - The rule identifies a gray release. The name that a client of Nacos gives it is an alias, which each of its
+//     versions repeats. In the head it would be lost when a node of 0.7.0 writes that; see alias.go.
 //   - A removal is recorded for 30 days, so that listeners and fuzzy watches can tell it from a configuration
 //     that is not imported yet.
 package appconfig

@@ -22,7 +22,7 @@ type Write struct {
 	Note       string
 	// Rule makes a publication a gray release. It replaces the release with the same [gray.Rule.Name].
 	Rule Rule
-	// Alias is the name that a client of Nacos gives to a release for labels in [Store.Edit]. It replaces the note.
+	// Alias is the name that a client of Nacos gives to a release for labels in [Store.Edit].
 	Alias string
 	// IfMD5 makes the change fail with [ErrChanged] if there is a content with another checksum.
 	IfMD5 string
@@ -129,9 +129,6 @@ func (s *Store) edit(
 ) (Result, error) {
 	var warning *syntax.Error
 	w.work = cmp.Or(w.work, new(contentWork))
-	if err := w.noteAlias(); err != nil {
-		return Result{}, err
-	}
 	result, err := s.change(ctx, in, k, w, func(c *snapshot, present *Version) (_ *Version, err error) {
 		v, before := &Version{Action: Created, Rule: w.Rule}, new(Version)
 		warning = nil // of an earlier attempt

@@ -45,6 +45,9 @@ type Version struct {
 	// Base is the main content that a gray release comes from; 0: there was none.
 	// Versions that a release before 0.7.0 has stored lack it.
 	Base *int64 `json:"base,omitempty"`
+	// Alias is the name that a client of Nacos has given to a release for labels, or empty. Each version of the release
+	// repeats it. It is nil in other versions, and can be in those of 0.7.0; see [AliasOf].
+	Alias *string `json:"alias,omitempty"`
 	// Approval is zero unless a proposal has written it.
 	Approval api.Approval `json:"approval,omitzero"`
 
@@ -90,7 +93,9 @@ const (
 
 // pack returns the compressed parts. work may be nil.
 func (v *Version) pack(work *contentWork) [][]byte {
-	attributes, _ := json.Marshal(v.described()) // numbers and strings have no error
+	stored := v.described()
+	stored.Note = v.storedNote()
+	attributes, _ := json.Marshal(stored) // numbers and strings have no error
 	return [][]byte{partAttributes: contents.Compress(attributes), partContent: work.compress(v.Content)}
 }
 
@@ -99,6 +104,7 @@ func (s *Store) decodeVersion(r consistency.Record, content bool) (*Version, err
 	text, err := s.open(r, partAttributes)
 	if err == nil {
 		err = json.Unmarshal(text, v)
+		v.readStoredNote()
 	}
 	if err == nil && content {
 		text, err = s.open(r, partContent)
@@ -114,6 +120,7 @@ func (v *Version) audited(k consistency.RecordKey, present *Version) *consistenc
 		Version int64  `json:"version"`
 		Origin  int64  `json:"origin,omitempty"`
 		Release string `json:"release,omitempty"`
+		Alias   string `json:"grayName,omitempty"`
 		Note    string `json:"note,omitempty"`
 		Broken  bool   `json:"broken,omitempty"`
 
@@ -121,13 +128,13 @@ func (v *Version) audited(k consistency.RecordKey, present *Version) *consistenc
 		Author    string `json:"author,omitempty"` // of the proposal; the actor is the approver
 		Emergency bool   `json:"emergency,omitempty"`
 	}
-	after := side{Version: v.Number, Origin: v.Origin, Release: v.Rule.Name(), Broken: v.Broken}
+	after := side{Version: v.Number, Origin: v.Origin, Release: v.Rule.Name(), Alias: v.OwnAlias(), Broken: v.Broken}
 	maxNote := 800 // the audit cuts off a value above 1,024 bytes, and the version with it
 	if a := v.Approval; a.Proposal != "" {
 		after.Proposal, after.Author, after.Emergency = a.Proposal, v.User, a.Emergency != ""
 		maxNote /= 2
 	}
-	after.Note = printable.ClipJSON(v.Note, maxNote)
+	after.Note = printable.ClipJSON(v.Note, max(maxNote-len(after.Alias), 0))
 	note := &consistency.Note{Key: k, Action: string(v.Action), After: after}
 	switch {
 	case v.Action == Removed:

@@ -187,7 +187,7 @@ func (r historyRow) encodeV3() raw {
 	name := cmp.Or(appconfig.AliasOf(r.change, r.history), v.Rule.Name())
 	return object(append(fields, "content", v.Content, "encryptedDataKey", v.DataKey, "grayName", name,
 		"extInfo", extInfo(&v, name, describeRule(v.Rule, true)),
-		"schema", nullable(v.Schema), "changeMessage", nullable(r.change.AuthorsNote()))...)
+		"schema", nullable(v.Schema), "changeMessage", nullable(r.change.Note))...)
 }
 
 // changeFields returns the author and the kind of the change.

@@ -43,6 +43,7 @@ func (s *Server) publishGray(q *request) (any, error) {
 		return nil, ruleError(wire.CodeParameterInvalid, "grayName", w.Alias,
 			`a name has up to 128 letters, digits and the signs "_-.:", and is not "." or "..". Choose another name`)
 	}
+	w.Note = q.changeMessage()
 	return q.publish(k, w)
 }
 
@@ -67,8 +68,8 @@ func (s *Server) readGray(q *request) (any, error) {
 	return releaseV3(k, c, name), nil
 }
 
-// stopGray ends a gray release of any kind. An unknown name is a success, unless a release for labels has no
-// alias: that one may have lost the name with its history.
+// stopGray ends a gray release of any kind. An unknown name is a success, unless a release may have had that name
+// under 0.7.0, and has lost it.
 func (s *Server) stopGray(q *request) (any, error) {
 	k, err := q.configKey()
 	if err != nil {
@@ -77,8 +78,7 @@ func (s *Server) stopGray(q *request) (any, error) {
 	name := q.Word("grayName")
 	err = q.configs.StopChosen(q.Context(), k, q.configWrite(), func(all []appconfig.Aliased) (string, error) {
 		found := releaseNamed(name, all)
-		nameless := func(a appconfig.Aliased) bool { return a.Rule.Labels != "" && a.Alias == "" }
-		if found == "" && slices.ContainsFunc(all, nameless) {
+		if found == "" && slices.ContainsFunc(all, func(a appconfig.Aliased) bool { return a.AliasLost }) {
 			return "", unknownRelease(name, all)
 		}
 		return found, nil

@@ -43,7 +43,7 @@ func TestGrayByLabel_IsPublishedReadAndStoppedByItsName(t *testing.T) {
 
 	stale := n.do(t, publishLabeled("东", "zone=east", "3"), http.Header{"Casmd5": {gray.SumOf("1").String()}}, nil)
 	require.Equal(t, http.StatusConflict, stale.status)
-	n.ok(t, publishLabeled("东", "zone=east", "3"), "casMd5", gray.SumOf("2").String())
+	n.ok(t, publishLabeled("东", "zone=east", "3")+"&changeMessage=why", "casMd5", gray.SumOf("2").String())
 	// A change with the command line keeps the name.
 	w := appconfig.Write{Rule: appconfig.Rule{Labels: "zone=east"}, Note: "by hand"}
 	_, err := n.backend.Configs.Set(t.Context(), keyAt("public/g/a"), appconfig.Config{Content: "4"}, w)
@@ -57,7 +57,7 @@ func TestGrayByLabel_IsPublishedReadAndStoppedByItsName(t *testing.T) {
 	require.Equal(t, http.StatusNotFound, n.do(t, "GET "+grayOfA+"&grayName=东", nil, nil).status)
 
 	rows := result[page[fieldsV3]](t, n, "/nacos/v3/admin/cs/history/list"+keyA).PageItems
-	for i, message := range []string{"", "by hand", "", ""} {
+	for i, message := range []string{"", "by hand", "why", ""} {
 		row := result[fieldsV3](t, n, "/nacos/v3/admin/cs/history"+keyA+"&nid="+rows[i].ID)
 		require.Equal(t, []string{"东", message}, []string{row.GrayName, row.ChangeMessage})
 		require.Regexp(t, `"gray_name":"东".*tagv2`, row.ExtInfo)
@@ -70,7 +70,11 @@ func TestGrayByLabel_ANoteCannotTakeTheNameOfAnotherRelease(t *testing.T) {
 	n.ok(t, publishLabeled("east", "zone=east", "2"))
 	w := appconfig.Write{Rule: appconfig.Rule{Labels: "user=1"}, Note: "grayName=east"}
 	_, err := n.backend.Configs.Set(t.Context(), keyAt("public/g/a"), appconfig.Config{Content: "3"}, w)
-	require.ErrorContains(t, err, "must not begin with grayName=")
+	require.NoError(t, err)
+	n.ok(t, "DELETE "+grayOfA+"&grayName=east")
+	require.Equal(t, "1", n.contentFor(t, map[string]string{"zone": "east"}))
+	require.Equal(t, "3", n.contentFor(t, map[string]string{"user": "1"}))
+	require.Equal(t, http.StatusNotFound, n.do(t, "GET "+grayOfA+"&grayName=east", nil, nil).status)
 }
 
 func TestGrayByLabel_Conjunction_NeedsAllLabels(t *testing.T) {
@@ -139,12 +143,10 @@ func TestGrayByName_ReachesEveryKindOfRelease(t *testing.T) {
 		_, err := n.backend.Configs.Set(t.Context(), keyAt("public/g/a"), appconfig.Config{Content: "2"}, appconfig.Write{Rule: rule})
 		require.NoError(t, err)
 	}
-	// The release for labels has no grayName, so it may be the one that the caller means.
-	for _, method := range []string{"GET ", "DELETE "} {
-		r := n.do(t, method+grayOfA+"&grayName=east", nil, nil)
-		require.Equal(t, http.StatusNotFound, r.status)
-		require.Contains(t, r.body, "beta tag_blue label_tier=web,zone=a")
-	}
+	r := n.do(t, "GET "+grayOfA+"&grayName=east", nil, nil)
+	require.Equal(t, http.StatusNotFound, r.status)
+	require.Contains(t, r.body, "beta tag_blue label_tier=web,zone=a")
+	n.ok(t, "DELETE "+grayOfA+"&grayName=east") // it stops none of them
 	for _, name := range []string{"beta", "tag_blue", "label_zone=a,tier=web"} {
 		require.Equal(t, "2", result[fieldsV3](t, n, grayOfA+"&grayName="+name).Content)
 		n.ok(t, "DELETE "+grayOfA+"&grayName="+name)

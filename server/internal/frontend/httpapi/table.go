@@ -239,7 +239,10 @@ func (s *Server) table() []group {
 			{"PUT", "config/metadata", access.WriteConfig, s.describeConfig, "Change the description and the tags of a configuration", configV3 + " desc configTags"},
 		}},
 		{formV2, "/nacos/v3/admin/cs/", []route{
-			{"POST", "config/gray", access.WriteConfig, s.publishGray, "Publish a gray release for labels", grayV3 + " content! " + labelRule + " type appName encryptedDataKey casMd5"},
+			{
+				"POST", "config/gray", access.WriteConfig, s.publishGray, "Publish a gray release for labels",
+				grayV3 + " content! " + labelRule + " type appName encryptedDataKey casMd5 changeMessage",
+			},
 			{"GET", "config/gray", access.ReadConfig, s.readGray, "A gray release", grayV3},
 			{"DELETE", "config/gray", access.WriteConfig, s.stopGray, "Stop a gray release", grayV3},
 		}},

@@ -213,6 +213,7 @@ func releaseTable(t *cli.Tool) cli.Table[api.ConfigRelease] {
 		{Header: "DATAID", Cell: func(r api.ConfigRelease) any { return r.DataID }},
 		{Header: "GROUP", Cell: func(r api.ConfigRelease) any { return r.Group }},
 		{Header: "NAME", Cell: func(r api.ConfigRelease) any { return r.Release }},
+		{Header: "GRAYNAME", Wide: true, Cell: func(r api.ConfigRelease) any { return cmp.Or(r.GrayName, "-") }},
 		{Header: "CLIENTS", Cell: func(r api.ConfigRelease) any { return cmp.Or(r.Rule.Addresses, r.Rule.Labels, "tag:"+r.Rule.Tag) }},
 		{Header: "VERSION", Cell: func(r api.ConfigRelease) any { return r.Number }},
 		{Header: "LISTENERS", Cell: func(r api.ConfigRelease) any { return r.Listeners }},

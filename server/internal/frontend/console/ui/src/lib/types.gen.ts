@@ -405,6 +405,7 @@ export interface Config {
   createdMs?: number
   live?: boolean
   broken?: boolean
+  grayName?: string
   batch?: Batch
   approval?: Approval
   release?: string
@@ -584,6 +585,7 @@ export interface ConfigRelease {
   createdMs?: number
   live?: boolean
   broken?: boolean
+  grayName?: string
   batch?: Batch
   approval?: Approval
   release?: string
@@ -683,6 +685,7 @@ export interface ConfigState {
   createdMs?: number
   live?: boolean
   broken?: boolean
+  grayName?: string
   batch?: Batch
   approval?: Approval
   release?: string
@@ -2044,6 +2047,7 @@ export interface UnseenChange {
   createdMs?: number
   live?: boolean
   broken?: boolean
+  grayName?: string
   batch?: Batch
   approval?: Approval
   release?: string

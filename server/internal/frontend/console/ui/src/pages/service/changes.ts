@@ -1,7 +1,7 @@
 import { toast } from '../../kit/toast'
-import { call, Failure } from '../../lib/api'
+import { call, Failure, failureOf } from '../../lib/api'
 import { messages } from '../../lib/i18n'
-import type { DrainResult, Instance, InstanceChange, ServiceName } from '../../lib/types.gen'
+import type { DrainResult, Instance, InstanceChange, InstanceResults, ServiceName } from '../../lib/types.gen'
 import { keyOf, nameOf, written } from './data'
 import { words } from './text'
 import { type Edit, undoOf } from './undo'
@@ -41,8 +41,15 @@ function byCluster<T>(list: Instance[], send: (target: Target) => Promise<T>) {
   return Promise.all([...targets.values()].map(send))
 }
 
+/** Returns the outcomes of a change that has failed for only some instances, and throws any other error. */
+function outcomesOf(error: unknown) {
+  const { items } = failureOf(error).body as Partial<InstanceResults>
+  if (!items) throw error
+  return { items }
+}
+
 async function forAll(list: Instance[], route: 'PATCH instances' | 'DELETE instances', change?: InstanceChange) {
-  const results = await written(byCluster(list, (target) => call(route, target, change)))
+  const results = await written(byCluster(list, (target) => call(route, target, change).catch(outcomesOf)))
   const failed = results.flatMap((r) => r.items ?? []).filter((item) => item.error)
   const [first] = failed
   if (first?.error)

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-OLAY7SRP.js";import"./chunk-NLF3HEFE.js";import"./chunk-J7WTD3C2.js";import"./chunk-2UKH3Q5L.js";import"./chunk-D4INHMVW.js";import"./chunk-JV2NTFV5.js";import"./chunk-UL7X4K5J.js";import"./chunk-VJK6P6YM.js";import"./chunk-K4VRG6FG.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

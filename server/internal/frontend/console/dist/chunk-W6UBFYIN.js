@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-GJP2MK7S.js";import"./chunk-NGMEGA5J.js";import"./chunk-MPICAJXT.js";import"./chunk-RCKG6LOC.js";import"./chunk-7AC5CLNJ.js";import"./chunk-JV2NTFV5.js";import"./chunk-UL7X4K5J.js";import"./chunk-VJK6P6YM.js";import"./chunk-5AXNCD3A.js";import"./chunk-K4VRG6FG.js";import"./app.js";export{o as Replace};
