@@ -33,7 +33,7 @@ func (r *Registry) LocalOverrides(svc naming.ServiceKey) map[naming.InstanceKey]
 
 // ReplaceOverride replaces the weight, enabled and metadata of an override. The instance need not be registered: its
 // override then waits for it, and expires only after the instance has come and gone, or with the service.
-// A change by [naming.ByMigrate] replaces only an imported override.
+// A change by [naming.ByMigrate] replaces only an imported override, which outlasts the service.
 func (r *Registry) ReplaceOverride(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, c naming.Change) error {
 	i := naming.NewInstance(k.IP, k.Port)
 	i.Cluster = k.Cluster

@@ -11,7 +11,8 @@ import (
 )
 
 // The records of a service expire some time after its last instance has gone, except for the settings that somebody has
-// set. An override expires some time after its instance.
+// set. An override expires some time after its instance. An imported override waits until its instance has moved here,
+// however long that takes: the instance would otherwise get traffic that an operator has taken from it.
 //
 // These records are persistent, while ephemeral instances are known only by gossip, so a partitioned or
 // paused node may miss an instance that is back. Therefore every node tracks the absence, but only one that has led the
@@ -33,7 +34,7 @@ func (r *Registry) noteAbsence(c consistency.Change) {
 		}
 	case c.Source == consistency.SourceLive:
 		nodeLost := c.Cause == consistency.CauseNodeLost
-		if r.hasOverride(one) {
+		if r.hasOverride(one) && !r.awaitsMove(one, c.Before) {
 			r.planExpiry(r.absent.begin(one, nodeLost))
 		}
 		if st, _ := r.router.Stat(c.Service); st.Instances == 0 {
@@ -52,9 +53,15 @@ func (r *Registry) overrideChanged(c consistency.Change) {
 	switch {
 	case c.New == nil:
 		r.absent.end(one)
+	case readOverride(c.New).Imported(): // the instance is at the other registry, even if it has just left this one
 	case c.Source == consistency.SourceLive && r.clients.RecentlyLost(c.Service, k) != nil:
 		r.planExpiry(r.absent.begin(one, false))
 	}
+}
+
+// awaitsMove reports whether an imported override has lost only the copy of its instance, which may be on its way here.
+func (r *Registry) awaitsMove(s subject, removed *naming.Instance) bool {
+	return removed != nil && removed.IsCopy() && r.override(s).Imported()
 }
 
 func (r *Registry) hasOverride(s subject) bool {
@@ -135,6 +142,9 @@ func (r *Registry) expiring(a *absence) []consistency.Record {
 	}
 	return slices.DeleteFunc(r.router.Records(a.service, ""), func(c consistency.Record) bool {
 		if c.Collection == consistency.CollectionOverrides {
+			if readOverride(c.Value).Imported() { // it ends only with the absence of its own instance
+				return true
+			}
 			k, _ := naming.ParseInstanceKey(c.Name)
 			own := r.absent.of(subject{a.service, k})
 			return own != nil && own.nodeLost

@@ -48,3 +48,31 @@ func TestImportedOverride_LeavesCopiesAndOperatorsAlone(t *testing.T) {
 		require.Equal(t, map[string]float64{"10.0.0.1": 7}, f.overridden(svc))
 	})
 }
+
+func TestImportedOverride_WaitsForTheMove(t *testing.T) {
+	moving := host("10.0.0.1")
+	copied := copyWithWeight(1)[0]
+	copied.Enabled = false
+	for name, leaves := range map[string]*naming.Instance{
+		"the service is empty": host("10.0.0.2"), "the copy has gone": copied,
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, f *fixture) {
+				ctx := t.Context()
+				svc := service("a")
+				require.NoError(t, f.RegisterBatch(ctx, svc, "first", []*naming.Instance{leaves}))
+				imported := naming.Change{Enabled: new(false), By: naming.ByMigrate}
+				require.NoError(t, f.ReplaceOverride(ctx, svc, moving.Key(), imported))
+				require.NoError(t, f.Deregister(ctx, svc, "first", leaves.Key()))
+				pass(24 * time.Hour)
+				require.NoError(t, f.Register(ctx, svc, "moved", moving))
+				pass(time.Hour)
+				require.Empty(t, f.overridden(svc), "it is disabled")
+
+				require.NoError(t, f.Deregister(ctx, svc, "moved", moving.Key()))
+				pass(time.Hour)
+				require.Zero(t, f.overrides(svc), "it has come and gone")
+			})
+		})
+	}
+}

@@ -30,9 +30,9 @@ would leave a difference. Notices about clients and about data that was added at
 change of users, roles and passwords, and for a removed persistent instance, it prints the command that
 aligns them. It also lists the running instances that Rollcall would refuse.
 
-An instance that is disabled at Nacos, or has the weight 0, stays so when it moves: run the command again
-before such an instance moves. Nacos does not show which metadata an operator has set: name those keys
-with --override-metadata. None of this applies to the copies of a link.
+An instance that is disabled at Nacos, or has the weight 0, stays so when it moves. Nacos does not show
+which metadata an operator has set: name those keys with --override-metadata. None of this applies to the
+copies of a link.
 
 --to also replaces the configurations of Nacos, except those that were changed there: see --replace-config.
 Passwords, secrets of health checks, encrypted configurations, gray releases and drains cannot be copied back.`
