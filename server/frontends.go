@@ -56,6 +56,7 @@ func (n *Node) newGRPC(u *useCases) *grpcapi.Server {
 	cfg.Links = links.NewBoard(u.fanout)
 	cfg.Published, cfg.Closed = n.router.Store(true).Published, u.recipients.Closed
 	cfg.Admission, cfg.Timers, cfg.Restarted = n.admission, u.timers, u.ranBefore
+	cfg.Budget = n.budget
 	cfg.Stagger = stagger.New(u.fanout, func() (string, time.Time) {
 		state := n.persistent.State()
 		return state.LeaderName, state.FirstElected
@@ -110,6 +111,7 @@ func (n *Node) newBackend(u *useCases, f *nacosFrontEnds, d *diagnosis) *adminap
 		Console:       n.consolePlace(),
 		TLS:           u.tls,
 		Metrics:       promhttp.HandlerFor(n.metrics, promhttp.HandlerOpts{}),
+		Memory:        nodeMemory(),
 		Version:       n.version,
 		Log:           n.log.With("component", "http"),
 	}
@@ -126,6 +128,7 @@ func (n *Node) newWebServers(u *useCases, nacosAPI web.FrontEnd, backend *admina
 	}
 	cfg := web.Config{ShutdownTimeout: n.cfg.ShutdownTimeout / 2, TLS: tls, ContextPath: n.cfg.contextPath(), Proxies: n.cfg.proxies()}
 	cfg.Timers = u.timers
+	cfg.Budget = n.budget
 	cfg.ClientAddressHeader, cfg.RequireProxyProtocol = n.cfg.ClientAddressHeader, n.cfg.ProxyProtocol == proxyRequire
 	frontEnds := []web.FrontEnd{nacosAPI, ownAPI}
 	if n.cfg.consoleOnMainPort() {

@@ -42,6 +42,7 @@ type Node struct {
 	console    net.Listener // may be http; nil: the console is off
 
 	admission   *admission.Queue
+	budget      *admission.Budget
 	persistent  *raftstore.Store
 	router      *consistency.Router
 	guard       *access.Guard

@@ -28,10 +28,10 @@ var ErrTooLarge = fmt.Errorf("%w: the upload has more than %d bytes. "+
 
 const (
 	maxImports  = 2               // of a front end, at a time
-	busyTimeout = 5 * time.Second // for memory or a slot
+	busyTimeout = 5 * time.Second // for a slot
 )
 
-// ErrBusy refuses an upload that finds no memory or no slot. It is a [consistency.ErrNotReady].
+// ErrBusy refuses an upload that finds no slot. It is a [consistency.ErrNotReady].
 var ErrBusy error = busy{}
 
 type busy struct{}
@@ -41,15 +41,12 @@ func (busy) Error() string {
 }
 func (busy) Unwrap() error { return consistency.ErrNotReady }
 
-// Uploads bounds the bytes of the zips that a front end has in memory, and the number that it imports. An upload
-// takes memory as its bytes arrive and a slot only when it is complete, so a slow client holds no more than it
-// has sent. Use [NewUploads].
-type Uploads struct{ memory, slots *semaphore.Weighted }
+// Uploads bounds the number of zips that a front end unpacks and imports, and so their CPU time. An upload takes a
+// slot only when it is complete. The front end reserves its memory. Use [NewUploads].
+type Uploads struct{ slots *semaphore.Weighted }
 
-// NewUploads returns the limits for two zips of the largest size.
-func NewUploads() *Uploads {
-	return &Uploads{semaphore.NewWeighted(maxImports * MaxUpload), semaphore.NewWeighted(maxImports)}
-}
+// NewUploads returns the limit for two imports.
+func NewUploads() *Uploads { return &Uploads{semaphore.NewWeighted(maxImports)} }
 
 // Begin starts an upload. Call Receive, then Open, and Close when the import has ended.
 func (u *Uploads) Begin() *Upload { return &Upload{limits: u} }
@@ -57,28 +54,20 @@ func (u *Uploads) Begin() *Upload { return &Upload{limits: u} }
 // Upload is the zip of one request.
 type Upload struct {
 	limits *Uploads
-	zip    []byte // counts against the memory
-	opened bool   // it has a slot
+	zip    []byte
+	opened bool // it has a slot
 }
 
-// Receive reads the zip into memory. It fails with [ErrBusy], or with an error of package bundle.
-func (u *Upload) Receive(ctx context.Context, r io.Reader) error {
-	chunk := make([]byte, 32<<10)
-	for {
-		n, err := r.Read(chunk)
-		switch {
-		case err != nil && err != io.EOF: // a wrapped one reports a truncated body
-			return fmt.Errorf("%w: the upload is incomplete (%w). Send it again", bundle.ErrUnreadable, err)
-		case len(u.zip)+n > MaxUpload:
-			return ErrTooLarge
-		case !acquire(ctx, u.limits.memory, n):
-			return ErrBusy
-		}
-		u.zip = append(u.zip, chunk[:n]...)
-		if err != nil {
-			return nil //nolint:nilerr // the end of the zip
-		}
+// Receive reads the zip into memory. It fails with an error of package bundle.
+func (u *Upload) Receive(r io.Reader) (err error) {
+	u.zip, err = io.ReadAll(io.LimitReader(r, MaxUpload+1))
+	switch {
+	case err != nil:
+		return fmt.Errorf("%w: the upload is incomplete (%w). Send it again", bundle.ErrUnreadable, err)
+	case len(u.zip) > MaxUpload:
+		return ErrTooLarge
 	}
+	return nil
 }
 
 // Open takes a slot and checks the zip. It fails with [ErrBusy], or with an error of package bundle.
@@ -87,7 +76,9 @@ func (u *Upload) Open(ctx context.Context, o bundle.Options) (*bundle.Bundle, er
 }
 
 func (u *Upload) open(ctx context.Context, o bundle.Options, read func(io.ReaderAt, int64, bundle.Options) (*bundle.Bundle, error)) (*bundle.Bundle, error) {
-	u.opened = acquire(ctx, u.limits.slots, 1)
+	waiting, cancel := context.WithTimeout(ctx, busyTimeout)
+	defer cancel()
+	u.opened = u.limits.slots.Acquire(waiting, 1) == nil
 	switch {
 	case !u.opened:
 		return nil, ErrBusy
@@ -138,17 +129,10 @@ func (r interruptible) ReadAt(p []byte, offset int64) (int, error) {
 	return r.in.ReadAt(p, offset)
 }
 
-// Close releases the memory and the slot.
+// Close releases the slot.
 func (u *Upload) Close() {
-	u.limits.memory.Release(int64(len(u.zip)))
 	if u.opened {
 		u.limits.slots.Release(1)
 	}
 	u.zip, u.opened = nil, false
-}
-
-func acquire(ctx context.Context, from *semaphore.Weighted, n int) bool {
-	ctx, cancel := context.WithTimeout(ctx, busyTimeout)
-	defer cancel()
-	return n == 0 || from.Acquire(ctx, int64(n)) == nil
 }

@@ -25,7 +25,7 @@ func send(t *testing.T, u *Upload) error {
 	_, err = io.WriteString(content, "text")
 	require.NoError(t, err)
 	require.NoError(t, w.Close())
-	if err := u.Receive(t.Context(), &file); err != nil {
+	if err := u.Receive(&file); err != nil {
 		return err
 	}
 	_, err = u.Open(t.Context(), bundle.Options{})
@@ -38,7 +38,7 @@ func TestUploads_StalledOnesBlockNobody(t *testing.T) {
 		for range 10 {
 			body, client := io.Pipe()
 			defer func() { _ = client.Close() }()
-			go func() { _ = uploads.Begin().Receive(t.Context(), body) }()
+			go func() { _ = uploads.Begin().Receive(body) }()
 			_, err := io.WriteString(client, "PK")
 			require.NoError(t, err)
 		}
@@ -46,7 +46,7 @@ func TestUploads_StalledOnesBlockNobody(t *testing.T) {
 	})
 }
 
-func TestUploads_WaitForASlotOrForMemoryEnds(t *testing.T) {
+func TestUploads_WaitForASlotEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		uploads := NewUploads()
 		first, second, third := uploads.Begin(), uploads.Begin(), uploads.Begin()
@@ -56,10 +56,6 @@ func TestUploads_WaitForASlotOrForMemoryEnds(t *testing.T) {
 		third.Close()
 		first.Close()
 		second.Close()
-
-		require.True(t, uploads.memory.TryAcquire(maxImports*MaxUpload), "all memory is free again")
-		require.ErrorIs(t, send(t, uploads.Begin()), ErrBusy)
-		uploads.memory.Release(maxImports * MaxUpload)
 		require.NoError(t, send(t, uploads.Begin()))
 	})
 }
@@ -76,7 +72,7 @@ func TestUpload_CostFollowsItsSize_AndEndsWithItsCaller(t *testing.T) {
 		}
 		require.NoError(t, w.Close())
 		u := NewUploads().Begin()
-		require.NoError(t, u.Receive(ctx, &file))
+		require.NoError(t, u.Receive(&file))
 		return u.Open(ctx, bundle.Options{})
 	}
 	for extension, unit := range map[string]string{".yaml": "a,", ".toml": "1,", ".xml": "<a="} {

@@ -39,7 +39,8 @@ func importConfigs(q *request, query api.ImportQuery, uploads *transfer.Uploads)
 	change.Cluster, change.Manual = q.clusterID(), web.FromConsole(q.Request)
 	upload := uploads.Begin()
 	defer upload.Close()
-	if err := upload.Receive(q.Context(), web.LongBody(q.w, q.Request, time.Now().Add(uploadTimeout))); err != nil {
+	web.Expect(q.Request, web.Size{Limit: transfer.MaxUpload, Upload: true}, true)
+	if err := upload.Receive(web.LongBody(q.w, q.Request, time.Now().Add(uploadTimeout))); err != nil {
 		return api.Imported{}, refusedBody(err)
 	}
 	tx, err := q.current()

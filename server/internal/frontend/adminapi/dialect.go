@@ -56,6 +56,7 @@ func call[Q, B, R any](
 				if err := q.readQuery(r.Parameters, reflect.ValueOf(&query).Elem()); err != nil {
 					return err
 				}
+				web.Expect(q.Request, web.Size{Limit: limit}, permission != access.Open)
 				if err := q.readBody(r.Body, limit, &body); err != nil {
 					return err
 				}

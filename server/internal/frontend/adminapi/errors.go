@@ -183,6 +183,9 @@ func classify(err error) (code api.Code, hint string) {
 		code, hint = api.CodeLimit, "send less in one request"
 	case byPort && whole.Status == http.StatusUnsupportedMediaType:
 		code, hint = api.CodeInvalid, api.HintInvalid
+	case byPort && whole.Status == http.StatusServiceUnavailable:
+		code = api.CodeUnavailable
+		hint = "try again, or ask another node"
 	case byPort:
 		code, hint = api.CodeForbidden, "call the node directly, at the address and with the scheme that it serves"
 	case is(appconfig.ErrMissing), fault(naming.FaultServiceUnknown, naming.FaultInstanceUnknown, naming.FaultResourceUnknown, naming.FaultCatalogUnknown, naming.FaultNamespaceUnknown):

@@ -86,8 +86,10 @@ func (q *request) readForm(g *gate, in input, permission access.Permission) (err
 	case in != inForm:
 		q.Params, err = web.ParseQuery(q.Request)
 	case permission == access.WriteConfig:
+		web.ExpectForm(q.Request, web.Size{Limit: web.MaxConfigForm}, g.Knows)
 		q.Params, err = web.ParseConfig(q.Request, g.Knows)
 	default:
+		web.ExpectForm(q.Request, web.Size{Limit: web.MaxForm}, g.Knows)
 		q.Params, err = web.Parse(q.Request, nil)
 	}
 	return err

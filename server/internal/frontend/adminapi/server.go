@@ -65,6 +65,7 @@ type Backend struct {
 	CA            *rotation.CA
 	TLS           *access.TLS  // nil: plain text only
 	Metrics       http.Handler // for Prometheus
+	Memory        int64        // of the node in bytes; 0: unknown
 	Version       string       // of Rollcall
 	Log           *problem.Reporter
 }

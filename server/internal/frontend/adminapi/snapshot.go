@@ -54,6 +54,19 @@ func (d download) Write(p []byte) (int, error) {
 	return d.w.Write(p)
 }
 
+// backupLimit returns the size of the largest backup that a node with this memory accepts, and the error for more.
+func backupLimit(memory int64) (limit int64, tooLarge error) {
+	const copies = 3 // a restore holds the backup decoded, encoded again, and as the new data
+	limit = maxSnapshot
+	advice := ""
+	if memory > 0 && memory/copies < limit {
+		limit = memory / copies
+		advice = ", a third of this node's memory: give the nodes more memory, or raise GOMEMLIMIT"
+	}
+	text := fmt.Sprintf("the backup is larger than %d bytes%s", limit, advice)
+	return limit, &naming.InvalidError{Fault: naming.FaultValue, Field: "body", Text: text}
+}
+
 // restoreSnapshot replaces all persistent data by the body; with dryRun it reports what would
 // change.
 func restoreSnapshot(q *request, query endpoint.RestoreQuery) (api.Restored, error) {
@@ -61,18 +74,24 @@ func restoreSnapshot(q *request, query endpoint.RestoreQuery) (api.Restored, err
 	for _, secrets := range q.Header.Values(api.BackupSecretHeader) {
 		options.SecretFile = append(options.SecretFile, strings.ReplaceAll(secrets, ",", "\n")+"\n"...)
 	}
+	limit, tooLarge := backupLimit(q.Backend.Memory)
+	if q.ContentLength > limit {
+		return api.Restored{}, tooLarge
+	}
+	web.Expect(q.Request, web.Size{Limit: limit, Upload: true}, true)
 	end := time.Now().Add(uploadTimeout)
 	if err := http.NewResponseController(q.w).SetWriteDeadline(end.Add(restoreTimeout)); err != nil {
 		q.Backend.Log.Debug("extend the deadline", "err", err)
 	}
 	began := time.Now()
-	restored, err := q.Backend.Operator.Restore(q.Context(), http.MaxBytesReader(q.w, web.LongBody(q.w, q.Request, end), maxSnapshot), options)
+	body := http.MaxBytesReader(q.w, web.LongBody(q.w, q.Request, end), limit)
+	restored, err := q.Backend.Operator.Restore(q.Context(), body, options)
 	// The snapshot of another cluster keeps the users if it is restored again, but a node may still lack the first restore.
 	if err == nil && !query.DryRun && (!restored.KeepsAccess || restored.Foreign) { // the other nodes apply it about as fast
 		restored.Lacking = access.AwaitRemoval(q.Context(), q.Backend.Operator, min(time.Since(began), restoreTimeout/4))
 	}
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
-		err = &naming.InvalidError{Fault: naming.FaultValue, Field: "body", Text: fmt.Sprintf("the backup is larger than %d bytes", maxSnapshot)}
+		err = tooLarge
 	}
 	if errors.Is(err, web.ErrStalled) {
 		err = &naming.InvalidError{Fault: naming.FaultValue, Field: "body", Text: "the backup is incomplete, and nothing was restored: " + web.ErrStalled.Error()}

@@ -119,6 +119,7 @@ func (q *request) decodeWait(text string, state any) error {
 // waitContext gives the request the time for a wait. The context ends when this node shuts down, so that the
 // caller gets an incomplete result.
 func (q *request) waitContext(timeout time.Duration) (context.Context, context.CancelFunc) {
+	web.Idle(q.Request)
 	// A writer without deadlines needs no extension.
 	_ = http.NewResponseController(q.w).SetWriteDeadline(time.Now().Add(timeout + time.Minute))
 	ctx, cancel := context.WithCancel(q.Context())

@@ -24,6 +24,9 @@ func (s *Server) answerInTurn(ctx context.Context, c *call) *wire.Payload {
 		return nil
 	}
 	writes := c.permission == access.Publish || c.permission == access.WriteConfig
+	if writes {
+		c.begunWrites.Add(1)
+	}
 	if writes && s.cfg.Timers.HasBacklog() {
 		arrival = s.cfg.Timers.AwaitBacklog(caller)
 	}

@@ -53,6 +53,8 @@ type conn struct {
 	writes    writeOrder
 	grants
 
+	begunWrites atomic.Uint32 // see [receiver.reserve]
+
 	question atomic.Pointer[question] // see [Server.Ask]
 
 	restoreReset sync.Once   // see resetAfterRestore
@@ -426,11 +428,15 @@ func (c *conn) closeStalled() {
 
 // read handles the client's messages until the stream ends.
 func (c *conn) read(ss grpc.ServerStream, began time.Time) {
+	in := newReceiver(ss.Context(), c)
+	defer in.release()
 	var ack wire.Ack
-	for p := new(wire.Payload); ; *p, ack = (wire.Payload{}), (wire.Ack{}) {
-		if err := ss.RecvMsg(p); err != nil {
+	for p := &in.payload; ; in.release() {
+		if err := in.next(ss.Context()); err != nil {
+			in.endStream(err)
 			return
 		}
+		ack = wire.Ack{}
 		c.touch()
 		if p.Type == wire.TypeConnectionSetup {
 			c.aside(func() { c.handleSetup(p) })

@@ -53,6 +53,11 @@
 // the next request begins. A persistent write delays only later writes to the same subject (order.go), so that nothing
 // else waits for Raft.
 //
+// # Memory
+//
+// The server reads the size of a message first, and reserves its memory from the node's budget (receive.go). Flow
+// control holds the rest back meanwhile, so other calls of the connection continue.
+//
 // # Gray releases
 //
 // The setup of a connection decides which gray releases of configurations match it: the address that the

@@ -2,7 +2,6 @@ package grpcapi
 
 import (
 	"context"
-	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -104,14 +103,4 @@ func (precompressed) Type() string { return gzip.Name }
 func (precompressed) Do(w io.Writer, p []byte) error {
 	_, err := w.Write(p)
 	return err
-}
-
-// plainRequests refuses compressed requests. No SDK sends them, and they would multiply the memory
-// that a caller can take before its login is checked.
-type plainRequests struct{}
-
-func (plainRequests) Type() string { return gzip.Name }
-
-func (plainRequests) Do(io.Reader) ([]byte, error) {
-	return nil, errors.New("compressed requests are not supported: send them without grpc-encoding")
 }

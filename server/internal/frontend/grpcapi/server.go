@@ -70,6 +70,7 @@ type Config struct {
 	Links     *links.Board   // nil: links do not learn of each other
 
 	Admission *admission.Queue  // nil: nothing waits
+	Budget    *admission.Budget // nil: messages reserve no memory
 	Timers    *timers.Wheel     // nil: pauses of the process go unnoticed
 	Stagger   *stagger.Schedule // nil: connections are not spaced after an outage
 
@@ -88,13 +89,6 @@ type Config struct {
 	FuzzyPatterns       int // different patterns of fuzzy watches on this node, for services and for configurations each
 	FuzzyMatches        int // names that a fuzzy watch reports
 }
-
-// maxMessage is the largest request, in bytes (grpc.md 1.4).
-const maxMessage = 10 << 20
-
-// window is the flow control window for requests, in bytes. It is fixed, because the library
-// sizes a dynamic one with a ping after nearly every request.
-const window = 1 << 20
 
 // Server is the front end. Use [New].
 type Server struct {
@@ -158,10 +152,8 @@ func New(cfg Config, l net.Listener, gate *access.Gate[Backend], clients Clients
 	s.grpc = grpc.NewServer(
 		grpc.Creds(transport{s}),
 		grpc.ForceServerCodecV2(wire.Codec{}),
-		grpc.MaxRecvMsgSize(maxMessage),
-		grpc.RPCDecompressor(plainRequests{}), //nolint:staticcheck // its replacement applies to the whole process
-		grpc.StaticStreamWindowSize(window),
-		grpc.StaticConnWindowSize(window),
+		grpc.StaticStreamWindowSize(callWindow),
+		grpc.StaticConnWindowSize(connWindow),
 		grpc.MaxHeaderListSize(maxHeader),
 		grpc.MaxConcurrentStreams(maxStreams),
 		grpc.ConnectionTimeout(setupTimeout),

@@ -18,6 +18,7 @@ import (
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/frontend/nacos"
+	"rollcall/server/internal/request/admission"
 	"rollcall/server/internal/request/agent"
 	"rollcall/server/internal/request/panics"
 )
@@ -113,7 +114,9 @@ func growStack(index int) byte {
 // order (grpc.md 2.7), then calls the handler.
 //
 //nolint:revive // the library decides the order of the parameters
-func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grpc.UnaryServerInterceptor) (out any, err error) {
+func (s *Server) unary(
+	_ any, ctx context.Context, _ func(any) error, _ grpc.UnaryServerInterceptor,
+) (out any, err error) {
 	defer func() { // for the work before and after the gate
 		if fault := recover(); fault != nil {
 			panics.Log(s.log, panics.Recovered(fault))
@@ -121,14 +124,21 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 		}
 	}()
 	growStack(0)
-	p := new(wire.Payload)
-	if err := decode(p); err != nil {
-		return nil, err
-	}
 	c, err := connOf(ctx)
 	if err != nil {
 		return nil, err
 	}
+	in := newReceiver(ctx, c)
+	defer func() { in.reservation.Release() }()
+	switch err := in.only(ctx); {
+	case errors.Is(err, admission.ErrNoMemory):
+		c.touch()
+		// SDKs repeat a request after this answer. After the status Unavailable they would also reconnect.
+		return wire.ErrorAnswer(500, 500, err.Error()), nil
+	case err != nil:
+		return nil, err
+	}
+	p := &in.payload
 	if c.unwanted(ctx) {
 		_ = c.raw.Close() // as if the port were closed
 		return nil, errGone

@@ -24,7 +24,7 @@ func (s *Server) importConfigs(q *request) (any, error) {
 	defer upload.Close()
 	err := q.ReadUpload(q.Request, transfer.MaxUpload, func(file io.Reader) error {
 		received = true
-		return q.zipFailure(upload.Receive(q.Context(), file))
+		return q.zipFailure(upload.Receive(file))
 	})
 	if err != nil {
 		return nil, err

@@ -113,6 +113,7 @@ func (s *Server) listenConfigs(q *request) (any, error) {
 		return answer{http.StatusOK, jsonText, nil}, nil
 	}
 	if len(changed) == 0 && q.Header.Get("Long-Pulling-Timeout-No-Hangup") != "true" {
+		web.Idle(q.Request)
 		end := time.NewTimer(min(max(time.Duration(ms)*time.Millisecond-pollMargin, shortestPoll), longestPoll))
 		defer end.Stop()
 		for waiting := true; waiting && len(changed) == 0; {

@@ -59,9 +59,23 @@ func (s *Server) transfersV3(export, cloneNamespaces string) []route {
 
 func (e *entry) clones() bool { return strings.HasSuffix(e.path, "clone") }
 
+// bodySize returns the largest body that parse or the handler reads.
+func (q *request) bodySize() web.Size {
+	mayImport := q.URL.Path == transferV1 || strings.HasSuffix(q.entry.path, "import")
+	switch {
+	case q.entry.permission != access.WriteConfig:
+		return web.Size{Limit: web.MaxForm}
+	case mayImport && web.IsMultipart(q.Request):
+		return web.Size{Limit: transfer.MaxUpload + web.MaxForm, Upload: true}
+	default:
+		return web.Size{Limit: web.MaxConfigForm}
+	}
+}
+
 // parse reads the parameters of a request. It leaves the body of an import or a clone to the handler, and
 // replaces the entry if a parameter selects a transfer of v1.
 func (s *Server) parse(q *request) (p params, err error) {
+	web.ExpectForm(q.Request, q.bodySize(), s.gate.Knows)
 	call := q.entry.path
 	if q.URL.Path == transferV1 {
 		if call, err = s.selectTransfer(q); err != nil {

@@ -9,6 +9,11 @@
 // Query and form are one set of parameters, in which the query wins. Malformed escapes and invalid
 // text are refused, except in the forms that official SDKs send unescaped: see [Parse].
 //
+// # Memory
+//
+// A body that is not small reserves its memory from the node's budget when it is first read. A handler declares its
+// limit with [Expect]. The router answers a refusal of the budget itself, with 503 (reserve.go).
+//
 // # Proxies
 //
 // A trusted proxy gives the address of a client by the PROXY protocol (proxyconn.go), or else in a header

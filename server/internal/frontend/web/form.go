@@ -24,8 +24,8 @@ const (
 	// SmallForm is the size up to which the buffer is allocated by the declared length.
 	SmallForm = 4 << 10
 	MaxForm   = 2 << 20
-	// maxConfigForm holds a content of MaxForm bytes with every byte escaped, and the other parameters.
-	maxConfigForm = 7 << 20
+	// MaxConfigForm holds a content of MaxForm bytes with every byte escaped, and the other parameters.
+	MaxConfigForm = 7 << 20
 )
 
 // maxFields limits the names of a form and the parts of a multipart form. Even an empty part costs memory.
@@ -37,7 +37,7 @@ const (
 )
 
 // Parse merges the query and a form body; only [Params.List] reads more than the first value of a name.
-// A body may have MaxForm bytes, or maxConfigForm if larger is not nil and accepts the parameters at its beginning.
+// A body may have MaxForm bytes, or MaxConfigForm if larger is not nil and accepts the parameters at its beginning.
 func Parse(r *http.Request, larger func(Params) bool) (Params, error) {
 	p := make(Params, 8)
 	// The Go SDK of Nacos escapes neither the bodies of PUT nor, in version 1, queries (protocol/http.md 1.2).
@@ -66,7 +66,7 @@ func Parse(r *http.Request, larger func(Params) bool) (Params, error) {
 // ParseConfig is Parse for a request that writes a configuration. Only a known caller may send a body
 // of more than MaxForm bytes: strangers must not make the node hold more.
 func ParseConfig(r *http.Request, knows func(context.Context, access.Credentials) bool) (Params, error) {
-	p, err := Parse(r, func(first Params) bool { return knows(r.Context(), Credentials(r, first, false)) })
+	p, err := Parse(r, func(first Params) bool { return knowsSender(r, first, knows) })
 	if size := len(p["content"]); size > MaxForm {
 		return nil, NewError(http.StatusRequestEntityTooLarge, "The parameter content has "+strconv.Itoa(size)+" bytes: the limit is "+strconv.Itoa(MaxForm)+". Divide it into several configurations.")
 	}
@@ -95,9 +95,9 @@ func (p Params) addBody(r *http.Request, add func(Params, []byte) error, larger 
 			return tooLarge(MaxForm, " A larger one needs credentials in a header, in the query or before the parameter content.")
 		}
 		rest := bytes.NewBuffer(body)
-		_, err = rest.ReadFrom(io.LimitReader(r.Body, maxConfigForm-MaxForm))
-		if body = rest.Bytes(); len(body) > maxConfigForm {
-			return tooLarge(maxConfigForm, " Divide the parameter content into several configurations.")
+		_, err = rest.ReadFrom(io.LimitReader(r.Body, MaxConfigForm-MaxForm))
+		if body = rest.Bytes(); len(body) > MaxConfigForm {
+			return tooLarge(MaxConfigForm, " Divide the parameter content into several configurations.")
 		}
 	}
 	if err != nil {

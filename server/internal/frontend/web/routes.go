@@ -10,6 +10,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/server/internal/access"
+	"rollcall/server/internal/request/admission"
 	"rollcall/server/internal/service/timers"
 )
 
@@ -46,6 +47,7 @@ type router struct {
 	refusals  *access.Refusals
 	context   ContextPath
 	timers    *timers.Wheel
+	budget    *admission.Budget
 }
 
 // newRouter panics for a route without a permission, and for two with the same method and path.
@@ -107,22 +109,42 @@ func (t *router) byMethod(routes map[string]*Route) http.HandlerFunc {
 		if len(r.TransferEncoding) > 0 { // a proxy may see another end of the body
 			w.Header().Set("Connection", "close")
 		}
-		refusal := t.check(w, r, route)
-		if refusal == nil {
-			r, refusal = t.dropAbandoned(r, route)
+		if mayBeLarge(r) {
+			t.serveReserved(w, r, route)
+			return
 		}
-		switch {
-		case refusal == nil:
-			route.Serve(w, r)
-		case route.Refuse != nil:
-			route.Refuse(w, refusal)
-		default:
-			if route.ErrorHeader != "" {
-				w.Header().Set(route.ErrorHeader, "code="+string(api.CodeForbidden))
-			}
-			refusal.Write(w, r)
-		}
+		t.serve(w, r, route)
 	}
+}
+
+func (t *router) serve(w http.ResponseWriter, r *http.Request, route *Route) {
+	refusal := t.check(w, r, route)
+	if refusal == nil {
+		r, refusal = t.dropAbandoned(r, route)
+	}
+	switch body := reservedOf(r); {
+	case refusal != nil:
+		route.refuse(w, r, refusal)
+	case body != nil && body.refusal != nil: // when it was read ahead; a handler that reads no body would not notice
+	default:
+		route.Serve(w, r)
+	}
+}
+
+// refuse answers a request instead of Serve.
+func (route *Route) refuse(w http.ResponseWriter, r *http.Request, refusal *Error) {
+	if route.Refuse != nil {
+		route.Refuse(w, refusal)
+		return
+	}
+	code := api.CodeForbidden
+	if refusal.Status == http.StatusServiceUnavailable {
+		code = api.CodeUnavailable
+	}
+	if route.ErrorHeader != "" {
+		w.Header().Set(route.ErrorHeader, "code="+string(code))
+	}
+	refusal.Write(w, r)
 }
 
 // check refuses plain text on a port with TLS, except for the state of the node, which is no secret.

@@ -11,14 +11,16 @@ import (
 
 	"rollcall/internal/problem"
 	"rollcall/server/internal/access"
+	"rollcall/server/internal/request/admission"
 	"rollcall/server/internal/service/timers"
 )
 
 // Config configures a Server.
 type Config struct {
-	ShutdownTimeout time.Duration // how long Close waits for running requests
-	TLS             *access.TLS   // nil: plain text only
-	Timers          *timers.Wheel // nil: pauses of the process go unnoticed
+	ShutdownTimeout time.Duration     // how long Close waits for running requests
+	TLS             *access.TLS       // nil: plain text only
+	Timers          *timers.Wheel     // nil: pauses of the process go unnoticed
+	Budget          *admission.Budget // nil: bodies reserve no memory
 	ContextPath     ContextPath
 	Proxies         access.Proxies // may name the client of a request
 	// ClientAddressHeader is the one header in which they do; empty: X-Forwarded-For, then X-Real-IP.
@@ -50,6 +52,7 @@ type (
 func New(cfg Config, l net.Listener, log *problem.Reporter, frontEnds ...FrontEnd) *Server {
 	s := &Server{cfg: cfg, router: newRouter(frontEnds, access.NewRefusals(log)), log: log, callers: access.NewAddresses(), closingCh: make(chan struct{})}
 	s.router.context, s.router.timers = cfg.ContextPath, cfg.Timers
+	s.router.budget = cfg.Budget
 	s.cfg.ClientAddressHeader = http.CanonicalHeaderKey(cfg.ClientAddressHeader)
 	s.listener = proxyListener{l, s}
 	if cfg.TLS != nil {

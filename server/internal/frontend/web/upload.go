@@ -23,6 +23,9 @@ func boundaryOf(r *http.Request) string {
 	return ""
 }
 
+// IsMultipart reports whether the body is a multipart form, which may have an upload.
+func IsMultipart(r *http.Request) bool { return boundaryOf(r) != "" }
+
 // peekForm returns what readForm reads, and leaves the whole body to the next reader.
 func peekForm(r *http.Request) ([]byte, error) {
 	first, err := readForm(r)
@@ -68,7 +71,7 @@ func ParseUpload(r *http.Request, knows func(context.Context, access.Credentials
 	switch {
 	case len(first) <= MaxForm && err != nil: // a longer body is incomplete here
 		return nil, err
-	case len(first) > MaxForm && !knows(r.Context(), Credentials(r, p, false)):
+	case len(first) > MaxForm && !knowsSender(r, p, knows):
 		return nil, tooLarge(MaxForm, " A larger one needs credentials in a header, in the query or before the part file.")
 	}
 	return p, p.decode("", "")

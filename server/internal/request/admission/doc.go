@@ -1,5 +1,5 @@
-// Package admission makes clients wait while a node is short of CPU time. It refuses nobody, because every kind of
-// refusal makes some SDK drop a registration, fail its start, or repeat its requests in a loop.
+// Package admission makes clients wait while a node is short of CPU time or of memory. For CPU time it refuses nobody,
+// because every kind of refusal makes some SDK drop a registration, fail its start, or repeat its requests in a loop.
 //
 // # Rounds
 //
@@ -22,6 +22,14 @@
 //   - Pushes of changes get a fifth of a busy node. The changes that arrive meanwhile are merged.
 //
 // Each kind has a guaranteed share, so every wait ends.
+//
+// # Memory
+//
+// A request of more than [FreeBytes] reserves its estimated cost from the [Budget] before it is read, and is refused if
+// that takes too long. It reserves all at once, because many half-read requests would wait for each other. So a sender
+// must keep a pace while others wait ([Reservation.Receive]).
+//
+// The budget has three pools, so that neither uploads nor callers without credentials delay a batch of registrations.
 //
 // # Decisions
 //
