@@ -24,6 +24,9 @@ const (
 	DefaultMetadataLimit = 1024
 )
 
+// maxClusters bounds a list of clusters, which each push to its subscriber repeats.
+const maxClusters = 10_000
+
 // badValue returns the error for a value that breaks a rule. must completes the sentence "it must".
 func badValue(fault Fault, rule Rule, field, value, must string) *InvalidError {
 	predicate := fmt.Sprintf("is %q: it must %s", Clip(value), must)
@@ -49,6 +52,15 @@ func tooLong(field string, length, limit int) error {
 	predicate := fmt.Sprintf("has %d characters: the limit is %d. Shorten it", length, limit)
 	return &InvalidError{
 		Fault: FaultParam, Field: field, Rule: RuleLength, Detail: strconv.Itoa(limit), Text: label(field) + " " + predicate, Predicate: predicate,
+	}
+}
+
+// TooMany returns the error for a list or a map of a request that has more items than its limit.
+func TooMany(field string, count int, items string, limit int) *InvalidError {
+	predicate := fmt.Sprintf("has %d %s: the limit is %d. Send fewer in one request", count, items, limit)
+	return &InvalidError{
+		Fault: FaultValue, Field: field, Rule: RuleCount, Detail: strconv.Itoa(limit),
+		Text: label(field) + " " + predicate, Predicate: predicate,
 	}
 }
 
@@ -101,10 +113,13 @@ func CheckKey(k ServiceKey) error {
 }
 
 // CheckClusters validates a comma separated list of clusters: names of letters, digits, _ and -, at
-// most 64 each. A blank list is valid.
+// most 64 each, and at most 10,000 names. A blank list is valid.
 func CheckClusters(list string) error {
 	if strings.TrimSpace(list) == "" {
 		return nil
+	}
+	if count := strings.Count(list, ",") + 1; count > maxClusters {
+		return TooMany("clusters", count, "names", maxClusters)
 	}
 	for name := range strings.SplitSeq(list, ",") {
 		if err := checkCluster(name); err != nil {

@@ -17,6 +17,12 @@ import (
 // AnyPort is the port of an [Address] that names a whole host.
 const AnyPort = -1
 
+// The limits of a selector. Each instance is compared with all its parts.
+const (
+	maxRequirements  = 100
+	maxSelectorBytes = 64 << 10
+)
+
 const withPort = "be IP:PORT, such as 10.0.0.7:8080 or [fd00::7]:8080"
 
 // Address is a host with or without a port.
@@ -103,7 +109,7 @@ type Filter struct {
 	Addresses []Address
 
 	indexed  map[Address]bool // the canonical Addresses, if there are several
-	clusters []string
+	clusters map[string]bool
 	state    string
 	selector []requirement
 }
@@ -122,16 +128,39 @@ func Parse(q api.InstanceFilter) (f Filter, err error) {
 			f.indexed[a.canonical()] = true
 		}
 	}
-	if f.selector, err = parseList("selector", q.Selector, parseRequirement); err != nil {
+	if f.selector, err = parseSelector(q.Selector); err != nil {
 		return f, err
 	}
-	f.clusters, err = parseList("cluster", q.Cluster, func(name string) (string, error) {
+	f.clusters, err = parseClusters(q.Cluster)
+	return f, err
+}
+
+func parseSelector(text string) ([]requirement, error) {
+	if parts := strings.Count(text, ",") + 1; parts > maxRequirements {
+		return nil, naming.TooMany("selector", parts, "parts", maxRequirements)
+	}
+	if len(text) > maxSelectorBytes {
+		return nil, invalid("selector", text, fmt.Sprintf("have at most %d bytes", maxSelectorBytes))
+	}
+	return parseList("selector", text, parseRequirement)
+}
+
+// parseClusters returns the set of the names in a list; nil for an empty text.
+func parseClusters(text string) (map[string]bool, error) {
+	names, err := parseList("cluster", text, func(name string) (string, error) {
 		if name == "" {
-			return "", invalid("cluster", q.Cluster, "be the name of a cluster, or several with commas")
+			return "", invalid("cluster", text, "be the name of a cluster, or several with commas")
 		}
 		return name, naming.CheckClusters(name)
 	})
-	return f, err
+	if len(names) == 0 {
+		return nil, err
+	}
+	set := make(map[string]bool, len(names))
+	for _, name := range names {
+		set[name] = true
+	}
+	return set, nil
 }
 
 func parseList[T any](field, text string, parse func(string) (T, error)) (out []T, err error) {
@@ -176,7 +205,7 @@ func (f Filter) ReadsOverrides() bool { return f.state != "" || f.selector != ni
 // MatchesValues is the rest of [Filter.Matches]. It reads only the cluster, the state, the metadata, and whether there is
 // an override.
 func (f Filter) MatchesValues(i *api.Instance) bool {
-	return (f.clusters == nil || slices.Contains(f.clusters, i.Cluster)) &&
+	return (f.clusters == nil || f.clusters[i.Cluster]) &&
 		(f.state == "" || f.state == i.State || f.state == "overridden" && i.Override != nil) &&
 		!slices.ContainsFunc(f.selector, func(r requirement) bool { return !r.matches(i.Metadata) })
 }

@@ -69,7 +69,7 @@ func (d zipDownload) Write(p []byte) (int, error) {
 // selectConfigs returns the sorted keys of a selection, at least one, which the caller may read.
 func (q *request) selectConfigs(s api.ConfigSelection) ([]naming.ServiceKey, error) {
 	scope := naming.ServiceKey{Namespace: cmp.Or(s.Namespace, naming.DefaultNamespace), Group: cmp.Or(s.Group, "*"), Name: cmp.Or(s.DataID, "*")}
-	if err := checkScope(scope.Namespace, s.Group); err != nil {
+	if err := cmp.Or(checkScope(scope.Namespace, s.Group), naming.CheckPattern("dataId", s.DataID)); err != nil {
 		return nil, err
 	}
 	named, err := q.namedConfigs(scope.Namespace, s)

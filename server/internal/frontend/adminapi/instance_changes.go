@@ -62,7 +62,11 @@ func registerInstance(q *request, name api.ServiceName, r api.Registration) (api
 
 // changeInstances checks the change for every instance before it writes the first one.
 func changeInstances(q *request, target api.InstanceTarget, c api.InstanceChange) (out api.InstanceResults, err error) {
-	edit, err := readInstanceChange(c)
+	asked, err := readInstanceChange(c)
+	if err != nil {
+		return out, err
+	}
+	edit, err := q.Backend.Registry.PrepareEdit(asked)
 	if err != nil {
 		return out, err
 	}

@@ -62,6 +62,9 @@ func (s *Server) fuzzyWatch(c *call, body []byte, kind fuzzyKind) *wire.Payload 
 		return unsupported(q.WatchType)
 	}
 	id := fuzzyID{c.permission, string(q.Pattern)}
+	if err := naming.CheckPattern("groupKeyPattern", id.pattern); err != nil { // each write is compared with it
+		return kind.invalid(err.Error())
+	}
 	p, ok := parsePattern(id.pattern, kind.anyText)
 	if !ok {
 		return kind.invalid("Param 'groupKeyPattern' is illegal, it should be namespace>>group>>name with * for any text.")

@@ -16,6 +16,9 @@ import (
 // abilityFuzzyWatch covers services and configurations. Every SDK for Nacos 3 lists it.
 const abilityFuzzyWatch = "fuzzyWatch"
 
+// maxLabels bounds the labels of a connection. Lists and waits read them again for each of its listeners.
+const maxLabels = 1000
+
 func (c *conn) handleSetup(p *wire.Payload) {
 	var setup wire.ConnectionSetupRequest
 	err := entries.Check(p.JSON())
@@ -24,6 +27,12 @@ func (c *conn) handleSetup(p *wire.Payload) {
 	}
 	if err != nil {
 		c.server.log.Debug("unreadable connection setup", "conn", c.id, "err", err)
+		return
+	}
+	if len(setup.Labels) > maxLabels {
+		c.mu.Lock()
+		c.closeLocked(naming.TooMany("labels", len(setup.Labels), "entries", maxLabels).Error())
+		c.mu.Unlock()
 		return
 	}
 	c.mu.Lock()

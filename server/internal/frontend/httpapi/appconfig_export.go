@@ -92,7 +92,7 @@ func (q *request) exportedByID() ([]naming.ServiceKey, error) {
 func (q *request) exportedByFilter() (keys []naming.ServiceKey, err error) {
 	namespace := q.configNamespace()
 	group, pattern, app := cmp.Or(q.Word("groupName"), q.Word("group")), q.Text("dataId", "*"), q.Word("appName")
-	if err := naming.CheckNamespace(namespace); err != nil {
+	if err := cmp.Or(naming.CheckNamespace(namespace), naming.CheckPattern("dataId", pattern)); err != nil {
 		return nil, err
 	}
 	// The rules decide and not what exists, so that a refusal reveals no name.

@@ -56,7 +56,9 @@ func (q *request) searchFilter(patterns bool, content string) (appconfig.Filter,
 	if strings.Trim(content, "*") != "" {
 		f.Content = func(text string) bool { return naming.Matches(content, text) }
 	}
-	return f, cmp.Or(typesErr, tagsErr)
+	return f, cmp.Or(typesErr, tagsErr, naming.CheckPattern("namespaceId/tenant", q.configNamespace()),
+		naming.CheckPattern("dataId", id), naming.CheckPattern("group", group), naming.CheckPattern("appName", app),
+		naming.CheckPattern("config_detail", content))
 }
 
 // anyOf returns a test whether a list has one of the wanted words, or none is wanted. Commas separate the words.

@@ -144,6 +144,7 @@ func selectorLabels(expression string) ([]string, bool) {
 	if strings.TrimSpace(expression) == "" {
 		return labels, true
 	}
+	seen := make(map[string]bool)
 	for term := range strings.SplitSeq(expression, "&") {
 		left, right, ok := strings.Cut(term, "=")
 		left, okLeft := strings.CutPrefix(strings.TrimSpace(left), "CONSUMER.label.")
@@ -151,7 +152,8 @@ func selectorLabels(expression string) ([]string, bool) {
 		if !ok || !okLeft || !okRight || left == "" || left != right {
 			return nil, false
 		}
-		if !slices.Contains(labels, left) {
+		if !seen[left] {
+			seen[left] = true
 			labels = append(labels, left)
 		}
 	}

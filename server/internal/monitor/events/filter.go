@@ -50,6 +50,9 @@ func filterOf(q api.EventQuery) (f filter, err error) {
 	if err := naming.CheckKey(complete); err != nil {
 		return f, err
 	}
+	if err := naming.CheckPattern("q", q.Text); err != nil {
+		return f, err
+	}
 	switch {
 	case q.Service != "" && q.DataID != "":
 		return f, invalid(naming.RuleConflict, "dataId", "send one of them", "the parameters service and dataId exclude each other")
@@ -96,7 +99,9 @@ func parseKinds(list string) (kinds []api.EventKind, err error) {
 			return nil, invalid(naming.RuleFormat, "kind", "the kinds are "+strings.Trim(fmt.Sprint(known), "[]"),
 				"parameter kind has the unknown kind %q", naming.Clip(text))
 		}
-		kinds = append(kinds, kind)
+		if !slices.Contains(kinds, kind) { // each event is compared with the list
+			kinds = append(kinds, kind)
+		}
 	}
 	return kinds, nil
 }

@@ -19,9 +19,13 @@ type audience struct {
 	Clusters string // comma-separated; empty: all
 }
 
-func (a audience) includes(cluster string) bool {
-	named := func(name string) bool { return strings.TrimSpace(name) == cluster }
-	return a.Clusters == "" || slices.ContainsFunc(strings.Split(a.Clusters, ","), named)
+// includes returns the test whether the audience asks for a cluster. It reads the list once.
+func (a audience) includes() func(cluster string) bool {
+	named := make(map[string]bool)
+	for name := range strings.SplitSeq(a.Clusters, ",") {
+		named[strings.TrimSpace(name)] = true
+	}
+	return func(cluster string) bool { return a.Clusters == "" || named[cluster] }
 }
 
 // noteCallers adds the audiences that a service has at this node, and whether one of them has lost its last instance
@@ -54,7 +58,7 @@ func (wr *Waiter) noteCallers(a *holdersAnswer, svc naming.ServiceKey, ts target
 	for key, all := range audiences {
 		a.Called = append(a.Called, key)
 		listed := wr.registry.ServiceInfo(svc, naming.Filter{Clusters: key.Clusters}).Hosts
-		concerned := key.Clusters == "" || slices.ContainsFunc(clusters, key.includes)
+		concerned := key.Clusters == "" || slices.ContainsFunc(clusters, key.includes())
 		if !concerned || slices.ContainsFunc(listed, traffic.Receives) {
 			continue
 		}

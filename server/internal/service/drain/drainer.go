@@ -15,6 +15,9 @@ import (
 	"rollcall/server/internal/service/registry"
 )
 
+// maxTargets bounds the product of the lists in a query of [Drainer.Await]. Each round sends all targets to every node.
+const maxTargets = 100_000
+
 // Registry is the part of [registry.Registry] that a drain uses.
 type Registry interface {
 	Decide(ctx context.Context, scope consistency.Scope, change func(*consistency.Tx) error) error
@@ -62,6 +65,9 @@ func (d *Drainer) Await(
 	if within.Name == "" {
 		services, _ = d.candidates(Selection{Within: within, Filter: f})
 		services = only(services, visible)
+	}
+	if count := len(services) * len(f.Addresses) * (strings.Count(q.Cluster, ",") + 1); count > maxTargets {
+		return api.Holders{}, naming.TooMany("address", count, "combinations with services and clusters", maxTargets)
 	}
 	s := Scope{Hosts: Selection{Within: within, Filter: f}.hosts()}
 	for _, svc := range services {

@@ -31,19 +31,44 @@ func (s spares) has(i item) bool { return s.of(i) != nil && *s.of(i) == i.key() 
 // division has the instances of a service that are in traffic, by whether a plan takes them out.
 type division struct{ leaving, staying []naming.InstanceKey }
 
-// stayingFor returns an instance that stays for an audience; nil if there is none.
-func (v *division) stayingFor(a audience) *naming.InstanceKey {
-	if n := slices.IndexFunc(v.staying, func(k naming.InstanceKey) bool { return a.includes(k.Cluster) }); n >= 0 {
+// stayingFor returns an instance that stays for the callers of some clusters; nil if there is none.
+func (v *division) stayingFor(includes func(cluster string) bool) *naming.InstanceKey {
+	if n := slices.IndexFunc(v.staying, func(k naming.InstanceKey) bool { return includes(k.Cluster) }); n >= 0 {
 		return new(v.staying[n])
 	}
 	return nil
 }
 
+// stayingByCluster returns the first instance that stays in each cluster.
+func (v *division) stayingByCluster() map[string]*naming.InstanceKey {
+	first := make(map[string]*naming.InstanceKey)
+	for n, k := range slices.Backward(v.staying) {
+		first[k.Cluster] = &v.staying[n]
+	}
+	return first
+}
+
 // keepOneFor lets the last instance of an audience stay, if all of them would leave.
 func (v *division) keepOneFor(a audience) {
+	includes := a.includes()
+	if v.stayingFor(includes) != nil {
+		return
+	}
 	for _, k := range slices.Backward(v.leaving) {
-		if a.includes(k.Cluster) && v.stayingFor(a) == nil {
+		if includes(k.Cluster) {
 			v.staying = append(v.staying, k)
+			return
+		}
+	}
+}
+
+// lend gives the places that an audience includes, and that have no spare yet, an instance that stays for it.
+func (s spares) lend(a audience, v *division) {
+	includes := a.includes()
+	spare := v.stayingFor(includes)
+	for _, k := range v.leaving {
+		if at := (place{a.Service, k.Cluster}); includes(k.Cluster) && s[at] == nil {
+			s[at] = spare
 		}
 	}
 }
@@ -54,8 +79,9 @@ func (p *Plan) chooseSpares(ctx context.Context) spares {
 	divisions := p.divide()
 	var last []Target
 	for svc, v := range divisions {
+		staying := v.stayingByCluster()
 		for _, k := range v.leaving {
-			if v.stayingFor(audience{svc, k.Cluster}) == nil {
+			if staying[k.Cluster] == nil {
 				last = append(last, Target{Service: svc, IP: k.IP, Port: k.Port, Cluster: k.Cluster})
 			}
 		}
@@ -66,15 +92,13 @@ func (p *Plan) chooseSpares(ctx context.Context) spares {
 	}
 	found := make(spares)
 	for svc, v := range divisions {
+		staying := v.stayingByCluster()
 		for _, k := range v.leaving {
-			spare := v.stayingFor(audience{svc, k.Cluster})
-			for _, a := range audiences {
-				if spare == nil && a.Service == svc && a.includes(k.Cluster) {
-					spare = v.stayingFor(a)
-				}
-			}
-			found[place{svc, k.Cluster}] = spare
+			found[place{svc, k.Cluster}] = staying[k.Cluster]
 		}
+	}
+	for _, a := range audiences {
+		found.lend(a, divisions[a.Service])
 	}
 	return found
 }

@@ -172,7 +172,8 @@ func (d *Drainer) otherUses(
 // stillCalled returns the services of some targets if a caller has not dropped all of those that are out of the lists.
 func (d *Drainer) stillCalled(ctx context.Context, targets []Target) []naming.ServiceKey {
 	_, listed := d.listed(targets) // as unhealthy, or without a weight
-	targets = slices.DeleteFunc(targets, func(t Target) bool { return slices.Contains(listed, t.Service) })
+	isListed := setOf(listed)
+	targets = slices.DeleteFunc(targets, func(t Target) bool { return isListed[t.Service] })
 	if len(targets) == 0 {
 		return nil
 	}

@@ -213,8 +213,8 @@ func merge(answers []fanout.Answer[holdersAnswer]) api.Holders {
 	return h
 }
 
-func setOf(ids []confirm.Identity) map[confirm.Identity]bool {
-	set := make(map[confirm.Identity]bool, len(ids))
+func setOf[T comparable](ids []T) map[T]bool {
+	set := make(map[T]bool, len(ids))
 	for _, id := range ids {
 		set[id] = true
 	}

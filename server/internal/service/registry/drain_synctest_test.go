@@ -287,8 +287,9 @@ func TestOverride_OfAPredecessor_IsNoPartOfTheNextOne(t *testing.T) {
 		"the same change": func(d drainee) { d.change(naming.Change{Enabled: new(false)}) },
 		"drain":           func(d drainee) { d.drainUntil(time.Time{}) },
 		"edit": func(d drainee) {
-			require.NoError(d.t,
-				d.Edit(d.t.Context(), d.router.Direct(), d.service, d.instance, InstanceEdit{Enabled: new(false)}))
+			edit, err := d.PrepareEdit(InstanceEdit{Enabled: new(false)})
+			require.NoError(d.t, err)
+			require.NoError(d.t, d.Edit(d.t.Context(), d.router.Direct(), d.service, d.instance, edit))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -2,7 +2,6 @@ package registry
 
 import (
 	"context"
-	"encoding/json"
 	"maps"
 	"reflect"
 	"slices"
@@ -24,8 +23,47 @@ type InstanceEdit struct {
 	Healthy  *bool
 }
 
+// PreparedEdit is an [InstanceEdit] of a valid size. The work that is the same for all instances is done.
+type PreparedEdit struct {
+	InstanceEdit
+	reset   map[string]bool     // the names of Reset, except for keys of metadata
+	removed map[string]bool     // the keys that Reset and Metadata remove from an override
+	values  []consistency.Field // that the edit sets
+}
+
+// PrepareEdit validates what does not depend on an instance. Call it once for all instances of a request.
+func (r *Registry) PrepareEdit(e InstanceEdit) (*PreparedEdit, error) {
+	if len(e.Reset) > maxRemovals {
+		return nil, naming.TooMany("reset", len(e.Reset), "names", maxRemovals)
+	}
+	if e.Weight != nil {
+		if err := naming.CheckWeight(*e.Weight); err != nil {
+			return nil, err
+		}
+	}
+	entries, remove, err := splitMetadata(e.Metadata, r.cfg.MetadataLimit)
+	if err != nil {
+		return nil, err
+	}
+	values, err := consistency.Fields(naming.Change{Weight: e.Weight, Enabled: e.Enabled, Until: e.Until})
+	if err != nil {
+		return nil, err
+	}
+	p := &PreparedEdit{
+		InstanceEdit: e, reset: make(map[string]bool), removed: setOf(remove), values: append(values, entries...),
+	}
+	for _, name := range e.Reset {
+		if key, isKey := strings.CutPrefix(name, "metadata."); isKey {
+			p.removed[key] = true
+		} else {
+			p.reset[name] = true
+		}
+	}
+	return p, nil
+}
+
 // CheckEdit returns the error for which [Registry.Edit] would refuse an instance, judged by this node's data.
-func (r *Registry) CheckEdit(svc naming.ServiceKey, k naming.InstanceKey, e InstanceEdit) error {
+func (r *Registry) CheckEdit(svc naming.ServiceKey, k naming.InstanceKey, e *PreparedEdit) error {
 	_, _, err := r.planEdit(svc, k, e)
 	return err
 }
@@ -33,16 +71,16 @@ func (r *Registry) CheckEdit(svc naming.ServiceKey, k naming.InstanceKey, e Inst
 // Edit changes the override and the health of an instance. An override cannot hide a published key, so
 // Edit removes such a key from the registration of a persistent instance, and refuses it for an ephemeral one.
 func (r *Registry) Edit(
-	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, k naming.InstanceKey, e InstanceEdit,
+	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, k naming.InstanceKey, e *PreparedEdit,
 ) error {
 	if err := tx.Include(consistency.ServiceScope(svc)); err != nil {
 		return err
 	}
-	i, fields, err := r.planEdit(svc, k, e)
+	i, change, err := r.planEdit(svc, k, e)
 	if err != nil {
 		return err
 	}
-	if kept := withoutRemoved(i, e); !i.Ephemeral && !kept.Equal(i) {
+	if kept := withoutRemoved(i, e.InstanceEdit); !i.Ephemeral && !kept.Equal(i) {
 		p := consistency.Publication{
 			Service: svc, Publisher: k.Address(), Instances: []*naming.Instance{kept},
 			Cause: consistency.CauseOperator, Actor: consistency.ActorOf(ctx),
@@ -52,8 +90,8 @@ func (r *Registry) Edit(
 		}
 		i = kept
 	}
-	if len(fields) > 0 && !r.overrideStays(svc, i, fields) {
-		if err := r.changeOverride(ctx, tx, svc, i, fields); err != nil {
+	if !change.empty() && !r.overrideStays(svc, i, change) {
+		if err := r.changeOverride(ctx, tx, svc, i, change); err != nil {
 			return err
 		}
 	}
@@ -62,15 +100,15 @@ func (r *Registry) Edit(
 	case e.Healthy != nil && old.Operator && old.Healthy == *e.Healthy:
 	case e.Healthy != nil:
 		return r.setHealth(ctx, tx, svc, k, *e.Healthy)
-	case (e.Clear || slices.Contains(e.Reset, "healthy")) && old.Operator:
+	case (e.Clear || e.reset["healthy"]) && old.Operator:
 		return tx.Update(ctx, consistency.Update{RecordKey: verdict.RecordKey, Delete: true, IfVersion: &verdict.Version})
 	}
 	return nil
 }
 
-// overrideStays reports whether fields leave an override as it is. A write would still make a line in the audit.
-func (r *Registry) overrideStays(svc naming.ServiceKey, i *naming.Instance, fields []consistency.Field) bool {
-	u, err := r.overrideUpdate(svc, i, fields)
+// overrideStays reports whether a change leaves an override as it is. A write would still make a line in the audit.
+func (r *Registry) overrideStays(svc naming.ServiceKey, i *naming.Instance, c overrideChange) bool {
+	u, err := r.overrideUpdate(svc, i, c)
 	if err != nil {
 		return false
 	}
@@ -84,26 +122,26 @@ func (r *Registry) overrideStays(svc naming.ServiceKey, i *naming.Instance, fiel
 	return err == nil && (staysAbsent || reflect.DeepEqual(old, now))
 }
 
-// planEdit validates an edit. It returns the published instance and the fields of its override.
-func (r *Registry) planEdit(svc naming.ServiceKey, k naming.InstanceKey, e InstanceEdit) (*naming.Instance, []consistency.Field, error) {
+// planEdit validates an edit. It returns the published instance and the change of its override.
+func (r *Registry) planEdit(
+	svc naming.ServiceKey, k naming.InstanceKey, e *PreparedEdit,
+) (_ *naming.Instance, c overrideChange, _ error) {
 	s, _ := r.router.ServiceAt(svc, k)
 	i := s.Find(k)
 	if i == nil {
-		return nil, nil, instanceError(naming.FaultInstanceUnknown, naming.RuleUnknown, "address", svc, k, "has no instance "+k.Address()+" in cluster "+k.Cluster)
+		text := "has no instance " + k.Address() + " in cluster " + k.Cluster
+		return nil, c, instanceError(naming.FaultInstanceUnknown, naming.RuleUnknown, "address", svc, k, text)
 	}
 	i = published(&s, i)
 	if err := e.conflict(&s, i); err != nil {
-		return nil, nil, err
+		return nil, c, err
 	}
-	fields, err := e.fields(s.Overrides[k].Drain() != nil)
+	c = e.change(s.Overrides[k].Drain() != nil)
+	u, err := r.overrideUpdate(svc, i, c)
 	if err != nil {
-		return nil, nil, err
+		return nil, c, err
 	}
-	u, err := r.overrideUpdate(svc, i, fields)
-	if err != nil {
-		return nil, nil, err
-	}
-	return i, fields, r.roomForRecord(u)
+	return i, c, r.roomForRecord(u)
 }
 
 // conflict returns an error if an edit cannot take effect on a published instance.
@@ -127,11 +165,10 @@ func (e InstanceEdit) conflict(s *naming.Service, i *naming.Instance) error {
 	case expires && !setsValues && !o.HasValues():
 		return refuse("expiresInMs", "", at+" has no override that could expire: set weight, enabled or metadata too")
 	}
-	for _, key := range slices.Sorted(maps.Keys(e.Metadata)) {
-		_, isPublished := i.Metadata[key]
+	for _, key := range slices.Sorted(maps.Keys(i.Metadata)) {
 		_, overridden := o.Metadata[key]
 		switch {
-		case e.Metadata[key] != nil || !isPublished:
+		case !e.removes(key):
 		case i.Ephemeral && !overridden:
 			return refuse("metadata", naming.Clip(key), "metadata "+naming.Clip(key)+" cannot be removed from "+at+
 				": its client publishes it. Set another value, or change the client")
@@ -143,54 +180,35 @@ func (e InstanceEdit) conflict(s *naming.Service, i *naming.Instance) error {
 	return nil
 }
 
-// fields returns the fields of an override that an edit sets.
-func (e InstanceEdit) fields(drained bool) (fields []consistency.Field, err error) {
-	if e.Weight != nil {
-		if err := naming.CheckWeight(*e.Weight); err != nil {
-			return nil, err
-		}
-	}
-	values, err := consistency.Fields(naming.Change{Weight: e.Weight, Enabled: e.Enabled, Until: e.Until})
-	if err != nil {
-		return nil, err
-	}
+// removes reports whether Metadata removes a key.
+func (e InstanceEdit) removes(key string) bool {
+	value, named := e.Metadata[key]
+	return named && value == nil
+}
+
+// change returns what an edit does to an override.
+func (e *PreparedEdit) change(drained bool) overrideChange {
+	var fields []consistency.Field
 	if e.Clear {
 		fields = removed("weight", "enabled", "metadata", "until", "drained")
 	}
-	for _, name := range e.Reset {
-		path := strings.SplitN(name, ".", 2)
-		if name == "enabled" && drained {
+	if e.reset["weight"] {
+		fields = append(fields, removed("weight")...)
+	}
+	if e.reset["enabled"] {
+		path := []string{"enabled"}
+		if drained {
 			path = []string{"drained", "enabled"}
 		}
-		if name != "healthy" {
-			fields = append(fields, consistency.Field{Path: path})
-		}
+		fields = append(fields, consistency.Field{Path: path})
 	}
-	entries, err := keyFields(e.Metadata)
-	return slices.Concat(fields, values, entries), err
-}
-
-// keyFields returns the fields that set and remove single keys of the metadata in a record.
-func keyFields(metadata map[string]*string) (fields []consistency.Field, err error) {
-	for _, key := range slices.Sorted(maps.Keys(metadata)) {
-		f := consistency.Field{Path: []string{"metadata", key}}
-		if value := metadata[key]; value != nil {
-			if key == "" {
-				return nil, valueError(naming.FaultMetadata, naming.RuleRequired, "a key of metadata", key, "it must not be empty")
-			}
-			if f.Value, err = json.Marshal(*value); err != nil {
-				return nil, err
-			}
-		}
-		fields = append(fields, f)
-	}
-	return fields, nil
+	return overrideChange{removed: e.removed, fields: append(fields, e.values...)}
 }
 
 // withoutRemoved returns an instance without the keys that an edit removes.
 func withoutRemoved(i *naming.Instance, e InstanceEdit) *naming.Instance {
 	return i.With(func(c *naming.Instance) {
 		c.Metadata = maps.Clone(i.Metadata)
-		maps.DeleteFunc(c.Metadata, func(key, _ string) bool { value, named := e.Metadata[key]; return named && value == nil })
+		maps.DeleteFunc(c.Metadata, func(key, _ string) bool { return e.removes(key) })
 	})
 }

@@ -21,9 +21,12 @@ type ServiceEdit struct {
 
 // EditService changes single settings of a service. An invalid edit creates nothing.
 func (r *Registry) EditService(ctx context.Context, svc naming.ServiceKey, e ServiceEdit) error {
-	fields, err := keyFields(e.Metadata)
+	fields, remove, err := splitMetadata(e.Metadata, maxServiceMetadata)
 	if err != nil {
 		return err
+	}
+	for _, key := range remove {
+		fields = append(fields, consistency.Field{Path: []string{"metadata", key}})
 	}
 	switch {
 	case e.NoProtection:

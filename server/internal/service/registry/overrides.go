@@ -16,10 +16,10 @@ import (
 // changeOverride sets fields of the override of an instance. i is the instance as published
 // or as it was lost.
 func (r *Registry) changeOverride(
-	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, i *naming.Instance, fields []consistency.Field,
+	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, i *naming.Instance, c overrideChange,
 ) error {
 	return tx.UntilUnchanged(ctx, r.growthScope(svc), func(tx *consistency.Tx) error {
-		u, err := r.overrideUpdate(svc, i, fields)
+		u, err := r.overrideUpdate(svc, i, c)
 		if err != nil {
 			return err
 		}
@@ -83,8 +83,12 @@ func removed(names ...string) []consistency.Field {
 
 // overrideUpdate returns an update of an override that succeeds only while the result is the
 // one that was checked here. Enabling a drained instance ends the drain, and disabling it outlasts the drain.
-func (r *Registry) overrideUpdate(svc naming.ServiceKey, i *naming.Instance, fields []consistency.Field) (consistency.Update, error) {
+func (r *Registry) overrideUpdate(
+	svc naming.ServiceKey, i *naming.Instance, c overrideChange,
+) (consistency.Update, error) {
 	old, u := r.currentOverride(subject{svc, i.Key()})
+	stored := r.router.Record(u.RecordKey).Value
+	fields := c.fieldsFor(stored)
 	if old.Imported() { // it becomes the operator's, without values that the instance did not show
 		u.Set = removed("by")
 		if i.IsCopy() {
@@ -98,7 +102,7 @@ func (r *Registry) overrideUpdate(svc naming.ServiceKey, i *naming.Instance, fie
 		}
 		u.Set = append(u.Set, f)
 	}
-	value, err := u.Apply(r.router.Record(u.RecordKey).Value)
+	value, err := u.Apply(stored)
 	if err != nil {
 		return u, err
 	}

@@ -58,7 +58,8 @@ func (r *Registry) changeInstance(
 		return err
 	}
 	i = published(&s, i)
-	return r.changeOverride(ctx, tx, svc, i, withoutRepeated(append(fields, entries...), i, s.Overrides[k]))
+	fields = withoutRepeated(append(fields, entries...), i, s.Overrides[k])
+	return r.changeOverride(ctx, tx, svc, i, overrideChange{fields: fields})
 }
 
 // withoutRepeated turns the fields that only repeat a published value into removals, unless an override, which may be
@@ -85,17 +86,17 @@ func withoutRepeated(fields []consistency.Field, i *naming.Instance, o *naming.O
 	return fields
 }
 
-// ChangeMetadata sets and removes metadata in the overrides of several instances, or of all
+// ChangeMetadata removes and sets metadata in the overrides of several instances, or of all
 // instances of the service if keys is nil. It returns the changed instances and skips unknown
 // ones. If the result would be invalid for one instance, none is changed.
 func (r *Registry) ChangeMetadata(ctx context.Context, svc naming.ServiceKey, keys []naming.InstanceKey, set map[string]string, remove []string) ([]*naming.Instance, error) {
 	if err := naming.CheckKey(svc); err != nil {
 		return nil, err
 	}
-	if err := naming.CheckMetadata(set, r.cfg.MetadataLimit); err != nil {
+	if err := checkMetadataChange(set, remove, r.cfg.MetadataLimit); err != nil {
 		return nil, err
 	}
-	if len(set) > 0 { // removals always work
+	if len(set) > 0 || len(keys) > maxRemovals { // a low quota does not prevent removals
 		if err := r.checkBatch(len(keys)); err != nil {
 			return nil, err
 		}
@@ -104,12 +105,10 @@ func (r *Registry) ChangeMetadata(ctx context.Context, svc naming.ServiceKey, ke
 	if err != nil {
 		return nil, err
 	}
-	for _, key := range remove {
-		fields = append(fields, consistency.Field{Path: []string{"metadata", key}})
-	}
+	c := overrideChange{removed: setOf(remove), fields: fields}
 	var changed []*naming.Instance
 	err = r.router.Decide(ctx, consistency.ServiceScope(svc), func(tx *consistency.Tx) (err error) {
-		changed, err = r.changeOverrides(ctx, tx, svc, keys, fields)
+		changed, err = r.changeOverrides(ctx, tx, svc, keys, c)
 		return err
 	})
 	return changed, err
@@ -117,7 +116,7 @@ func (r *Registry) ChangeMetadata(ctx context.Context, svc naming.ServiceKey, ke
 
 // changeOverrides sets fields in the overrides of the instances of [Registry.ChangeMetadata].
 func (r *Registry) changeOverrides(
-	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, keys []naming.InstanceKey, fields []consistency.Field,
+	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, keys []naming.InstanceKey, c overrideChange,
 ) ([]*naming.Instance, error) {
 	s := r.serviceFor(svc, keys)
 	if keys == nil {
@@ -125,8 +124,8 @@ func (r *Registry) changeOverrides(
 			keys = append(keys, i.Key())
 		}
 	}
-	fieldsFor := func(i *naming.Instance) []consistency.Field {
-		return withoutRepeated(fields, published(&s, i), s.OverrideOf(i))
+	changeFor := func(i *naming.Instance) overrideChange {
+		return overrideChange{removed: c.removed, fields: withoutRepeated(c.fields, published(&s, i), s.OverrideOf(i))}
 	}
 	var found []*naming.Instance
 	for _, k := range keys {
@@ -134,24 +133,15 @@ func (r *Registry) changeOverrides(
 		if i == nil {
 			continue
 		}
-		if _, err := r.overrideUpdate(svc, published(&s, i), fieldsFor(i)); err != nil {
+		if _, err := r.overrideUpdate(svc, published(&s, i), changeFor(i)); err != nil {
 			return nil, err
 		}
 		found = append(found, i)
 	}
 	for n, i := range found {
-		if err := r.changeOverride(ctx, tx, svc, published(&s, i), fieldsFor(i)); err != nil {
+		if err := r.changeOverride(ctx, tx, svc, published(&s, i), changeFor(i)); err != nil {
 			return found[:n], err
 		}
 	}
 	return found, nil
-}
-
-// metadataFields returns a field of an override for each entry of the metadata.
-func metadataFields(metadata map[string]string) ([]consistency.Field, error) {
-	fields, err := consistency.Fields(metadata)
-	for n := range fields {
-		fields[n].Path = []string{"metadata", fields[n].Path[0]}
-	}
-	return fields, err
 }

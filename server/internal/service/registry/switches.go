@@ -73,11 +73,18 @@ func (r *Registry) beatInterval() time.Duration {
 	return time.Duration(r.Switches().ClientBeatIntervalMs) * time.Millisecond
 }
 
+// maxLimitedURLs bounds the switch limitedUrlMap. Each HTTP request is compared with all its paths.
+const maxLimitedURLs = 1000
+
 // ChangeSwitch changes a switch on all nodes, or with here on this one until it stops. It
 // refuses unknown switches, invalid values, and switches that have no effect.
 func (r *Registry) ChangeSwitch(ctx context.Context, entry, value string, here bool) error {
 	if entry == "limitedUrlMap" && value == "" { // changes nothing, in the original too
 		return nil
+	}
+	// The check is not in setSwitch, because a longer list that is stored must still load.
+	if paths := strings.Count(value, ",") + 1; entry == "limitedUrlMap" && paths > maxLimitedURLs {
+		return naming.TooMany(entry, paths, "paths", maxLimitedURLs)
 	}
 	s := r.Switches()
 	if err := setSwitch(&s, entry, value); err != nil {
