@@ -15,8 +15,8 @@ type Arrival struct {
 	Opened   time.Time // of a gRPC request: when this node accepted the connection
 	// Stamp replaces Received for a request that was stamped already, perhaps by another node.
 	Stamp naming.Stamp
-	// Abandoned is set if the client gave the request up before this node read it. If the process was paused,
-	// Received is then the start of the pause.
+	// Abandoned is set if the client gave the request up before this node read it. Received is then
+	// the time of the kernel, or else the start of the pause in which the request arrived.
 	Abandoned bool
 }
 

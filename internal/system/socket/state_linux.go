@@ -8,10 +8,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// kernelClockError covers the resolution of the times in TCP_INFO: ticks of up to 10 ms, which can
-// be late on a virtual machine.
-const kernelClockError = 100 * time.Millisecond
-
 // Acked reports whether the host of a client has acknowledged data since a time. Then the host
 // runs, even if the client's process does not.
 func Acked(c net.Conn, since time.Time) bool {
@@ -25,10 +21,12 @@ func AckedAll(c net.Conn) bool {
 	return info != nil && info.Unacked == 0 && info.Notsent_bytes == 0
 }
 
-// HungUp reports whether a connection was closed by its client, even if its data has not been read yet.
-func HungUp(c net.Conn) bool {
+func kernelHangUp(c net.Conn) (hungUp bool, idle time.Duration) {
 	info := tcpInfo(c)
-	return info != nil && info.State != unix.BPF_TCP_ESTABLISHED
+	if info == nil {
+		return false, 0
+	}
+	return info.State != unix.BPF_TCP_ESTABLISHED, time.Duration(info.Last_data_recv) * time.Millisecond
 }
 
 // tcpInfo returns the state of a TCP connection in the kernel, or nil.

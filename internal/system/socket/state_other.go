@@ -13,5 +13,5 @@ func Acked(net.Conn, time.Time) bool { return false }
 // AckedAll is not known on this system.
 func AckedAll(net.Conn) bool { return false }
 
-// HungUp is not known on this system.
-func HungUp(net.Conn) bool { return false }
+// kernelHangUp is not known on this system.
+func kernelHangUp(net.Conn) (hungUp bool, idle time.Duration) { return false, 0 }

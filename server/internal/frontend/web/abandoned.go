@@ -5,7 +5,6 @@ import (
 	"io"
 	"net/http"
 	"strings"
-	"time"
 
 	"rollcall/consistency"
 	"rollcall/internal/system/socket"
@@ -19,18 +18,22 @@ const maxBacklogBody = 1 << 20
 // ones elsewhere. Just after a pause of the process, it holds a change until it knows that. It passes a deregistration on,
 // which an exiting application does not repeat.
 func (t *router) dropAbandoned(r *http.Request, route *Route) (*http.Request, *Error) {
+	if route.Method == http.MethodGet {
+		return r, nil
+	}
 	var arrival consistency.Arrival
 	switch {
-	case route.Method == http.MethodGet:
-		return r, nil
 	case t.timers.HasBacklog():
 		readAhead(r) // the library notices a closed connection only after the end of the body
 		arrival = t.timers.AwaitBacklog(r.Context())
 	case strings.HasSuffix(route.Path, "/beat"): // scripts close their sending half, and a late heartbeat does no harm
 		return r, nil
-	case socket.HungUp(socketOf(connOf(r))):
-		arrival = consistency.Arrival{Received: time.Now(), Abandoned: true}
-	default:
+	}
+	// The kernel knows the time of the request itself, also if the process has not noticed a pause or took long to resume.
+	if arrived, hungUp := socket.Abandoned(socketOf(connOf(r))); hungUp {
+		arrival = consistency.Arrival{Received: arrived, Abandoned: true}
+	}
+	if arrival.Received.IsZero() {
 		return r, nil
 	}
 	deregisters := route.Method == http.MethodDelete && route.Permission == access.Publish
