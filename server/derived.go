@@ -100,7 +100,8 @@ func (c Config) distro(network *peernet.Network, boot uint64, members *distro.Me
 				_ = conn.Close()
 			}
 			_, replaced := errors.AsType[*peernet.RefusedError](err)
-			return replaced || neterr.Is(err, syscall.ECONNREFUSED)
+			// A firewall that rejects also refuses connections, while the node keeps its clients.
+			return replaced || (neterr.Is(err, syscall.ECONNREFUSED) && network.HasExited(m.ID))
 		},
 		Metrics: metrics,
 	}

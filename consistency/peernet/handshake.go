@@ -100,6 +100,7 @@ func (c *conn) clientHandshake(own greeting) error {
 		}
 		return &RefusedError{Cluster: reply.Cluster, reason: reason}
 	}
+	c.wire.belongsTo(c.network, reply.From)
 	return nil
 }
 
@@ -154,6 +155,7 @@ func (c *conn) serverHandshake() error {
 		c.network.logRefusal(c.RemoteAddr(), reason)
 		return &RefusedError{Cluster: theirs.Cluster, reason: reason}
 	}
+	c.wire.belongsTo(c.network, theirs.From)
 	return nil
 }
 

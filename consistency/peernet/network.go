@@ -24,6 +24,7 @@ type Network struct {
 	listener    atomic.Pointer[net.Listener] // the first one; see [socket.Dialer]
 
 	otherClusters sync.Map // time of the last handshake, by id; mu is held during a disk write
+	exits         sync.Map // by the id of a server of this cluster; see exitOf
 
 	mu      sync.Mutex
 	server  string
@@ -99,7 +100,8 @@ func (n *Network) Dial(ctx context.Context, address, server string) (net.Conn, e
 	if err != nil {
 		return nil, err
 	}
-	c := &conn{Conn: raw, network: n, cluster: n.cluster.Load()}
+	c := newConn(raw, n)
+	c.cluster = n.cluster.Load()
 	stop := context.AfterFunc(ctx, func() { _ = raw.Close() })
 	err = c.clientHandshake(greeting{Name: n.name, Cluster: *c.cluster, From: n.identity(), To: server})
 	if !stop() {
@@ -126,7 +128,7 @@ func (n *Network) Listen(address string) (net.Listener, error) {
 // by Listen has to call it. The first Read or Write makes the handshake, and fails if the
 // other node is refused.
 func (n *Network) Accept(raw net.Conn) net.Conn {
-	c := &conn{Conn: raw, network: n}
+	c := newConn(raw, n)
 	c.handshake = sync.OnceValue(c.serverHandshake)
 	return c
 }
@@ -147,6 +149,7 @@ func (l listener) Accept() (net.Conn, error) {
 // conn is a connection between two nodes of a cluster, or of none.
 type conn struct {
 	net.Conn
+	wire      *wire // the same
 	network   *Network
 	handshake func() error             // nil on the dialer's side
 	secure    atomic.Pointer[tls.Conn] // nil: no encryption
@@ -154,6 +157,11 @@ type conn struct {
 	// What both sides have in common; set by the handshake.
 	cluster *string
 	keys    *keys
+}
+
+func newConn(raw net.Conn, n *Network) *conn {
+	w := &wire{Conn: raw}
+	return &conn{Conn: w, wire: w, network: n}
 }
 
 var errChanged = errors.New("the connection was made before the cluster of this node, or its secret, changed")
