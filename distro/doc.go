@@ -47,8 +47,8 @@
 //   - run gives the core the time, every 100 ms.
 //   - receive decodes the messages of other nodes and gives them to the core. At most 4,096
 //     messages or 64 MB wait for it; further ones are dropped, counted and sent again.
-//   - prove connects to the ports of dead nodes, once a second, ten times: a refused connection
-//     proves that the process is gone.
+//   - prove connects to the ports of dead nodes, once a second, ten times. A refused connection proves that the
+//     process is gone only if its kernel has also closed a connection, because a firewall can refuse too.
 //   - keepJournal appends the changes of all logs to the file of instances.
 //   - One for each living peer sends to it. A peer that reads nothing delays no other.
 //
@@ -85,8 +85,8 @@
 // Envelope of a message: a version byte, now 1; a byte of kind; the sender's boot id in 8 bytes;
 // the text of its name; the payload. The payloads of Store are described in package replica.
 //
-// Package peernet encrypts connections and UDP packets, and drops those of other clusters. The library (v0.6.0)
-// must get no other input: it limits neither user messages nor decompression, and panics on some malformed messages.
+// Package peernet encrypts connections and UDP packets, and drops those of other clusters. The library
+// should get no other input: it has had faults with large and with malformed messages.
 //
 // # Decisions
 //

@@ -9,4 +9,4 @@ type NoClients struct{}
 
 func (NoClients) Adopt(naming.ServiceKey, string, *naming.Instance) {}
 func (NoClients) Ask(_ string, alive func())                        { go alive() }
-func (NoClients) Restart()                                          {}
+func (NoClients) Joined()                                           {}

@@ -132,7 +132,7 @@ func (s *Store) observe(e Event) {
 		}
 	})
 	if e.Kind == Joined && s.state.Load() == started {
-		s.clients.Restart()
+		s.clients.Joined()
 	}
 	if e.Kind == Died && s.cfg.Refused != nil {
 		select {

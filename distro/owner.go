@@ -1,6 +1,7 @@
 package distro
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -12,9 +13,17 @@ type sharers []string
 // they see the same members. It has the highest score (rendezvous hashing, Thaler and
 // Ravishankar, 1998), so a node that goes moves no clients but its own.
 func (s sharers) owner(publisher string) string {
+	return s.ownerAmong(publisher, func(string) bool { return true })
+}
+
+// ownerAmong is owner for the eligible nodes; empty if there is none.
+func (s sharers) ownerAmong(publisher string, eligible func(node string) bool) string {
 	var best string
 	var most uint64
 	for _, node := range s {
+		if !eligible(node) {
+			continue
+		}
 		if score := score(node, publisher); best == "" || score > most {
 			best, most = node, score
 		}
@@ -72,6 +81,12 @@ func (s *Store) updateOwners() {
 func (s *Store) Owner(publisher string) (node string, self bool) {
 	node = s.sharers.Load().owner(publisher)
 	return node, node == s.cfg.Node
+}
+
+// ownsAmong implements Owns of [replica.Config].
+func (s *Store) ownsAmong(publisher string, preferred func(node string) bool) bool {
+	nodes := s.sharers.Load()
+	return cmp.Or(nodes.ownerAmong(publisher, preferred), nodes.owner(publisher)) == s.cfg.Node
 }
 
 // Drain says whether HTTP clients are to go to other nodes. Those learn it from the Draining

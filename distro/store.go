@@ -36,7 +36,7 @@ type Config struct {
 	Contact func() bool
 	// Overloaded: see [replica.Config].
 	Overloaded func() bool
-	// Refused reports whether the host of a dead member refuses connections to its ports.
+	// Refused reports whether the connections to a dead member show that its process has ended.
 	// Then the process is dead, not partitioned. Nil: never.
 	Refused func(ctx context.Context, m Member) bool
 
@@ -66,9 +66,8 @@ const loadTimeout = 20 * time.Second
 type Clients interface {
 	// Adopt starts the heartbeat timer of an HTTP client that this node now owns.
 	Adopt(svc naming.ServiceKey, publisher string, i *naming.Instance)
-	// Restart gives every HTTP client a full period before it expires: another node has joined
-	// that may have received its heartbeats.
-	Restart()
+	// Joined says that another node has joined, which may know more about clients than this one.
+	Joined()
 	// Ask calls alive, on another goroutine, when the client of a connection has sent something after this call.
 	Ask(connection string, alive func())
 }
@@ -122,7 +121,7 @@ func New(cfg Config, log *problem.Reporter) (*Store, error) {
 	core := replica.DefaultConfig()
 	core.Origin, core.Wake = replica.Origin{Node: cfg.Node, Boot: cfg.Boot}, s.wake
 	core.Adopt = func(svc naming.ServiceKey, publisher string, i *naming.Instance) { s.clients.Adopt(svc, publisher, i) }
-	core.Owns = func(publisher string) bool { _, self := s.Owner(publisher); return self }
+	core.Owns = s.ownsAmong
 	if cfg.Contact != nil {
 		core.Contact = cfg.Contact
 	}

@@ -21,8 +21,9 @@ type Config struct {
 	Overloaded func() bool
 	// Wake says that Next may have a message for a peer. It must not block.
 	Wake func(peer string)
-	// Owns reports whether the requests of an HTTP client are forwarded to this node.
-	Owns func(publisher string) bool
+	// Owns reports whether the requests of an HTTP client would be forwarded to this node if there were only the
+	// preferred nodes. If there is none, all count.
+	Owns func(publisher string, preferred func(node string) bool) bool
 
 	// Grace is how long the instances of a node stay listed after it was shut down,
 	// restarted, or is proven dead: 3 s until that is known, 14 s until an SDK notices a
@@ -55,7 +56,8 @@ const MaxJournalAge = 10 * time.Minute
 // DefaultConfig returns the settings of production. Simulations use smaller ones.
 func DefaultConfig() Config {
 	return Config{
-		Contact: func() bool { return true }, Wake: func(string) {}, Owns: func(string) bool { return true },
+		Contact: func() bool { return true }, Wake: func(string) {},
+		Owns:  func(string, func(string) bool) bool { return true },
 		Adopt: func(naming.ServiceKey, string, *naming.Instance) {},
 		Grace: DefaultGrace, Memory: MaxJournalAge + isolationGraces*DefaultGrace, PartSize: 64 << 10,
 	}
@@ -73,10 +75,13 @@ type Core struct {
 	pausedAt  time.Time // the last pause of this process was noticed
 	contactAt time.Time // the last contact to a Raft leader
 	resumeAt  time.Time // until then this node removes nothing
+	sureAt    time.Time // it last knew who is alive; its own pauses are added
 	clock     clock
 
 	overloaded   bool      // this node makes clients wait
 	overloadedAt time.Time // any node last did
+	restartedAt  time.Time // a peer last joined after a quick restart
+	returnedAt   time.Time // one last joined after a partition, a pause or a long absence
 
 	entries  map[uint64]*entry // by address hash
 	services map[naming.ServiceKey]*service
@@ -114,7 +119,7 @@ type Core struct {
 // New returns the core of a node without peers. It alone may change the table.
 func New(cfg Config, table *consistency.DataStore, now time.Time) *Core {
 	c := &Core{
-		cfg: cfg, table: table, now: now, begun: now, contactAt: now,
+		cfg: cfg, table: table, now: now, begun: now, contactAt: now, sureAt: now,
 		entries: make(map[uint64]*entry), services: make(map[naming.ServiceKey]*service),
 		connWaits: btree.NewG(32, (*wait).before), httpWaits: btree.NewG(32, (*wait).before),
 		logs: make(map[Origin]*log), dropped: make(map[Origin]bool), peers: make(map[string]*peer),
@@ -130,6 +135,7 @@ func New(cfg Config, table *consistency.DataStore, now time.Time) *Core {
 func (c *Core) begin(now time.Time) {
 	c.now = now
 	if !c.ticked.IsZero() && now.Sub(c.ticked) > Tick+pause {
+		c.sureAt = c.sureAt.Add(now.Sub(c.ticked))
 		c.ticked, c.pausedAt, c.resumeAt = now, now, now.Add(2*missed)
 		c.cancelHTTPWaits()
 	}
@@ -158,6 +164,9 @@ func (c *Core) Tick(now time.Time) (more bool) {
 	defer c.flush()
 	c.ticked, c.left = now, tickBudget
 	c.noteContact()
+	if !now.Before(c.unsureUntil()) {
+		c.sureAt = now
+	}
 	c.overloaded = c.cfg.Overloaded != nil && c.cfg.Overloaded()
 	if c.overloaded {
 		c.noteOverload()
@@ -209,6 +218,11 @@ func (c *Core) Observe(now time.Time, n Node) {
 	c.begin(now)
 	defer c.flush()
 	p := c.peers[n.Node]
+	newRun := p == nil || p.boot != n.Boot
+	var absentSince time.Time
+	if p != nil && !p.alive {
+		absentSince = p.lostAt
+	}
 	switch {
 	case p == nil:
 		p = &peer{name: n.Node, boot: n.Boot, lostAt: now}
@@ -223,10 +237,12 @@ func (c *Core) Observe(now time.Time, n Node) {
 	case n.Alive && !p.alive:
 		p.alive = true
 		c.alive = append(c.alive, p)
+		c.noteJoin(newRun, absentSince)
 		c.returned(n.Origin)
 		c.cfg.Wake(p.name)
 	case !n.Alive && p.alive:
 		p.alive, p.lostAt, p.flight, p.asked = false, now, 0, time.Time{}
+		p.synced = time.Time{} // when it returns, it may have got heartbeats meanwhile
 		c.alive = slices.DeleteFunc(c.alive, func(o *peer) bool { return o == p })
 		c.died(n.Origin, n.Death)
 	case !n.Alive:
@@ -255,7 +271,7 @@ func (c *Core) log(o Origin) *log {
 	if l := c.logs[o]; l != nil || c.dropped[o] || len(c.logs) >= maxOrigins {
 		return l
 	}
-	l := &log{Origin: o, alive: true}
+	l := &log{Origin: o, alive: true, seenAt: c.clock.read(c.now)}
 	c.logs[o], c.ordered = l, append(c.ordered, l)
 	p := c.peers[o.Node]
 	otherRunAlive := p != nil && p.boot != o.Boot && p.alive
@@ -293,7 +309,6 @@ func (c *Core) died(o Origin, why Death) {
 // returned notes that an origin runs.
 func (c *Core) returned(o Origin) {
 	delete(c.dropped, o)
-	c.cancelHTTPWaits()
 	l := c.log(o)
 	if l != nil && l.dropping { // a part of it is missing
 		l = c.renew(l)

@@ -49,7 +49,7 @@ func (g *group) start(name string, boot uint64, change func(*Config)) *Core {
 	cfg := DefaultConfig()
 	cfg.Origin = Origin{name, boot}
 	var c *Core
-	cfg.Owns = func(publisher string) bool { return ownerOf(c, publisher) == name }
+	cfg.Owns = ownsIn(func() *Core { return c })
 	cfg.Adopt = func(_ naming.ServiceKey, publisher string, _ *naming.Instance) {
 		g.adopted[name] = append(g.adopted[name], publisher)
 	}

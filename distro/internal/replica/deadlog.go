@@ -35,11 +35,11 @@ func (c *Core) expireLogs() {
 		case l.outdated:
 			l.dropping = c.replaced(l)
 		case l.ended == 0:
-			if c.graceIsOver(l) && !c.reportedAlive(c.peerOf(l.Origin)) && c.requestSync(l.deadline, l.lostAt, false) {
+			if c.graceIsOver(l) && !c.reportedAlive(c.peerOf(l.Origin)) && c.requestSync(l.deadline, l.lostAt) {
 				l.setEnded(c.clock.read(c.now))
 			}
 		case l.hearsay:
-			if c.requestSync(l.deadline, l.lostAt, false) {
+			if c.requestSync(l.deadline, l.lostAt) {
 				l.setEnded(l.ended)
 			}
 		default:
@@ -64,7 +64,7 @@ func (c *Core) replaced(l *log) bool {
 		}
 		l.deadline = c.now
 	}
-	return c.unverified(l) || c.graceIsOver(l) && c.requestSync(l.deadline, l.lostAt, false)
+	return c.unverified(l) || (c.graceIsOver(l) && c.requestSync(l.deadline, l.lostAt))
 }
 
 // unverified reports whether a log comes from the journal, and neither a peer nor a client has seen it here yet. What a
@@ -159,15 +159,6 @@ func (c *Core) compact(e *entry) {
 	if lifecycle.Redundant(&view, c.viewsOf(c.at(e.address()))) {
 		c.lose(e)
 	}
-}
-
-// mayHideHeartbeats reports whether HTTP clients may have sent their recent heartbeats to a lost origin, because it is
-// partitioned or has only just stopped. They need less time to leave it than the slowest gRPC client.
-func (c *Core) mayHideHeartbeats(l *log) bool {
-	if l.alive || l.ended != 0 || l.Node == c.own.Node {
-		return false
-	}
-	return l.restored || l.why <= Silent || c.now.Sub(l.provenAt) < c.cfg.Grace
 }
 
 // stoppedGrace returns the grace period of an origin whose process is known to have ended.

@@ -68,12 +68,13 @@
 //     none of their replicas is left, since the client may send its heartbeats to a partitioned
 //     node. If that node is proven to have stopped, the wait ends [Config.Grace] after the proof.
 //   - A round takes the grace period at most, six of them at the origin of an HTTP client.
-//   - When a node joins, and after a pause, all HTTP clients get a full heartbeat period: their
-//     heartbeats may have gone elsewhere.
+//   - When a node joins, all HTTP clients get a full heartbeat period: their heartbeats may have gone
+//     there. Nodes that restart delay an expiry by less than a grace period in all, and nodes that return from a
+//     partition by 3 min. Each limit counts from the timeout of the client; see [consistency.Postpone].
 //   - While any node makes clients wait, these removals are postponed, for 3 min at most: the
 //     client may be waiting there.
 //   - A node that may not know who is alive removes nothing: for 6 s after a pause or a time
-//     without a Raft leader, and while it has no contact to one, for 20 grace periods at most.
+//     without a Raft leader, and while it has no contact to one, for 20 grace periods in a row at most.
 //     So a minority keeps the majority's instances. It shows those of connections that it lost as
 //     unhealthy.
 //
@@ -89,7 +90,8 @@
 //
 // They send requests and heartbeats to any node. Rendezvous hashing says where those are forwarded; the node that
 // gets them writes the entry and keeps the timer, and the former owner then removes its own. When an origin dies, the
-// next owner adopts its HTTP clients, whose next heartbeat may come after the grace period.
+// next owner adopts its HTTP clients, whose next heartbeat may come after the grace period. A node does not adopt from
+// its own earlier run while there is another node, and a second adoption goes to a node that has run for longer.
 //
 // # Decisions
 //

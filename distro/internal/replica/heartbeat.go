@@ -68,9 +68,8 @@ func (c *Core) OwnsTimer(svc naming.ServiceKey, publisher string) bool {
 }
 
 // MarkUnhealthy says that an HTTP client has sent no heartbeats for so long that its instance is to
-// be marked unhealthy. When a peer joins, and after a pause of the process, the
-// caller must restart the timers that lead to MarkUnhealthy and Lose, because heartbeats may have
-// gone elsewhere.
+// be marked unhealthy. After a pause of the process, the caller must restart the timers that lead to MarkUnhealthy
+// and Lose, because heartbeats may have gone elsewhere.
 func (c *Core) MarkUnhealthy(now time.Time, svc naming.ServiceKey, publisher string) {
 	c.begin(now)
 	defer c.flush()
@@ -82,9 +81,29 @@ func (c *Core) MarkUnhealthy(now time.Time, svc naming.ServiceKey, publisher str
 
 // mustAdopt reports whether an entry is that of a dead origin's HTTP client whose requests come to this node now. When
 // the grace period is over, the client is gone, or peers know better where it is.
-func (c *Core) mustAdopt(e *entry) bool {
+func (c *Core) mustAdopt(e *entry, all []*entry) bool {
 	orphan := e.http() && e.listed && e.state == live && c.isLost(e.log)
-	return orphan && c.loaded && c.now.Before(e.log.deadline) && c.cfg.Owns(e.publisher)
+	return orphan && c.loaded && c.now.Before(e.log.deadline) && c.cfg.Owns(e.publisher, c.adopters(e, all))
+}
+
+// adopters returns which nodes should adopt an entry. Each adoption starts the timer of the client anew, so the entry
+// must reach a node that stays, or it would never expire while nodes keep restarting.
+func (c *Core) adopters(e *entry, all []*entry) func(node string) bool {
+	lost := e.log.Origin
+	isOlder := func(node string) bool {
+		if node == c.own.Node {
+			return c.own.Boot < lost.Boot
+		}
+		p := c.peers[node]
+		return p != nil && p.boot < lost.Boot
+	}
+	hasOlder := isOlder(c.own.Node) || slices.ContainsFunc(c.alive, func(p *peer) bool { return isOlder(p.name) })
+	// The original outranks its adoption, so it is listed again when the adopter is lost too.
+	adoptedBefore := slices.ContainsFunc(all, func(o *entry) bool { return o.Adopted && o.Heard >= e.Heard })
+	if adoptedBefore && hasOlder {
+		return isOlder
+	}
+	return func(node string) bool { return node != lost.Node }
 }
 
 // adopt copies an entry into this node's log, because the next heartbeat of its client may be a long time away.
@@ -96,7 +115,7 @@ func (c *Core) adopt(e *entry) {
 }
 
 // cancelHTTPWaits cancels the pending expiry of this node's HTTP clients, because their heartbeats
-// may have gone to a node that was not reachable. They get a full period from now on.
+// may have gone to another node during a pause of this one.
 func (c *Core) cancelHTTPWaits() {
 	c.httpWaits.Ascend(func(w *wait) bool {
 		if e := w.e; e.log == c.own && !w.canceled() {

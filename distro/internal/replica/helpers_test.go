@@ -1,7 +1,9 @@
 package replica
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"rollcall/naming"
@@ -34,4 +36,20 @@ func ownerOf(c *Core, publisher string) string {
 		}
 	}
 	return best
+}
+
+// ownsIn returns [Config.Owns] for a core that is made later.
+func ownsIn(core func() *Core) func(string, func(string) bool) bool {
+	return func(publisher string, preferred func(string) bool) bool {
+		c := core()
+		nodes := []string{c.own.Node}
+		for _, p := range c.alive {
+			nodes = append(nodes, p.name)
+		}
+		if slices.ContainsFunc(nodes, preferred) {
+			nodes = slices.DeleteFunc(nodes, func(node string) bool { return !preferred(node) })
+		}
+		byScore := func(a, b string) int { return cmp.Compare(hashText(0, a, publisher), hashText(0, b, publisher)) }
+		return slices.MaxFunc(nodes, byScore) == c.own.Node
+	}
 }

@@ -256,7 +256,7 @@ func TestHTTP_AnExpiryBehindAPartitionDoesNotEndALaterOrphan(t *testing.T) {
 
 func adoptAtN2(c *Config) {
 	node := c.Node
-	c.StoppedGrace, c.Owns = 45*time.Second, func(string) bool { return node == "n2" }
+	c.StoppedGrace, c.Owns = 45*time.Second, func(string, func(string) bool) bool { return node == "n2" }
 }
 
 // The client sends its heartbeats to a node that was dropped and has come back. Not all nodes
@@ -360,7 +360,10 @@ func TestHTTP_AClientThatDiedDuringARestart(t *testing.T) {
 	for name, others := range map[string][]string{"standalone": nil, "cluster": {"n2", "n3"}} {
 		t.Run(name, func(t *testing.T) {
 			names := append([]string{"n1"}, others...)
-			owned := func(cfg *Config) { node := cfg.Node; cfg.Owns = func(string) bool { return node == "n1" } }
+			owned := func(cfg *Config) {
+				node := cfg.Node
+				cfg.Owns = func(string, func(string) bool) bool { return node == "n1" }
+			}
 			g := groupOf(t, owned, names...)
 			dead, alive := host(1), host(2)
 			g.http("n1", dead)
@@ -371,7 +374,7 @@ func TestHTTP_AClientThatDiedDuringARestart(t *testing.T) {
 			require.NoError(t, g.start("n1", 11, owned).Load(g.now, saved))
 			g.join(names...)
 			g.pass(time.Second)
-			g.always(time.Second, 2, names...)
+			g.always(dead.BeatTimeout(), 2, names...)
 			require.True(t, g.heartbeat("n1", alive))
 			g.silent("n1", dead)
 			g.pass(time.Second)

@@ -115,9 +115,9 @@ func TestCore_AnOverloadedPeerPostponesRemovals_ForALimitedTime(t *testing.T) {
 		overload, stays time.Duration
 	}{
 		"connection":          {func(g *group) { g.lose("n1", "c0") }, time.Minute, time.Minute + returnTime},
-		"connection, endless": {func(g *group) { g.lose("n1", "c0") }, time.Hour, longestPostponement},
+		"connection, endless": {func(g *group) { g.lose("n1", "c0") }, time.Hour, consistency.LongestPostponement},
 		"node":                {func(g *group) { g.die("n1", Refused) }, time.Minute, time.Minute + grace},
-		"node, endless":       {func(g *group) { g.die("n1", Refused) }, time.Hour, longestPostponement},
+		"node, endless":       {func(g *group) { g.die("n1", Refused) }, time.Hour, consistency.LongestPostponement},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := groupOf(t, asIs, "n1", "n2", "n3")
@@ -165,7 +165,9 @@ func TestJournal_AnOldRemovalNeedsNoLeader(t *testing.T) {
 }
 
 func TestCore_ADeregisteredOrphanStaysHidden_WhenItsTombstoneGoesFirst(t *testing.T) {
-	g := groupOf(t, func(cfg *Config) { cfg.Owns = func(string) bool { return false } }, "n1", "n2", "n3")
+	g := groupOf(t, func(cfg *Config) {
+		cfg.Owns = func(string, func(string) bool) bool { return false }
+	}, "n1", "n2", "n3")
 	g.publish("n3", "first", host(1))
 	g.http("n3", host(2))
 	g.pass(time.Second)

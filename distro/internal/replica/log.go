@@ -54,6 +54,8 @@ type log struct {
 
 	scanned uint64 // NewTargets has visited the entries up to here
 
+	seenAt naming.Stamp // this node first heard of the origin
+
 	reviewing bool   // views are not up to date with its death or return
 	reviewed  uint64 // they are up to here
 }
@@ -67,7 +69,7 @@ const (
 	Unknown         // this node has never seen it run
 	Silent          // it does not answer; it may be partitioned
 	Left            // it was shut down
-	Refused         // nobody listens on its port
+	Refused         // its connections were closed as by the end of a process, and nobody listens on its port
 	Restarted       // another run of the node exists
 )
 

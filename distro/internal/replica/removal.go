@@ -74,8 +74,7 @@ func (c *Core) remove() {
 			if !ok || c.now.Before(w.since) {
 				break
 			}
-			ownHTTPClient := w.e.http() && w.e.log == c.own
-			if !w.canceled() && !c.requestSync(w.since, w.lost, ownHTTPClient) {
+			if !w.canceled() && !c.isConfirmed(w) {
 				break
 			}
 			waits.DeleteMin()
@@ -98,9 +97,9 @@ func (c *Core) mayConclude(waits *btree.BTreeG[*wait]) bool {
 // conclude acts on a client that no peer knows to be elsewhere.
 func (c *Core) conclude(w *wait) {
 	e, a := w.e, w.e.address()
-	switch postponed := postpone(w.lost, c.overloadedAt.Add(returnTime)); {
-	case e.log == c.own && c.now.Before(postponed):
-		w.since = postponed
+	switch {
+	case e.log == c.own && c.now.Before(c.awaitedUntil(w)):
+		w.since = c.awaitedUntil(w)
 		c.wait(e, w)
 	case w.mark:
 		c.write(e, a, e.instance.With(unhealthy), e.Statement, live, w.cause)
@@ -122,32 +121,51 @@ func (c *Core) conclude(w *wait) {
 	}
 }
 
-// requestSync makes the tick start a sync round, unless this node knows everything that any peer knew at since.
-// It returns true once that is so, or after the grace period; see silentGraces for HTTP clients. It does not block.
-func (c *Core) requestSync(since, lost time.Time, http bool) bool {
-	limit := c.cfg.Grace
-	if http {
-		limit *= silentGraces
+// isConfirmed reports whether no peer can still say that the client of a wait is elsewhere. It requests a sync round.
+func (c *Core) isConfirmed(w *wait) bool {
+	if !w.e.http() || w.e.log != c.own {
+		return c.requestSync(w.since, w.lost)
 	}
-	if c.now.Sub(since) >= limit && c.now.Sub(c.pausedAt) >= c.cfg.Grace {
+	longest := silentGraces * c.cfg.Grace
+	// After a postponement, the round gets one more grace period at most.
+	if c.hasWaitedUntil(consistency.Postpone(w.lost, w.since.Add(longest), longest+c.cfg.Grace)) {
 		return true
 	}
-	done := true
+	hides := func(l *log) bool { return c.mayHideHeartbeats(l, w) }
+	return c.syncedWithLiving(w.since) && !slices.ContainsFunc(c.ordered, hides)
+}
+
+// requestSync makes the tick start a sync round, unless this node knows everything that any peer knew at since.
+// It returns true once that is so, or after the grace period. It does not block.
+func (c *Core) requestSync(since, lost time.Time) bool {
+	if c.hasWaitedUntil(since.Add(c.cfg.Grace)) {
+		return true
+	}
+	done := c.syncedWithLiving(since)
 	for _, p := range c.peers {
-		switch {
-		case p.alive || c.reportedAlive(p):
-			if p.synced.Before(since) {
-				c.want = later(c.want, since)
-				done = false
-			}
-		case !http && p.lostAt.After(lost): // the client may have been there, and is on its way again
-			done = false
+		dead := !p.alive && !c.reportedAlive(p)
+		if dead && p.lostAt.After(lost) { // the client may have been there, and is on its way again
+			return false
 		}
 	}
-	if done && http {
-		return !slices.ContainsFunc(c.ordered, c.mayHideHeartbeats)
-	}
 	return done
+}
+
+// hasWaitedUntil reports whether the wait for a sync round is over. A pause of the process is no time of waiting.
+func (c *Core) hasWaitedUntil(end time.Time) bool {
+	return !c.now.Before(end) && !c.isSuspendedUntil(c.pausedAt.Add(c.cfg.Grace))
+}
+
+// syncedWithLiving reports whether this node knows what each living peer knew at a time. If not, it requests a round.
+func (c *Core) syncedWithLiving(since time.Time) bool {
+	for _, p := range c.peers {
+		living := p.alive || c.reportedAlive(p)
+		if living && p.synced.Before(since) {
+			c.want = later(c.want, since)
+			return false
+		}
+	}
+	return true
 }
 
 // reportedAlive reports whether a node has lately said that it runs, or another one has.
@@ -160,18 +178,28 @@ func (c *Core) missed() time.Duration {
 	return max(missed, 3*statusInterval*time.Duration(len(c.alive)))
 }
 
-// mayRemove reports whether this node may remove instances that no client has deregistered. Without contact to a
-// Raft leader it may be partitioned, and cannot know who is alive. That safeguard ends after isolationGraces, or a
-// cluster that has lost its quorum would list dead instances for ever.
-func (c *Core) mayRemove() bool {
-	withoutLeader := c.now.Sub(c.contactAt)
-	mayBePartitioned := withoutLeader >= missed && withoutLeader < isolationGraces*c.cfg.Grace
-	return !c.removalsSuspended() && !mayBePartitioned
+// mayRemove reports whether this node may remove instances that no client has deregistered.
+func (c *Core) mayRemove() bool { return !c.isSuspendedUntil(c.unsureUntil()) }
+
+// unsureUntil returns until when this node cannot know who is alive. Without contact to a Raft leader it may be
+// partitioned. That safeguard ends after isolationGraces, or a cluster that has lost its quorum would list dead
+// instances for ever.
+func (c *Core) unsureUntil() time.Time {
+	if c.now.Sub(c.contactAt) < missed {
+		return c.resumeAt
+	}
+	return later(c.resumeAt, c.contactAt.Add(isolationGraces*c.cfg.Grace))
+}
+
+// isSuspendedUntil reports whether removals still wait for a time. A quorum that comes and goes, or one pause after
+// another, suspends them for no longer than one lasting isolation.
+func (c *Core) isSuspendedUntil(until time.Time) bool {
+	return c.now.Before(consistency.Postpone(c.sureAt, until, isolationGraces*c.cfg.Grace+2*missed))
 }
 
 // removalsSuspended reports whether a pause of the process, or a time without a Raft leader, has only just ended.
 func (c *Core) removalsSuspended() bool {
-	return c.now.Before(c.resumeAt)
+	return c.isSuspendedUntil(c.resumeAt)
 }
 
 // noteContact notes whether this node has contact to a Raft leader.

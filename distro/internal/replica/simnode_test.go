@@ -93,7 +93,7 @@ func (n *simNode) boots() {
 	cfg := DefaultConfig()
 	cfg.Origin = Origin{n.name, n.boot}
 	cfg.Contact, cfg.Wake = n.contact, n.wake
-	cfg.Owns = func(publisher string) bool { return ownerOf(n.core, publisher) == n.name }
+	cfg.Owns = ownsIn(func() *Core { return n.core })
 	if n.seed%2 == 0 { // otherwise a transfer never has several parts
 		cfg.PartSize = 300
 	}
@@ -574,7 +574,7 @@ func (n *simNode) expire() {
 	}
 	n.expireAt = n.now + 500*time.Millisecond
 	for _, key := range sortedBeats(n.beats) {
-		silent := n.now - max(n.beats[key], n.resumed, n.joined)
+		silent := n.now - max(n.beats[key], n.resumed)
 		interval := n.byAddr[key.publisher[:len(key.publisher)-len(":80")]].interval
 		switch {
 		case silent < 3*interval:

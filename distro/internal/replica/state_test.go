@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -44,8 +45,10 @@ func TestCore_ARestartedNodeShowsWhatItHasSaved(t *testing.T) {
 				require.Equal(t, 29+10, g.shows(name), name)
 			}
 			for n := 5; n < 10; n++ {
-				owner := ownerOf(g.cores["n1"], host(100+n).Key().Address())
-				require.True(t, g.keeps(owner, host(100+n)))
+				at := slices.IndexFunc(g.names, func(name string) bool { return g.keeps(name, host(100+n)) })
+				require.NotEqual(t, -1, at)
+				owner := g.names[at]
+				require.Equal(t, others == nil, owner == "n1", "a node adopts from its own earlier run only if it is alone")
 				require.Contains(t, g.adopted[owner], host(100+n).Key().Address(), "its timer has to start")
 				g.expire(owner, host(100+n))
 			}

@@ -126,7 +126,7 @@ func (c *Core) review(a address, before row, changed *entry) {
 	c.list(a, all, views, before, changed)
 	c.retire(a, all, views)
 	// These two review the address again, which reuses the slice.
-	if n := slices.IndexFunc(all, c.mustAdopt); n >= 0 {
+	if n := slices.IndexFunc(all, func(e *entry) bool { return c.mustAdopt(e, all) }); n >= 0 {
 		c.adopt(all[n])
 	} else {
 		c.followProbes(all)

@@ -16,7 +16,7 @@
 //     came to prevent: a heartbeat and the decision to expire take the same lock, and the
 //     store cancels a removal that is under way.
 //   - Silence counts only while this process runs. After a pause each client gets a full
-//     period.
+//     period, until it has been silent for 3 min of running time.
 //
 // # Goroutines
 //

@@ -33,8 +33,10 @@ type heartbeat struct {
 
 	mu      sync.Mutex
 	adopted int64 // time since when this node owns the client; 0: from its first registration
-	planned int64 // when the timers examine it next; 0: never
-	dropped bool  // no longer in its shard
+	// pausedBefore is the sum of the pauses of the process at the last heartbeat or adoption.
+	pausedBefore time.Duration
+	planned      int64 // when the timers examine it next; 0: never
+	dropped      bool  // no longer in its shard
 }
 
 func (t *Tracker) shard(k key) *shard {
@@ -104,7 +106,7 @@ func (t *Tracker) Register(ctx context.Context, p consistency.Publication) error
 	defer h.mu.Unlock()
 	err := t.store.Publish(ctx, p)
 	if err == nil {
-		h.record(0)
+		h.recordLocked(0)
 	}
 	h.planLocked(time.Now().Add(firstTimeout(p.Instances[0])))
 	return err
@@ -134,7 +136,7 @@ func (t *Tracker) Heartbeat(svc naming.ServiceKey, publisher string, ago time.Du
 		h.dropLocked()
 		return nil, err
 	}
-	h.record(ago)
+	h.recordLocked(ago)
 	h.planLocked(time.Now().Add(firstTimeout(i) - ago))
 	return i, nil
 }
@@ -154,6 +156,7 @@ func (t *Tracker) Adopt(svc naming.ServiceKey, publisher string, i *naming.Insta
 		h := t.lock(key{svc, publisher})
 		defer h.mu.Unlock()
 		h.adopted = int64(adopted.Sub(t.begin))
+		h.pausedBefore, _ = t.timers.Paused()
 		h.planLocked(adopted.Add(firstTimeout(i)))
 	})
 }
@@ -180,8 +183,9 @@ func (t *Tracker) Review(svc naming.ServiceKey, publisher string) {
 	}
 }
 
-// record notes a heartbeat that came some time ago.
-func (h *heartbeat) record(ago time.Duration) {
+// recordLocked notes a heartbeat that came some time ago.
+func (h *heartbeat) recordLocked(ago time.Duration) {
+	h.pausedBefore, _ = h.tracker.timers.Paused()
 	at := int64(time.Since(h.tracker.begin) - ago)
 	for {
 		last := h.last.Load()
@@ -238,8 +242,7 @@ func (h *heartbeat) examine(now time.Time, planned int64) {
 		return
 	}
 	last := h.last.Load()
-	// This node may have missed heartbeats before it owned the client or while it was paused.
-	since := t.begin.Add(time.Duration(max(last, h.adopted, int64(t.timers.Restarted().Sub(t.begin)))))
+	since := h.silentSinceLocked()
 	silent := now.Sub(since)
 	effective := t.Effective(h.key.service, i)
 	unhealthy, deleted := unhealthyAfter(effective), deletedAfter(effective)
@@ -261,6 +264,19 @@ func (h *heartbeat) examine(now time.Time, planned int64) {
 		t.store.MarkUnhealthy(h.key.service, h.key.publisher)
 		h.planLocked(since.Add(deleted))
 	}
+}
+
+// silentSinceLocked returns the time from which the timeouts of the client count. This node may have missed heartbeats
+// before it owned the client, and while it was paused.
+func (h *heartbeat) silentSinceLocked() time.Time {
+	t := h.tracker
+	heard := t.begin.Add(time.Duration(max(h.last.Load(), h.adopted)))
+	paused, resumed := t.timers.Paused()
+	if !resumed.After(heard) {
+		return heard
+	}
+	// Each pause gives a full period, but a process that keeps stalling must not keep dead instances for ever.
+	return consistency.Postpone(heard.Add(paused-h.pausedBefore), resumed, consistency.LongestPostponement)
 }
 
 // Published returns the instance of an HTTP client in a service, nil if it is not

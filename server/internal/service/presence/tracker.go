@@ -68,8 +68,8 @@ func (t *Tracker) Ask(connection string, alive func()) { t.ask(connection, alive
 // SetChecking switches the expiry of heartbeats on or off.
 func (t *Tracker) SetChecking(on bool) { t.unchecked.Store(!on) }
 
-// Restart gives every client a full period before it expires.
-func (t *Tracker) Restart() { t.timers.Restart() }
+// Joined says that another node has joined; see [timers.Wheel.Joined]. The store itself postpones what it must.
+func (t *Tracker) Joined() { t.timers.Joined() }
 
 // LostState reports whether ephemeral instances were lost, so that only their clients can restore them; see
 // [consistency.Ephemeral].

@@ -252,7 +252,7 @@ func TestRecords_PauseOrNewNode_TimeStartsAgain(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fixture) {
 		f.lose(t)
 		pass(50 * time.Second)
-		f.timers.Restart()
+		f.timers.Joined()
 		pass(50 * time.Second)
 		require.Equal(t, 1, f.overrides(service("a")))
 		require.True(t, f.listed(service("a")))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/consistency"
 	"rollcall/naming"
 )
 
@@ -272,6 +273,19 @@ func TestBeats_APausedProcessGivesAFullPeriod(t *testing.T) {
 		require.Equal(t, []string{
 			"1h0m25s 10.0.0.1 10.0.0.2-", "1h0m39s 10.0.0.1- 10.0.0.2-", "1h0m40s 10.0.0.1-", "1h0m54s",
 		}, roundSeconds(t, s.since()))
+	})
+}
+
+func TestBeats_AProcessThatKeepsStalling_StillExpiresDeadInstances(t *testing.T) {
+	bubble(t, func(t *testing.T, f *fixture) {
+		f.register(t, service("a"), host("10.0.0.1"))
+		began := time.Now()
+		for f.ephemeral.Stat(service("a")).Instances > 0 {
+			require.Less(t, time.Since(began), 5*time.Minute)
+			f.timers.At(time.Now(), func(time.Time) { time.Sleep(2 * time.Second) })
+			pass(12 * time.Second)
+		}
+		require.Greater(t, time.Since(began), consistency.LongestPostponement)
 	})
 }
 

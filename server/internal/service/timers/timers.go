@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"rollcall/consistency"
 	"rollcall/internal/problem"
 )
 
@@ -19,6 +20,7 @@ type Wheel struct {
 	restarted atomic.Int64 // duration since start
 	due       atomic.Int64 // when run should wake up, likewise; 0: it does not run
 	paused    atomic.Pointer[suspension]
+	pauses    atomic.Pointer[pauses]    // only Run writes it
 	resumed   atomic.Pointer[time.Time] // after a long pause
 
 	earlierCh chan struct{} // signals a function that is due before run wakes up
@@ -27,6 +29,8 @@ type Wheel struct {
 	slots map[int64][]func(now time.Time) // by tick
 	ran   int64                           // the last tick that ran
 	next  int64                           // the tick that run sleeps until
+
+	firstJoin, lastJoin time.Time // of those that have followed each other
 }
 
 const (
@@ -38,6 +42,8 @@ const (
 	pause = 10 * tick
 	// longPause is a pause in which clients may give up the node: the calls of SDKs time out after 3 s.
 	longPause = 2 * pause
+	// longestUnrest is how long a series of joins can restart timeouts.
+	longestUnrest = 30 * time.Second
 )
 
 // New returns a wheel that is not started.
@@ -48,13 +54,48 @@ func New(log *slog.Logger) *Wheel {
 	}
 }
 
-// Restart sets the time that Restarted returns. After a pause of the process, the wheel calls it
-// before any function.
-func (w *Wheel) Restart() { w.restarted.Store(int64(time.Since(w.start))) }
+// Joined notes that another node has joined. Joins that follow each other within longestUnrest move
+// [Wheel.Restarted] for no longer than that, or a node in a crash loop would keep all timeouts from ending.
+func (w *Wheel) Joined() {
+	now := time.Now()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if now.Sub(w.lastJoin) > longestUnrest {
+		w.firstJoin = now
+	}
+	w.lastJoin = now
+	w.restartLocked(consistency.Postpone(w.firstJoin, now, longestUnrest))
+}
 
-// Restarted returns the time of the last Restart, or of New. Timeouts count from then at the
-// earliest: before, this node may have missed what clients did.
+func (w *Wheel) restartLocked(at time.Time) {
+	w.restarted.Store(max(w.restarted.Load(), int64(at.Sub(w.start))))
+}
+
+// Restarted returns the time of the last join, the end of the last pause, or that of New. Timeouts count from then at
+// the earliest: before, this node may have missed what clients did. The wheel notes a pause before it runs a function.
 func (w *Wheel) Restarted() time.Time { return w.start.Add(time.Duration(w.restarted.Load())) }
+
+// Paused returns the sum of all pauses of the process, and the end of the last one; zero if it had none.
+func (w *Wheel) Paused() (total time.Duration, ended time.Time) {
+	if p := w.pauses.Load(); p != nil {
+		return p.total, p.ended
+	}
+	return 0, time.Time{}
+}
+
+// pauses is the result of [Wheel.Paused].
+type pauses struct {
+	total time.Duration
+	ended time.Time
+}
+
+func (w *Wheel) notePause(length time.Duration, ended time.Time) {
+	total, _ := w.Paused()
+	w.pauses.Store(&pauses{total + length, ended})
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.restartLocked(ended)
+}
 
 // At plans a call of fn, which runs up to one tick late and never early. fn must not
 // wait for disk or network.
@@ -86,8 +127,11 @@ func (w *Wheel) Run(ctx context.Context) {
 		for _, fn := range w.take(now) {
 			fn(now)
 		}
-		next := w.start.Add(tick * time.Duration(w.nextTick()))
-		w.lastPause() // records a pause before its evidence is replaced
+		idle := int64(idleTicks)
+		if w.HasBacklog() { // this also records a pause before its evidence is replaced
+			idle = 1 // a process that resumes slowly stalls again and again, for less than a long sleep
+		}
+		next := w.start.Add(tick * time.Duration(w.nextTick(idle)))
 		w.due.Store(int64(next.Sub(w.start)))
 		timer.Reset(time.Until(next))
 		select {
@@ -98,7 +142,7 @@ func (w *Wheel) Run(ctx context.Context) {
 		}
 		now = time.Now()
 		if late := now.Sub(next); late > pause {
-			w.Restart()
+			w.notePause(late, now)
 			problem.Passing(w.log, "this process was paused; clients get a full heartbeat period before they expire",
 				"paused", late)
 		}
@@ -118,13 +162,13 @@ func (w *Wheel) take(now time.Time) (due []func(time.Time)) {
 	return due
 }
 
-// nextTick returns the tick to sleep until: the first one with work, at most idleTicks
+// nextTick returns the tick to sleep until: the first one with work, at most idle ticks
 // from now.
-func (w *Wheel) nextTick() int64 {
+func (w *Wheel) nextTick(idle int64) int64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.next = w.ran + 1
-	for w.next < w.ran+idleTicks && w.slots[w.next] == nil {
+	for w.next < w.ran+idle && w.slots[w.next] == nil {
 		w.next++
 	}
 	return w.next

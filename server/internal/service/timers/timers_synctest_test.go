@@ -151,3 +151,52 @@ func TestWheel_AwaitBacklog_DatesAnAbandonedRequestBackToThePause(t *testing.T) 
 		require.False(t, w.HasBacklog())
 	})
 }
+
+func TestWheel_SlowResume_KeepsTheTimeOfTheFirstPause(t *testing.T) {
+	for name, stall := range map[string]time.Duration{"short stalls": 3 * tick, "further pauses": 2 * pause} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := New(slog.New(slog.DiscardHandler))
+				runtest.Start(t, w.Run)
+				time.Sleep(time.Minute)
+				paused := time.Now()
+				standStill := func(d time.Duration) {
+					done := make(chan struct{})
+					w.At(time.Now(), func(time.Time) {
+						time.Sleep(d)
+						close(done)
+					})
+					<-done
+				}
+				standStill(10 * time.Second)
+				for range 10 {
+					standStill(stall)
+				}
+				require.True(t, w.HasBacklog())
+				gone, cancel := context.WithCancel(t.Context())
+				cancel()
+				require.WithinDuration(t, paused, w.AwaitBacklog(gone).Received, pause)
+
+				for began := time.Now(); time.Since(began) < slowestResume+pause; {
+					standStill(3 * tick)
+				}
+				require.False(t, w.HasBacklog(), "writes do not wait for ever on an overloaded machine")
+			})
+		})
+	}
+}
+
+func TestWheel_JoinsInARow_RestartTimeoutsForABoundedTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := New(slog.New(slog.DiscardHandler))
+		first := time.Now()
+		for range 100 {
+			w.Joined()
+			time.Sleep(5 * time.Second)
+		}
+		require.Equal(t, first.Add(longestUnrest), w.Restarted())
+		time.Sleep(longestUnrest)
+		w.Joined()
+		require.Equal(t, time.Now(), w.Restarted())
+	})
+}
