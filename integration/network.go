@@ -234,6 +234,19 @@ func (n *Network) CutOneWay(tb testing.TB, from, to *Node) {
 	n.drop(tb, from.Host, to)
 }
 
+// Reject partitions two nodes by a firewall that answers TCP with resets, so each finds the ports of the other closed.
+func (n *Network) Reject(tb testing.TB, a, b *Node) {
+	tb.Helper()
+	if simulation.Active() {
+		simulation.Current().Reject(a.Host, b.Host)
+		return
+	}
+	for at, from := range map[*Node]*Node{a: b, b: a} {
+		n.Rule(tb, at, "-A INPUT -s "+from.Host+" -p tcp ! --tcp-flags RST RST -j REJECT --reject-with tcp-reset")
+		n.Rule(tb, at, "-A INPUT -s "+from.Host+" -p udp -j DROP")
+	}
+}
+
 func (n *Network) drop(tb testing.TB, from string, to *Node) {
 	tb.Helper()
 	if simulation.Active() {

@@ -35,6 +35,8 @@ func (i *injector) episode() {
 		i.restartWithSkew(i.IntN(nodeCount))
 	case 1:
 		i.shutDownAll()
+	case 2:
+		i.crashLoop(i.IntN(nodeCount), end)
 	}
 	for i.now() < end {
 		i.step()
@@ -95,8 +97,13 @@ func (i *injector) isolate(node int) {
 }
 
 func (i *injector) partition(a, b int) {
-	i.note("", "== partition %s and %s", nodeName(a), nodeName(b))
 	i.beginFault(partition, a, b)
+	if i.oneIn(3) {
+		i.note("", "== reject between %s and %s", nodeName(a), nodeName(b))
+		i.network.Reject(i.t, i.nodes[a], i.nodes[b])
+		return
+	}
+	i.note("", "== partition %s and %s", nodeName(a), nodeName(b))
 	i.network.Cut(i.t, i.nodes[a], i.nodes[b])
 }
 
@@ -120,11 +127,35 @@ func (i *injector) resume(node int) {
 	if !i.paused[node] {
 		return
 	}
+	if i.oneIn(2) {
+		i.resumeInSlices(node)
+	}
 	i.nodes[node].Resume(i.t)
 	i.paused[node] = false
 	i.endFaults(node, pause)
 	i.note("", "== resume %s", nodeName(node))
 	i.pollFast()
+}
+
+// resumeInSlices lets a paused node run for moments, as one that returns from swap or is throttled.
+func (i *injector) resumeInSlices(node int) {
+	i.note("", "== resume %s slowly", nodeName(node))
+	for range 1 + i.IntN(10) {
+		i.nodes[node].Resume(i.t)
+		sleep(i.t.Context(), 2*time.Millisecond)
+		i.nodes[node].Pause(i.t)
+		sleep(i.t.Context(), 300*time.Millisecond)
+	}
+}
+
+// crashLoop kills a node again and again, each time shortly after its start.
+func (i *injector) crashLoop(node int, until moment) {
+	for i.now() < until {
+		i.kill(node)
+		sleep(i.t.Context(), i.between(0, time.Second))
+		i.start(node)
+		sleep(i.t.Context(), i.between(0, 4*time.Second))
+	}
 }
 
 func (i *injector) kill(node int) {

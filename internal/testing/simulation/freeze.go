@@ -11,14 +11,14 @@ func (n *Network) Freeze(host string, ports ...int) {
 	n.setFrozenLocked(host, ports, true)
 }
 
-// Thaw ends a freeze. It discards the unread data of clients that have closed their connections meanwhile, as a node
-// that has noticed its pause drops abandoned requests.
+// Thaw ends a freeze. At the first port, which is that of HTTP, the node reads the requests that clients have given up
+// meanwhile. At the others they are discarded, as a node that has noticed its pause drops them.
 func (n *Network) Thaw(host string, ports ...int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	owns := ownedBy(host, ports)
 	for c := range n.conns {
-		abandoned := c.peer.owner == nil && c.peer.closed
+		abandoned := c.peer.owner == nil && c.peer.closed && int(c.addr.Port()) != ports[0]
 		if abandoned && c.owner.isFrozenLocked() && owns(c.owner.addr) {
 			c.inbox, c.unread = []segment{{}}, 0
 		}

@@ -29,6 +29,7 @@ type Network struct {
 	sockets   map[netip.AddrPort]*packetConn
 	conns     map[*conn]bool
 	dropped   map[[2]netip.Addr]bool // by source and destination
+	rejected  map[[2]netip.Addr]bool // the same, for those that a firewall answers
 	blocked   map[route]bool
 	lastPort  uint16
 	latency   time.Duration // of TCP between nodes, one way
@@ -44,7 +45,7 @@ func newNetwork() *Network {
 	return &Network{
 		listeners: make(map[netip.AddrPort]*listener), sockets: make(map[netip.AddrPort]*packetConn),
 		conns: make(map[*conn]bool), dropped: make(map[[2]netip.Addr]bool), blocked: make(map[route]bool),
-		lastPort: firstPort,
+		rejected: make(map[[2]netip.Addr]bool), lastPort: firstPort,
 	}
 }
 
@@ -53,6 +54,24 @@ func (n *Network) Drop(from, to string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.dropped[[2]netip.Addr{netip.MustParseAddr(from), netip.MustParseAddr(to)}] = true
+}
+
+// Reject is a firewall between two IP addresses that answers TCP with resets, and drops datagrams.
+func (n *Network) Reject(a, b string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	one := netip.MustParseAddr(a)
+	other := netip.MustParseAddr(b)
+	for _, way := range [][2]netip.Addr{{one, other}, {other, one}} {
+		n.dropped[way] = true
+		n.rejected[way] = true
+	}
+	for c := range n.conns {
+		if n.rejected[[2]netip.Addr{c.addr.Addr(), c.peer.addr.Addr()}] {
+			c.wasReset = true
+			c.changed.Broadcast()
+		}
+	}
 }
 
 // Block partitions an IP address from one TCP port, which is given as ip:port.
@@ -75,6 +94,7 @@ func (n *Network) Heal() {
 	defer n.mu.Unlock()
 	clear(n.dropped)
 	clear(n.blocked)
+	clear(n.rejected)
 	for c := range n.conns {
 		c.changed.Broadcast()
 	}
@@ -197,6 +217,8 @@ func (n *Network) connect(owner *listener, to netip.AddrPort) (net.Conn, error) 
 	}
 	l, crashed := n.listeners[to], owner != nil && owner.crashed
 	switch {
+	case n.rejected[[2]netip.Addr{from, to.Addr()}]:
+		return nil, opError("dial", to, os.NewSyscallError("connect", syscall.ECONNREFUSED))
 	case !n.connectedLocked(netip.AddrPortFrom(from, 0), to):
 		return nil, nil
 	case owner.isFrozenLocked(), owner != nil && l.isFrozenLocked():

@@ -63,6 +63,9 @@ type conn struct {
 	latency *time.Duration
 	inbox   []segment
 	unread  int // bytes in inbox
+
+	lastData time.Time // has arrived
+	wasReset bool      // by a firewall
 }
 
 // segment is the data of a write, or the end of the stream if it has none.
@@ -87,8 +90,11 @@ func (c *conn) readableLocked() bool {
 func (c *conn) Read(b []byte) (int, error) {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
-	if err := c.awaitLocked("read", &c.readBy, c.readableLocked); err != nil {
+	if err := c.awaitLocked("read", &c.readBy, func() bool { return c.wasReset || c.readableLocked() }); err != nil {
 		return 0, err
+	}
+	if c.wasReset {
+		return 0, opError("read", c.addr, syscall.ECONNRESET)
 	}
 	first := &c.inbox[0]
 	if first.data == nil {
@@ -109,7 +115,7 @@ func (c *conn) Write(b []byte) (int, error) {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
 	// As with TCP, the first write to a closed peer succeeds.
-	reset := func() bool { return c.peer.closed && c.peer.unread > 0 && c.connectedLocked() }
+	reset := func() bool { return c.wasReset || (c.peer.closed && c.peer.unread > 0 && c.connectedLocked()) }
 	if err := c.awaitLocked("write", &c.writeBy, func() bool { return c.peer.unread < window || reset() }); err != nil {
 		return 0, err
 	}
@@ -125,11 +131,22 @@ func (c *conn) Write(b []byte) (int, error) {
 func (c *conn) sendLocked(data []byte) {
 	c.peer.inbox = append(c.peer.inbox, segment{data, time.Now().Add(*c.latency)})
 	c.peer.unread += len(data)
+	if data != nil {
+		c.peer.lastData = time.Now().Add(*c.latency)
+	}
 	if *c.latency > 0 {
 		time.AfterFunc(*c.latency, c.peer.wake)
 	} else {
 		c.peer.changed.Broadcast()
 	}
+}
+
+// HangUp returns what package socket asks the kernel: whether the other side has closed the connection, and the time
+// since its last data.
+func (c *conn) HangUp() (hungUp bool, idle time.Duration) {
+	c.network.mu.Lock()
+	defer c.network.mu.Unlock()
+	return c.peer.closed && c.connectedLocked(), time.Since(c.lastData)
 }
 
 func (c *conn) CloseWrite() error { return c.update(func() { c.sendLocked(nil) }) }
