@@ -31,5 +31,9 @@ func (s Store) save(name string, content []byte) error {
 	if err != nil {
 		return err
 	}
+	path, err = durable.FollowLink(path) // such as into a repository of dotfiles
+	if err != nil {
+		return err
+	}
 	return durable.WriteFile(path, content)
 }

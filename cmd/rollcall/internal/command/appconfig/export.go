@@ -108,6 +108,11 @@ func checkExportTarget(target string, force bool) error {
 // saveExport fetches a zip into a private directory, verifies it, and moves it or its files to target. It
 // returns the files without their contents, and with all attributes named.
 func saveExport(target string, fetch func(io.Writer) error) (files []bundle.File, err error) {
+	asZip := isZipName(target) // the file behind a link may have any name
+	target, err = durable.FollowLink(target)
+	if err != nil {
+		return nil, err
+	}
 	parent := filepath.Dir(target)
 	info, err := os.Stat(target)
 	merge := err == nil && info.IsDir()
@@ -125,14 +130,14 @@ func saveExport(target string, fetch func(io.Writer) error) (files []bundle.File
 	if err == nil {
 		defer func() { _ = b.Close() }() // it was only read
 		files = b.Files
-		if isZipName(target) {
+		if asZip {
 			err = writePrivate(complete, func(w io.Writer) error { return bundle.NewZipWriter(w, bundle.FormatNew).Copy(files) })
 		} else {
 			obsolete, err = unpackExport(files, complete, target, merge)
 		}
 	}
 	if err == nil && merge {
-		err = checkGroupTargets(complete, target)
+		err = checkMergeTargets(complete, target)
 	}
 	if err == nil && merge {
 		return files, moveInto(target, path.Join(filepath.Base(work), filepath.Base(complete)), obsolete)
@@ -196,17 +201,24 @@ func unpackExport(files []bundle.File, name, target string, merge bool) (obsolet
 	return obsolete, w.Copy(files)
 }
 
-// checkGroupTargets fails unless each group of an export is a real directory in target, or missing. A link
-// could lead to the files of another group.
-func checkGroupTargets(export, target string) error {
-	groups, err := os.ReadDir(export)
-	for _, group := range groups {
-		name := filepath.Join(target, group.Name())
-		if info, err := os.Lstat(name); err == nil && group.IsDir() && !info.IsDir() {
-			return fmt.Errorf("%s is a link or a file, where a group needs its directory: remove it, or choose another directory", name)
+// checkMergeTargets fails if a group or a file of an export is a link in target, or if a group is a file there. The
+// user has not named such a link, and it could lead to any file, such as that of another configuration.
+func checkMergeTargets(export, target string) error {
+	return fs.WalkDir(os.DirFS(export), ".", func(relative string, e fs.DirEntry, err error) error {
+		if err != nil {
+			return err
 		}
-	}
-	return err
+		const fix = "remove it, or choose another directory"
+		name := filepath.Join(target, relative)
+		switch info, missing := os.Lstat(name); {
+		case missing != nil:
+		case e.IsDir() && !info.IsDir():
+			return fmt.Errorf("%s is a link or a file, where a group needs its directory: %s", name, fix)
+		case info.Mode()&fs.ModeSymlink != 0:
+			return fmt.Errorf("%s is a link, which the export would replace by a file: %s", name, fix)
+		}
+		return nil
+	})
 }
 
 // moveInto moves the files of the directory from, which is within target, to the same places in target. It then

@@ -55,3 +55,29 @@ func TestAppConfigExport_IsTheInverseOfApply(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "old", string(content))
 }
+
+func TestAppConfigExport_ReplacesNoLink(t *testing.T) {
+	t.Parallel()
+	sh, _ := clitest.Start(t)
+	exits(t, sh, 0, "apply", configDir(t, "G/a", "1"))
+	dir := configDir(t, "zip", "old", "dir/G/a", "old", "merged/G/b", "old")
+	links := map[string]string{"all.zip": "zip", "to-dir": "dir", "dangling": "new", "merged/G/a": "b"}
+	for link, target := range links {
+		require.NoError(t, os.Symlink(target, filepath.Join(dir, link)))
+	}
+	for _, link := range []string{"all.zip", "to-dir", "dangling"} {
+		exits(t, sh, 0, "export", filepath.Join(dir, link), "--force")
+	}
+	require.ErrorContains(t, exits(t, sh, 1, "export", filepath.Join(dir, "merged"), "--force").Err, "is a link")
+
+	for link, want := range links {
+		target, err := os.Readlink(filepath.Join(dir, link))
+		require.NoError(t, err)
+		require.Equal(t, want, target)
+	}
+	for file, want := range map[string]string{"zip": "^PK", "dir/G/a": "^1$", "new/G/a": "^1$", "merged/G/b": "^old$"} {
+		content, err := os.ReadFile(filepath.Join(dir, file))
+		require.NoError(t, err)
+		require.Regexp(t, want, string(content), file)
+	}
+}

@@ -93,13 +93,17 @@ func saveSnapshot(c *cobra.Command, path string, force bool, fetch func(io.Write
 	return b, err
 }
 
-// saveFile calls fetch to write a file, verifies it, and renames it to path. On an error path
-// remains unchanged.
+// saveFile calls fetch to write a file, verifies it, and renames it to path, or to the file that path links to.
+// On an error that file remains unchanged.
 func saveFile(path string, force bool, fetch func(io.Writer) error) (b api.Backup, err error) {
 	if file, err := os.Stat(path); err == nil && !file.Mode().IsRegular() {
 		return b, fmt.Errorf("%s is no regular file: name a file, or - for standard output", path)
 	} else if err == nil && !force {
 		return b, fmt.Errorf("%s exists: choose another name, or replace it with --force", path)
+	}
+	path, err = durable.FollowLink(path)
+	if err != nil {
+		return b, err
 	}
 	file, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
 	if err != nil {

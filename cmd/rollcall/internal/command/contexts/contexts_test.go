@@ -77,3 +77,17 @@ func TestContext_FaultyFile_IsNamedAndKept(t *testing.T) {
 		require.Equal(t, text, string(kept))
 	}
 }
+
+func TestContext_IsSavedThroughALink(t *testing.T) {
+	t.Parallel()
+	sh := clitest.New(t)
+	link, err := sh.Env.Profiles.Path("contexts.yaml")
+	require.NoError(t, err)
+	file := filepath.Join(t.TempDir(), "dotfile")
+	require.NoError(t, os.MkdirAll(filepath.Dir(link), 0o700))
+	require.NoError(t, os.Symlink(file, link))
+	sh.OK("context", "add", "prod", "--server", "n1")
+	content, err := os.ReadFile(file)
+	require.NoError(t, err)
+	require.Contains(t, string(content), "prod")
+}
