@@ -150,11 +150,6 @@ var (
 		Text: "health checks on {nodes} run less often than configured: {targets} targets, each every {interval}",
 		Fix:  "raise `--check-rate`, or add nodes",
 	})
-	CheckHarmful = define(Kind{
-		Name: "check-harmful", Code: "check-harmful", Log: "a health check can harm its target",
-		Text: "the TCP check of {instance} can make MySQL block the nodes",
-		Fix:  "use the check type `mysql`; see docs/use/health-checks.md",
-	})
 	CheckUnverified = define(Kind{
 		Name: "check-unverified", Code: "check-unverified", Log: "a health check sends credentials to an unverified server",
 		Text: "the check of cluster {cluster} sends credentials without verifying the server's certificate",

@@ -316,11 +316,6 @@ var codes = []Code{
 		"find those nodes with `rollcall checks probe`, and check the network of the others",
 	},
 	{
-		"check-harmful", warning,
-		"a health check can harm its target",
-		"use [the type `mysql`](../use/health-checks.md#check-mysql) for a MySQL server",
-	},
-	{
 		"old-drain", warning,
 		"a drain without an end time is over an hour old",
 		"stop the instance, or run `rollcall instance undrain`",

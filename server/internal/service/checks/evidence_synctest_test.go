@@ -1,14 +1,11 @@
 package checks
 
 import (
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/problem/problemtest"
-	"rollcall/naming"
 	"rollcall/server/internal/service/probe"
 )
 
@@ -54,20 +51,5 @@ func TestChecker_ProbesAnAddressInBrackets(t *testing.T) {
 		f.locked(func() { f.own["[::1]:80"] = Failed })
 		time.Sleep(10 * time.Second)
 		require.Len(t, f.unhealthy(i), 1)
-	})
-}
-
-func TestChecker_ShowsAndLogsAWarningOnce(t *testing.T) {
-	withChecker(t, Config{}, func(t *testing.T, f *fixture) {
-		const warning = "the check harms its target"
-		answer := f.answerWith(Result{Class: Passed, Warning: warning})
-		i := f.hosts(1)[0]
-		time.Sleep(time.Minute)
-		require.Equal(t, warning, f.checker.States(i.Service)[0].Reason)
-		f.locked(func() { require.Equal(t, 1, strings.Count(strings.Join(f.log, ""), "event=check-harmful")) })
-		require.Equal(t, "db", problemtest.Await(t, f.status, "check-harmful").Service)
-		f.configure(i, &naming.Cluster{UseInstancePort: true, Checker: naming.Checker{Type: naming.CheckMySQL}})
-		answer(Result{Class: Passed})
-		problemtest.AwaitEnd(t, f.status, "check-harmful")
 	})
 }

@@ -1,7 +1,6 @@
 package checks
 
 import (
-	"cmp"
 	"context"
 	"net/netip"
 	"slices"
@@ -88,16 +87,13 @@ func (c *Checker) judgeLocked(r *round) outcome {
 			"why", events[out.event].why, "event", "check-"+events[out.event].state,
 			"service", r.use.service.Value().String(), "instance", r.use.instance.Key().Address(), "result", r.own.Text, "helper", t.judge.helper)
 	}
-	if u := t.uses[0]; r.own.Warning != "" { // a probe without it may have missed the greeting, so it ends nothing
-		problem.CheckHarmful.Seen(c.log, u.subject(), nil, "why", r.own.Warning, "event", "check-harmful",
-			"service", u.service.Value().String(), "instance", u.instance.Key().Address())
-	}
 	t.served = t.served || r.own.Class == Passed
 	t.known = t.known || t.served
 	t.event, t.class, t.tookMs, t.at = out.event, r.own.Class, int32(now.sub(r.began).Milliseconds()), now
 	c.troubled.update(t)
 	if r.plan.own {
-		t.reason, t.refusal = unique.Make(cmp.Or(r.own.Text, r.own.Warning)), r.own.Refusal
+		t.reason = unique.Make(r.own.Text)
+		t.refusal = r.own.Refusal
 	}
 	return out
 }

@@ -11,7 +11,6 @@ import (
 
 	"github.com/google/btree"
 
-	"rollcall/internal/problem"
 	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 	"rollcall/server/internal/service/probe"
@@ -250,13 +249,8 @@ func (c *Checker) joinLocked(t *target, u use, before *target, now instant) {
 	}
 }
 
-func (u use) subject() problem.Subject {
-	return problem.Subject{Key: u.service.Value(), Source: u.instance.Key().Address()}
-}
-
 // leaveLocked removes an instance from a target, and the target with its last instance.
 func (c *Checker) leaveLocked(t *target, u use) {
-	problem.CheckHarmful.Set(c.log, u.subject(), nil)
 	defer c.byState.update(t, t.countedState())
 	if t.uses = slices.DeleteFunc(t.uses, u.same); len(t.uses) > 0 {
 		t.summarize()

@@ -1,7 +1,6 @@
 package instances
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -47,7 +46,7 @@ func (d *Directory) probeHere(ctx context.Context, list []checks.Instance) ([]ap
 		probes.Go(func() {
 			begin := time.Now()
 			r := d.checker.Probe(ctx, list[n:n+1])[0]
-			out[n] = api.Probe{Result: r.Class.String(), Reason: cmp.Or(r.Text, r.Warning), TookMs: time.Since(begin).Milliseconds()}
+			out[n] = api.Probe{Result: r.Class.String(), Reason: r.Text, TookMs: time.Since(begin).Milliseconds()}
 		})
 	}
 	probes.Wait()

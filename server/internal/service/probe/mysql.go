@@ -15,10 +15,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 )
 
-const (
-	mysqlPort    = 3306
-	mysqlWarning = "MySQL blocks hosts that connect without credentials: use the check type MYSQL for a MySQL server"
-)
+const mysqlPort = 3306
 
 // Of the MySQL client/server protocol.
 const (
@@ -80,19 +77,16 @@ func (p *Prober) mysql(a attempt) Result {
 	defer p.watch(plain).close()
 	_ = plain.SetDeadline(a.deadline) // a closed connection fails in the handshake
 	peeked := peekedConn{plain, bufio.NewReader(plain)}
-	cfg, checker := mysql.NewConfig(), a.Settings.Value()
-	cfg.User, cfg.Passwd, cfg.Net, cfg.Addr, cfg.Logger = checker.User, checker.Password, "tcp", a.Address(), &mysql.NopLogger{}
+	checker := a.Settings.Value()
+	cfg := mysqlConfig(a.Endpoint, peeked)
+	cfg.User = checker.User
+	cfg.Passwd = checker.Password
 	cfg.TLS = a.tlsConfig()
-	cfg.DialFunc = func(context.Context, string, string) (net.Conn, error) { return peeked, nil }
 	noTLS := checker.TLS && lacksTLS(peeked.r)
 	if noTLS { // a refused login completes the handshake, and sends no credentials in the clear
 		cfg.User, cfg.Passwd, cfg.TLS = "rollcall-needs-tls", "", nil
 	}
-	connector, err := mysql.NewConnector(cfg)
-	if err != nil {
-		return failure(&badSettings{error: err}, false)
-	}
-	conn, err := connector.Connect(ctx)
+	conn, err := connectMySQL(ctx, cfg)
 	if err == nil {
 		defer func() { _ = conn.Close() }()
 	}
@@ -105,6 +99,24 @@ func (p *Prober) mysql(a attempt) Result {
 		return Result{Class: Passed}
 	}
 	return runMySQL(ctx, conn.(driver.QueryerContext), checker.Command)
+}
+
+// mysqlConfig returns the settings of the driver for an open connection.
+func mysqlConfig(e Endpoint, conn net.Conn) *mysql.Config {
+	cfg := mysql.NewConfig()
+	cfg.Net = "tcp"
+	cfg.Addr = e.Address()
+	cfg.Logger = &mysql.NopLogger{}
+	cfg.DialFunc = func(context.Context, string, string) (net.Conn, error) { return conn, nil }
+	return cfg
+}
+
+func connectMySQL(ctx context.Context, cfg *mysql.Config) (driver.Conn, error) {
+	connector, err := mysql.NewConnector(cfg)
+	if err != nil {
+		return nil, &badSettings{error: err}
+	}
+	return connector.Connect(ctx)
 }
 
 // runMySQL runs a command and reads all its rows: an error can follow any of them.

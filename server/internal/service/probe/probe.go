@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	lru "github.com/hashicorp/golang-lru/v2"
+
 	"rollcall/naming"
 )
 
@@ -17,6 +19,8 @@ type Prober struct {
 	ctx      context.Context // ends with Close
 	cancel   context.CancelFunc
 	resolver *net.Resolver // nil: that of the system
+
+	isMySQL *lru.Cache[Endpoint, bool] // by address, without settings; see [Prober.tcp]
 
 	mu   sync.Mutex
 	idle map[Endpoint]*connection // TLS and gRPC connections, which are expensive; nil after Close
@@ -29,6 +33,7 @@ const late = 100 * time.Millisecond
 // addresses for which permit returns nil; see [Guard.Permit].
 func New(permit func(netip.AddrPort, string) error, maxIdle int) *Prober {
 	p := &Prober{permit: permit, maxIdle: maxIdle, idle: make(map[Endpoint]*connection)}
+	p.isMySQL, _ = lru.New[Endpoint, bool](maxAddresses) // fails only for a size of 0
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	return p
 }
@@ -39,7 +44,8 @@ type attempt struct {
 	deadline time.Time
 }
 
-// Probe probes an endpoint once. It blocks up to the timeout of the settings.
+// Probe probes an endpoint once. It blocks up to the timeout of the settings, and for a TCP check of MySQL
+// up to a second longer.
 func (p *Prober) Probe(e Endpoint) Result {
 	if e.Settings.Value().Encrypted != "" {
 		return Result{Class: Misconfigured, Text: "this node cannot decrypt the credentials; `rollcall status` shows why"}
@@ -66,17 +72,4 @@ func (p *Prober) Probe(e Endpoint) Result {
 		return Result{Text: "this node had no CPU time"}
 	}
 	return r
-}
-
-func (p *Prober) tcp(a attempt) Result {
-	c, err := p.connect(a)
-	if err != nil {
-		return failure(err, false)
-	}
-	greeted := hangUp(c.Conn, a.deadline)
-	c.close()
-	if greeted || a.Port == mysqlPort {
-		return Result{Class: Passed, Warning: mysqlWarning}
-	}
-	return Result{Class: Passed}
 }

@@ -40,7 +40,6 @@ type Result struct {
 	// Peers do not send these.
 	Denied  Denial  // of a misconfigured probe
 	Refusal Refusal // likewise
-	Warning string  // of a passed probe: the check can harm the target
 }
 
 // Denial is a definite answer that something does not exist. It shows wrong settings if the thing

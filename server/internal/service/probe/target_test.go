@@ -141,13 +141,6 @@ func greetWithoutTLS(c net.Conn) {
 	_, _ = c.Write(append([]byte{byte(len(greeting)), 0, 0, 0}, greeting...))
 }
 
-func TestProbe_TCPWarnsOfMySQL(t *testing.T) {
-	address, probe := serving(t, func(c *net.TCPConn) { greetWithoutTLS(c) }), probing(t)
-	require.Eventually(t, func() bool { // on a busy machine the greeting can be late
-		return probe(address, naming.Checker{Type: naming.CheckTCP}, time.Minute) == Result{Class: Passed, Warning: mysqlWarning}
-	}, time.Minute, time.Millisecond)
-}
-
 func TestProbe_MySQLWithoutTLSCompletesTheHandshake(t *testing.T) {
 	logins := make(chan string, 1)
 	address := serving(t, func(c *net.TCPConn) {

@@ -50,8 +50,6 @@ export const clients: Record<string, string> = {
   'fix.condition.checks-late': '调高 `--check-rate`，或增加节点',
   'condition.list-too-large': '实例列表有 {size}，订阅者[（{agent}）]默认最多接收 {limit}；超出后其连接会中断',
   'fix.condition.list-too-large': '缩短元数据、拆分服务，或调高 SDK 的上限；参见 `docs/reference/limits.md`',
-  'condition.check-harmful': '对 {instance} 的 TCP 检查可能导致 MySQL 封禁各节点',
-  'fix.condition.check-harmful': '改用 `mysql` 检查类型；参见 `docs/use/health-checks.md`',
   'condition.check-unverified': '集群 {cluster} 的健康检查在未验证服务器证书的情况下发送凭据',
   'fix.condition.check-unverified':
     '运行 `rollcall checks set SERVICE --cluster {cluster} --verify`；参见 `docs/use/health-checks.md`',

@@ -64,7 +64,6 @@ export const titles = messages({
   overloaded: ['A node is overloaded', '节点过载'],
   'check-credentials-lost': ['A health check has lost its credentials', '健康检查的凭据已丢失'],
   'check-unverified': ['A health check does not verify its server', '健康检查未验证服务器'],
-  'check-harmful': ['A health check can harm its target', '健康检查可能影响目标'],
   setting: ['A setting needs a review', '设置需要检查'],
   'callers-refused': ['Callers are refused', '调用方被拒绝'],
   'client-mistake': ['A client makes a mistake', '客户端用法有误'],
