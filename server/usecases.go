@@ -85,6 +85,8 @@ func (n *Node) newGuard(u *useCases) (err error) {
 	settings := n.cfg.access(token, auditLog, u.notes.Add)
 	settings.AwaitsRestore = n.persistent.AwaitsRestore
 	settings.CaughtUp = n.persistent.CaughtUp
+	settings.StateFile = filepath.Join(n.cfg.DataDir, "access")
+	settings.FirstStart = !u.ranBefore && !n.persistent.DataLost()
 	settings.Providers, err = n.newProviders()
 	if err != nil {
 		return err

@@ -2,6 +2,7 @@ package ephemeral
 
 import (
 	"net/http"
+	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -10,6 +11,14 @@ import (
 
 	. "rollcall/integration"
 )
+
+// neverHadUsers gives a node the file that lets it serve anonymous clients again after a loss of its data.
+func neverHadUsers(t *testing.T) Option {
+	t.Helper()
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "access"), []byte("open\n"), 0o600))
+	return WithDataDir(dir)
+}
 
 // restorePresentState ends the wait for a restore.
 func restorePresentState(t *testing.T, n *Node) {
@@ -23,7 +32,7 @@ func restorePresentState(t *testing.T, n *Node) {
 func TestLostData_OldJavaIsSubscribedWithoutAList(t *testing.T) {
 	Simulate(t, func(t *testing.T) {
 		for anonymous, afterRestore := range map[string]string{"auto": "ConnectResetRequest", "write": "NotifySubscriberRequest"} {
-			n := StartNode(t, WithArgs("--await-restore", "--anonymous", anonymous))
+			n := StartNode(t, neverHadUsers(t), WithArgs("--await-restore", "--anonymous", anonymous))
 			s := NewService(t)
 			java := func(version string) *Conn {
 				return Connect(t, n.GRPCAddr(), WithSetup(Fields{"clientVersion": "Nacos-Java-Client:" + version}))
@@ -42,7 +51,7 @@ func TestLostData_OldJavaIsSubscribedWithoutAList(t *testing.T) {
 
 func TestLostData_NoEmptyListBeforeTheSlowestSDKHasRegistered(t *testing.T) {
 	Simulate(t, func(t *testing.T) {
-		n := StartNode(t, WithArgs("--await-restore"))
+		n := StartNode(t, neverHadUsers(t), WithArgs("--await-restore"))
 		s := NewService(t)
 		restorePresentState(t, n)
 		<-time.After(40 * time.Second)
@@ -54,7 +63,7 @@ func TestLostData_NoEmptyListBeforeTheSlowestSDKHasRegistered(t *testing.T) {
 
 func TestLostData_ADrainAwaitsTheSubscribersThatWereRefused(t *testing.T) {
 	Simulate(t, func(t *testing.T) {
-		n := StartNode(t, WithArgs("--await-restore", "--anonymous", "auto"))
+		n := StartNode(t, neverHadUsers(t), WithArgs("--await-restore", "--anonymous", "auto"))
 		s := NewService(t)
 		python := Connect(t, n.GRPCAddr(), WithSetup(Fields{"clientVersion": "Nacos-Python-Client:v3.2.0"}))
 		python.Call(t, "SubscribeServiceRequest", s.Fields().With(Fields{"subscribe": true})).Refused(t, 300)

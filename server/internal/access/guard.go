@@ -48,6 +48,10 @@ type Config struct {
 	AwaitsRestore func() bool
 	// CaughtUp reports whether the node has had all persistent data once since its start; nil: always.
 	CaughtUp func() bool
+	// StateFile keeps whether there has ever been a user, apart from the persistent data; empty: none.
+	StateFile string
+	// FirstStart reports that the data directory is new, and replaces no lost one.
+	FirstStart bool
 }
 
 // Credentials identify the caller of a request.
@@ -85,6 +89,7 @@ type Guard struct {
 	changes atomic.Uint64 // of users, roles, secrets and keys
 
 	bindings atomic.Pointer[bindingIndex]
+	state    accessState
 
 	newNames   *lru.Cache[consistency.RecordKey, identityNameRecord] // not stored yet; drops the oldest when full
 	newNamesCh chan struct{}
@@ -148,8 +153,17 @@ func New(cfg Config, router *consistency.Router, sealer Sealer, log *problem.Rep
 	} {
 		g.nameless[o] = g.anonymous(o)
 	}
+	g.state.load(cfg.StateFile)
+	if cfg.FirstStart {
+		g.state.open.Store(true)
+		g.state.save()
+	}
 	log.Table.Watch(g.reportRotation)
 	router.Listen(func(c consistency.ServiceChanged) {
+		mayClose := c.Collection == collectionUsers || c.Collection == consistency.ClosedAccessRecord().Collection
+		if mayClose && !g.state.closed.Load() { // one write in the node's life, before the first user is acknowledged
+			g.saveAccessState(false)
+		}
 		switch c.Collection {
 		case collectionUsers, collectionRoles, collectionSecrets, collectionKeys, collectionLogouts, collectionIdentityLogouts, collectionLoginGroups,
 			consistency.ClosedAccessRecord().Collection:

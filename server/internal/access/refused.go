@@ -57,8 +57,9 @@ var (
 		"run `rollcall status --data-dir DIR` on its machine, or see docs/operate/failures.md#lost-data"}
 	errStale = &RefusedError{Reason: ReasonLost, Busy: true, Text: "this node has not caught up with a leader since its start, " +
 		"so its users and configurations may be outdated: use another node, or run `rollcall status --data-dir DIR` on its machine"}
-	errClosed = &RefusedError{Reason: ReasonAddress, Text: "This server has had users, so every caller needs credentials: " +
-		"run `rollcall user add NAME` on its machine, or start it with --anonymous write"}
+	errClosed = &RefusedError{Reason: ReasonAddress, Text: "This server has had users or has lost its data, " +
+		"so every caller needs credentials: run `rollcall user add NAME --role admin --data-dir DIR` on its machine, " +
+		"or start it with --anonymous write"}
 
 	errWithdrawn = &RefusedError{Reason: ReasonToken, Text: "the token's key or issuer is withdrawn: get a new token"}
 

@@ -81,6 +81,7 @@ func (b *Data) Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (
 	if names := keys.Sealed.Configurations; len(names) > 0 { // the caches of clients may be their last copies
 		keys.Records = append(keys.Records, appconfig.Lost(names[0]))
 	}
+	b.guard.KeepClosed(keys.BackupKeys)
 	file.SetContent(keys.Records)
 	if kept != nil {
 		if err := b.keepDrains(file); err != nil {
