@@ -2,42 +2,13 @@ package admin
 
 import (
 	"context"
-	"errors"
 	"net"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 
 	"rollcall/api"
 	"rollcall/internal/endpoint"
 )
-
-// Login returns a token for a name and a password, and its lifetime in seconds.
-func (c *Client) Login(ctx context.Context, name, password string) (token string, ttl int64, err error) {
-	var answer struct {
-		Token string `json:"accessToken"`
-		TTL   int64  `json:"tokenTtl"`
-	}
-	form := url.Values{"username": {name}, "password": {password}}
-	err = c.call(ctx, http.MethodPost, "/nacos/v1/auth/users/login", form, &answer)
-	if v1, ok := errors.AsType[*refusedError](err); ok && !wrongLogin(v1) && v1.status != http.StatusServiceUnavailable { // 3.x without the old paths
-		v3 := c.call(ctx, http.MethodPost, "/nacos/v3/auth/user/login", form, &answer)
-		if v3 == nil || v1.status == http.StatusNotFound || v1.status == http.StatusGone || v1.status == http.StatusNotImplemented {
-			err = v3
-		}
-	}
-	if refused, ok := errors.AsType[*refusedError](err); ok && wrongLogin(refused) {
-		refused.text = c.answered(refused.status, strings.Replace(refused.message, unknownUser, "wrong user or password.", 1))
-		refused.advice = ""
-	}
-	if err == nil && answer.Token == "" {
-		err = c.unexpectedAnswer()
-	}
-	return answer.Token, answer.TTL, err
-}
-
-func wrongLogin(e *refusedError) bool { return strings.Contains(e.message, unknownUser) }
 
 // AddUser creates a user. Without a password it is an application, which needs a secret. hash is a
 // password hash of Nacos instead of a password. The first user must be forced if clients without a

@@ -19,7 +19,8 @@ type Caller struct {
 	Name    string    // of the user; empty: there was no valid login
 	login   string    // that of the password, or the id of a secret
 	expires time.Time // of the login; zero: never
-	session string    // id of a login that can be ended alone; see [Guard.BeginSession]
+	session string    // id of a login that is never renewed; see [Guard.BeginSession]
+	tokenID string    // by which [Guard.EndSession] ends its token; empty: no node has signed that
 	link    *digest   // of the session that a link has begun; see [Guard.BeginLinkSession]
 	changes *atomic.Uint64
 	find    func() rights // reads the present rights

@@ -27,7 +27,7 @@ func logoutKey(id string) consistency.RecordKey {
 	return consistency.RecordKey{Collection: collectionLogouts, Name: id}
 }
 
-// BeginSession is [Guard.Login] for a token that [Guard.EndSession] can end. It also describes the user.
+// BeginSession is [Guard.Login] for a person, whose token is unique and never renewed. It also describes the user.
 func (g *Guard) BeginSession(ctx context.Context, name, password, from string) (Token, api.Session, error) {
 	t, err := g.logIn(ctx, name, password, from, rand.Text())
 	if err != nil {
@@ -50,14 +50,17 @@ func (g *Guard) ChangeOwnPassword(ctx context.Context, name, old, password, from
 	})
 }
 
-// EndSession makes the token of a session invalid on all nodes. It ignores any other caller. The error is a
+// EndSession makes the token of any login invalid on all nodes. It ignores other callers. The error is a
 // [*PendingError] if the logout is stored, but some nodes lack it.
 func (g *Guard) EndSession(ctx context.Context, c *Caller, nodes Replicas) error {
 	g.EndLinkSession(c)
-	if c.session == "" {
+	if c.tokenID == "" {
+		if c.rights().why == errSignature && g.Unsure() == errStale { // the other nodes may know the token's key
+			return errStale
+		}
 		return nil
 	}
-	if err := g.router.Direct().Set(ctx, logoutKey(c.session), nil, logoutRecord{c.expires.UnixMilli()}); err != nil {
+	if err := g.router.Direct().Set(ctx, logoutKey(c.tokenID), nil, logoutRecord{c.expires.UnixMilli()}); err != nil {
 		return err
 	}
 	for _, r := range g.records(collectionLogouts) {

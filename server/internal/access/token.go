@@ -3,8 +3,11 @@ package access
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
@@ -123,7 +126,7 @@ func (g *Guard) verify(token string) *Caller {
 	}
 	var content claims
 	var key signingKey
-	_, err := jwt.ParseWithClaims(token, &content, func(t *jwt.Token) (any, error) {
+	parsed, err := jwt.ParseWithClaims(token, &content, func(t *jwt.Token) (any, error) {
 		for _, k := range g.keys() {
 			if t.Header["kid"] == strconv.Itoa(k.number) {
 				key = k
@@ -141,12 +144,15 @@ func (g *Guard) verify(token string) *Caller {
 		}
 		c.expires, c.session = content.ExpiresAt.Time, content.ID
 		c.key.Store(&key)
+		c.tokenID = cmp.Or(content.ID, unnamedTokenID(parsed))
+		var ended atomic.Bool // the record expires, but a connection can outlive its token
 		ofUser := c.find
 		c.find = func() rights {
 			if !c.key.Load().in(g.keys()) {
 				return rights{why: errSignature}
 			}
-			if content.ID != "" && g.router.Record(logoutKey(content.ID)).Version != 0 {
+			if ended.Load() || g.router.Record(logoutKey(c.tokenID)).Version != 0 {
+				ended.Store(true)
 				return rights{why: errToken}
 			}
 			return ofUser()
@@ -158,6 +164,13 @@ func (g *Guard) verify(token string) *Caller {
 		return g.refused(errSignature)
 	}
 	return g.refused(errToken)
+}
+
+// unnamedTokenID identifies the token of a Nacos login, which has no ID. It hashes the decoded signature, because
+// several texts decode to the same one.
+func unnamedTokenID(t *jwt.Token) string {
+	sum := sha256.Sum256(t.Signature)
+	return hex.EncodeToString(sum[:16])
 }
 
 // bySecret returns the application that has a secret.

@@ -61,12 +61,7 @@ func (s Store) LoginsFile() (string, error) { return s.Path("logins.json") }
 
 // Logins returns the logins that have not ended, by [LoginKey].
 func (s Store) Logins() map[string]Login {
-	var all map[string]Login
-	if path, err := s.LoginsFile(); err == nil {
-		if b, err := os.ReadFile(path); err == nil {
-			_ = json.Unmarshal(b, &all) // a broken file holds no login
-		}
-	}
+	all := s.read[map[string]Login]("logins.json")
 	out := make(map[string]Login)
 	for at, l := range all {
 		if time.Now().Before(l.Ends) {
@@ -74,6 +69,16 @@ func (s Store) Logins() map[string]Login {
 		}
 	}
 	return out
+}
+
+// read returns the content of a JSON file. A missing or broken file holds no login.
+func (s Store) read[T any](name string) (content T) {
+	if path, err := s.Path(name); err == nil {
+		if b, err := os.ReadFile(path); err == nil {
+			_ = json.Unmarshal(b, &content)
+		}
+	}
+	return content
 }
 
 // SaveLogins replaces the file of logins.

@@ -21,7 +21,7 @@ func sessionRoutes() []route {
 		call(endpoint.GetSession, access.Open, "The user, roles and permissions of the caller", session),
 		call(endpoint.BeginSession, access.Open,
 			"Log in with a name and a password, a link, or the callback of a provider; the answer sets a cookie", beginSession),
-		call(endpoint.EndSession, access.Open, "End the session of the cookie", endSession),
+		call(endpoint.EndSession, access.Open, "End the login of the cookie or token", endSession),
 		call(endpoint.ChangeOwnPassword, access.LoggedIn,
 			"Change the caller's own password; the answer sets a new cookie", changeOwnPassword),
 	}

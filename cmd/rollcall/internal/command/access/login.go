@@ -1,11 +1,9 @@
 package access
 
 import (
-	"bytes"
 	"context"
 	"errors"
-	"fmt"
-	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -32,7 +30,7 @@ func Login(env *cli.Env) *cobra.Command {
 its cluster until it ends, by default after five hours. An address of a proxy or a mapped port
 needs its own token. On the machine of the server, commands that can read its data directory
 need no credentials. The variable ROLLCALL_TOKEN, if set, is used instead of both.
-A login at the servers of a context belongs to that context.
+A login at the servers of a context belongs to that context. It revokes the token that it replaces.
 
 With an OpenID Connect provider, the command prints an address to open in a browser on any machine, and
 asks for the text that the console then shows. A user of an LDAP directory logs in like a local user, who
@@ -61,16 +59,24 @@ comes first if both have the same name; --provider chooses the directory.`,
 			}
 			at, _ := address.Parse(t.Server) // Anonymous has checked it
 			l := profile.Login{Token: token, Made: time.Now(), Ends: time.Now().Add(time.Duration(ttl) * time.Second), Cluster: id.Cluster}
-			all := t.Profiles.Logins()
-			maps.DeleteFunc(all, func(key string, _ profile.Login) bool {
+			replaced, err := t.Profiles.BeginLogouts(func(key string, _ profile.Login) bool {
 				context, madeAt := profile.SplitLoginKey(key)
 				return context == t.LoginContext() && profile.SameServer(madeAt, at)
 			})
+			if err != nil {
+				return err
+			}
+			all := t.Profiles.Logins()
 			all[profile.LoginKey(t.LoginContext(), t.Server)] = l
 			if err := t.Profiles.SaveLogins(all); err != nil {
 				return err
 			}
 			cli.Printf(c.OutOrStdout(), "logged in at %s until %s\n", t.Server, l.Ends.Format(time.DateTime))
+			// A Nacos login within the same second returns the same token.
+			replaced = slices.DeleteFunc(replaced, func(old profile.Logout) bool { return old.Token == token })
+			if _, err := t.Revoke(c.Context(), replaced); err != nil { // a cluster without a quorum must allow a login
+				c.PrintErrln("warning:", err)
+			}
 			for _, name := range []string{"ROLLCALL_TOKEN", "ROLLCALL_TOKEN_FILE"} {
 				if t.Variables[name] != "" {
 					cli.Printf(c.ErrOrStderr(), "warning: commands use %s instead of this token until you unset it\n", name)
@@ -105,47 +111,11 @@ func logIn(t *cli.Tool, c *cobra.Command, cl *admin.Client, provider string, use
 		if err != nil {
 			return "", 0, err
 		}
-		return cl.FinishLogin(c.Context(), login)
+		return cl.BeginSession(c.Context(), login)
 	}
 	password, err := t.ReadPassword(c, passwordFile, "password: ")
 	if err != nil {
 		return "", 0, err
 	}
 	return cl.Login(c.Context(), prefix+strings.TrimPrefix(users[0], prefix), password)
-}
-
-// Logout returns the command logout.
-func Logout(env *cli.Env) *cobra.Command {
-	t := cli.NewTool(env)
-	return t.Top(cli.Spec{
-		Name:  "logout",
-		Short: "Forget the saved token for the cluster",
-		Long:  `Forget the saved token for the cluster of --server. "rollcall user logout" ends all sessions of a user.`,
-		Example: `  rollcall logout
-  rollcall logout --context prod`,
-		Run: func(c *cobra.Command, _ []string) error {
-			var id admin.Identity
-			cl, unreachable := t.Anonymous()
-			if unreachable == nil {
-				id, unreachable = cl.Identify(c.Context())
-			}
-			all := t.Profiles.Logins()
-			before := len(all)
-			maps.DeleteFunc(all, func(key string, l profile.Login) bool {
-				context, madeAt := profile.SplitLoginKey(key)
-				if t.Profile != nil && context != "" {
-					return context == t.ContextName
-				}
-				return cli.NamesServer(t.Servers, madeAt) || len(l.Cluster) > 0 && bytes.Equal(l.Cluster, id.Cluster)
-			})
-			if len(all) == before {
-				return errors.Join(fmt.Errorf("no token is saved for %s", t.Server), unreachable)
-			}
-			if err := t.Profiles.SaveLogins(all); err != nil {
-				return err
-			}
-			c.Println("logged out on this machine; a copy of the token stays valid until it expires, or until `rollcall user logout`")
-			return nil
-		},
-	})
 }

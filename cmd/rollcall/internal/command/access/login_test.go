@@ -97,6 +97,9 @@ func TestLogin_IsValidUnderEverySpelling_AndForNoStranger(t *testing.T) {
 		require.NoError(t, err)
 		return string(body)
 	}
+	require.NotContains(t, get("/rollcall/v1/users"), "anna")
+	sh.OK("login", "anna", "--password-file", password, "--server", at)
+	l = sh.Env.Profiles.Logins()[at]
 	require.Contains(t, get("/rollcall/v1/users"), "anna")
 	require.Contains(t, get("/nacos/v1/console/server/state"), `"auth_enabled":"true"`)
 	sh.OK("appconfig", "set", "a.txt", password, "--server", at, "--data-dir", n.DataDir)

@@ -68,6 +68,10 @@ func TestLogin_OpenIDConnect_NeedsABinding_AndEndsWithIt(t *testing.T) {
 
 	onlyQuery := func(address string) string { return strings.TrimPrefix(issuer.Callback(address), consoleURL+"?") }
 	require.NoError(t, withBrowser(t, anna, login, onlyQuery).Err)
+	copied := anna.With("ROLLCALL_TOKEN", anna.Env.Profiles.Logins()[n.HTTPAddr()].Token)
+	anna.OK("logout")
+	copied.Expect("whoami", 1, "is not valid")
+	require.NoError(t, withBrowser(t, anna, login, onlyQuery).Err)
 	anna.Expect("role unbind"+binding, 0, "changed admin")
 	admin.Expect("role unbind"+binding, 1, "nothing changed")
 	for _, line := range []string{

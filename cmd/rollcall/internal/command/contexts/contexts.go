@@ -3,7 +3,6 @@ package contexts
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"strings"
 	"time"
@@ -92,15 +91,18 @@ func contextTable() cli.Table[contextRow] {
 	}
 }
 
+// changeFunc changes the context with a name, and returns the text for the user.
+type changeFunc func(c *cobra.Command, all *profile.Contexts, name string) (string, error)
+
 // contextChange returns a command that changes the file of contexts, and prints the text of change.
-func contextChange(t *cli.Tool, s cli.Spec, change func(all *profile.Contexts, name string) (string, error)) *cobra.Command {
+func contextChange(t *cli.Tool, s cli.Spec, change changeFunc) *cobra.Command {
 	s.Offline = true
 	s.Run = func(c *cobra.Command, args []string) error {
 		all, err := t.Profiles.Contexts()
 		if err != nil {
 			return err
 		}
-		done, err := change(&all, args[0])
+		done, err := change(c, &all, args[0])
 		if err == nil {
 			err = t.Profiles.SaveContexts(all)
 		}
@@ -124,7 +126,7 @@ func newAdd(t *cli.Tool) *cobra.Command {
 		Long: `Save --server, --namespace, --ca, --client-cert, --client-key and --token-file under a name. The
 first context becomes the current one. "rollcall login USER --context NAME" adds a token.`,
 		Example: "  rollcall context add prod --server n1,n2,n3\n  rollcall context add test --server https://t1 --ca ca.pem -n test",
-	}, func(all *profile.Contexts, name string) (string, error) {
+	}, func(_ *cobra.Command, all *profile.Contexts, name string) (string, error) {
 		p, err := newProfile(t, name, tokenFile)
 		if err != nil {
 			return "", err
@@ -193,7 +195,7 @@ func newUse(t *cli.Tool) *cobra.Command {
 		Args:    []cli.Arg{t.ContextArg()},
 		Short:   "Make a context the current one",
 		Example: "  rollcall context use prod\n  rollcall context use test && rollcall status",
-	}, func(all *profile.Contexts, name string) (string, error) {
+	}, func(_ *cobra.Command, all *profile.Contexts, name string) (string, error) {
 		p, err := all.Find(name)
 		all.Current = name
 		return "commands now call " + p.Server + " (context " + name + ")", err
@@ -204,9 +206,9 @@ func newRemove(t *cli.Tool) *cobra.Command {
 	return contextChange(t, cli.Spec{
 		Name:    "remove",
 		Args:    []cli.Arg{t.ContextArg()},
-		Short:   "Forget a context and its token",
+		Short:   "Forget a context, and revoke its login",
 		Example: "  rollcall context remove test\n  rollcall context list -o name | xargs -n1 rollcall context remove",
-	}, func(all *profile.Contexts, name string) (string, error) {
+	}, func(c *cobra.Command, all *profile.Contexts, name string) (string, error) {
 		if _, err := all.Find(name); err != nil {
 			return "", err
 		}
@@ -214,11 +216,16 @@ func newRemove(t *cli.Tool) *cobra.Command {
 		if all.Current == name {
 			all.Current = ""
 		}
-		logins := t.Profiles.Logins()
-		maps.DeleteFunc(logins, func(key string, _ profile.Login) bool {
+		logouts, err := t.Profiles.BeginLogouts(func(key string, _ profile.Login) bool {
 			context, _ := profile.SplitLoginKey(key)
 			return context == name
 		})
-		return "deleted the context " + name, t.Profiles.SaveLogins(logins)
+		if err != nil {
+			return "", err
+		}
+		if err := t.RevokeInContext(c.Context(), name, logouts); err != nil { // the cluster may be gone for good
+			c.PrintErrln("warning:", err)
+		}
+		return "deleted the context " + name, nil
 	})
 }
