@@ -153,6 +153,23 @@ type InstanceResults struct {
 	DryRun bool             `json:"dryRun,omitempty"`
 }
 
+// InstancesError is the answer to a change that has failed for some instances, and succeeded for others. It is an
+// [Error] with the outcome for each.
+type InstancesError struct {
+	Code   Code             `json:"code"`
+	Text   string           `json:"text"`
+	Hint   string           `json:"hint"`
+	Reason string           `json:"reason,omitempty"`
+	Items  []InstanceResult `json:"items"`
+}
+
+func (e *InstancesError) Error() string { return e.Unwrap().Error() }
+
+// Unwrap returns the [*Error].
+func (e *InstancesError) Unwrap() error {
+	return &Error{Code: e.Code, Text: e.Text, Hint: e.Hint, Reason: e.Reason}
+}
+
 // InstanceResult is the outcome for one instance.
 type InstanceResult struct {
 	Address string `json:"address"`

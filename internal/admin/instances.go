@@ -3,6 +3,8 @@ package admin
 import (
 	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
 	"iter"
 	"net/http"
 	"strconv"
@@ -83,12 +85,27 @@ func (c *Client) AddInstance(ctx context.Context, svc api.ServiceName, r api.Reg
 }
 
 // ChangeInstances changes instances. A change that is invalid for one changes none. If only some writes
-// fail, their results have the errors.
+// fail, it returns the outcome for each instance beside the error.
 func (c *Client) ChangeInstances(ctx context.Context, t api.InstanceTarget, change api.InstanceChange) (api.InstanceResults, error) {
 	if err := checkKeyEncoding(change.Metadata); err != nil {
 		return api.InstanceResults{}, err
 	}
-	return c.Call(ctx, endpoint.ChangeInstances, t, change)
+	return withOutcomes(c.Call(ctx, endpoint.ChangeInstances, t, change))
+}
+
+// RemoveInstances deregisters instances. It reports failed writes as [Client.ChangeInstances] does.
+func (c *Client) RemoveInstances(ctx context.Context, t api.InstanceTarget) (api.InstanceResults, error) {
+	return withOutcomes(c.Call(ctx, endpoint.RemoveInstances, t, nil))
+}
+
+// withOutcomes adds the items of an [api.InstancesError] to the results of a call.
+func withOutcomes(results api.InstanceResults, err error) (api.InstanceResults, error) {
+	if refused, ok := errors.AsType[*refusedError](err); ok {
+		var partial api.InstancesError
+		_ = json.Unmarshal(refused.body, &partial) // other refusals have no items
+		results.Items = partial.Items
+	}
+	return results, err
 }
 
 // ReplaceOverride replaces the override of an address. If no instance is registered there, the override waits for one.

@@ -37,6 +37,9 @@ func writeError(w http.ResponseWriter, err error, query web.Params) {
 	if detailed, ok := errors.AsType[*api.ImportError](err); ok {
 		encoded, _ = json.Marshal(detailed)
 	}
+	if detailed, ok := errors.AsType[*api.InstancesError](err); ok {
+		encoded, _ = json.Marshal(detailed)
+	}
 	writeJSON(w, e.Code.Status(), encoded)
 }
 

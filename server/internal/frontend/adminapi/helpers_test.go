@@ -56,7 +56,8 @@ type node struct {
 	address    string
 	backend    *Backend
 	persistent *storetest.Fake
-	noLeader   atomic.Bool // consistent reads fail
+	noLeader   atomic.Bool  // consistent reads fail
+	failWrite  atomic.Int32 // the persistent write with this number fails, counted from when it is set
 }
 
 // follower is the persistent store of a node, which may lack a leader.
@@ -141,7 +142,7 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	ephemeral, err := distro.New(distro.Config{Node: "n1", Boot: 1}, problem.NewReporter(nil))
 	require.NoError(t, err)
 	log := problem.NewReporter(nil)
-	router := consistency.NewRouter(ephemeral, follower{n.persistent, &n.noLeader})
+	router := consistency.NewRouter(ephemeral, flaky{follower{n.persistent, &n.noLeader}, &n.failWrite})
 	wheel, state := timers.New(log.Logger), new(presence.DrainState)
 	tracker := presence.New(presence.Config{Grace: wait, MoveGrace: wait, Remember: wait}, router, ephemeral, wheel, state, log.Logger)
 	guard := access.New(cfg, router, peernet.New("", log), log, nil)

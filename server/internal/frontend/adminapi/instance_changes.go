@@ -3,6 +3,7 @@ package adminapi
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -106,7 +107,7 @@ func changeInstances(q *request, target api.InstanceTarget, c api.InstanceChange
 	for n := range out.Items {
 		out.Items[n].Unchanged = unchanged[n] && !target.DryRun && failures[n] == nil && q.showsService(svc)
 	}
-	return out, nil
+	return out, partialFailure(out.Items)
 }
 
 func readInstanceChange(c api.InstanceChange) (registry.InstanceEdit, error) {
@@ -155,7 +156,7 @@ func deregisterInstances(q *request, target api.InstanceTarget, _ none) (out api
 	mayLackPersistent := len(found) == 0 && q.Backend.Registry.Kind(svc) != naming.KindEphemeral
 	if mayLackPersistent || slices.ContainsFunc(found, isPersistent) {
 		err = q.decide(consistency.ServiceScope(svc), remove)
-		return out, err
+		return out, cmp.Or(err, partialFailure(out.Items))
 	}
 	// Ephemeral instances can be removed without a leader, unless outdated overrides could select the wrong ones.
 	tx := q.Backend.Router.Direct()
@@ -165,7 +166,7 @@ func deregisterInstances(q *request, target api.InstanceTarget, _ none) (out api
 		}
 	}
 	err = remove(tx)
-	return out, err
+	return out, cmp.Or(err, partialFailure(out.Items))
 }
 
 func isPersistent(i api.Instance) bool { return !i.Ephemeral }
@@ -238,6 +239,22 @@ func eachInstance(list []api.Instance, dryRun bool, do func(*api.Instance) error
 		return nil, err
 	}
 	return failures, nil
+}
+
+// partialFailure returns an error with all results if one of them has failed. It has the code of the failure with the
+// highest status, so that a 404 for one instance does not hide the 503 of another.
+func partialFailure(results []api.InstanceResult) error {
+	failed := slices.DeleteFunc(slices.Clone(results), func(r api.InstanceResult) bool { return r.Error == nil })
+	if len(failed) == 0 {
+		return nil
+	}
+	worst := slices.MaxFunc(failed, func(a, b api.InstanceResult) int {
+		return cmp.Compare(a.Error.Code.Status(), b.Error.Code.Status())
+	})
+	e := worst.Error
+	text := fmt.Sprintf("%d of %d instances have failed, and the others are done; %s: %s",
+		len(failed), len(results), worst.Address, e.Text)
+	return &api.InstancesError{Code: e.Code, Text: text, Hint: e.Hint, Reason: e.Reason, Items: results}
 }
 
 func (q *request) instanceResults(svc naming.ServiceKey, list []api.Instance, failures []error, dryRun bool) api.InstanceResults {

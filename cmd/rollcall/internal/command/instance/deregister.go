@@ -11,7 +11,6 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/selector"
 	"rollcall/internal/admin"
-	"rollcall/internal/endpoint"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
 )
@@ -77,9 +76,8 @@ func deregisterSelected(t *cli.Tool, c *cobra.Command, args []string) error {
 	if err := confirmDeregistration(t, c, cl, s); err != nil {
 		return err
 	}
-	results, err := cl.Call(c.Context(), endpoint.RemoveInstances,
-		api.InstanceTarget{InstanceFilter: s.Filter, DryRun: s.DryRun}, nil)
-	if err != nil {
+	results, err := cl.RemoveInstances(c.Context(), api.InstanceTarget{InstanceFilter: s.Filter, DryRun: s.DryRun})
+	if err != nil && len(results.Items) == 0 { // otherwise printResults names the failures
 		return err
 	}
 	return printDeregistered(t, c, s.Service, results)
@@ -93,8 +91,7 @@ func confirmDeregistration(t *cli.Tool, c *cobra.Command, cl *admin.Client, s se
 	case s.Filter.Selector == "":
 		return t.ConfirmOnTerminal(c, "This deregisters "+strings.ReplaceAll(s.Filter.Address, ",", ", ")+" from "+s.Service.Grouped())
 	}
-	planned, err := cl.Call(c.Context(), endpoint.RemoveInstances,
-		api.InstanceTarget{InstanceFilter: s.Filter, DryRun: true}, nil)
+	planned, err := cl.RemoveInstances(c.Context(), api.InstanceTarget{InstanceFilter: s.Filter, DryRun: true})
 	if err != nil {
 		return err
 	}

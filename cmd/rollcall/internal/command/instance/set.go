@@ -48,7 +48,7 @@ If the change is invalid for one instance, none is changed.`,
 		},
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
 			results, err := cl.ChangeInstances(c.Context(), api.InstanceTarget{InstanceFilter: s.Filter, DryRun: s.DryRun}, change)
-			if err != nil {
+			if err != nil && len(results.Items) == 0 { // otherwise printResults names the failures
 				return cli.InvalidAsUsage(err)
 			}
 			return printResults(t, c, results, results, func(r api.InstanceResult) string { return changeLine(r, change, s.DryRun) })
