@@ -259,8 +259,7 @@ func answer(writes []*write, future raft.ApplyFuture) {
 // outcome converts an error of the library.
 func outcome(err error) error {
 	switch {
-	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress),
-		errors.Is(err, raft.ErrEnqueueTimeout):
+	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrEnqueueTimeout):
 		return fmt.Errorf("%w: %w", errNotAccepted, err)
 	}
 	return fmt.Errorf("%w: %w", consistency.ErrUnknownOutcome, err)

@@ -169,7 +169,6 @@ func TestBatcher_Outcomes(t *testing.T) {
 	}{
 		{nil, nil},
 		{raft.ErrNotLeader, errNotAccepted},
-		{raft.ErrLeadershipTransferInProgress, errNotAccepted},
 		{raft.ErrEnqueueTimeout, errNotAccepted},
 		{raft.ErrLeadershipLost, consistency.ErrUnknownOutcome},
 		{raft.ErrRaftShutdown, consistency.ErrUnknownOutcome},

@@ -192,22 +192,17 @@ func (f listField) check(t *testing.T) {
 	items := listItems(f.item, f.limit)
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	c0 := cpuNow() // TEMP
 	accepted, answer := f.send(t, items)
-	c1 := cpuNow() // TEMP
 	runtime.ReadMemStats(&after)
 	require.True(t, accepted, "%.300s", answer)
 	counted := uint64(f.limit + freeItems)
-	t.Logf("FIG %s n=%d cpu=%v obj/item=%d B/item=%d", f.name, f.limit, c1-c0, (after.Mallocs-before.Mallocs)/counted, (after.TotalAlloc-before.TotalAlloc)/counted) // TEMP
 	require.LessOrEqual(t, (after.Mallocs-before.Mallocs)/counted, uint64(objectsPerItem), "objects for each item")
 	require.LessOrEqual(t, (after.TotalAlloc-before.TotalAlloc)/counted, uint64(bytesPerItem), "bytes for each item")
 	if f.refusal == "" {
 		return
 	}
 	items = listItems(f.item, 10*f.limit)
-	c0 = cpuNow() // TEMP
 	accepted, answer = f.send(t, items)
-	t.Logf("FIG   x10 cpu=%v %.200s", cpuNow()-c0, answer) // TEMP
 	require.False(t, accepted)
 	require.Contains(t, answer, f.refusal)
 }
