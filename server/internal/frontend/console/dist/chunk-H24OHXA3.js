@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-EVTE5UVO.js";import"./chunk-BC76RYLJ.js";import"./chunk-HCLTUPQD.js";import"./chunk-QM27YYMM.js";import"./chunk-36OZDMUM.js";import"./chunk-VSNXOURG.js";import"./chunk-KO22OIQ5.js";import"./chunk-ORJJQTYA.js";import"./chunk-EFARSHRA.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

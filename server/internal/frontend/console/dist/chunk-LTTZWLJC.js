@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-OFUSWXGY.js";import"./chunk-CVBJCSFB.js";import"./chunk-3P5MIIOH.js";import"./chunk-X67QGZYG.js";import"./chunk-GT557PJ3.js";import"./chunk-VSNXOURG.js";import"./chunk-KO22OIQ5.js";import"./chunk-ORJJQTYA.js";import"./chunk-NRUTDC2R.js";import"./chunk-EFARSHRA.js";import"./app.js";export{o as Replace};
