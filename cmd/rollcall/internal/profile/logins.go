@@ -17,6 +17,7 @@ type Login struct {
 	Made    time.Time `json:"made,omitzero"`
 	Ends    time.Time `json:"ends"`
 	Cluster []byte    `json:"cluster,omitempty"` // see admin.Identity; empty: the server gave no proof
+	Direct  bool      `json:"direct,omitempty"`  // it was made at a node, and not through a proxy
 }
 
 // LoginKey returns the key of a saved login: the address at which it was made, after the name of its context.
@@ -42,6 +43,12 @@ func (l Login) Holds(madeAt string, at address.Server, id admin.Identity) bool {
 		return SameServer(madeAt, at)
 	}
 	return bytes.Equal(l.Cluster, id.Cluster) && (id.Direct || SameServer(madeAt, at))
+}
+
+// Replaces reports whether commands use a new login wherever they have used an older one, which was made at an address.
+func (l Login) Replaces(older Login, madeAt string, at address.Server) bool {
+	sameCluster := len(l.Cluster) > 0 && bytes.Equal(l.Cluster, older.Cluster)
+	return SameServer(madeAt, at) || (sameCluster && older.Direct)
 }
 
 // SameServer reports whether an address, as it was typed, means a server.

@@ -59,9 +59,10 @@ comes first if both have the same name; --provider chooses the directory.`,
 			}
 			at, _ := address.Parse(t.Server) // Anonymous has checked it
 			l := profile.Login{Token: token, Made: time.Now(), Ends: time.Now().Add(time.Duration(ttl) * time.Second), Cluster: id.Cluster}
-			replaced, err := t.Profiles.BeginLogouts(func(key string, _ profile.Login) bool {
+			l.Direct = id.Direct
+			replaced, err := t.Profiles.BeginLogouts(func(key string, older profile.Login) bool {
 				context, madeAt := profile.SplitLoginKey(key)
-				return context == t.LoginContext() && profile.SameServer(madeAt, at)
+				return context == t.LoginContext() && l.Replaces(older, madeAt, at)
 			})
 			if err != nil {
 				return err

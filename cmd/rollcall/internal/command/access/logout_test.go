@@ -58,6 +58,17 @@ func TestLogin_EveryWayToDropIt_RevokesOnlyItsToken(t *testing.T) {
 	require.True(t, accepts(t, n, elsewhere.Token))
 }
 
+func TestLogin_AtAnotherNode_RevokesThePreviousToken(t *testing.T) {
+	t.Parallel()
+	n := startWithAnna(t)
+	sh := clitest.New(t).With("ROLLCALL_SERVER", n.HTTPAddr())
+	first := logInAnna(t, sh)
+	require.NoError(t, sh.Env.Profiles.SaveLogins(map[string]profile.Login{"127.0.0.2:1": first}))
+
+	require.True(t, accepts(t, n, logInAnna(t, sh).Token))
+	require.False(t, accepts(t, n, first.Token))
+}
+
 // Release 0.7.0 has saved such tokens.
 func TestLogout_RevokesTheTokenOfANacosLogin(t *testing.T) {
 	t.Parallel()
