@@ -707,7 +707,7 @@ func TestBadInput_GRPC_Large(t *testing.T) {
 	for _, l := range []struct{ name, typ, body string }{
 		{"an unknown field of 3 MB", "ServiceQueryRequest", `{"x":"` + badRepeat("x", 3_000_000) + `",` + named + "}"},
 		{"10,000 unknown fields", "ServiceQueryRequest", `{` + badRepeat(`"x":1,`, 10_000) + named + "}"},
-		{"3 MB of clusters", "ServiceQueryRequest", `{"cluster":"DEFAULT` + badRepeat(",a", 1_500_000) + `",` + named + "}"},
+		{"10,000 clusters", "ServiceQueryRequest", `{"cluster":"DEFAULT` + badRepeat(",a", 9_999) + `",` + named + "}"},
 		{"3 MB of blanks", "ServiceQueryRequest", badRepeat(" ", 3_000_000) + "{" + named + "}"},
 	} {
 		a := c.call(t, l.typ, l.body)
@@ -718,6 +718,8 @@ func TestBadInput_GRPC_Large(t *testing.T) {
 	a := c.call(t, "ServiceQueryRequest", `{`+badRepeat(`"x":1,`, 1_000_000)+named+"}")
 	require.Equal(t, 400, a.ErrorCode)
 	require.Contains(t, a.Message, "the limit for its size is 250000")
+	a = c.call(t, "ServiceQueryRequest", `{"cluster":"DEFAULT`+badRepeat(",a", 1_500_000)+`",`+named+"}")
+	require.Contains(t, a.Message, "the limit is 10000")
 	require.True(t, c.healthy(t))
 }
 
@@ -734,14 +736,15 @@ func TestBadInput_GRPC_Forgotten(t *testing.T) {
 		return int(m.HeapAlloc / mb)
 	}
 	before := heap()
-	for k := range 15 {
+	for k := range 25 {
 		text := badRepeat("a", mb) + strconv.Itoa(k)
 		require.False(t, c.call(t, "InstanceRequest", `{"serviceName":"`+text+`","groupName":"G1","type":"registerInstance","instance":{"ip":"10.0.0.1"}}`).Success)
 		require.False(t, c.call(t, "BatchInstanceRequest", `{"serviceName":"s","groupName":"`+text+`","type":"batchRegisterInstance","instances":[]}`).Success)
 		require.False(t, c.call(t, "SubscribeServiceRequest", `{"serviceName":"s","groupName":"G1","subscribe":true,"clusters":"`+text+`"}`).Success)
-		list := badRepeat(badRepeat("a", 63)+",", mb/64) + strconv.Itoa(k) // a legal one
+		list := badRepeat(badRepeat("a", 63)+",", 9_999) + strconv.Itoa(k) // the longest legal one
 		require.True(t, c.call(t, "ServiceQueryRequest", `{"namespace":"fixtures","serviceName":"ephemeral","groupName":"DEFAULT_GROUP","cluster":"`+list+`"}`).Success)
-		require.Equal(t, 200, n.form(t, "GET", "/nacos/v1/ns/instance/list", "namespaceId=fixtures&serviceName=ephemeral&clusters="+list[mb/2:], "").status)
+		query := "namespaceId=fixtures&serviceName=ephemeral&clusters=" + list[mb/8:]
+		require.Equal(t, 200, n.form(t, "GET", "/nacos/v1/ns/instance/list", query, "").status)
 	}
 	require.Less(t, heap()-before, 10, "megabytes more than before")
 }

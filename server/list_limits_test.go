@@ -55,7 +55,7 @@ func (n *badNode) overHTTP(line, body string) listSender {
 		}
 		a := n.do(t, method, target, "", contentType, strings.NewReader(strings.ReplaceAll(body, "$", items)))
 		require.Less(t, a.status, 500, a.body)
-		return a.status == 200, a.body
+		return a.status < 300, a.body
 	}
 }
 

@@ -61,7 +61,6 @@ func TestLostData_ReopensAccessOnlyIfThereWasNeverAUser(t *testing.T) {
 }
 
 func TestFolder_RaftFromBeforeTheFirstUser_StaysClosed(t *testing.T) {
-	t.Parallel()
 	simulation.Run(t, func(t *testing.T) {
 		configs := recovery{nodes: 1}.configs(t)
 		configs[0].Anonymous = access.AnonymousAuto
