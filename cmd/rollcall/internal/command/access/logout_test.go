@@ -14,6 +14,7 @@ import (
 
 	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/cmd/rollcall/internal/profile"
+	"rollcall/internal/account"
 	"rollcall/internal/protocol/nacos"
 )
 
@@ -22,7 +23,7 @@ const annasPassword = "correct horse battery"
 func startWithAnna(t *testing.T) *clitest.Node {
 	t.Helper()
 	_, n := clitest.Start(t)
-	require.NoError(t, n.Admin.AddUser(t.Context(), "anna", annasPassword, "", []string{"admin"}, false))
+	require.NoError(t, n.Admin.AddUser(t.Context(), "anna", annasPassword, "", []string{account.RoleAdmin}, false))
 	return n
 }
 
