@@ -9,6 +9,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/account"
 	"rollcall/internal/testing/simulation"
 	"rollcall/server/internal/access"
 )
@@ -53,7 +54,8 @@ func TestLostData_ReopensAccessOnlyIfThereWasNeverAUser(t *testing.T) {
 				require.NotZero(t, n.persistent.Record(consistency.ClosedAccessRecord()).Version, "for the other nodes")
 				require.NotEqual(t, 200, statusOfLine(t, n, "POST /nacos/v1/auth/users/admin?password="+lostPassword))
 
-				require.NoError(t, operatorOf(t, n).AddUser(t.Context(), "anna", lostPassword, "", []string{"admin"}, false))
+				roles := []string{account.RoleAdmin}
+				require.NoError(t, operatorOf(t, n).AddUser(t.Context(), "anna", lostPassword, "", roles, false))
 				requireStatuses(t, n, 200, lostLogin)
 			})
 		})
