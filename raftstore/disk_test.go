@@ -120,7 +120,7 @@ func TestDisk_LeaderGivesWay(t *testing.T) {
 	for _, kind := range []string{"write", "sync", "space"} {
 		t.Run(kind, func(t *testing.T) {
 			simulation.Run(t, func(t *testing.T) {
-				c, disks := startFaulty(t, 3)
+				c, disks := startFaulty(t)
 				lead := c.leader()
 				disk := disks[lead.name]
 				disk.set(kind)
@@ -148,22 +148,22 @@ func TestDisk_LeaderGivesWay(t *testing.T) {
 	}
 }
 
-// startFaulty starts a cluster of nodes with disks that can fail.
-func startFaulty(t *testing.T, n int) (*cluster, map[string]*faulty) {
+// startFaulty starts a cluster of three nodes with disks that can fail.
+func startFaulty(t *testing.T) (*cluster, map[string]*faulty) {
 	t.Helper()
 	c, disks := newCluster(t, func(cfg *Config) { cfg.HeartbeatTimeout = time.Second }), make(map[string]*faulty)
 	c.prepare = func(name string, s *Store) {
 		disks[name] = new(faulty)
 		disks[name].replace(s)
 	}
-	c.startAll(n)
+	c.startAll(3)
 	return c, disks
 }
 
 // If all disks are full, the leader keeps its role.
 func TestDisk_LeaderFindsNoSuccessorWithSpace(t *testing.T) {
 	simulation.Run(t, func(t *testing.T) {
-		c, disks := startFaulty(t, 3)
+		c, disks := startFaulty(t)
 		for _, n := range c.running() {
 			disks[n.name].set("space")
 			c.eventually(func() bool { return n.State().ReadOnly != nil })

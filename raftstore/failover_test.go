@@ -46,7 +46,7 @@ func TestIsChosen_NeedsAMajorityAndTheBestLog(t *testing.T) {
 
 func TestIsChosen_PassesOverAFullDisk(t *testing.T) {
 	simulation.Run(t, func(t *testing.T) {
-		c, disks := startFaulty(t, 3)
+		c, disks := startFaulty(t)
 		lead := c.leader()
 		term := lead.raft.CurrentTerm()
 		followers := slices.DeleteFunc(c.running(), func(n *node) bool { return n == lead })

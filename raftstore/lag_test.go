@@ -54,7 +54,7 @@ func TestLags_MeasureTheAgeOfTheOldestMissingEntry(t *testing.T) {
 
 func TestLags_AFollowerThatCannotWriteIsBehind(t *testing.T) {
 	simulation.Run(t, func(t *testing.T) {
-		c, disks := startFaulty(t, 3)
+		c, disks := startFaulty(t)
 		slow := c.follower()
 		disks[slow.name].set("write")
 		require.NoError(t, c.publish(c.leader(), publication(service(1), host(1))))

@@ -62,7 +62,7 @@ func TestStepDown_FrozenSuccessor_TheNextOneLeadsAndIsNotDeposed(t *testing.T) {
 // Repeated transfers to such a follower make the library's own transfer refuse all further writes.
 func TestTransfer_ToALaggingFollower_LeavesALeaderThatWrites(t *testing.T) {
 	simulation.Run(t, func(t *testing.T) {
-		c, disks := startFaulty(t, 3)
+		c, disks := startFaulty(t)
 		lead := c.leader()
 		lagging := c.follower()
 		term := lead.raft.CurrentTerm()

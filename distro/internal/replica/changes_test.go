@@ -89,7 +89,8 @@ func TestChanges_AnEarlierConnectionEndsWithTheCauseOfTheLastOne(t *testing.T) {
 
 func TestChanges_AnAdoptedHTTPClientExpiresAtAllNodes(t *testing.T) {
 	g := groupOf(t, func(c *Config) {
-		c.StoppedGrace, c.Owns = 3*grace, func(string, func(string) bool) bool { return c.Node == "n2" }
+		c.StoppedGrace = 3 * grace
+		c.Owns = func(string, func(string) bool) bool { return c.Node == "n2" }
 	}, "n1", "n2", "n3", "n4")
 	g.http("n4", host(1))
 	g.pass(time.Second)

@@ -256,7 +256,8 @@ func TestHTTP_AnExpiryBehindAPartitionDoesNotEndALaterOrphan(t *testing.T) {
 
 func adoptAtN2(c *Config) {
 	node := c.Node
-	c.StoppedGrace, c.Owns = 45*time.Second, func(string, func(string) bool) bool { return node == "n2" }
+	c.StoppedGrace = 45 * time.Second
+	c.Owns = func(string, func(string) bool) bool { return node == "n2" }
 }
 
 // The client sends its heartbeats to a node that was dropped and has come back. Not all nodes

@@ -32,5 +32,5 @@ func FollowLink(path string) (string, error) {
 			path = filepath.Join(resolved, name)
 		}
 	}
-	return path, nil
+	return path, nil //nolint:nilerr // Readlink fails at the end of the chain
 }

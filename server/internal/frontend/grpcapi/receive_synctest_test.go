@@ -42,7 +42,7 @@ func TestReceive_LargeMessagesWaitOrAreRefused_AndSmallOnesPass(t *testing.T) {
 		c := n.joinAllowed(t)
 		held := n.reserveLargest(t)
 		answers := make(chan string)
-		go func() { answers <- c.call(t, "HealthCheckRequest", largeObject()) }()
+		go func() { answers <- c.call(t, "HealthCheckRequest", largeObject()) }() //nolint:testifylint // awaited below
 		synctest.Wait()
 		began := time.Now()
 		require.Equal(t, healthy, c.call(t, "HealthCheckRequest", "{}"))
@@ -67,8 +67,9 @@ func TestReceive_LateMessageUndoesNoLaterWrite(t *testing.T) {
 		held := n.reserveLargest(t)
 		const publish = `{"dataId":"a","group":"g","content":"1"}`
 		answers := make(chan string)
-		go func() { answers <- c.call(t, wire.TypeConfigPublish, publish+strings.Repeat(" ", 4<<20)) }()
-		pass(3 * time.Second) // the timeout of the Java SDK
+		large := publish + strings.Repeat(" ", 4<<20)
+		go func() { answers <- c.call(t, wire.TypeConfigPublish, large) }() //nolint:testifylint // awaited below
+		pass(3 * time.Second)                                               // the timeout of the Java SDK
 		require.Contains(t, c.call(t, wire.TypeConfigPublish, publish), `"resultCode":200`)
 		held.Release()
 		require.Contains(t, <-answers, "nothing was written")

@@ -217,7 +217,7 @@ func checkMergeTargets(export, target string) error {
 		case info.Mode()&fs.ModeSymlink != 0:
 			return fmt.Errorf("%s is a link, which the export would replace by a file: %s", name, fix)
 		}
-		return nil
+		return nil //nolint:nilerr // a missing target is created
 	})
 }
 
