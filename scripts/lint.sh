@@ -20,6 +20,10 @@ go -C "$work" mod edit -require github.com/quasilyte/go-ruleguard/dsl@v0.3.23
 go -C "$work" mod download github.com/quasilyte/go-ruleguard/dsl
 export GOWORK=$work/go.work
 go work init "$PWD" "$work"
+# A workspace loads all indirect requirements. An old genproto among them would make the imports of gRPC ambiguous.
+mkdir "$work/genproto"
+echo 'module google.golang.org/genproto' >"$work/genproto/go.mod"
+go work edit -replace "google.golang.org/genproto=$work/genproto"
 
 "$linter" run --config "$root/.golangci.yml" --enable lll,gocritic --allow-serial-runners \
   --issues-exit-code 0 --show-stats=false --color never "${@:3}" >"$work/findings"
