@@ -23,7 +23,10 @@ func TestRuntimes_SpringHealthCheck(t *testing.T) {
 	t.Setenv("ACTUATOR", "1")
 	dir, err := filepath.Abs("clients/spring")
 	require.NoError(t, err)
-	member := external.ConfigProgram{filepath.Join(dir, "member"), external.InstallClient(t, dir, "2025.1.0.0")}
+	member := external.ConfigProgram{
+		Path: filepath.Join(dir, "member"),
+		Env:  external.InstallClient(t, dir, "2025.1.0.0"),
+	}
 	c, orders := StartCluster(t, 3), Service{Name: "orders"}
 	var address, disk string
 	for range 3 {

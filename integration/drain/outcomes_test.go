@@ -22,7 +22,7 @@ func TestInstanceDrain_NamesASubscriberThatDisconnects(t *testing.T) {
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			out, stderr, code = n.Tool(t, "instance", "drain", "127.0.0.7", "--force", "--wait=15s", "--settle=10ms") //nolint:testifylint // a failure also closes done
+			out, stderr, code = n.Tool(t, "instance", "drain", "127.0.0.7", "--force", "--wait=15s", "--settle=10ms")
 		}()
 		Eventually(t, Secs(30), func() error { // a second after the write, the drain is waiting
 			if shown := n.RequireTool(t, "subscribers", svc.Name); !regexp.MustCompile(`behind [1-9]\d*s`).MatchString(shown) {

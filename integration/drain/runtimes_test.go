@@ -30,7 +30,8 @@ func TestRuntimes_RollingDeployment(t *testing.T) {
 	for language, version := range map[string]string{"java": "2.5.1", "python": "3.2.0"} {
 		p := external.InstallConfigProgram(t, language, version)
 		programs = append(programs, external.ConfigProgram{
-			filepath.Join(filepath.Dir(p.Path), "caller"), append(p.Env, fmt.Sprint("RATE=", rates[language])),
+			Path: filepath.Join(filepath.Dir(p.Path), "caller"),
+			Env:  append(p.Env, fmt.Sprint("RATE=", rates[language])),
 		})
 	}
 	c, traffic := StartCluster(t, 3), &drainTraffic{calls: make(map[string]int)}

@@ -143,7 +143,7 @@ func (s *incidentStory) end(t *testing.T, deregister bool) string {
 	}
 	p.Stop()
 	if deregister && s.heartbeats {
-		_, ok := p.Fleet.Call(http.DefaultClient, http.MethodDelete, V1Instance,
+		_, ok := p.Call(http.DefaultClient, http.MethodDelete, V1Instance,
 			url.Values{"serviceName": {s.service}, "ip": {p.ip}, "port": {"80"}})
 		require.True(t, ok, "no node has accepted the deregistration")
 	}

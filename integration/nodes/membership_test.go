@@ -239,7 +239,7 @@ func TestLife_TwoLeaveAtOnce(t *testing.T) {
 		c := StartCluster(t, 4)
 		for range rounds {
 			for range 2 {
-				c.AwaitVoters(t, namesOf(c, c.Running())...)
+				c.AwaitVoters(t, namesOf(c.Running())...)
 				leavers := []*Node{c.AwaitLeader(t), c.Followers(t)[0]}
 				var calls sync.WaitGroup
 				for _, node := range leavers {
@@ -254,7 +254,7 @@ func TestLife_TwoLeaveAtOnce(t *testing.T) {
 					require.Eventually(t, func() bool { return !node.Running() }, 70*time.Second, 20*time.Millisecond)
 					require.Zero(t, node.ExitCode(t))
 				}
-				c.AwaitVoters(t, namesOf(c, c.Running())...)
+				c.AwaitVoters(t, namesOf(c.Running())...)
 				Register(t, c.Running()[0], Persistent(Service{Name: "kept"}.At("10.0.0.1", 80)))
 				require.NoError(t, leavers[0].Start())
 			}
@@ -263,7 +263,7 @@ func TestLife_TwoLeaveAtOnce(t *testing.T) {
 	})
 }
 
-func namesOf(c *Cluster, nodes []*Node) []string {
+func namesOf(nodes []*Node) []string {
 	var names []string
 	for _, node := range nodes {
 		names = append(names, node.Name)

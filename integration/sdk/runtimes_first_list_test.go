@@ -26,7 +26,10 @@ func startFirstListScene(t *testing.T, language, version string) firstListScene 
 	t.Helper()
 	folder, err := filepath.Abs(filepath.Join("clients", "first-list", language))
 	require.NoError(t, err)
-	program := external.ConfigProgram{filepath.Join(folder, "run"), external.InstallClient(t, folder, version)}
+	program := external.ConfigProgram{
+		Path: filepath.Join(folder, "run"),
+		Env:  external.InstallClient(t, folder, version),
+	}
 	n := StartNode(t)
 	return firstListScene{node: n, program: program.Start(t, &Cluster{Nodes: []*Node{n}}, t.TempDir())}
 }

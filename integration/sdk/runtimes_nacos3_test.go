@@ -22,7 +22,7 @@ func installNacos3(t *testing.T) external.ConfigProgram {
 	dir, err := filepath.Abs(filepath.Join("clients", "nacos3"))
 	require.NoError(t, err)
 	version := cmp.Or(os.Getenv("ROLLCALL_TEST_JAVA"), "3.2.1")
-	return external.ConfigProgram{filepath.Join(dir, "run"), external.InstallClient(t, dir, version)}
+	return external.ConfigProgram{Path: filepath.Join(dir, "run"), Env: external.InstallClient(t, dir, version)}
 }
 
 // nodeWithClient returns the node that has the only gRPC client.
