@@ -69,7 +69,7 @@ func persistentWrites() []persistentWrite {
 		{"POST " + instance + "4", 1, 0},
 		{"instance deregister db 127.0.0.9:4", 1, 0},
 		{"POST " + V1Service + "?serviceName=empty", 1, 0},
-		{"service remove empty --yes", 1, 0},
+		{"service remove empty --yes", 2, 0}, // it first reads the service
 
 		{"namespace add shop", 1, 0},
 		{"namespace set shop --name Shop", 1, 0},
