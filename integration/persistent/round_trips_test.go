@@ -75,11 +75,11 @@ func persistentWrites() []persistentWrite {
 		{"namespace set shop --name Shop", 1, 0},
 		{"namespace remove shop --yes", 1, 0},
 		{"switch set check false", 1, 1},
-		{"role allow team r public:*:*", 1, 0},
+		{"role allow team r public:*:*", 2, 0}, // it first reads the role
 		{"user grant app team", 1, 0},
 		{"POST /rollcall/v1/secrets?username=app", 1, 0},
 		{"user revoke app team", 1, 2},
-		{"role revoke team r public:*:*", 1, 2},
+		{"role revoke team r public:*:*", 2, 2}, // it first reads the role
 		{"user disable app", 1, 2},
 		{"user enable app", 1, 0},
 	}

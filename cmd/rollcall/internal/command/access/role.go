@@ -149,12 +149,17 @@ func ruleOf(args []string) api.Rule { return api.Rule{Action: args[1], Resource:
 // findRole returns a role by its stored name, or else by the name that the command line has for it.
 func findRole(ctx context.Context, cl *admin.Client, name string) (api.Role, error) {
 	roles, err := cl.CallForm(ctx, endpoint.ListRoles, endpoint.AccountsQuery{Consistent: true})
+	return roleIn(roles, name), err
+}
+
+// roleIn is [findRole] for a list. A missing role has only the name.
+func roleIn(roles []api.Role, name string) api.Role {
 	for _, want := range []string{name, cli.RoleName(name)} {
 		if n := slices.IndexFunc(roles, func(r api.Role) bool { return r.Name == want }); n >= 0 {
-			return roles[n], nil
+			return roles[n]
 		}
 	}
-	return api.Role{Name: name}, err
+	return api.Role{Name: name}
 }
 
 func removeRole(ctx context.Context, cl *admin.Client, name string) error {
@@ -183,8 +188,8 @@ func allow(c *cobra.Command, cl *admin.Client, name string, r api.Rule) (done st
 	if err := cl.AddRule(ctx, name, r); err != nil { // in any case, because somebody may have removed the rule since
 		return "", err
 	}
-	after, _ := findRole(ctx, cl, name) // only for the warning
-	for _, unknown := range after.UnknownNamespaces {
+	after, _ := cl.CallForm(ctx, endpoint.ListRoles, endpoint.AccountsQuery{}) // only for the warning
+	for _, unknown := range roleIn(after, name).UnknownNamespaces {
 		if unknown.ID == account.NamespaceOf(r.Resource) {
 			warnOfNamespace(c, name, unknown)
 		}
