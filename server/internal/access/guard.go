@@ -290,7 +290,7 @@ func (g *Guard) byToken(ctx context.Context, token, from string) *Caller {
 		case g.providers.Recognizes(token):
 			c = g.byWorkloadToken(ctx, token)
 		default:
-			c = g.verify(token)
+			c = g.verify(ctx, token)
 		}
 		if c.Name != "" && c.link == nil { // others must not displace those; links have their own table
 			g.logins.Add(token, c)

@@ -35,6 +35,8 @@ const (
 	keyLifetime = 30 * 24 * time.Hour
 	// keyDelay is the time from making a key to its first signature, in which all nodes get it.
 	keyDelay = 20 * time.Second
+	// keyWait is how long a request waits for the key of its token.
+	keyWait = time.Second
 	// keyInterval is the time between two looks at the keys.
 	keyInterval = 10 * time.Second
 )
@@ -66,6 +68,21 @@ func (g *Guard) keys() []signingKey {
 		all = all[1:]
 	}
 	return all
+}
+
+// awaitKey waits a moment for the leader if the id is that of the next key. The first key signs as soon as it is made,
+// and so does one that replaces all others, so a token can arrive before its key.
+func (g *Guard) awaitKey(ctx context.Context, id string) {
+	newest := authorityKey
+	if keys := g.keys(); len(keys) > 0 {
+		newest = keys[len(keys)-1].number
+	}
+	if id != strconv.Itoa(newest+1) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, keyWait)
+	defer cancel()
+	_ = g.router.WaitConsistent(ctx) // without the key, the token is refused
 }
 
 // allKeys returns the usable keys, sorted by number.

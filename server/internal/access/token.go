@@ -120,15 +120,17 @@ func (g *Guard) issue(ctx context.Context, c *Caller, id string) (_ Token, err e
 }
 
 // verify returns the caller with a token.
-func (g *Guard) verify(token string) *Caller {
+func (g *Guard) verify(ctx context.Context, token string) *Caller {
 	if len(token) > provider.MaxToken {
 		return g.refused(errToken)
 	}
 	var content claims
 	var key signingKey
 	parsed, err := jwt.ParseWithClaims(token, &content, func(t *jwt.Token) (any, error) {
+		id, _ := t.Header["kid"].(string)
+		g.awaitKey(ctx, id)
 		for _, k := range g.keys() {
-			if t.Header["kid"] == strconv.Itoa(k.number) {
+			if id == strconv.Itoa(k.number) {
 				key = k
 				return k.secret, nil
 			}

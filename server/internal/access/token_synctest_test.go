@@ -157,3 +157,21 @@ func TestGuard_ForgetsEndedLogins(t *testing.T) {
 		require.NotEmpty(t, g.with(t, Credentials{Token: secret}))
 	})
 }
+
+func TestGuard_TokenThatArrivesBeforeItsKeyIsAccepted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		store := storetest.NewFake()
+		router := consistency.NewRouter(store, store)
+		g := guardOf(t, router, network(t, peernet.NewSecret()))
+		require.NoError(t, g.ImportUser(t.Context(), "anna", cheap(t, "x"), account.RoleWriter))
+		token, err := g.Login(t.Context(), "anna", "x", elsewhere)
+		require.NoError(t, err)
+
+		key := router.Record(keyKey(1))
+		require.NoError(t, store.Update(t.Context(), consistency.Update{RecordKey: key.RecordKey, Delete: true}))
+		store.Miss(consistency.Everything, func() {
+			require.NoError(t, router.Direct().Set(t.Context(), key.RecordKey, nil, decode[keyRecord](key)))
+		})
+		require.Empty(t, g.with(t, Credentials{Token: token.Text}))
+	})
+}
