@@ -195,6 +195,8 @@ func TestSmallNode_SurvivesTheLargestGRPCMessages(t *testing.T) {
 	call := func(c *Conn, kind string, body []byte) string {
 		reply, err := c.TryCall(kind, body)
 		switch {
+		case err != nil && strings.Contains(err.Error(), "while others waited for its memory"):
+			return busyOutcome
 		case err != nil:
 			return err.Error()
 		case strings.Contains(reply.Message, "busy with other large requests"):

@@ -429,6 +429,7 @@ func (c *conn) closeStalled() {
 // read handles the client's messages until the stream ends.
 func (c *conn) read(ss grpc.ServerStream, began time.Time) {
 	in := newReceiver(ss.Context(), c)
+	in.isStream = true
 	defer in.release()
 	var ack wire.Ack
 	for p := &in.payload; ; in.release() {

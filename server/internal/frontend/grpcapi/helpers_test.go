@@ -184,12 +184,12 @@ type client struct {
 // dial returns a connection without a setup.
 func (n *node) dial(t *testing.T, options ...grpc.DialOption) *client {
 	t.Helper()
-	conn, err := grpc.NewClient("passthrough:///node", append(options,
+	conn, err := grpc.NewClient("passthrough:///node", append([]grpc.DialOption{
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return n.listener.DialContext(ctx) }),
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.Codec{})),
-		grpc.WithStaticStreamWindowSize(64<<10), // tests fill it
-	)...)
+		grpc.WithStaticStreamWindowSize(64 << 10), // tests fill it
+	}, options...)...)
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = conn.Close() })
 	return &client{ClientConn: conn, n: n}

@@ -44,6 +44,7 @@ type receiver struct {
 	header      [5]byte // whether the message is compressed, and its size
 	payload     wire.Payload
 	reservation *admission.Reservation
+	isStream    bool // the call is the stream of the connection
 }
 
 func newReceiver(ctx context.Context, c *conn) *receiver {
@@ -71,7 +72,7 @@ func (r *receiver) only(ctx context.Context) error {
 }
 
 // next reads a message into the payload. It returns io.EOF at the end of the call. After [admission.ErrNoMemory] the
-// message has been skipped, and after [admission.ErrTooSlow] the connection is closed.
+// message has been skipped, and after [admission.ErrTooSlow] the call has ended.
 func (r *receiver) next(ctx context.Context) error {
 	if err := r.stream.ReadMessageHeader(r.header[:]); err != nil {
 		return err
@@ -111,13 +112,23 @@ func (r *receiver) reserve(ctx context.Context, size int) (err error) {
 	began := time.Now()
 	writes := c.begunWrites.Load()
 	claim := admission.Claim{Bytes: int64(size), Stranger: !known}
-	r.reservation, err = c.server.cfg.Budget.Reserve(ctx, claim, func() { c.evict(admission.ErrTooSlow) })
+	r.reservation, err = c.server.cfg.Budget.Reserve(ctx, claim, r.interrupt)
 	// The client may have given up meanwhile, and this request must not undo the write that it has sent next.
 	if time.Since(began) > patientWait && c.begunWrites.Load() != writes {
 		r.release()
 		return admission.ErrNoMemory
 	}
 	return err
+}
+
+// interrupt ends a call whose message arrives too slowly. The connection has the client's instances, so it stays open
+// unless the call is its stream.
+func (r *receiver) interrupt() {
+	if r.isStream {
+		r.conn.evict(admission.ErrTooSlow)
+		return
+	}
+	_ = r.stream.WriteStatus(status.New(codes.ResourceExhausted, admission.ErrTooSlow.Error())) // it may have ended
 }
 
 // read fills the beginning of p.

@@ -1,12 +1,15 @@
 package grpcapi
 
 import (
+	"context"
+	"net"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -83,5 +86,45 @@ func TestReceive_TooLargeMessageLeavesTheConnectionOpen(t *testing.T) {
 		err := c.Invoke(t.Context(), "/Request/request", large, new(wire.Payload))
 		require.Equal(t, codes.ResourceExhausted, status.Code(err))
 		require.Equal(t, healthy, c.call(t, "HealthCheckRequest", "{}"))
+	}, withBudget)
+}
+
+// stallingConn stops writing after a number of bytes, until resume is closed.
+type stallingConn struct {
+	net.Conn
+	left   int
+	resume chan struct{}
+}
+
+func (c *stallingConn) Write(p []byte) (int, error) {
+	c.left -= len(p)
+	if c.left < 0 {
+		<-c.resume
+	}
+	return c.Conn.Write(p)
+}
+
+func TestReceive_SlowMessageEndsItsCallAndNotItsConnection(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		resume := make(chan struct{})
+		slow := n.dial(t, grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
+			conn, err := n.listener.DialContext(ctx)
+			return &stallingConn{Conn: conn, left: 1 << 20, resume: resume}, err
+		}))
+		slow.open(t)
+		slow.say(t, wire.TypeConnectionSetup, "{}")
+		require.NotContains(t, slow.call(t, "ServiceQueryRequest", named("a")+"}"), "ErrorResponse")
+		refusal := make(chan error, 1)
+		go func() {
+			large := &wire.Payload{Type: "HealthCheckRequest", Body: [][]byte{make([]byte, maxMessage-100)}}
+			refusal <- slow.Invoke(t.Context(), "/Request/request", large, new(wire.Payload))
+		}()
+		synctest.Wait()
+		n.reserveLargest(t)
+		close(resume)
+		require.ErrorContains(t, <-refusal, "less than 256 KB a second")
+		pass(2 * time.Second)
+		require.NoError(t, slow.ended())
+		require.Equal(t, healthy, slow.call(t, "HealthCheckRequest", "{}"))
 	}, withBudget)
 }

@@ -90,11 +90,11 @@ func (t *router) serveReserved(w http.ResponseWriter, sent *http.Request, route 
 	r := sent.WithContext(context.WithValue(sent.Context(), reservedKey{}, b))
 	r.Body = b
 	t.serve(unlessRefused{w, b}, r, route)
+	b.reservation.Release()
+	b.discard()
 	if b.refusal == nil {
 		return
 	}
-	b.reservation.Release()
-	b.discard()
 	clear(w.Header())
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set("Connection", "close")
@@ -113,6 +113,7 @@ type reservedBody struct {
 	identify func() bool // sets known when a reservation needs it; nil: done, or not declared
 
 	read        int64 // bytes
+	ended       bool  // a read has failed, or reached the end
 	reservation *admission.Reservation
 	claim       admission.Claim // of the reservation; zero: none yet
 	refusal     error           // of the budget
@@ -128,6 +129,7 @@ func (b *reservedBody) Read(p []byte) (int, error) {
 	}
 	n, err := b.reservation.Receive(func() (int, error) { return b.ReadCloser.Read(p) })
 	b.read += int64(n)
+	b.ended = err != nil
 	if errors.Is(err, admission.ErrTooSlow) {
 		b.refusal = err
 	}
@@ -163,10 +165,10 @@ func (b *reservedBody) reserve() error {
 	return err
 }
 
-// discard reads the rest of a refused body, because many clients see no answer before they have sent all of it.
+// discard reads the rest of a body, because many clients see no answer before they have sent all of it.
 func (b *reservedBody) discard() {
 	awaitsContinue := b.read == 0 && b.sent.Header.Get("Expect") != ""
-	if awaitsContinue || errors.Is(b.refusal, admission.ErrTooSlow) {
+	if awaitsContinue || b.ended {
 		return
 	}
 	_ = b.control.SetReadDeadline(time.Now().Add(discardTime)) // the deadline of the port stays otherwise

@@ -138,3 +138,9 @@ func TestBudget_StalledSenderYieldsItsMemory(t *testing.T) {
 		require.Regexp(t, "^503 5 .*less than 256 KB a second", answerOf(t, stalled))
 	})
 }
+
+func TestBudget_SenderOfARefusedBodyGetsItsAnswer(t *testing.T) {
+	withBudget(t, func(t *testing.T, p budgetPort) {
+		require.Regexp(t, "^400 ", p.post(t, "accessToken=wrong", formOf(MaxConfigForm)))
+	})
+}
