@@ -1,7 +1,5 @@
 package api
 
-import "time"
-
 // ListenerState says whether a listener has the content that it should have, or else why not.
 type ListenerState string
 
@@ -15,15 +13,11 @@ const (
 	ListenerDisconnected ListenerState = "disconnected" // its connection has ended before it confirmed
 )
 
-// MaxListenerLookback bounds [ConfigListenersQuery].SinceMs.
-const MaxListenerLookback = 12 * time.Minute
-
 // ConfigListenersQuery is the query of GET /rollcall/v1/config/listeners.
 type ConfigListenersQuery struct {
 	ConfigName
 	Pending bool `query:"pending"` // only those that are not current
-	// SinceMs includes the listeners that have disconnected in the last milliseconds without confirming.
-	// A program that waits for a change sends the time since just before that change.
+	// SinceMs has no effect, because the list always includes the pending listeners that have left.
 	SinceMs int64 `query:"sinceMs"`
 	Page
 }
@@ -44,7 +38,7 @@ type ConfigListeners struct {
 	Complete bool `json:"complete"`
 	Current  int  `json:"current"`
 	Pending  int  `json:"pending"`
-	// Uncertain are the nodes that may lack the newest change, or had no room for all listeners that left.
+	// Uncertain are the nodes that may lack the newest change.
 	Uncertain []string `json:"uncertain,omitempty"`
 	Number    int64    `json:"number"` // of the newest change
 	// UnknownNodes are the missing nodes with their causes, and the nodes whose clients may be reconnecting.
@@ -64,6 +58,8 @@ type ConfigListener struct {
 	Labels    map[string]string `json:"labels,omitempty"`
 
 	State ListenerState `json:"state"`
+	// LostMs is how long a pending listener that has left stays pending, unless it returns.
+	LostMs int64 `json:"lostMs,omitempty"`
 	// MD5 is the checksum that it has reported or read last, and Number a version with that checksum, if one is kept.
 	MD5    string `json:"md5,omitempty"`
 	Number int64  `json:"number,omitempty"`
@@ -72,6 +68,3 @@ type ConfigListener struct {
 	WantedNumber int64  `json:"wantedNumber,omitempty"`
 	Release      string `json:"release,omitempty"`
 }
-
-// ListenerAbsence is how long a client that has left stays among the listeners, since it may come back.
-const ListenerAbsence = 3 * time.Second

@@ -29,9 +29,10 @@ type Subscriber struct {
 	BehindMs int64     `json:"behindMs"`           // age of the oldest change that it has not acknowledged
 	LastAck  time.Time `json:"lastAck,omitzero"`   // of the client, for any service
 	Refusals int       `json:"refusals"`           // pushes that the client refused, for any service
-	// Disconnected is set in [Holders] if the client lost its connection during a wait, before it acknowledged,
-	// and is not back.
-	Disconnected bool `json:"disconnected,omitempty"`
+	// Disconnected is set in [Holders] if the client has left before it acknowledged, and is not back. It stays pending
+	// for another LostMs.
+	Disconnected bool  `json:"disconnected,omitempty"`
+	LostMs       int64 `json:"lostMs,omitempty"`
 	// Denied is set if the client may no longer read the service, so that its node withholds the newest list.
 	Denied bool `json:"denied,omitempty"`
 }
@@ -50,11 +51,11 @@ const MaxHolders = 500
 // Holders tells which clients may still send requests to some instances. Its numbers count a client
 // once for each service.
 type Holders struct {
-	// StopCheck also covers the other services at the addresses of the instances.
+	// StopCheck also covers the other services of the processes of the instances.
 	StopCheck
 	// Complete is set if the clients of all nodes are known, no node lists the instances, no subscriber is pending, and
-	// the caches that the nodes have detected have expired. A drain also needs another instance for the callers unless it
-	// is forced, and without a service it needs the address out of traffic everywhere.
+	// the caches of callers have expired. A drain must also have done no harm unless it is forced, and without a service
+	// it needs the process out of traffic everywhere.
 	Complete     bool         `json:"complete"`
 	Acknowledged int          `json:"acknowledged"` // subscribers that have a list without the instances
 	Holding      int          `json:"holding"`      // the other subscribers
@@ -70,7 +71,7 @@ type Holders struct {
 	UnknownNodes []UnknownNode `json:"unknownNodes,omitempty"`
 	// PushOffNodes have pending subscribers and send no pushes, because the switch pushEnabled is off.
 	PushOffNodes []string `json:"pushOffNodes,omitempty"`
-	// ViaLink is set if a link subscribes. The callers at its other registry are not asked.
+	// ViaLink is set if a link subscribes. The callers at its other registry get the time of a cache.
 	ViaLink bool `json:"viaLink,omitempty"`
 	// UnknownAddress is set by GET holders if no address is registered, overridden, recently lost or held.
 	UnknownAddress bool `json:"unknownAddress,omitempty"`
@@ -83,10 +84,15 @@ type Holders struct {
 	Ignoring []Subscriber `json:"ignoring,omitempty"`
 	// ClientsHidden is set if Pending, Pollers or Ignoring lack clients that the caller may not identify; see [Hidden].
 	ClientsHidden bool `json:"clientsHidden,omitempty"`
-	// OtherServices still have one of the addresses in traffic, or callers that use it.
+	// OtherServices still have one of the processes in traffic, or callers that use it.
 	OtherServices []ServiceName `json:"otherServices,omitempty"`
+	// OtherPorts are the first MaxHolders addresses that other clients have registered at the same hosts. They may belong
+	// to other processes, so they are no obstacle.
+	OtherPorts []string `json:"otherPorts,omitempty"`
+	// LostMs is the time until the last of the disconnected subscribers is given up.
+	LostMs int64 `json:"lostMs,omitempty"`
 	// CachingMs is the time that is left once all subscribers have acknowledged, until the last caller has stopped using
-	// its previous list. Caching counts the callers that are known to use Spring Cloud, whose load balancer has a cache.
+	// its previous list. Caching counts the callers that may use Spring Cloud, whose load balancer has a cache.
 	Caching   int   `json:"caching,omitempty"`
 	CachingMs int64 `json:"cachingMs,omitempty"`
 }

@@ -19,12 +19,13 @@ type DrainTarget struct {
 // DrainQuery is the query of POST /rollcall/v1/instances/drain. Durations are texts such as 30s or 1h.
 type DrainQuery struct {
 	DrainTarget
-	// Wait limits the request. Empty: it waits up to DefaultDrainWait for subscribers, and then for their caches.
+	// Wait limits the request. Empty: it waits up to DefaultDrainWait for subscribers, and then for lost ones and for
+	// caches.
 	Wait   string `query:"wait"`
 	Settle string `query:"settle"` // replaces the estimated time of the caches, and is added to Wait
 	For    string `query:"for"`    // the drain ends after this time at the latest
 	Reason string `query:"reason"` // at most 200 bytes
-	Force  bool   `query:"force"`  // drain the last instance of a service with callers too
+	Force  bool   `query:"force"`  // accept harm to the callers, and lost callers
 	// Keep leaves an earlier drain as it is, with its reason and end. Only services that the caller may read are then selected.
 	Keep bool `query:"keep"`
 }
@@ -92,8 +93,8 @@ type DrainResult struct {
 	// Copies are the selected instances that were not drained, because they are registered at another registry. The
 	// drain is then not complete.
 	Copies []InstanceName `json:"copies,omitempty"`
-	// Last are the selected instances that were not drained, because each is the last one in traffic of a service with
-	// callers. The drain is then not complete.
+	// Last are the selected instances that were not drained, because callers need them: each is their last working
+	// one, or keeps their service above its protection threshold. The drain is then not complete.
 	Last []InstanceName `json:"last,omitempty"`
 	// Continue resumes the wait in POST /rollcall/v1/holders/wait. It is absent from a redacted answer.
 	Continue string `json:"continue,omitempty"`

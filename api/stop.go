@@ -14,17 +14,30 @@ type Obstacle struct {
 	Code        string         `json:"code"` // that of TextMessage
 	Text        string         `json:"text"`
 	TextMessage EncodedMessage `json:"textMessage"`
-	Fix         string         `json:"fix,omitempty"`     // the next step, if waiting does not help
-	Lasting     bool           `json:"lasting,omitempty"` // no wait includes it, because it needs an operator
+	Fix         string         `json:"fix,omitempty"`      // the next step, if waiting does not help
+	Lasting     bool           `json:"lasting,omitempty"`  // no wait includes it, because it needs an operator
+	Accepted    bool           `json:"accepted,omitempty"` // a forced drain goes on in spite of it
 }
 
 // The codes of obstacles that programs act on.
 const (
 	ObstacleLastInstance = "stop.last-instance" // see [DrainResult].Last
+	ObstacleThreshold    = "stop.threshold"     // likewise
+	ObstacleCopies       = "stop.copies"        // see [DrainResult].Copies
 	ObstacleInFlight     = "stop.in-flight"     // only the short pause for calls under way is left
 	ObstaclePending      = "stop.pending"       // subscribers have not acknowledged
 	ObstacleQuorum       = "stop.quorum"        // the other nodes cannot go on without the node
 )
+
+// Allows reports whether all obstacles are accepted. That decides the exit code of a drain.
+func (s StopCheck) Allows() bool {
+	return !slices.ContainsFunc(s.Obstacles, func(o Obstacle) bool { return !o.Accepted })
+}
+
+// Waits reports whether there is an obstacle that a longer wait can end.
+func (s StopCheck) Waits() bool {
+	return slices.ContainsFunc(s.Obstacles, func(o Obstacle) bool { return !o.Accepted && !o.Lasting })
+}
 
 // Has reports whether there is an obstacle with a code.
 func (s StopCheck) Has(code string) bool {

@@ -36,7 +36,7 @@ type HoldersProgress struct {
 type ConfigWait struct {
 	Wait
 	Configs []ConfigVersion `json:"configs"`
-	// SinceMs dates a new wait back to just before the change; see [ConfigListenersQuery].
+	// SinceMs has no effect, because every wait includes the listeners that have left.
 	SinceMs int64 `json:"sinceMs,omitempty"`
 }
 
@@ -56,7 +56,9 @@ type ConfigProgress struct {
 	UnknownNodes []UnknownNode    `json:"unknownNodes,omitempty"`
 	// Uncertain are the nodes that may lack the newest change; see [ConfigListeners].
 	Uncertain []string `json:"uncertain,omitempty"`
-	Continue  string   `json:"continue"`
+	// LostMs is the time until the last of the pending listeners that have left is given up.
+	LostMs   int64  `json:"lostMs,omitempty"`
+	Continue string `json:"continue"`
 }
 
 // ConfigDelivery tells how far the listeners of a configuration have followed it.

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -20,6 +21,7 @@ import (
 // methods are safe for concurrent use.
 type Client struct {
 	cfg       Config
+	identity  string // the same for all its connections
 	hooks     clienthook.Hooks
 	log       *slog.Logger
 	metrics   *metrics
@@ -66,6 +68,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 	log := cfg.logger()
 	cfg.Labels = maps.Clone(cfg.Labels)
 	c := &Client{cfg: cfg, log: log, metrics: newMetrics(), notifier: work.NewQueue(), copies: configCopies{cfg.CacheDir, log}}
+	c.identity = rand.Text()
 	c.auth = newAuth(c)
 	if cfg.TokenFile != "" {
 		c.auth.file, err = httpcall.OpenTokenFile(cfg.TokenFile)

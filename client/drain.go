@@ -24,10 +24,10 @@ import (
 const defaultDrainWait = 12 * time.Second
 
 // Drain deregisters all ephemeral instances of the client, and blocks until no caller uses them. That includes
-// the caches that the server has detected, which take 40 s for Spring Cloud. Subscriptions and persistent
+// their caches, which take 40 s for Java, and up to 3 min for a caller that was lost. Subscriptions and persistent
 // instances remain. If the server does not name the callers, as Nacos, Drain waits for [Config.DrainWait] instead.
 //
-// The error names callers that remain at the end of ctx, or left without acknowledging. Other errors
+// The error names callers that remain at the end of ctx. Other errors
 // are a [*ServerError] for a refused deregistration, [ErrClosed], and [ErrNotConnected] if the client was
 // without its connection at some time. After an error, another call waits for the same instances.
 func (c *Client) Drain(ctx context.Context) error {
@@ -45,14 +45,7 @@ func (c *Client) Drain(ctx context.Context) error {
 		waits = append(waits, &drainWait{client: c, svc: svc, addresses: addresses, began: time.Now()})
 	}
 	for pauses := (backoff{min: 10 * time.Millisecond, max: 250 * time.Millisecond}); ; {
-		waits = slices.DeleteFunc(waits, func(w *drainWait) bool {
-			done := w.done(ctx)
-			if done && len(w.lost) > 0 {
-				const text = "drain %s: callers left without acknowledging, and may still use their lists: %q"
-				errs = append(errs, fmt.Errorf(text, w.svc.Grouped(), w.lost))
-			}
-			return done
-		})
+		waits = slices.DeleteFunc(waits, func(w *drainWait) bool { return w.done(ctx) })
 		if len(waits) == 0 || !pauses.wait(ctx) || c.closing.Err() != nil {
 			break
 		}
@@ -92,7 +85,6 @@ type drainWait struct {
 	addresses []string
 	began     time.Time // of the deregistration
 	state     string    // of the wait on the server
-	lost      []string  // the subscribers that left without acknowledging, if nobody else is waited for
 	held      error     // why the wait goes on
 }
 
@@ -101,12 +93,11 @@ var errOwnList = errors.New("the list of this client keeps an instance: see Empt
 // done asks the server once, and reports whether nobody is left to wait for.
 func (w *drainWait) done(ctx context.Context) bool {
 	c := w.client
-	w.lost = nil
 	h, err := w.ask(ctx)
 	wait := cmp.Or(c.cfg.DrainWait, defaultDrainWait)
 	switch {
 	case err == nil:
-		w.held = w.callers(h)
+		w.held = callersOf(h)
 	case ctx.Err() != nil && w.held != nil: // the previous answer says more
 	case !final(err):
 		w.held = err
@@ -159,22 +150,14 @@ func (c *Client) callOwnAPI[Q, B, R any](
 	return result, nil
 }
 
-// callers returns an error with the obstacles and the callers in an answer, nil if none is waited for.
-func (w *drainWait) callers(h api.Holders) error {
-	var names, lost, causes []string
-	for _, s := range h.Pending {
-		names = append(names, callerName(s.Caller))
-		if s.Disconnected {
-			lost = append(lost, callerName(s.Caller))
-		}
-	}
-	// A caller that has ended never returns, and ctx may have no deadline.
-	if len(lost) > 0 && len(lost) == len(h.Pending) && len(h.UnknownNodes)+len(h.ListingNodes) == 0 {
-		w.lost = lost
-		return nil
-	}
+// callersOf returns an error with the obstacles and the callers in an answer, nil if none is waited for.
+func callersOf(h api.Holders) error {
 	if h.Complete {
 		return nil
+	}
+	var names, causes []string
+	for _, s := range h.Pending {
+		names = append(names, callerName(s.Caller))
 	}
 	for _, p := range h.Pollers {
 		names = append(names, callerName(p.Caller))

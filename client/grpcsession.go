@@ -95,6 +95,7 @@ func (s *grpcSession) open(ctx context.Context) error {
 		return fmt.Errorf("open the stream: %w", err)
 	}
 	labels := map[string]string{"source": "sdk", "module": wire.ModuleNaming, "AppName": s.client.cfg.App}
+	labels[applied.SelfLabel] = s.client.identity
 	for name, value := range s.client.cfg.Labels {
 		labels["app_"+name] = value
 	}

@@ -19,6 +19,9 @@ import (
 // DefaultGrace is the default of [Config].Grace.
 const DefaultGrace = replica.DefaultGrace
 
+// SilentGraces is the multiple of [Config].Grace that a node gets if it only does not answer.
+const SilentGraces = replica.SilentGraces
+
 // Config of a Store.
 type Config struct {
 	Node string

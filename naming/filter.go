@@ -32,7 +32,7 @@ func (f Filter) View(s *Service) *ServiceInfo {
 	if f.HealthyOnly && healthy > 0 {
 		hosts = slices.DeleteFunc(hosts, func(i *Instance) bool { return !i.Healthy })
 	}
-	switch info.ReachedProtection = s.protects(healthy, len(hosts)); {
+	switch info.ReachedProtection = s.Protects(healthy, len(hosts)); {
 	case info.ReachedProtection:
 		for n, i := range hosts {
 			if !i.Healthy {

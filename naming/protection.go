@@ -35,7 +35,7 @@ func (s *Settings) UnmarshalJSON(b []byte) error {
 
 // protects reports whether protection is active (semantics.md S3). It requires a threshold and at least
 // one host.
-func (s *Service) protects(healthy, all int) bool {
+func (s *Service) Protects(healthy, all int) bool {
 	if s.Settings == nil || s.Settings.NoThreshold || all == 0 || s.Settings.Metadata[MetaProtection] == "off" {
 		return false
 	}

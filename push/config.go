@@ -23,6 +23,8 @@ type Config struct {
 	// UDPLease is the time after which a UDP client that sends no query loses its
 	// subscriptions. Clients of 1.x ask for an empty service every 60 s.
 	UDPLease time.Duration `koanf:"udp-lease" doc:"a UDP subscriber expires after this time without a query (Go SDK: or an acknowledgement), but not before 1.2 times cache-time"`
+	// Grace is how long the engine remembers a client that has left. It is not a setting.
+	Grace time.Duration `koanf:"-"`
 }
 
 // DefaultConfig returns the recommended timing.
@@ -31,6 +33,7 @@ func DefaultConfig() Config {
 		CPU: 25, First: 30 * time.Millisecond,
 		Ack: 5 * time.Second, Retry: time.Second,
 		UDPAck: 10 * time.Second, UDPLease: 70 * time.Second,
+		Grace: 3 * time.Minute,
 	}
 }
 

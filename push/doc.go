@@ -41,7 +41,7 @@
 // every later one that it was sent. [Engine.Progress] and [Engine.Await] search those and the present list. A refusal
 // or timeout proves nothing, and the answer to a client's own request is no acknowledgement. The client's next request
 // confirms that answer, and so does a second's wait for a UDP client that pushes do not reach (answers.go).
-// Clients without a subscription are remembered by [Engine.Polled], and those that have left by [Engine.Dropped].
+// Clients without a subscription are remembered by [Engine.Polled], and those that have left by [Engine.Clients].
 //
 // The Go SDK also reports which list it has applied, and which other instances it keeps ([Subscriber.Report]).
 // The search then includes those. A client that renders files for another program is current only when it reports that

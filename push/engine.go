@@ -34,20 +34,20 @@ type Source interface {
 
 // Engine is the push engine of one node. Use [New].
 type Engine struct {
-	cfg     Config
-	cores   float64 // processors that fan-outs may use
-	log     *problem.Reporter
-	warn    rate.Sometimes // a report of each late push would add to an overload
-	source  Source
-	metrics metrics
-	counts  counts
-	seq     atomic.Uint64
-	paused  atomic.Bool // see Enable
-	started time.Time
-	seed    maphash.Seed
-	polls   [pollShards]pollShard
-	drops   dropLog
-	watches Watches
+	cfg      Config
+	cores    float64 // processors that fan-outs may use
+	log      *problem.Reporter
+	warn     rate.Sometimes // a report of each late push would add to an overload
+	source   Source
+	metrics  metrics
+	counts   counts
+	seq      atomic.Uint64
+	paused   atomic.Bool // see Enable
+	started  time.Time
+	seed     maphash.Seed
+	polls    [pollShards]pollShard
+	departed departures
+	watches  Watches
 
 	mu          sync.RWMutex // guards topics with their views and subscriptions, and byTransport
 	topics      map[naming.ServiceKey]*topic

@@ -1,6 +1,10 @@
 package push
 
-import "rollcall/naming"
+import (
+	"time"
+
+	"rollcall/naming"
+)
 
 // Failure says that a subscriber may lack the newest list of a service.
 type Failure struct {
@@ -20,15 +24,17 @@ func (e *Engine) report(x *subscription, f Failure) {
 	}
 }
 
-// Drop closes a subscriber that has not asked for it, and reports each subscription as a [Failure].
-func (s *Subscriber) Drop() {
+// Drop closes a subscriber that has not asked for it, and reports each subscription as a [Failure]. heard is
+// the time of its last request.
+func (s *Subscriber) Drop(heard time.Time) {
 	var all []*subscription
 	s.mu.Lock()
 	for _, x := range s.subscriptions {
 		all = append(all, x)
 	}
 	s.mu.Unlock()
-	s.Close()
+	// The client has been lost since its last request.
+	s.Leave(Departure{Heard: heard, ReturnsWithin: max(s.engine.cfg.Grace-time.Since(heard), time.Nanosecond)})
 	for _, x := range all {
 		s.engine.report(x, Failure{Dropped: true})
 	}

@@ -16,6 +16,7 @@ type Progress struct {
 	Service   naming.ServiceKey
 	Transport string
 	Since     time.Time     // creation of the subscriber
+	Joined    time.Time     // its first subscription
 	LastAck   time.Time     // of the subscriber, for any service; zero: none
 	Updated   time.Time     // when the client first acknowledged the list that it has; zero: it has none
 	Refusals  int           // pushes that the subscriber refused, for any service
@@ -23,6 +24,8 @@ type Progress struct {
 	Behind    time.Duration // since the oldest change that it has not acknowledged
 	// Holds is set if the client has a matching instance in its list, or may still receive one.
 	Holds bool
+	// Lacks is set if the newest list has more matching instances than the one that the client is known to use.
+	Lacks bool
 	// Arriving is set until the client is known to have its first list. It may still have one from another node.
 	Arriving bool
 	// Dropped is set if the subscriber was closed while it had the subscription. Its client keeps its list.
@@ -57,30 +60,6 @@ func (s *Subscriber) Progress() []Progress {
 		return cmp.Or(a.Service.Compare(b.Service), cmp.Compare(a.Clusters, b.Clusters))
 	})
 	return out
-}
-
-// Follow is like [Engine.Progress], but inspects the subscriptions when the returned function is called.
-// The result also has the subscriptions that exist now and are dropped until then while they hold an instance or are arriving.
-func (e *Engine) Follow(svc naming.ServiceKey, match func(*naming.Instance) bool) func() []Progress {
-	_, before := e.subscriptionsTo(svc)
-	return func() (out []Progress) {
-		_, now := e.subscriptionsTo(svc)
-		in, seen := e.inspect(match), make(map[*subscription]bool, len(now))
-		for _, x := range now {
-			out, seen[x] = append(out, in.progress(x)), true
-		}
-		for _, x := range before {
-			if seen[x] {
-				continue
-			}
-			p := in.progress(x)
-			mayKeepForeignList := p.Dropped && p.Arriving // one from another node
-			if p.Holds || mayKeepForeignList {
-				out = append(out, p)
-			}
-		}
-		return out
-	}
 }
 
 // Paused reports whether pushes are turned off; see [Engine.Enable].
@@ -149,11 +128,11 @@ type inspection struct {
 	engine  *Engine
 	match   func(*naming.Instance) bool
 	newest  map[*view]*content
-	matches map[*content]bool
+	matches map[*content]int
 }
 
 func (e *Engine) inspect(match func(*naming.Instance) bool) inspection {
-	return inspection{e, match, make(map[*view]*content), make(map[*content]bool)}
+	return inspection{e, match, make(map[*view]*content), make(map[*content]int)}
 }
 
 func (in inspection) progress(x *subscription) Progress {
@@ -168,7 +147,8 @@ func (in inspection) progress(x *subscription) Progress {
 	latest := x.evidence.latest()
 	p := Progress{
 		Subscription: Subscription{s.client, v.filter.Clusters}, Service: v.topic.key, Transport: s.policy.Transport,
-		Since: s.created, LastAck: s.lastAck, Refusals: s.refusals, Current: latest.ms() >= newest.ms(),
+		Since: s.created, Joined: in.engine.started.Add(s.joined),
+		LastAck: s.lastAck, Refusals: s.refusals, Current: latest.ms() >= newest.ms(),
 		Arriving: x.evidence.arriving(), Dropped: x.delivery.state == dropped, Denied: x.delivery.denied,
 	}
 	if latest != nil {
@@ -187,7 +167,12 @@ func (in inspection) progress(x *subscription) Progress {
 		return p
 	}
 	held, known := x.evidence.held(s.reports)
+	used := latest
+	if s.deferred {
+		used = x.evidence.usage.applied()
+	}
 	s.mu.Unlock()
+	p.Lacks = !p.Current && in.count(used) < in.count(newest)
 	switch {
 	case !known, slices.ContainsFunc(held, in.has):
 		p.Holds = true
@@ -197,11 +182,19 @@ func (in inspection) progress(x *subscription) Progress {
 	return p
 }
 
-func (in inspection) has(c *content) bool {
+func (in inspection) has(c *content) bool { return in.count(c) > 0 }
+
+// count returns the number of matching instances in a list, which may be nil.
+func (in inspection) count(c *content) int {
 	found, known := in.matches[c]
-	if !known {
-		found = slices.ContainsFunc(c.hosts, in.match)
-		in.matches[c] = found
+	if known || c == nil {
+		return found
 	}
+	for _, i := range c.hosts {
+		if in.match(i) {
+			found++
+		}
+	}
+	in.matches[c] = found
 	return found
 }

@@ -37,15 +37,24 @@ func (p *program) follow(appliedMs int64, latest *content) {
 
 // lacks reports whether the program lacks a list, and since when at the earliest; 0: it has no list of this node.
 func (u *usage) lacks(newest *content) (since time.Duration, lacks bool) {
-	switch {
-	case u == nil || u.program == nil:
-		return 0, true
-	case u.program.appliedMs >= newest.ms():
+	if u != nil && u.program != nil && u.program.appliedMs >= newest.ms() {
 		return 0, false
-	case len(u.program.lists) == 0 || u.program.lists[0].ms() > u.program.appliedMs:
-		return 0, true
 	}
-	return time.Duration(u.program.lists[0].outdated.Load()), true
+	if used := u.applied(); used != nil {
+		return time.Duration(used.outdated.Load()), true
+	}
+	return 0, true
+}
+
+// applied returns the list that the program uses, or an older one; nil if it has none of this node.
+func (u *usage) applied() *content {
+	if u == nil || u.program == nil || len(u.program.lists) == 0 {
+		return nil
+	}
+	if oldest := u.program.lists[0]; oldest.ms() <= u.program.appliedMs {
+		return oldest
+	}
+	return nil
 }
 
 // Defer makes [Progress].Current wait for the report that the client's program has applied the newest list. Call it

@@ -18,6 +18,8 @@ type Client struct {
 	Port  int    // 0 for gRPC
 	Agent string // name and version, as the client reports them
 	App   string
+	// Self is the identity that Rollcall's own clients keep when they reconnect; empty: it has sent none.
+	Self string `json:",omitempty"`
 }
 
 // Subscription is a client's subscription to a service.
@@ -62,6 +64,7 @@ type Subscriber struct {
 	answers       map[*subscription]chan struct{} // that wait in PushFirst; may be nil
 	lastSeq       uint64                          // with Policy.SharedSeq
 	lastAck       time.Time
+	joined        time.Duration // of the first subscription, since the engine was created
 	refusals      int
 	reports       bool // see ExpectReports
 	deferred      bool // see Defer
@@ -95,7 +98,7 @@ type Push struct {
 const maxClientText = 256
 
 func (c *Client) clip() {
-	for _, text := range [...]*string{&c.IP, &c.Agent, &c.App} {
+	for _, text := range [...]*string{&c.IP, &c.Agent, &c.App, &c.Self} {
 		if len(*text) > maxClientText {
 			*text = strings.ToValidUTF8((*text)[:maxClientText], "")
 		}
@@ -138,6 +141,9 @@ func (s *Subscriber) add(svc naming.ServiceKey, f naming.Filter) (x *subscriptio
 	v := e.viewLocked(svc, f)
 	if x = s.subscriptions[v]; x != nil {
 		return x, false
+	}
+	if len(s.subscriptions) == 0 {
+		s.joined = e.now()
 	}
 	x = &subscription{subscriber: s, view: v, index: int32(len(v.topic.subscriptions))}
 	s.subscriptions[v] = x
@@ -193,18 +199,21 @@ func (s *Subscriber) Unsubscribe(svc naming.ServiceKey, f naming.Filter) {
 	}
 }
 
-// Close removes all subscriptions. Next returns nothing afterwards.
-func (s *Subscriber) Close() {
+// Close is [Subscriber.Leave] for a client that was lost just now.
+func (s *Subscriber) Close() { s.Leave(Departure{}) }
+
+// Leave removes all subscriptions, and remembers them for [Engine.Clients]. Next returns nothing afterwards.
+func (s *Subscriber) Leave(d Departure) {
 	s.mu.Lock()
 	s.closed = true
-	all, lastAck := s.subscriptions, s.lastAck
+	s.recordLocked(d)
+	all := s.subscriptions
 	s.subscriptions, s.queue = nil, nil
 	for _, x := range all {
 		s.endLocked(x, dropped)
 	}
 	s.mu.Unlock()
 	for _, x := range all {
-		s.engine.drops.add(x, lastAck)
 		s.engine.remove(x)
 	}
 }

@@ -24,6 +24,7 @@ import (
 	"rollcall/distro"
 	"rollcall/internal/system/neterr"
 	"rollcall/internal/text/printable"
+	"rollcall/push"
 	"rollcall/raftstore"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/cluster/peers"
@@ -107,6 +108,15 @@ func (c Config) distro(network *peernet.Network, boot uint64, members *distro.Me
 	}
 }
 
+// silentGrace returns the grace period of a node that does not answer. Waits give a lost client the same time.
+func (c Config) silentGrace() time.Duration { return distro.SilentGraces * c.graceUnit() }
+
+func (c Config) push() push.Config {
+	cfg := c.Push
+	cfg.Grace = c.silentGrace()
+	return cfg
+}
+
 // graceUnit returns the time of which the grace periods during a partition are multiples.
 func (c Config) graceUnit() time.Duration {
 	if c.GraceSet || c.Grace != defaultGrace {
@@ -161,7 +171,10 @@ func (c Config) checks(members *distro.Members) checks.Config {
 }
 
 func (c Config) appConfig() appconfig.Limits {
-	return appconfig.Limits{Bytes: int64(c.AppConfigLimit) << 20, Versions: c.AppConfigVersions, Age: c.AppConfigVersionAge}
+	return appconfig.Limits{
+		Bytes: int64(c.AppConfigLimit) << 20, Versions: c.AppConfigVersions, Age: c.AppConfigVersionAge,
+		Grace: c.silentGrace(),
+	}
 }
 
 func (c Config) presence() presence.Config {

@@ -95,7 +95,7 @@ func (n *Node) newBackend(u *useCases, f *nacosFrontEnds, d *diagnosis) *adminap
 		Proposals:     proposal.New(n.router, n.configs, f.listeners, n.guard, n.log),
 		Events:        u.events,
 		Callers:       f.callers,
-		Drainer:       drain.New(n.registry, d.instances, waiter),
+		Drainer:       drain.New(n.registry, d.instances, d.history, waiter),
 		Subscriptions: callers.NewCounts(u.fanout, u.push, n.registry.Search),
 		Viewers:       u.viewers,
 		Clients:       f.clients,

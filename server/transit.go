@@ -18,12 +18,8 @@ func (n *Node) newTransit(s *stores, f *nacosFrontEnds, wheel *timers.Wheel) *co
 	clients := f.grpc
 	interval := func() time.Duration { return time.Duration(n.registry.Switches().PushCacheMs) * time.Millisecond }
 	transit := confirm.NewTransit(confirm.Node{
-		Name: n.cfg.Node, QueryInterval: interval, Moved: clients.LastMove, Resumed: wheel.Resumed,
+		Name: n.cfg.Node, Grace: n.cfg.silentGrace(), QueryInterval: interval, Resumed: wheel.Resumed,
 		Connections: connectionsOf(clients),
-		Reconnected: func() time.Time {
-			_, by := clients.Reconnecting()
-			return by
-		},
 	})
 	s.persistent.Listen(func(c consistency.ServiceChanged) {
 		if c.Collection == consistency.AwaitRestoreRecord().Collection && s.persistent.Ready() == nil { // not in a replay of the log

@@ -39,7 +39,7 @@ type useCases struct {
 // newUseCases makes the use cases.
 func (n *Node) newUseCases(s *stores) (_ *useCases, err error) {
 	u := &useCases{stores: s, timers: timers.New(n.log.Logger), viewers: new(live.Hub)}
-	u.push, err = push.New(n.cfg.Push, n.log, n.metrics)
+	u.push, err = push.New(n.cfg.push(), n.log, n.metrics)
 	if err != nil {
 		return nil, err
 	}

@@ -104,7 +104,7 @@ func TestInstanceDrain_Selects(t *testing.T) {
 		n.RequireTool(t, "role", "allow", "hook", "w", "public:*:*")
 		hook := WithHeader("Authorization", "Bearer "+n.AddApplication(t, "hook", "hook"))
 		answer = n.Query(t, "POST", instancesDrain, Params{"address": "127.0.0.7", "force": "true"}, hook)
-		require.Contains(t, answer.Body, `"items":[],"leftOut":false,"redacted":true,"safeToStop":false`)
+		require.Contains(t, answer.Body, `"items":[],"leftOut":false,"redacted":true,"safeToStop":true`)
 		require.Contains(t, answer.Body, `"complete":true`)
 		require.Contains(t, n.RequireTool(t, "instance", "list", "billing"), "drained by hook")
 

@@ -15,6 +15,7 @@ func TestInstanceDrain_NamesASubscriberThatDisconnects(t *testing.T) {
 	Simulate(t, func(t *testing.T) {
 		n, svc := StartNode(t), Service{Name: "orders"}
 		Connect(t, n.GRPCAddr()).Register(t, svc, Instance("127.0.0.7", 80)).OK(t)
+		Connect(t, n.GRPCAddr()).Register(t, svc, Instance("127.0.0.8", 80)).OK(t)
 		frozen := Connect(t, n.GRPCAddr(), WithoutAck(), WithClientIP("127.0.0.77"))
 		frozen.Subscribe(t, svc, "")
 		var out, stderr string
@@ -22,7 +23,7 @@ func TestInstanceDrain_NamesASubscriberThatDisconnects(t *testing.T) {
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			out, stderr, code = n.Tool(t, "instance", "drain", "127.0.0.7", "--force", "--wait=15s", "--settle=10ms")
+			out, stderr, code = n.Tool(t, "instance", "drain", "127.0.0.7", "--wait=4s", "--settle=10ms")
 		}()
 		Eventually(t, Secs(30), func() error { // a second after the write, the drain is waiting
 			if shown := n.RequireTool(t, "subscribers", svc.Name); !regexp.MustCompile(`behind [1-9]\d*s`).MatchString(shown) {
@@ -125,6 +126,6 @@ func TestInstanceDrain_DoesNotBlameASubscriberWithoutPermission(t *testing.T) {
 		require.Contains(t, explained, "may not read the service")
 
 		n.RequireTool(t, "role", "allow", "shop", "r", "public:*:*")
-		n.RequireTool(t, "instance", "drain", "orders", "127.0.0.7:80", "--force", "--wait=1m")
+		n.RequireTool(t, "instance", "drain", "orders", "127.0.0.7:80", "--force", "--wait=1m", noCaches)
 	})
 }

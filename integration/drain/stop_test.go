@@ -15,7 +15,7 @@ import (
 	. "rollcall/integration"
 )
 
-const exitLastInstance = 4
+const exitUnsafe = 4
 
 func stageAddress(port int) string { return fmt.Sprintf("%s:%d", StageIP, port) }
 
@@ -26,7 +26,7 @@ func TestInstanceDrain_LeavesTheLastInstanceInTraffic(t *testing.T) {
 		s.Call(2, WithSetup(Fields{"clientVersion": "Nacos-Go-Client:v2.3.2"}))
 
 		result, code := s.Drain(s.N1, StageIP)
-		require.Equal(t, exitLastInstance, code)
+		require.Equal(t, exitUnsafe, code)
 		require.False(t, result.SafeToStop)
 		require.Len(t, result.Items, 1)
 		require.Len(t, result.Last, 1)
@@ -70,10 +70,10 @@ func TestInstanceDrain_AScriptAtTheHostOfAnInstanceIsACallerOnlyIfItPolls(t *tes
 		}
 		require.Zero(t, query("curl/8.0"))
 		Pause(t, 5*time.Second)
-		require.Equal(t, exitLastInstance, query("curl/8.0"))
+		require.Equal(t, exitUnsafe, query("curl/8.0"))
 		Pause(t, time.Minute)
 		require.Zero(t, query("curl/8.0"))
-		require.Equal(t, exitLastInstance, query("Nacos-Java-Client:v1.4.7"))
+		require.Equal(t, exitUnsafe, query("Nacos-Java-Client:v1.4.7"))
 
 		Pause(t, time.Minute)
 		query("curl/8.0")
@@ -92,7 +92,7 @@ func TestInstanceDrain_LeavesTheLastInstanceOfAClusterThatCallersAskFor(t *testi
 		List(t, s.N2, s.Service.Params()) // another application at the same host
 
 		result, code := s.Drain(s.N1, StageIP, "--settle=0s")
-		require.Equal(t, exitLastInstance, code)
+		require.Equal(t, exitUnsafe, code)
 		require.Len(t, result.Last, 2)
 		require.Equal(t, []string{stageAddress(1), stageAddress(2)}, s.InTraffic(s.N2))
 
@@ -116,8 +116,8 @@ func TestInstanceDrain_FailsIfTheOtherInstanceEndsDuringTheWait(t *testing.T) {
 		Pause(t, 2*time.Second)
 		s.Withdraw(other, 2)
 		draining.Wait()
-		require.Equal(t, 1, code)
-		require.Contains(t, stderr, "callers have no instance in traffic")
+		require.Equal(t, exitUnsafe, code)
+		require.Contains(t, stderr, "callers have no working instance in traffic")
 	})
 }
 
@@ -125,7 +125,7 @@ func TestInstanceDrain_OfAnAddressFailsWhileAnotherNamespaceCallsIt(t *testing.T
 	SimulateStage(t, func(t *testing.T, s *Stage) {
 		s.Publish(s.N1, 1).Register(t, Service{Namespace: "shop", Name: "billing"}, Instance(StageIP, 1)).OK(t)
 		result, code := s.Drain(s.N1, stageAddress(1), "--namespace=shop")
-		require.Equal(t, 1, code)
+		require.Equal(t, exitUnsafe, code)
 		require.Len(t, result.OtherServices, 1)
 		require.Len(t, s.InTraffic(s.N1), 1)
 	})
@@ -153,7 +153,8 @@ func TestInstanceDrain_NamesTheOtherServicesOfAnAddress(t *testing.T) {
 		s.Publish(s.N1, 1).Register(t, Service{Name: "billing"}, Instance(StageIP, 1)).OK(t)
 		Pause(t, time.Second) // a query would count as a caller
 
-		out := s.N2.RequireTool(t, "instance", "drain", s.Service.Name, stageAddress(1))
+		out, _, code := s.N2.Tool(t, "instance", "drain", s.Service.Name, stageAddress(1))
+		require.Equal(t, exitUnsafe, code)
 		require.Contains(t, out, "do not stop yet: the address still gets calls in billing")
 		require.NotContains(t, out, "safe to stop")
 		require.Contains(t, s.N2.RequireTool(t, "instance", "drain", stageAddress(1)), "\nsafe to stop\n")
@@ -166,15 +167,13 @@ func TestInstanceDrain_WaitsForTheCacheOfSpringCloud(t *testing.T) {
 		for port := 1; port <= 4; port++ {
 			s.Publish(s.N1, port)
 		}
-		spring := Fields{"metadata": Fields{"preserved.register.source": "SPRING_CLOUD"}}
-		s.Call(4).Register(t, Service{Name: "front"}, Instance("127.0.0.77", 80, spring)).OK(t)
-		AwaitAddresses(t, s.N1, "front", 1)
+		s.Call(4) // a Java caller that registers nothing
 
 		began := time.Now()
 		out, stderr, code := s.N1.Tool(t, "instance", "drain", stageAddress(1), "--wait=5s")
 		require.Zero(t, code, stderr)
 		require.Greater(t, time.Since(began), cache)
-		require.Contains(t, stderr, "waiting: 1 Spring Cloud caller")
+		require.Contains(t, stderr, "waiting: 1 caller may have the old list in a cache")
 		require.Contains(t, out, "\nsafe to stop\n")
 
 		began = time.Now()
@@ -194,7 +193,7 @@ func TestInstanceUndrain_WaitsForTheNewProcess(t *testing.T) {
 		s.Publish(s.N1, 2)
 		Register(t, s.N1, process)
 		s.Call(2)
-		s.N1.RequireTool(t, "instance", "drain", stageAddress(1))
+		s.N1.RequireTool(t, "instance", "drain", stageAddress(1), noCaches)
 
 		_, stderr, code := s.N2.Tool(t, "instance", "undrain", stageAddress(1), "--wait=3s")
 		require.Equal(t, 1, code, "the stopped process is still registered")

@@ -31,9 +31,9 @@ const (
 
 // How long a node certainly remembers a client.
 const (
-	connectionLease = 24 * time.Hour           // longer than the test
-	queryLease      = sdkQueryInterval * 6 / 5 // after a query
-	pollLease       = sdkPollTime / 2          // after it has answered a long poll with a change
+	connectionLease = 24 * time.Hour // longer than the test
+	// lostLease follows a query, the answer to a long poll, and the end of a connection that the client has not closed.
+	lostLease = gracePeriod - 10*time.Second
 )
 
 // witness is a client of one service or configuration. It behaves like an SDK, and records what it holds
@@ -88,14 +88,15 @@ func (w *witness) connected(node *Node, asked time.Time, lease time.Duration) {
 	w.noteLocked("is at %s", node.Name)
 }
 
-// disconnected ends the visits to a node. Call it before closing a connection.
-func (w *witness) disconnected(node *Node, cause error) {
+// disconnected ends all visits after a time, which is 0 if the client itself is about to close its connection.
+func (w *witness) disconnected(node *Node, cause error, after time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	now := time.Now()
+	end := time.Now().Add(after)
 	for k := range w.state.visits {
-		if v := &w.state.visits[k]; v.node == node && v.to.After(now) {
-			v.to, v.timedOut = now, status.Code(cause) == codes.DeadlineExceeded
+		if v := &w.state.visits[k]; v.to.After(end) {
+			v.to = end
+			v.timedOut = status.Code(cause) == codes.DeadlineExceeded
 		}
 	}
 	w.noteLocked("left %s: %v", node.Name, cause)
@@ -280,13 +281,13 @@ func (w *witness) stayConnected(ctx context.Context, node *Node, setUp func(*Con
 		var watcher sync.WaitGroup
 		watcher.Go(func() { // also while the client is frozen
 			<-c.Ended()
-			w.disconnected(node, c.StreamErr())
+			w.disconnected(node, c.StreamErr(), lostLease)
 		})
 		err = setUp(c, node)
 		for err == nil && ctx.Err() == nil {
 			err = w.serve(ctx, c, func(m Message) error { return handle(c, node, m) })
 		}
-		w.disconnected(node, err)
+		w.disconnected(node, err, 0)
 		c.Close()
 		watcher.Wait()
 	}
@@ -339,7 +340,7 @@ func (w *witness) subscribeOverUDP(ctx context.Context, node *Node, socket *net.
 			delay = 50 * time.Millisecond
 			continue
 		}
-		w.connected(node, asked, queryLease-time.Since(asked))
+		w.connected(node, asked, lostLease-time.Since(asked))
 		w.storeList(ctx, list)
 		delay = sdkQueryInterval
 	}
@@ -377,7 +378,7 @@ func (w *witness) longPoll(ctx context.Context, node *Node) {
 		asked := time.Now()
 		changed, err := w.request(ctx, sdkPollTime*3/2, http.MethodPost, node, "/nacos/v1/cs/configs/listener", poll)
 		if err == nil && strings.TrimSpace(changed) != "" {
-			w.connected(node, asked, pollLease)
+			w.connected(node, asked, lostLease)
 			w.sleep(ctx, 0)
 			var content string
 			name := Params{"dataId": w.subject, "group": "DEFAULT_GROUP"}
@@ -387,7 +388,7 @@ func (w *witness) longPoll(ctx context.Context, node *Node) {
 		}
 		delay = 0
 		if err != nil {
-			w.disconnected(node, err)
+			w.disconnected(node, err, 0)
 			node, delay = w.other(node), rand.N(sdkPollPenalty)
 		}
 	}

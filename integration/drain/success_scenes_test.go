@@ -167,7 +167,6 @@ func (s *claimScene) freezeOtherSide(t *testing.T) {
 	}
 	awaitCopies(1)
 	for n := 1; n <= s.rounds; n++ {
-		id := s.subscriber(t, "")
 		there.Pause(t)
 		result := runClaim(t, s.node, s.drain(n, fmt.Sprintf("--wait=%dms", 2500+s.random.IntN(500*s.rounds)))...)
 		if n%2 == 0 {
@@ -176,13 +175,8 @@ func (s *claimScene) freezeOtherSide(t *testing.T) {
 		} else {
 			there.Resume(t)
 		}
-		if s.subscriber(t, "") == id { // otherwise the link may have had no connection
-			require.NotZero(t, result.code, "false success while the other side was frozen: %s", result.text)
-		}
-		said := prepareClaims(t, s.node, s.drain(n)...)
-		if s.subscriber(t, "") == id {
-			require.Contains(t, said, "not asked", "the callers at the other side")
-		}
+		require.NotZero(t, result.code, "false success while the other side was frozen: %s", result.text)
+		prepareClaims(t, s.node, s.drain(n)...)
 		awaitCopies(n + 1)
 	}
 }

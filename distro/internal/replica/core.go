@@ -28,7 +28,7 @@ type Config struct {
 	// Grace is how long the instances of a node stay listed after it was shut down,
 	// restarted, or is proven dead: 3 s until that is known, 14 s until an SDK notices a
 	// frozen server, 3 s until it registers again, and a reserve. It is also the longest
-	// wait for a sync round. A node that only does not answer has silentGraces of it.
+	// wait for a sync round. A node that only does not answer has SilentGraces of it.
 	// A node sets StoppedGrace too, so there Grace is only the unit of the other times.
 	Grace time.Duration
 	// StoppedGrace, unless it is 0, is that of a node that was shut down, restarted, or is proven dead.
@@ -296,7 +296,7 @@ func (c *Core) died(o Origin, why Death) {
 	}
 	if l.alive {
 		l.alive, l.lostAt, l.why = false, c.now, min(why, Silent)
-		l.deadline = c.now.Add(silentGraces * c.cfg.Grace)
+		l.deadline = c.now.Add(SilentGraces * c.cfg.Grace)
 	}
 	if why > max(l.why, Silent) {
 		l.why, l.provenAt = why, c.now

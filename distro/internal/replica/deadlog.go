@@ -123,7 +123,7 @@ func (c *Core) revive(l *log, length uint64) {
 	}
 	l.setEnded(0)
 	if !l.alive {
-		l.deadline = c.now.Add(silentGraces * c.cfg.Grace)
+		l.deadline = c.now.Add(SilentGraces * c.cfg.Grace)
 	}
 }
 

@@ -22,7 +22,7 @@ func host(n int) *naming.Instance {
 // Times of the default configuration.
 const (
 	grace       = 30 * time.Second
-	silentGrace = silentGraces * grace
+	silentGrace = SilentGraces * grace
 	isolation   = isolationGraces * grace
 )
 

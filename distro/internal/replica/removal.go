@@ -11,9 +11,9 @@ import (
 
 // Multiples of the grace period.
 const (
-	// silentGraces belong to a node that only does not answer, because its clients may be
+	// SilentGraces belong to a node that only does not answer, because its clients may be
 	// alive behind a partition, and to HTTP clients, which may send their heartbeats there.
-	silentGraces = 6
+	SilentGraces = 6
 	// isolationGraces are how long a node without contact to a Raft leader removes nothing.
 	isolationGraces = 20
 )
@@ -126,7 +126,7 @@ func (c *Core) isConfirmed(w *wait) bool {
 	if !w.e.http() || w.e.log != c.own {
 		return c.requestSync(w.since, w.lost)
 	}
-	longest := silentGraces * c.cfg.Grace
+	longest := SilentGraces * c.cfg.Grace
 	// After a postponement, the round gets one more grace period at most.
 	if c.hasWaitedUntil(consistency.Postpone(w.lost, w.since.Add(longest), longest+c.cfg.Grace)) {
 		return true

@@ -18,6 +18,10 @@ const Name = "rollcall.applied"
 // when [Report].AppliedMs says so.
 const Deferred = "rollcall.deferred"
 
+// SelfLabel is the label of a connection with the identity of its client, which stays the same after a reconnect. Waits
+// can then tell one client with two connections from two clients.
+const SelfLabel = "rollcall.client"
+
 // Limits of a report.
 const (
 	StreamBytes = 64 << 10

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"rollcall/internal/protocol/traffic"
 	"rollcall/naming"
 )
 
@@ -74,6 +75,23 @@ func withoutProcess(definition string) string {
 // DubboNotificationDelay is how long a consumer (seen with Dubbo 3.3.6) may hold a new list of an interface back,
 // to merge it with later ones. It is the default of delay-notification, which RegistryNotifier applies after its first ten lists.
 const DubboNotificationDelay = 5 * time.Second
+
+// DubboMetadataDelay is how long a consumer that discovers applications may keep its previous addresses after it has
+// acknowledged a list with a new revision. It tries three times, a second apart, to fetch the metadata of that
+// revision, and again after 10 s (ServiceInstancesChangedListener in Dubbo 3.3).
+const DubboMetadataDelay = 14 * time.Second
+
+// IsDubboApplication reports whether an instance stands for a process that Dubbo has registered as an application.
+func IsDubboApplication(i *naming.Instance) bool { return i.Metadata["dubbo.metadata.revision"] != "" }
+
+// HiddenFromDubbo reports whether a list must leave out an instance that is out of traffic. Dubbo calls every listed
+// instance, whatever its health and weight.
+func HiddenFromDubbo(svc naming.ServiceKey, i *naming.Instance) bool {
+	if traffic.Receives(i) {
+		return false
+	}
+	return IsDubboInterface(svc) || IsDubboApplication(i)
+}
 
 // IsDubboInterface reports whether a service has the providers of a Dubbo interface.
 func IsDubboInterface(svc naming.ServiceKey) bool { return strings.HasPrefix(svc.Name, "providers:") }

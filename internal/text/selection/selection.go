@@ -122,17 +122,29 @@ func Parse(q api.InstanceFilter) (f Filter, err error) {
 	if f.Addresses, err = parseList("address", q.Address, ParseAddress); err != nil {
 		return f, err
 	}
-	if len(f.Addresses) > 1 {
-		f.indexed = make(map[Address]bool, len(f.Addresses))
-		for _, a := range f.Addresses {
-			f.indexed[a.canonical()] = true
-		}
-	}
+	f.index()
 	if f.selector, err = parseSelector(q.Selector); err != nil {
 		return f, err
 	}
 	f.clusters, err = parseClusters(q.Cluster)
 	return f, err
+}
+
+func (f *Filter) index() {
+	if len(f.Addresses) <= 1 {
+		return
+	}
+	f.indexed = make(map[Address]bool, len(f.Addresses))
+	for _, a := range f.Addresses {
+		f.indexed[a.canonical()] = true
+	}
+}
+
+// WithAddresses returns the filter with further addresses.
+func (f Filter) WithAddresses(more []Address) Filter {
+	f.Addresses = slices.Concat(f.Addresses, more)
+	f.index()
+	return f
 }
 
 func parseSelector(text string) ([]requirement, error) {

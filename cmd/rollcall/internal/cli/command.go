@@ -97,9 +97,6 @@ func (t *Tool) run(c *cobra.Command, s *Spec, args []string) error {
 		}
 		args = args[1:]
 	}
-	if wait := waitOf(c); wait != nil && t.OnTerminal() {
-		wait.useTerminalDefault()
-	}
 	if s.Check != nil {
 		if err := s.Check(c, args); err != nil {
 			return err

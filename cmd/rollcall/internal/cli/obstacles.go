@@ -8,9 +8,9 @@ import (
 	"rollcall/internal/text/printable"
 )
 
-// ErrLastInstance is the result of a drain that has left the last instance of a service in traffic. The program exits
-// with 4.
-var ErrLastInstance = errors.New("not drained")
+// ErrUnsafe is the result of a drain whose process is not safe to stop, although nothing is left to wait for. The
+// program exits with 4.
+var ErrUnsafe = errors.New("not safe to stop")
 
 // ObstacleText joins the texts of the obstacles that a server has reported.
 func ObstacleText(obstacles []api.Obstacle) string {

@@ -47,7 +47,7 @@ func ExitCode(err error) int {
 	if errors.Is(err, ErrDifferent) {
 		return 3
 	}
-	if errors.Is(err, ErrLastInstance) {
+	if errors.Is(err, ErrUnsafe) {
 		return 4
 	}
 	if err != nil {

@@ -29,7 +29,7 @@ func CheckWaitUnit(c *cobra.Command, args []string) error {
 type waitValue struct {
 	command    *cobra.Command
 	limit, def time.Duration
-	byDefault  bool // on a terminal
+	chosen     bool // the user has given a duration
 	next       int  // index of the argument that follows a --wait without a value; -1: there is none
 }
 
@@ -38,26 +38,31 @@ func WaitFlag(c *cobra.Command, def time.Duration) *time.Duration {
 	return WaitFlagUntil(c, def, "it is done")
 }
 
-// TerminalWaitFlag is [WaitFlag] for a command that waits by default on a terminal.
-func TerminalWaitFlag(c *cobra.Command, def time.Duration) *time.Duration {
-	return addWaitFlag(&waitValue{command: c, def: def, byDefault: true},
-		"wait until it is done, at most this long; default on a terminal, where --wait=0 returns at once")
+// DefaultWaitFlag is [WaitFlagUntil] for a command that waits unless it gets --wait=0.
+func DefaultWaitFlag(c *cobra.Command, def time.Duration, until string) *time.Duration {
+	return addWaitFlag(&waitValue{command: c, def: def, limit: def},
+		"wait until "+until+", at most this long; --wait=0 returns at once")
 }
 
 // WaitFlagUntil is [WaitFlag] with its own text in the help, which follows "wait until".
 func WaitFlagUntil(c *cobra.Command, def time.Duration, until string) *time.Duration {
-	return addWaitFlag(&waitValue{command: c, def: def}, "wait until "+until+", at most this long")
+	usage := "wait until " + until + ", at most this long; without a duration, " + ShortDuration(def)
+	return addWaitFlag(&waitValue{command: c, def: def}, usage)
 }
+
+// withoutDuration is the value of a --wait that has none.
+const withoutDuration = "true"
 
 func addWaitFlag(v *waitValue, usage string) *time.Duration {
 	v.next = -1
-	v.command.Flags().VarPF(v, "wait", "", usage).NoOptDefVal = ShortDuration(v.def)
+	v.command.Flags().VarPF(v, "wait", "", usage).NoOptDefVal = withoutDuration
 	return &v.limit
 }
 
 func (v *waitValue) Set(text string) error {
 	v.next = -1
-	if text == ShortDuration(v.def) {
+	v.chosen = false
+	if text == withoutDuration {
 		v.next = v.command.Flags().NArg()
 	}
 	word := strings.ToLower(strings.TrimSpace(text))
@@ -73,6 +78,7 @@ func (v *waitValue) Set(text string) error {
 		return errors.New("it must be a duration with a unit, such as 30s or 5m, or 0")
 	default:
 		v.limit = limit
+		v.chosen = true
 	}
 	return nil
 }
@@ -101,14 +107,44 @@ func (v *waitValue) takeDuration(args []string, enough func([]string) bool) []st
 	if err != nil || limit < 0 || !enough(rest) {
 		return args
 	}
-	v.limit, v.next = limit, -1
+	v.limit = limit
+	v.chosen = true
+	v.next = -1
 	return rest
 }
 
-func (v *waitValue) useTerminalDefault() {
-	if v.byDefault && !v.command.Flags().Changed("wait") {
-		v.limit = v.def
+// Deadline is the end of a wait for clients.
+type Deadline struct {
+	at    time.Time
+	fixed bool          // the user has chosen it
+	lost  time.Duration // the longest time that a lost client has had left
+}
+
+// NewDeadline begins the wait of a command with a --wait flag.
+func NewDeadline(c *cobra.Command) *Deadline {
+	v := waitOf(c)
+	return &Deadline{at: time.Now().Add(v.limit), fixed: v.chosen}
+}
+
+// Left returns the remaining time, which is not negative.
+func (d *Deadline) Left() time.Duration {
+	return max(0, time.Until(d.at.Add(d.lost))).Round(time.Millisecond)
+}
+
+// Extend moves the deadline.
+func (d *Deadline) Extend(by time.Duration) { d.at = d.at.Add(by) }
+
+// AllowForLost adds the time for which a lost client is still pending to a default deadline. A time that the user has
+// chosen stays.
+func (d *Deadline) AllowForLost(ms int64) {
+	if !d.fixed {
+		d.lost = max(d.lost, time.Duration(ms)*time.Millisecond)
 	}
+}
+
+// Remaining shows a time that is left, in whole seconds.
+func Remaining(ms int64) string {
+	return ShortDuration((time.Duration(ms)*time.Millisecond + time.Second - 1).Truncate(time.Second))
 }
 
 // PollInterval is the time between two questions of a command that waits.

@@ -19,23 +19,23 @@ func unpadded(json string) string {
 
 func TestEncode_ManySimilarClients_FitIntoARequestAndDecode(t *testing.T) {
 	for clients, row := range map[int]string{100_000: "", 1000: strings.Repeat("x", 8000)} {
-		text, err := Encode(Roster[string]{Pending: slices.Repeat([]Client[string]{{Row: row}}, clients)})
+		text, err := Encode(Roster[string]{Forgotten: slices.Repeat([]Receipt[string]{{Row: &row}}, clients)})
 		require.NoError(t, err)
 		require.Less(t, len(text), 2<<20)
 		var state Roster[string]
 		require.NoError(t, Decode(text, &state))
-		require.Len(t, state.Pending, clients)
+		require.Len(t, state.Forgotten, clients)
 	}
 }
 
 func TestDecode_ShortTextWithLargeState_IsRefused(t *testing.T) {
 	for _, list := range []string{strings.Repeat("{},", 20_000), strings.Repeat(" ", 2*freeState)} {
-		require.Error(t, Decode(unpadded(`{"Pending":[`+list+`{}]}`), new(Roster[string])))
+		require.Error(t, Decode(unpadded(`{"Forgotten":[`+list+`{}]}`), new(Roster[string])))
 	}
 }
 
 func FuzzDecode(f *testing.F) {
-	f.Add(`{"Pending":[{"Node":"a","Row":"b"}],"Most":{"1":2}}`)
+	f.Add(`{"Forgotten":[{"Node":"a","Row":"b"}],"Most":{"1":2}}`)
 	f.Add(unpadded(`{"Lost":[{}]}`))
 	f.Fuzz(func(t *testing.T, text string) {
 		var state, again Roster[string]

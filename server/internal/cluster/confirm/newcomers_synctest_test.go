@@ -20,10 +20,10 @@ func TestObserve_WaitsForANewConnectionForAsLongAsItsSDKNeeds(t *testing.T) {
 		// Seconds after the event; restores is 0 if the client never does.
 		connects, restores, waitBegins, want int
 	}{
-		"moved subscriber":              {"move", python, Subscribers, 10, 0, 0, 55},
-		"wait that begins later":        {"move", python, Subscribers, 10, 0, 40, 55},
-		"subscriber that is back":       {"move", python, Subscribers, 10, 20, 0, 21},
-		"moved listener":                {"move", rust, Listeners, 12, 0, 0, 82},
+		"moved subscriber":              {"shutdown", python, Subscribers, 10, 0, 0, 55},
+		"wait that begins later":        {"shutdown", python, Subscribers, 10, 0, 40, 55},
+		"subscriber that is back":       {"shutdown", python, Subscribers, 10, 20, 0, 21},
+		"moved listener":                {"shutdown", rust, Listeners, 12, 0, 0, 82},
 		"application that starts later": {"crash", oldGo, Listeners, 60, 0, 61, 61},
 		"calm cluster":                  {"", python, Subscribers, 0, 0, 1, 1},
 		"Go after a shutdown":           {"shutdown", oldGo, Listeners, 0, 0, 0, 15},
@@ -32,13 +32,9 @@ func TestObserve_WaitsForANewConnectionForAsLongAsItsSDKNeeds(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				began := time.Now()
 				var conns []Connection
 				from, to := Undisturbed("n1"), Undisturbed("n2")
 				to.Connections = func(yield func(Connection) bool) { slices.Values(conns)(yield) }
-				if c.event == "move" {
-					from.Reconnected = func() time.Time { return began.Add(15 * time.Second) }
-				}
 				n1, n2 := NewTransit(from), NewTransit(to)
 				if c.event == "crash" || c.event == "shutdown" {
 					n2.Stopped("n1", c.event == "crash")
@@ -52,7 +48,7 @@ func TestObserve_WaitsForANewConnectionForAsLongAsItsSDKNeeds(t *testing.T) {
 						conns[0].Restored = time.Now()
 					}
 					if second >= c.waitBegins {
-						unknown := wait.Observe(map[string]Status{"n1": n1.Status(c.of), "n2": n2.Status(c.of)}, nil).Unknown
+						unknown := wait.Observe(time.Now(), map[string]Status{"n1": n1.Status(c.of), "n2": n2.Status(c.of)}, nil).Unknown
 						require.Equal(t, second == c.want, len(unknown) == 0, "after %d s: %v", second, unknown)
 						if second > 15 && second < c.want {
 							require.Contains(t, unknown[0].Text, "shop at 127.0.0.9 ("+c.agent+")")

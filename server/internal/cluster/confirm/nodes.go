@@ -12,11 +12,10 @@ import (
 
 // Nodes is what a wait remembers of the nodes. The zero value belongs to a new wait.
 type Nodes struct {
+	Began   Moment // of the first round
+	Grace   time.Duration
 	Runs    map[string]uint64
 	Returns map[string]Return
-	// Answered is set if all nodes have answered the last round. The wait then knows the clients that move
-	// later, so a long rebalancing does not prolong it.
-	Answered bool
 	// MovedBy is the latest time in Returns, and AbruptBy that of an abrupt event. A connection that is much newer
 	// belongs to an application that has just started, and that has no earlier state.
 	MovedBy, AbruptBy time.Time `json:",omitzero"`
@@ -33,34 +32,43 @@ type Round struct {
 	// Unknown are the nodes that keep the wait from being complete, sorted by name.
 	Unknown []api.UnknownNode
 
-	silent    map[string]bool
-	remembers map[string]bool // the node has answered, and has not restarted since its previous answer
+	began, waitBegan Moment
+	grace            time.Duration
+	offsets          map[string]time.Duration // from the clock of each node to that of this one
+	silent           map[string]bool
+	remembers        map[string]bool // the node has answered, and has not restarted since its previous answer
 }
 
-// Observe records a round: the status in each answer by node, and the nodes without an answer.
-func (n *Nodes) Observe(answers map[string]Status, failures []fanout.Failure) Round {
+// Observe records the round that began at a time: the status in each answer by node, and the nodes without an answer.
+func (n *Nodes) Observe(began time.Time, answers map[string]Status, failures []fanout.Failure) Round {
 	if n.Runs == nil || n.Returns == nil {
-		n.Runs, n.Returns = make(map[string]uint64), make(map[string]Return)
+		n.Began = MomentOf(began)
+		n.Runs = make(map[string]uint64)
+		n.Returns = make(map[string]Return)
 	}
-	r := Round{silent: make(map[string]bool), remembers: make(map[string]bool)}
+	r := Round{
+		began: MomentOf(began), waitBegan: n.Began,
+		offsets: make(map[string]time.Duration), silent: make(map[string]bool), remembers: make(map[string]bool),
+	}
 	for _, f := range failures {
 		r.silent[f.Node] = true
 		r.Unknown = append(r.Unknown, api.UnknownNode{Node: f.Node, Reason: api.UnknownSilent, Text: f.Err.Error()})
 	}
+	now := time.Now()
 	for node, s := range answers {
 		run, seen := n.Runs[node]
-		r.remembers[node], n.Runs[node] = !seen || run == s.Run, s.Run
-		n.Answered = n.Answered && r.remembers[node]
-	}
-	now := time.Now()
-	for _, s := range answers {
+		r.remembers[node] = !seen || run == s.Run
+		n.Runs[node] = s.Run
+		n.Grace = max(n.Grace, s.Grace)
+		// The node has read its clock during the round. Any other time shows that its clock is wrong.
+		if s.Now < r.began || s.Now > MomentOf(now) {
+			r.offsets[node] = r.began.sub(s.Now)
+		}
 		for _, c := range s.Reconnecting {
-			if !c.Brief || !n.Answered {
-				n.expect(c, now.Add(c.Left))
-			}
+			n.expect(c, now.Add(c.Left))
 		}
 	}
-	n.Answered = len(failures) == 0
+	r.grace = n.Grace
 	for node, text := range n.unrecovered(answers, now) {
 		if !r.silent[node] {
 			r.Unknown = append(r.Unknown, api.UnknownNode{Node: node, Reason: api.UnknownReconnecting, Text: text})

@@ -1,79 +1,141 @@
 package confirm
 
-import "hash/fnv"
+import (
+	"maps"
+	"slices"
+	"time"
+)
 
-// Identity is equal for clients that cannot be told apart once they have reconnected.
-type Identity uint64
-
-// Identify returns the identity of a client with these properties.
-func Identify(properties ...string) Identity {
-	h := fnv.New64a()
-	for _, p := range properties {
-		_, _ = h.Write(append([]byte(p), 0)) // a hash has no error
-	}
-	return Identity(h.Sum64())
-}
-
-// Client is a client that has not confirmed. R describes it to users.
-type Client[R any] struct {
-	Node     string
-	Identity Identity
-	Row      R
-	// Unique is set if no other client has this identity, although several nodes may count it as connected.
-	Unique bool `json:",omitempty"`
-}
-
-// Roster remembers the clients that have to confirm, also when their nodes forget them. The zero value is empty.
-//
-// A client that reconnects gets a new id, and several clients can share an identity. So a lost client is back
-// only when all are: when as many clients with its identity are connected as the wait has ever seen at once.
+// Roster is what a wait remembers of the clients of one subject, in case their nodes forget them. The zero value is
+// empty.
 type Roster[R any] struct {
-	Pending []Client[R] // as their nodes have last reported them
-	Lost    []Client[R] // were pending when their nodes forgot them, and are not back
-	Most    map[Identity]int
+	// Reported has the last receipts of each node for the pending clients and their twins.
+	Reported map[string]Report[R] `json:",omitempty"`
+	// Forgotten has those of nodes that have restarted or were removed.
+	Forgotten []Receipt[R] `json:",omitempty"`
 }
 
-// Expect adds a client that has left before any round reported it as pending. twins are connected with its identity.
-func (r *Roster[R]) Expect(c Client[R], twins int) {
-	r.ExpectAmong(c, max(r.Most[c.Identity], twins)+1)
+// Report has receipts of one node.
+type Report[R any] struct {
+	At       Moment
+	Receipts []Receipt[R]
 }
 
-// ExpectAmong adds a client that has left, and may be back already. total clients have had its identity at once.
-func (r *Roster[R]) ExpectAmong(c Client[R], total int) {
-	if r.Most == nil {
-		r.Most = make(map[Identity]int)
-	}
-	r.Lost, r.Most[c.Identity] = append(r.Lost, c), max(r.Most[c.Identity], total)
+// Outcome divides the clients of a subject. No client is in two of its fields.
+type Outcome[R any] struct {
+	Confirmed int          // connected clients that have the change
+	Pending   []Receipt[R] // connected clients that may lack it
+	Lost      []Receipt[R] // have left, may lack it, and are not given up yet
+	Away      []Receipt[R] // the same, but they have it
+	// Abandoned are connections that a node takes for open, although their clients have newer ones.
+	Abandoned []Receipt[R]
 }
 
-// Update records a round. pending are the clients that the nodes report as unconfirmed, and connected counts all
-// of their clients. A client that is no longer pending has confirmed, unless its node has restarted or was
-// removed, or dropped reports that it has left.
-func (r *Roster[R]) Update(round Round, pending []Client[R], connected map[Identity]int, dropped func(R) bool) {
-	most, unconfirmed := make(map[Identity]int), make(map[Identity]int)
-	for _, c := range pending {
-		unconfirmed[c.Identity]++
-		most[c.Identity] = max(r.Most[c.Identity], connected[c.Identity], unconfirmed[c.Identity])
+// LostFor returns the time until the last of the lost clients is given up.
+func (o *Outcome[R]) LostFor() (longest time.Duration) {
+	for _, r := range o.Lost {
+		longest = max(longest, r.Remaining())
 	}
-	for _, c := range r.Pending {
-		switch {
-		case round.silent[c.Node]:
-			pending, most[c.Identity] = append(pending, c), max(most[c.Identity], r.Most[c.Identity])
-		case !round.remembers[c.Node] || dropped(c.Row):
-			r.Lost = append(r.Lost, c)
+	return longest
+}
+
+// Update records the receipts of a round by node, and returns its outcome. A silent node's last receipts still count.
+func (r *Roster[R]) Update(round Round, receipts map[string][]Receipt[R]) (outcome Outcome[R]) {
+	r.recordForgotten(round)
+	reports := make(map[string]Report[R])
+	maps.Copy(reports, r.Reported)
+	for node, list := range receipts {
+		for n := range list {
+			list[n].shift(round.offsets[node])
+		}
+		reports[node] = Report[R]{At: round.began, Receipts: list}
+	}
+
+	var stays []*stay[R]
+	for _, receipt := range r.Forgotten {
+		stays = append(stays, &stay[R]{Receipt: receipt})
+	}
+	for _, node := range slices.Sorted(maps.Keys(reports)) {
+		for _, receipt := range reports[node].Receipts {
+			stays = append(stays, &stay[R]{Receipt: receipt, node: node})
 		}
 	}
-	var lost []Client[R]
-	absent := make(map[Identity]int)
-	for _, c := range r.Lost {
-		expected := r.Most[c.Identity]
-		if c.Unique {
-			expected = 1
-		}
-		if connected[c.Identity]+absent[c.Identity] < expected {
-			absent[c.Identity]++
-			lost, most[c.Identity] = append(lost, c), max(most[c.Identity], r.Most[c.Identity])
+	open := make(map[Identity]bool) // the kinds with a pending or lost client
+	for kind, group := range byKind(stays) {
+		link(group)
+		for _, s := range group {
+			s.resolve(round.waitBegan)
+			if outcome.add(s) {
+				open[kind] = true
+			}
 		}
 	}
-	r.Pending, r.Lost, r.Most = pending, lost, most
+	r.remember(reports, open)
+	return outcome
+}
+
+// recordForgotten treats the clients of the nodes that have restarted or were removed as lost.
+func (r *Roster[R]) recordForgotten(round Round) {
+	for node, report := range r.Reported {
+		if round.silent[node] || round.remembers[node] {
+			continue
+		}
+		for _, receipt := range report.Receipts {
+			if !receipt.hasLeft() {
+				receipt.Heard = report.At
+				receipt.Left = report.At
+				receipt.Until = round.began.add(round.grace)
+			}
+			r.Forgotten = append(r.Forgotten, receipt)
+		}
+		delete(r.Reported, node)
+	}
+}
+
+// remember keeps the receipts of some kinds. The confirmed ones belong to them, because each of their clients takes
+// one arrival after a restart.
+func (r *Roster[R]) remember(reports map[string]Report[R], kinds map[Identity]bool) {
+	isDone := func(receipt Receipt[R]) bool { return !kinds[receipt.Kind] }
+	r.Forgotten = slices.DeleteFunc(r.Forgotten, isDone)
+	r.Reported = make(map[string]Report[R])
+	for node, report := range reports {
+		report.Receipts = slices.DeleteFunc(report.Receipts, isDone)
+		if len(report.Receipts) > 0 {
+			r.Reported[node] = report
+		}
+	}
+}
+
+// resolve decides the state of an arriving client. Call it for the previous stay first.
+func (s *stay[R]) resolve(waitBegan Moment) {
+	switch {
+	case s.State != Arriving:
+	case s.previous != nil:
+		s.State = s.previous.State
+	case s.Joined <= waitBegan: // it may come from a node that has restarted
+		s.State = Unconfirmed
+	default:
+		s.State = Confirmed
+	}
+}
+
+// add counts a stay, and reports whether the wait goes on for it.
+func (o *Outcome[R]) add(s *stay[R]) (waits bool) {
+	confirmed := s.State == Confirmed
+	switch {
+	case s.hasLeft() && (s.continued || s.Remaining() <= 0):
+		return false
+	case s.continued:
+		o.Abandoned = append(o.Abandoned, s.Receipt)
+		return false
+	case s.hasLeft() && confirmed:
+		o.Away = append(o.Away, s.Receipt)
+	case s.hasLeft():
+		o.Lost = append(o.Lost, s.Receipt)
+	case confirmed:
+		o.Confirmed++
+	default:
+		o.Pending = append(o.Pending, s.Receipt)
+	}
+	return !confirmed
 }

@@ -7,6 +7,9 @@ import (
 	"rollcall/server/internal/cluster/fanout"
 )
 
+// RoundTime is enough for one more round.
+const RoundTime = 2 * fanout.Timeout
+
 // longestInterval is the time between the starts of two rounds, once a wait has lasted for a while.
 const longestInterval = fanout.Timeout / 4
 

@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"rollcall/naming"
+	"rollcall/push"
 	"rollcall/server/internal/request/agent"
 )
 
 const (
-	// ReconnectTime is how long an SDK needs to connect to another node and to subscribe again. The Java SDK
+	// reconnectTime is how long an SDK needs to connect to another node and to subscribe again. The Java SDK
 	// repeats its subscriptions every 3 s.
-	ReconnectTime = 5 * time.Second
+	reconnectTime = 5 * time.Second
 	// queryInterval is the default time between two queries of a UDP subscriber, which notices no lost node.
 	queryInterval = 10 * time.Second
 )
@@ -22,14 +23,13 @@ const (
 // Node tells a [Transit] about its node.
 type Node struct {
 	Name          string
+	Grace         time.Duration        // for which a lost client is pending
 	QueryInterval func() time.Duration // between two queries of a UDP subscriber
-	Moved         func() time.Time     // when it last asked a client to move
 	Resumed       func() time.Time     // when it last continued after a pause
-	Reconnected   func() time.Time     // by when the clients whose connections it has closed have new ones
 	Connections   iter.Seq[Connection]
 }
 
-// Transit knows when clients may be between two nodes, so that no node reports them. Safe for concurrent use.
+// Transit knows when clients may be between two nodes, so that no node has a receipt for them. Safe for concurrent use.
 type Transit struct {
 	node Node
 	run  uint64
@@ -86,7 +86,9 @@ func (t *Transit) record(d disconnect) {
 
 // Status is the part of a node's answer that is the same for all waits.
 type Status struct {
-	Run          uint64         `json:",omitempty"` // differs after a restart
+	Run          uint64 `json:",omitempty"` // differs after a restart
+	Now          Moment // by the clock of the node's receipts
+	Grace        time.Duration
 	Reconnecting []Reconnecting `json:",omitempty"`
 	Newcomers    []Newcomer     `json:",omitempty"`
 }
@@ -96,8 +98,6 @@ type Reconnecting struct {
 	Node  string
 	Event string        // what the node has done, in the past tense
 	Left  time.Duration // until they have a new connection; negative after that time
-	// Brief is set for an event that can repeat for a long time. It delays only a wait that may not know those clients.
-	Brief bool
 	// Abrupt is set if the node has not prepared its clients; see [agent.SDK.ForgetsListeners].
 	Abrupt bool `json:",omitempty"`
 }
@@ -105,8 +105,8 @@ type Reconnecting struct {
 // Status returns the status of this node for a wait. Call it before reading the subscribers or listeners.
 // keys are the configurations of a wait for listeners.
 func (t *Transit) Status(of Audience, keys ...naming.ServiceKey) Status {
-	s := Status{Run: t.run, Newcomers: newcomers(t.connections, of, keys...)}
-	self := t.node.Name
+	s := Status{Run: t.run, Now: MomentOf(time.Now()), Grace: t.node.Grace}
+	s.Newcomers = newcomers(t.connections, of, keys...)
 	// An event is reported for as long as one of its clients can be a newcomer.
 	expired := func(by time.Time) bool { return time.Since(by) > lateness+agent.FullSyncInterval }
 	report := func(r Reconnecting, by time.Time) {
@@ -115,11 +115,10 @@ func (t *Transit) Status(of Audience, keys ...naming.ServiceKey) Status {
 			s.Reconnecting = append(s.Reconnecting, r)
 		}
 	}
-	report(Reconnecting{Node: self, Event: "asked clients to move", Brief: true}, t.node.Moved().Add(ReconnectTime))
-	report(Reconnecting{Node: self, Event: "closed connections", Brief: true}, t.node.Reconnected())
-	report(Reconnecting{Node: self, Event: "been paused", Brief: true, Abrupt: true}, t.node.Resumed().Add(ReconnectTime))
+	// The node remembers the clients of a pause, but some of their SDKs take minutes to listen again.
+	report(Reconnecting{Node: t.node.Name, Event: "been paused", Abrupt: true}, t.node.Resumed().Add(reconnectTime))
 
-	returnTime := max(t.node.QueryInterval(), queryInterval) + ReconnectTime
+	returnTime := max(t.node.QueryInterval(), queryInterval) + reconnectTime
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	maps.DeleteFunc(t.disconnects, func(_ disconnect, at time.Time) bool { return expired(at.Add(returnTime)) })
@@ -129,17 +128,18 @@ func (t *Transit) Status(of Audience, keys ...naming.ServiceKey) Status {
 	return s
 }
 
-// AtResume reports whether a connection has ended just when this node continued after a pause. Its client may have
-// moved at any time during the pause, also before a wait began, so it gets only the time to reconnect.
-func (t *Transit) AtResume(ended time.Time) bool {
-	return ended.Sub(t.node.Resumed()).Abs() < ReconnectTime
+// Overflow adds that a node had no space for some departed clients, which may be pending until a time.
+func (s *Status) Overflow(node string, until time.Time) {
+	if left := time.Until(until); left > 0 {
+		const event = "lost more clients than it can remember"
+		s.Reconnecting = append(s.Reconnecting, Reconnecting{Node: node, Event: event, Left: left})
+	}
 }
 
 // Undisturbed returns a node that never loses clients by itself, for tests.
 func Undisturbed(name string) Node {
-	never := func() time.Time { return time.Time{} }
 	return Node{
-		Name: name, QueryInterval: func() time.Duration { return queryInterval },
-		Moved: never, Resumed: never, Reconnected: never, Connections: func(func(Connection) bool) {},
+		Name: name, Grace: push.DefaultConfig().Grace, QueryInterval: func() time.Duration { return queryInterval },
+		Resumed: func() time.Time { return time.Time{} }, Connections: func(func(Connection) bool) {},
 	}
 }

@@ -2,6 +2,7 @@ package appconfig
 
 import (
 	"context"
+	"time"
 
 	"rollcall/naming"
 	"rollcall/server/internal/config/gray"
@@ -29,8 +30,9 @@ func (s source) Live(k naming.ServiceKey) (live gray.Set, stored bool) {
 
 // Basis is the state of a configuration with which [Store.Listeners] has compared.
 type Basis struct {
-	Last      int64 // the highest number of a version
-	Forgotten int64 // listeners that have left up to this time may be absent; in Unix nanoseconds
+	Last int64 // the highest number of a version
+	// UnknownUntil is set if the node had no space for some listeners that have left. They may be pending until then.
+	UnknownUntil time.Time `json:"-"`
 }
 
 // Listeners is [watch.Table.Listeners] for the present versions of a configuration.

@@ -61,13 +61,16 @@ type Limits struct {
 	Bytes    int64         // of all versions, as they are stored
 	Versions int           // former ones of each configuration, at most [MaxVersions]
 	Age      time.Duration // of a former version, since it was replaced
+	Grace    time.Duration // for which a listener that has left is remembered
 }
 
 // MaxVersions bounds [Limits.Versions], because each publication writes the list of the versions.
 const MaxVersions = 1000
 
 // DefaultLimits returns the default values. A node without settings leaves Versions and Age zero; see [Limits].
-func DefaultLimits() Limits { return Limits{Bytes: 256 << 20, Versions: 100, Age: 30 * 24 * time.Hour} }
+func DefaultLimits() Limits {
+	return Limits{Bytes: 256 << 20, Versions: 100, Age: 30 * 24 * time.Hour, Grace: push.DefaultConfig().Grace}
+}
 
 // Store keeps configurations. Safe for concurrent use.
 type Store struct {
@@ -125,7 +128,7 @@ func New(records Records, keys Keys, limits Limits, log *problem.Reporter, reg p
 			Name: "rollcall_appconfig_syntax_warnings_total", Help: "Configurations that were published in spite of a syntax error.",
 		}),
 	}
-	s.notices = watch.New(source{s}, s.log, reg)
+	s.notices = watch.New(source{s}, limits.Grace, s.log, reg)
 	log.Table.Watch(s.reportHistory)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	for k := range s.turns {

@@ -37,7 +37,7 @@ type Directory struct {
 // New registers the questions of a directory.
 func New(nodes *fanout.Nodes, store *appconfig.Store, log Log, transit *confirm.Transit) *Directory {
 	d := &Directory{node: nodes.Self(), store: store, log: log, transit: transit}
-	d.listeners = fanout.Register(nodes, "config.listeners", d.local)
+	d.listeners = fanout.Register(nodes, "config.receipts", d.local)
 	d.listened = fanout.Register(nodes, "config.listened", d.localListened)
 	d.match = fanout.Register(nodes, "config.match", d.localMatch)
 	d.addresses = fanout.Register(nodes, "config.addresses", d.localAddresses)
@@ -54,9 +54,8 @@ func (d *Directory) Alone() *Directory {
 
 // Selection selects listeners, and one page of them.
 type Selection struct {
-	Address string        // empty: all
-	Present bool          // leave out those that have left
-	Since   time.Duration // see [api.ConfigListenersQuery]
+	Address string // empty: all
+	Present bool   // leave out those that have left
 
 	// These do not change the counts.
 	Pending bool // only those that are not current
@@ -86,8 +85,9 @@ type Summary struct {
 	Releases map[string]Count // by name; the empty one for the main content
 	Last     int64            // the number of the newest change
 
-	uncertain bool                     // a node may lack the newest change
-	connected map[confirm.Identity]int // only for a wait; it includes those that are expected back
+	uncertain []string // the nodes that may lack the newest change
+	absent    []row    // the counted listeners that have left
+	outcome   confirm.Outcome[row]
 }
 
 func (s *Summary) add(release string, c Count) {
@@ -106,14 +106,15 @@ type Found struct {
 
 // Find returns the listeners of some configurations on all nodes, sorted by configuration and address.
 func (d *Directory) Find(ctx context.Context, keys []naming.ServiceKey, sel Selection) Found {
-	return d.find(ctx, new(confirm.Nodes), question{Keys: keys, Selection: sel})
+	return d.find(ctx, new(Wait), question{Keys: keys, Selection: sel})
 }
 
-func (d *Directory) find(ctx context.Context, nodes *confirm.Nodes, q question) Found {
-	keys, sel := q.Keys, q.Selection
+// find makes one round of a wait.
+func (d *Directory) find(ctx context.Context, w *Wait, q question) Found {
+	began := time.Now()
 	answers, failures := d.listeners.Gather(ctx, askTimeout, q)
-	f := Found{Items: []api.ConfigListener{}, Summaries: make(map[naming.ServiceKey]Summary), Missing: fanout.Names(failures)}
-	first := firstRows(sel.Size)
+	f := Found{Summaries: make(map[naming.ServiceKey]Summary), Missing: fanout.Names(failures)}
+	first := firstRows(q.Size)
 	statuses := make(map[string]confirm.Status)
 	for _, a := range answers {
 		statuses[a.Node] = a.Value.Status
@@ -121,50 +122,88 @@ func (d *Directory) find(ctx context.Context, nodes *confirm.Nodes, q question) 
 			first.Add(r)
 		}
 	}
-	f.Round = nodes.Observe(statuses, failures)
-	for n, k := range keys {
-		sum := Summary{Releases: make(map[string]Count), connected: make(map[confirm.Identity]int)}
-		var spans []span
+	f.Round = w.Nodes.Observe(began, statuses, failures)
+	for n, k := range q.Keys {
+		shares := make(map[string]share)
 		for _, a := range answers {
-			s := a.Value.Shares[n]
-			sum.Last = max(sum.Last, s.Last)
-			for release, count := range s.Counts {
-				sum.add(release, count)
-			}
-			for identity, count := range s.Connected {
-				sum.connected[identity] += count
-			}
-			for _, one := range s.Spans {
-				one.node = a.Node
-				spans = append(spans, one)
-			}
+			shares[a.Node] = a.Value.Shares[n]
 		}
-		for _, a := range answers {
-			if s := a.Value.Shares[n]; s.Uncertain || s.Last != sum.Last {
-				f.Uncertain, sum.uncertain = append(f.Uncertain, a.Node), true
-			}
-		}
-		for _, r := range absent(spans) {
-			current := r.State == api.ListenerCurrent
-			sum.add(r.Release, Count{}.with(current))
-			sum.connected[identityOf(&r.ConfigListener)]++
-			if sel.selects(r.position(), current) {
+		sum := summarize(shares, f.Round, w.rosterOf(k))
+		for _, r := range sum.absent {
+			if q.selects(r.position(), r.State == api.ListenerCurrent) {
 				first.Add(r)
 			}
 		}
+		f.Uncertain = append(f.Uncertain, sum.uncertain...)
 		f.Summaries[k] = sum
 	}
 	f.Uncertain = slices.Compact(slices.Sorted(slices.Values(f.Uncertain)))
 	rows := first.Sorted()
-	if len(rows) > sel.Size {
-		rows, f.Next = rows[:sel.Size], new(rows[sel.Size-1].position())
+	if len(rows) > q.Size {
+		rows = rows[:q.Size]
+		f.Next = new(rows[q.Size-1].position())
 	}
+	f.Items = d.describe(rows)
+	return f
+}
+
+// summarize adds up the shares of a configuration by node, with the listeners that have left.
+func summarize(shares map[string]share, round confirm.Round, roster *confirm.Roster[row]) Summary {
+	sum := Summary{Releases: make(map[string]Count)}
+	receipts := make(map[string][]receipt)
+	for node, s := range shares {
+		receipts[node] = s.Receipts
+		sum.Last = max(sum.Last, s.Last)
+		for release, count := range s.Counts {
+			sum.add(release, count)
+		}
+	}
+	for node, s := range shares {
+		if s.Uncertain || s.Last != sum.Last {
+			sum.uncertain = append(sum.uncertain, node)
+		}
+	}
+	sum.outcome = roster.Update(round, receipts)
+	for _, r := range sum.outcome.Lost {
+		sum.addLost(r)
+	}
+	for _, r := range sum.outcome.Away {
+		if r.Row != nil { // it is between two polls
+			sum.add(r.Row.Release, Count{Current: 1})
+			sum.absent = append(sum.absent, *r.Row)
+		}
+	}
+	for _, r := range sum.outcome.Abandoned {
+		if r.Row != nil { // its node has counted it as pending
+			sum.add(r.Row.Release, Count{Pending: -1})
+		}
+	}
+	return sum
+}
+
+func (s *Summary) addLost(r receipt) {
+	if r.Row == nil {
+		s.add("", Count{Pending: 1})
+		return
+	}
+	lost := *r.Row
+	lost.LostMs = r.Remaining().Milliseconds() + 1
+	if lost.State == api.ListenerOutdated || lost.State == api.ListenerNotified { // its node has restarted since
+		lost.State = api.ListenerDisconnected
+	}
+	s.add(lost.Release, Count{Pending: 1})
+	s.absent = append(s.absent, lost)
+}
+
+// describe adds the numbers of the versions that the listeners have.
+func (d *Directory) describe(rows []row) []api.ConfigListener {
+	items := []api.ConfigListener{}
 	histories := make(map[naming.ServiceKey][]*appconfig.Version)
 	for _, r := range rows {
 		r.Number = d.numberOf(&r, histories)
-		f.Items = append(f.Items, r.ConfigListener)
+		items = append(items, r.ConfigListener)
 	}
-	return f
+	return items
 }
 
 // numberOf returns the newest version with the checksum of a listener; 0 if none is known.

@@ -20,6 +20,7 @@ import (
 	"rollcall/consistency/peernet"
 	"rollcall/consistency/storetest"
 	"rollcall/naming"
+	"rollcall/push"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/cluster/fanout"
@@ -30,10 +31,9 @@ import (
 // node has records of its own, so that a test decides when it applies a write.
 type node struct {
 	*Directory
-	nodes     *fanout.Nodes
-	peer      *node
-	noLeader  atomic.Bool
-	resumedAt time.Time
+	nodes    *fanout.Nodes
+	peer     *node
+	noLeader atomic.Bool
 }
 
 // replicated are records that depend on the leader of a node.
@@ -67,9 +67,7 @@ func startNode(t testing.TB, name string) *node {
 	records.Listen(store.Changed)
 	runtest.Start(t, store.Run)
 	n.nodes = fanout.New(name, n)
-	self := confirm.Undisturbed(name)
-	self.Resumed = func() time.Time { return n.resumedAt }
-	n.Directory = New(n.nodes, store, n, confirm.NewTransit(self))
+	n.Directory = New(n.nodes, store, n, confirm.NewTransit(confirm.Undisturbed(name)))
 	return n
 }
 
@@ -83,6 +81,9 @@ func pair(t *testing.T, run func(t *testing.T, a, b *node)) {
 		run(t, a, b)
 	})
 }
+
+// exit is the departure of a client that closes its connection.
+func exit() push.Departure { return push.Departure{Closed: true, ReturnsWithin: 5 * time.Second} }
 
 func shop() naming.ServiceKey {
 	return naming.ServiceKey{Namespace: "public", Group: "g", Name: "shop"}
@@ -118,9 +119,9 @@ func (n *node) find(t testing.TB, sel Selection) Found {
 }
 
 // states returns the state and the version of each listener.
-func (n *node) states(t *testing.T, since time.Duration) (out []string) {
+func (n *node) states(t *testing.T) (out []string) {
 	t.Helper()
-	for _, l := range n.find(t, Selection{Size: 10, Since: since}).Items {
+	for _, l := range n.find(t, Selection{Size: 10}).Items {
 		out = append(out, fmt.Sprint(l.State, " ", l.Number))
 	}
 	return out
@@ -143,19 +144,19 @@ func TestFind_NamesNodesThatCannotBeJudged(t *testing.T) {
 func TestFind_OnlyAReportedChecksumConfirms(t *testing.T) {
 	pair(t, func(t *testing.T, a, b *node) {
 		w := b.listen(t, appconfig.Client{Address: "127.0.0.2"})
-		require.Equal(t, []string{"current 1"}, a.states(t, 0))
+		require.Equal(t, []string{"current 1"}, a.states(t))
 		publish(t, "two", a, b)
-		require.Equal(t, []string{"outdated 1"}, a.states(t, 0))
+		require.Equal(t, []string{"outdated 1"}, a.states(t))
 		_, seq, _ := w.Next(func() uint64 { return 7 })
 		require.True(t, w.Ack(seq))
-		require.Equal(t, []string{"notified 1"}, a.states(t, 0))
+		require.Equal(t, []string{"notified 1"}, a.states(t))
 		publish(t, "one", a, b)
-		require.Equal(t, []string{"notified 3"}, a.states(t, 0), "it may have read the content in between")
+		require.Equal(t, []string{"notified 3"}, a.states(t), "it may have read the content in between")
 		b.report(t, w)
-		require.Equal(t, []string{"current 3"}, a.states(t, 0))
+		require.Equal(t, []string{"current 3"}, a.states(t))
 		publish(t, "four", a, b)
 		w.Withhold(shop())
-		require.Equal(t, []string{"denied 3"}, a.states(t, 0))
+		require.Equal(t, []string{"denied 3"}, a.states(t))
 	})
 }
 
@@ -163,16 +164,15 @@ func TestFind_KeepsListenersThatLeftWithoutConfirming(t *testing.T) {
 	pair(t, func(t *testing.T, a, b *node) {
 		client := appconfig.Client{Address: "127.0.0.2"}
 		frozen, ended := b.listen(t, client), b.listen(t, appconfig.Client{Address: "127.0.0.3"})
-		ended.Close()
+		ended.Leave(exit())
 		publish(t, "two", a, b)
 		time.Sleep(time.Second)
 		frozen.Close()
-		require.Len(t, a.states(t, time.Second), 2, "the other one may be on its way to another node")
-		time.Sleep(5 * time.Minute)
-		require.Equal(t, []string{"disconnected 1"}, a.states(t, 6*time.Minute))
-		require.Empty(t, a.states(t, 0), "a later wait does not concern it")
+		require.Len(t, a.states(t), 2, "the other one may be on its way to another node")
+		time.Sleep(2 * time.Minute)
+		require.Equal(t, []string{"disconnected 1"}, a.states(t))
 		a.listen(t, client)
-		require.Equal(t, []string{"current 2"}, a.states(t, 6*time.Minute))
+		require.Equal(t, []string{"current 2"}, a.states(t))
 	})
 }
 
@@ -182,16 +182,16 @@ func TestFind_ExpectsAPollThatEndedJustBeforeTheChange(t *testing.T) {
 		w := b.listen(t, client)
 		time.Sleep(30 * time.Second)
 		w.Pause()
-		require.Equal(t, []string{"current 1"}, a.states(t, 0))
+		require.Equal(t, []string{"current 1"}, a.states(t))
 		publish(t, "two", a, b)
 		time.Sleep(10 * time.Second)
-		require.Equal(t, []string{"away 1"}, a.states(t, 0))
+		require.Equal(t, []string{"away 1"}, a.states(t))
 		w = a.listen(t, client)
-		require.Equal(t, []string{"current 2"}, a.states(t, 0))
+		require.Equal(t, []string{"current 2"}, a.states(t))
 		time.Sleep(time.Second)
-		w.Close()
+		w.Leave(exit())
 		time.Sleep(5 * time.Second)
-		require.Empty(t, a.states(t, 0), "it came back before it ended")
+		require.Empty(t, a.states(t), "it came back before it ended")
 	})
 }
 

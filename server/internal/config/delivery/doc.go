@@ -7,11 +7,9 @@
 //     its listeners would look current with the old content, so it is named as uncertain.
 //   - A listener is current only by the checksum that it has reported or read. An acknowledged notice does not count.
 //   - A wait counts the listeners that get its version apart from those of other gray releases.
-//   - A listener that leaves without confirming stays pending until a like one arrives, on any node. Each
-//     arrival stands for one departure, because several clients can share an address.
-//   - A node without a leader cannot tell whether a listener leaves with the newest content, and compares it later.
-//   - Nodes remember the listeners that have left. A wait ([Directory.Await]) remembers those of a node that restarts.
-//   - A node sends one page and its counts. Only the arrivals and departures of the last moments are sent whole.
+//   - A listener that has left is compared with the content that it would get now, so it can become pending by a later
+//     change. Package confirm decides whether it has returned, and when it is given up.
+//   - For a list, a node sends one page, its counts, and the receipts of recent arrivals and departures.
 //
 // The package starts no goroutine of its own; see package fanout.
 package delivery

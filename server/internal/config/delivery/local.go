@@ -3,7 +3,6 @@ package delivery
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
@@ -19,7 +18,7 @@ import (
 type question struct {
 	Keys []naming.ServiceKey
 	Selection
-	Identities bool // fill share.Connected
+	Waits bool // the asking node remembers the listeners, in case this one restarts
 }
 
 // share is the answer of one node for one configuration.
@@ -27,8 +26,7 @@ type share struct {
 	appconfig.Basis
 	Uncertain bool
 	Counts    map[string]Count // of the present listeners, by release
-	Spans     []span
-	Connected map[confirm.Identity]int `json:",omitempty"` // the present listeners
+	Receipts  []receipt
 }
 
 // answer has a share for each key of the question, and the first selected ones of the present listeners.
@@ -63,8 +61,10 @@ func (r *row) position() Position { return Position{r.key(), r.Address, r.Node, 
 
 // firstRows collects the rows of a page, and one more that shows whether another page follows.
 func firstRows(size int) *paging.First[row] {
-	return paging.NewFirst(size+1, func(a, b row) int { return a.position().compare(b.position()) })
+	return paging.NewFirst(size+1, compareRows)
 }
+
+func compareRows(a, b row) int { return a.position().compare(b.position()) }
 
 // local answers for this node.
 func (d *Directory) local(ctx context.Context, q question) (a answer, _ error) {
@@ -73,21 +73,16 @@ func (d *Directory) local(ctx context.Context, q question) (a answer, _ error) {
 	behind := d.log.WaitConsistent(asking) != nil
 	a.Status = d.transit.Status(confirm.Listeners, q.Keys...)
 	rows := firstRows(q.Size)
+	receipts := receiptWriter{directory: d, question: q, recent: time.Now().Add(-a.Grace), rows: maxRoster}
 	for _, k := range q.Keys {
-		s, now := share{Counts: make(map[string]Count), Connected: make(map[confirm.Identity]int)}, time.Now().UnixNano()
-		horizon := now - int64(q.Since+pollAbsence)
+		s := share{Counts: make(map[string]Count), Uncertain: behind}
 		basis, err := d.store.Listeners(k, func(l *watch.Listener) {
 			if q.Address != "" && !naming.SameHost(q.Address, l.Address) {
 				return
 			}
-			if !q.Present && cmp.Or(l.Left, l.Since) >= horizon {
-				s.Spans = append(s.Spans, d.spanOf(k, l, time.Duration(now-l.Left), q.Since))
-			}
-			if l.Left != 0 {
+			receipts.add(&s, k, l)
+			if l.Absence != nil {
 				return
-			}
-			if q.Identities {
-				s.Connected[identityOf(&api.ConfigListener{Address: l.Address, Agent: l.Agent, Tag: l.Tag, Labels: l.Labels})]++
 			}
 			release := l.Rule().Name()
 			s.Counts[release] = s.Counts[release].with(l.Current())
@@ -99,7 +94,8 @@ func (d *Directory) local(ctx context.Context, q question) (a answer, _ error) {
 		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return a, err
 		}
-		s.Basis, s.Uncertain = basis, behind || basis.Forgotten >= horizon
+		s.Basis = basis
+		a.Overflow(d.node, basis.UnknownUntil)
 		a.Shares = append(a.Shares, s)
 	}
 	a.Rows = rows.Sorted()
@@ -126,37 +122,10 @@ func stateOf(l *watch.Listener) api.ListenerState {
 		return api.ListenerDenied
 	case l.Paused:
 		return api.ListenerAway
-	case l.Left != 0:
+	case l.Absence != nil:
 		return api.ListenerDisconnected
 	case l.Told:
 		return api.ListenerNotified
 	}
 	return api.ListenerOutdated
-}
-
-// spanOf describes an arrival or a departure. absent is the time since the departure, and since that of the question.
-func (d *Directory) spanOf(k naming.ServiceKey, l *watch.Listener, absent, since time.Duration) span {
-	s := span{Who: fmt.Sprintf("%q %q %q %q", l.Address, l.Agent, l.Tag, l.Labels), Since: l.Since, Left: l.Left, Polls: l.Polls, Current: l.Current()}
-	s.TimedOut = l.Paused && !l.Told && time.Duration(l.Left-l.Since) > 2*clockSkew
-	var expected bool
-	switch {
-	case l.Left == 0:
-	case absent < watch.Absence:
-		expected = l.Paused || !s.Current
-	case l.Paused:
-		expected = !s.Current
-	case l.Told:
-		expected = absent < since+watch.Absence
-	case l.Unsure && absent < since:
-		expected = !s.Current && !d.transit.AtResume(time.Unix(0, l.Left))
-		// A partitioned node can notice late that a client has moved, so any arrival during the wait may be this client.
-		s.Left = max(l.Since, l.Left-int64(since-absent))
-	}
-	if l.Unsure && l.Polls && !l.Told {
-		s.Left = l.Since // its client may have abandoned the poll at any time
-	}
-	if expected {
-		s.Absent = new(d.rowOf(k, l))
-	}
-	return s
 }

@@ -42,7 +42,7 @@ func (d *Directory) Match(ctx context.Context, k naming.ServiceKey, rule gray.Ru
 func (d *Directory) localMatch(_ context.Context, q matchQuestion) (m api.ConfigRuleMatch, _ error) {
 	own, ahead := gray.Selector(q.Rule), gray.Selector(q.Ahead...)
 	_, err := d.store.Listeners(q.Key, func(l *watch.Listener) {
-		if l.Left != 0 {
+		if l.Absence != nil {
 			return
 		}
 		m.Listeners++

@@ -27,9 +27,9 @@ func (d *Directory) localAddresses(_ context.Context, k naming.ServiceKey) (map[
 		if ip, err := netip.ParseAddr(address); err == nil {
 			address = ip.Unmap().String()
 		}
-		if l.Left == 0 {
+		if l.Absence == nil {
 			counts[address]++
-		} else if l.Paused {
+		} else if isBetweenPolls(l) {
 			counts[address] = max(counts[address], 0)
 		}
 	})

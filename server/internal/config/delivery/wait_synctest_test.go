@@ -8,6 +8,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
+	"rollcall/push"
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/gray"
 	"rollcall/server/internal/config/watch"
@@ -18,7 +19,8 @@ func TestAwait_AListenerOfANodeThatRestartsStaysPendingUntilItIsBack(t *testing.
 		client := appconfig.Client{Address: "127.0.0.2", Agent: "sdk"}
 		b.listen(t, client)
 		twin := b.listen(t, client)
-		w, second := &Wait{Began: time.Now()}, []Version{{Key: shop(), Number: 2}}
+		time.Sleep(time.Minute)
+		w, second := new(Wait), []Version{{Key: shop(), Number: 2}}
 		publish(t, "two", a, b)
 		b.report(t, twin)
 		require.Equal(t, 1, a.Await(t.Context(), w, second, time.Second).Items[0].Pending)
@@ -50,12 +52,13 @@ type partitioned struct {
 	client     appconfig.Client
 	old, moved *watch.Watcher
 	wait       Wait
+	began      time.Time // of the partition
 }
 
-func (p *partitioned) disconnect() { p.old.Close() }
-func (p *partitioned) endPoll()    { p.old.Pause() }
-func (p *partitioned) move()       { p.moved = p.a.listen(p.t, p.client) }
-func (p *partitioned) confirm()    { p.a.report(p.t, p.moved) }
+func (p *partitioned) freeze()  { p.old.Close() }
+func (p *partitioned) endPoll() { p.old.Pause() }
+func (p *partitioned) move()    { p.moved = p.a.listen(p.t, p.client) }
+func (p *partitioned) confirm() { p.a.report(p.t, p.moved) }
 
 // pollElsewhere abandons the open poll. The first one at node a returns the change at once.
 func (p *partitioned) pollElsewhere() {
@@ -67,15 +70,10 @@ func (p *partitioned) pollElsewhere() {
 	p.move()
 }
 
-func (p *partitioned) resume() {
-	p.b.resumedAt = time.Now()
-	p.disconnect()
-}
+// timeOut ends the connection, of which the node has heard nothing since the partition began.
+func (p *partitioned) timeOut() { p.old.Leave(push.Departure{Heard: p.began}) }
 
-func (p *partitioned) publish() {
-	p.wait.Began = time.Now()
-	publish(p.t, "two", p.a)
-}
+func (p *partitioned) publish() { publish(p.t, "two", p.a) }
 
 func TestAwait_AListenerThatLeavesAPartitionedNodeIsPendingUntilItIsBack(t *testing.T) {
 	var p partitioned
@@ -84,19 +82,21 @@ func TestAwait_AListenerThatLeavesAPartitionedNodeIsPendingUntilItIsBack(t *test
 		polls   bool
 		pending int
 	}{
-		"frozen":                        {steps: []func(){p.publish, p.disconnect}, pending: 1},
+		"frozen":                        {steps: []func(){p.publish, p.freeze}, pending: 1},
 		"frozen in a long poll":         {steps: []func(){p.publish, p.endPoll}, polls: true, pending: 1},
-		"frozen beside a twin":          {steps: []func(){p.move, p.publish, p.confirm, p.disconnect}, pending: 1},
-		"offline before the change":     {steps: []func(){p.disconnect, p.publish}},
-		"moved":                         {steps: []func(){p.publish, p.disconnect, p.move}},
-		"moved before its node noticed": {steps: []func(){p.publish, p.move, p.disconnect}},
+		"frozen beside a twin":          {steps: []func(){p.move, p.publish, p.confirm, p.freeze}, pending: 1},
+		"frozen before the change":      {steps: []func(){p.freeze, p.publish}, pending: 1},
+		"moved":                         {steps: []func(){p.publish, p.freeze, p.move}},
+		"moved before its node noticed": {steps: []func(){p.publish, p.move, p.timeOut}},
 		"moved during a long poll":      {steps: []func(){p.publish, p.pollElsewhere, p.endPoll}, polls: true},
-		"moved during a pause":          {steps: []func(){p.move, p.publish, p.confirm, p.resume}},
+		"moved during a pause":          {steps: []func(){p.move, p.publish, p.confirm, p.timeOut}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			pair(t, func(t *testing.T, a, b *node) {
 				p = partitioned{t: t, a: a, b: b, client: appconfig.Client{Address: "127.0.0.2", Polls: c.polls}}
 				p.old = b.listen(t, p.client)
+				time.Sleep(10 * time.Second)
+				p.began = time.Now()
 				b.noLeader.Store(true)
 				for _, step := range c.steps {
 					step()
@@ -125,7 +125,7 @@ func TestAwait_EndsForAVersionThatCannotBeConfirmed(t *testing.T) {
 			{shop(), 0, sumOf("two")}: api.DeliveryConfirmed, {shop(), 0, sumOf("lost")}: api.DeliveryReplaced,
 			{shop(), 2, new("")}: api.DeliveryReplaced, {shop(), 0, new("")}: api.DeliveryReplaced,
 		} {
-			p := a.Await(t.Context(), &Wait{Began: began}, []Version{v}, time.Minute)
+			p := a.Await(t.Context(), new(Wait), []Version{v}, time.Minute)
 			require.Equal(t, want, p.Items[0].State, v)
 			require.Equal(t, want == api.DeliveryConfirmed, p.Complete, v)
 		}
@@ -146,7 +146,7 @@ func TestAwait_CountsTheListenersOfOtherReleasesApart(t *testing.T) {
 		canary.Identify(appconfig.Client{Tag: "blue"})
 		require.Empty(t, canary.Listen(t.Context(), []watch.Known{{Key: shop(), MD5: *sumOf("canary")}}))
 		await := func(number int64, content string) api.ConfigDelivery {
-			return a.Await(t.Context(), &Wait{Began: time.Now()}, []Version{{shop(), number, sumOf(content)}}, 0).Items[0]
+			return a.Await(t.Context(), new(Wait), []Version{{shop(), number, sumOf(content)}}, 0).Items[0]
 		}
 		publish(t, "three", a, b)
 		d := await(3, "three")

@@ -17,6 +17,7 @@ type Client struct {
 	Strict  bool              // it reads only gray releases, never the main content
 
 	ID, Agent, App string // of its connection, its SDK and its application; they only describe it
+	Self           string // see push.Client
 	Polls          bool   // it listens with long polls
 }
 

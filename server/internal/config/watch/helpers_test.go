@@ -24,7 +24,7 @@ type node struct {
 func newNode(t testing.TB) *node {
 	t.Helper()
 	n := new(node)
-	n.Table = New(n, problem.NewReporter(nil), nil)
+	n.Table = New(n, grace, problem.NewReporter(nil), nil)
 	t.Cleanup(n.Close)
 	return n
 }

@@ -103,7 +103,6 @@ func (t *Table) remindLater() {
 // remind repeats notices, and compares the unverified watches again once there is a leader.
 func (t *Table) remind() {
 	t.release()
-	t.checkDeparted()
 	for t.sweep() {
 	}
 	t.mu.Lock()
@@ -123,9 +122,9 @@ func (t *Table) remind() {
 	}
 	t.repeatNotices(now)
 	t.timing = false
-	if len(t.told)+len(t.unverified)+len(t.withheld)+len(t.departed.fresh) > 0 {
+	if len(t.told)+len(t.unverified)+len(t.withheld) > 0 {
 		t.remindLater()
-	} else if kept := t.departed.kept; len(kept) > 0 {
-		t.expiry.Reset(time.Unix(0, kept[0].left).Add(Remembered).Sub(now))
+	} else {
+		t.scheduleSweep()
 	}
 }

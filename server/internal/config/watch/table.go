@@ -48,6 +48,7 @@ type Source interface {
 // Table has the listeners of this node. Safe for concurrent use.
 type Table struct {
 	source  Source
+	grace   time.Duration // for which a closed watcher is remembered
 	log     *problem.Reporter
 	unknown prometheus.Counter
 	skipped prometheus.Counter
@@ -60,17 +61,19 @@ type Table struct {
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 
-	mu         sync.Mutex
-	entries    map[naming.ServiceKey]*entry
-	watches    int
-	watchers   map[*Watcher]struct{} // that listen
-	serial     uint64                // of the newest one
-	departed   departed
-	told       []*watch            // that may have to be told again
-	unverified map[*watch]struct{} // that differ, until the leader confirms that this node is up to date
-	withheld   map[*watch]struct{} // that differ, while their clients may not read them
-	verified   uint64              // the number of the newest verification that the leader has confirmed
-	timing     bool                // remind will run
+	mu           sync.Mutex
+	entries      map[naming.ServiceKey]*entry
+	watches      int
+	watchers     map[*Watcher]struct{} // that listen
+	serial       uint64                // of the newest one
+	departed     departed
+	idlePolls    departed            // the long polls that have ended without a change
+	unknownUntil time.Time           // the latest end of an absence that had no space
+	told         []*watch            // that may have to be told again
+	unverified   map[*watch]struct{} // that differ, until the leader confirms that this node is up to date
+	withheld     map[*watch]struct{} // that differ, while their clients may not read them
+	verified     uint64              // the number of the newest verification that the leader has confirmed
+	timing       bool                // remind will run
 }
 
 // entry is a configuration with watches.
@@ -82,9 +85,9 @@ type entry struct {
 }
 
 // New returns an empty table. reg may be nil.
-func New(source Source, log *problem.Reporter, reg prometheus.Registerer) *Table {
+func New(source Source, grace time.Duration, log *problem.Reporter, reg prometheus.Registerer) *Table {
 	t := &Table{
-		source: source, log: log,
+		source: source, grace: grace, log: log,
 		entries: make(map[naming.ServiceKey]*entry), watchers: make(map[*Watcher]struct{}),
 		unverified: make(map[*watch]struct{}), withheld: make(map[*watch]struct{}),
 		unknown: prometheus.NewCounter(prometheus.CounterOpts{
@@ -97,7 +100,7 @@ func New(source Source, log *problem.Reporter, reg prometheus.Registerer) *Table
 		}),
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
-	t.expiry = time.AfterFunc(Remembered, func() {
+	t.expiry = time.AfterFunc(grace, func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		t.remindLater()

@@ -7,6 +7,7 @@ import (
 
 	"rollcall/internal/problem"
 	"rollcall/naming"
+	"rollcall/push"
 	"rollcall/server/internal/config/gray"
 	"rollcall/server/internal/request/agent"
 )
@@ -28,12 +29,11 @@ type Watcher struct {
 	reportedAfter uint64 // the verifications that had begun when it last reported a checksum that was new to this node
 	leaving       bool   // after Dismiss
 	closed        bool
-	paused        bool     // it was closed with the answer to a long poll
-	unsure        bool     // see [Listener.Unsure]
-	serial        uint64   // 0: it has not listened yet
-	since         int64    // of the first Listen, in Unix nanoseconds
-	left          int64    // of Close
-	kept          []*watch // after Close
+	paused        bool          // it was closed with the answer to a long poll
+	serial        uint64        // 0: it has not listened yet
+	since         time.Time     // of the first Listen
+	absence       *push.Absence // after Close
+	kept          []*watch      // after Close
 }
 
 // watch is a configuration that a client listens to. There can be a million on a node.
@@ -114,7 +114,9 @@ func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
 	t.mu.Lock()
 	if w.serial == 0 && !w.closed {
 		t.serial++
-		w.serial, w.since, t.watchers[w] = t.serial, time.Now().UnixNano(), struct{}{}
+		w.serial = t.serial
+		w.since = time.Now()
+		t.watchers[w] = struct{}{}
 	}
 	var differ []*watch
 	var changed []Known

@@ -3,7 +3,6 @@ package adminapi
 import (
 	"net/netip"
 	"slices"
-	"time"
 
 	"rollcall/api"
 	"rollcall/internal/endpoint"
@@ -49,10 +48,6 @@ func listListeners(q *request, asked api.ConfigListenersQuery, _ none) (out api.
 		return out, err
 	}
 	sel.Pending = asked.Pending
-	sel.Since, err = lookback("parameter sinceMs", asked.SinceMs)
-	if err != nil {
-		return out, err
-	}
 	f := q.Backend.Listeners.Find(q.Context(), []naming.ServiceKey{k}, sel)
 	sum := f.Summaries[k]
 	answered := len(f.Missing)+len(f.Uncertain) == 0
@@ -67,13 +62,6 @@ func listListeners(q *request, asked api.ConfigListenersQuery, _ none) (out api.
 		return out, noSuchConfig(k)
 	}
 	return out, nil
-}
-
-func lookback(name string, ms int64) (time.Duration, error) {
-	if limit := api.MaxListenerLookback.Milliseconds(); ms < 0 || ms > limit {
-		return 0, outOfRange(name, limit, "nodes remember no longer", "%s is %d: it must be from 0 to %d", name, ms, limit)
-	}
-	return time.Duration(ms) * time.Millisecond, nil
 }
 
 func listListened(q *request, asked api.AddressListenersQuery, _ none) (list api.List[api.ConfigListener], err error) {

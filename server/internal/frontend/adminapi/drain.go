@@ -40,7 +40,7 @@ func drainInstances(q *request, query api.DrainQuery, _ none) (result api.DrainR
 	if err != nil {
 		return result, err
 	}
-	ctx, cancel := q.waitContext(options.Timeout + api.MaxDrainWait) // the rest is for the caches
+	ctx, cancel := q.waitContext(options.Timeout + api.MaxDrainWait) // the rest is for lost callers and caches
 	defer cancel()
 	result, err = written.Await(ctx)
 	result.TookMs = time.Since(began).Milliseconds()
@@ -127,7 +127,10 @@ func drainOptions(query api.DrainQuery) (drain.Options, error) {
 	settle, settleErr := readDuration("settle", query.Settle, 0, api.MaxDrainWait)
 	lasts, forErr := readDuration("for", query.For, time.Second, longestDrain)
 	o := drain.Options{Reason: query.Reason, Force: query.Force, DryRun: query.DryRun, Keep: query.Keep}
-	o.Timeout, o.Settle, o.PlusCaches = *cmp.Or(wait, new(api.DefaultDrainWait)), settle, wait == nil || settle != nil
+	o.Limits = drain.Limits{
+		Timeout: *cmp.Or(wait, new(api.DefaultDrainWait)), Settle: settle,
+		PlusCaches: wait == nil || settle != nil, PlusLost: wait == nil,
+	}
 	if o.Timeout == 0 && settle != nil { // the settle time begins with the acknowledgements
 		o.Timeout = *settle
 	}

@@ -33,11 +33,7 @@ func waitForHolders(q *request, query api.HoldersQuery, body api.Wait) (p api.Ho
 }
 
 func waitForListeners(q *request, _ none, body api.ConfigWait) (p api.ConfigProgress, err error) {
-	since, err := lookback("body.sinceMs", body.SinceMs)
-	if err != nil {
-		return p, err
-	}
-	w := delivery.Wait{Began: time.Now().Add(-since)}
+	var w delivery.Wait
 	timeout, err := q.readWait(body.Wait, &w)
 	if err != nil {
 		return p, err

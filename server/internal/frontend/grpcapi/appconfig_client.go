@@ -29,6 +29,7 @@ func (c *conn) configClientLocked() *appconfig.Client {
 		labels := c.appLabelsLocked()
 		c.identity = &appconfig.Client{
 			Address: c.client.IP, Tag: labels[nacos.TagHeader], Labels: labels, ID: c.id, Agent: c.client.Agent, App: c.client.App,
+			Self: c.client.Self,
 		}
 	}
 	return c.identity

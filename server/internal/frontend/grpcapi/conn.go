@@ -53,6 +53,8 @@ type conn struct {
 	writes    writeOrder
 	grants
 
+	wasReset, wasBroken atomic.Bool // the transport has failed with a reset, or otherwise
+
 	begunWrites atomic.Uint32 // see [receiver.reserve]
 
 	question atomic.Pointer[question] // see [Server.Ask]
@@ -91,6 +93,7 @@ type conn struct {
 	dismissal  *dismissal                   // the latest one; nil: none
 	early      *earlyReads                  // nil: none
 	evicted    bool                         // the server closes the connection of a client that is probably alive
+	frozen     bool                         // the server closes it because the client is silent, although its host answers
 	hungUp     bool                         // the client has ended its stream, but a proxy keeps the transport open
 	unservedAt time.Time                    // when a request was last refused because the node was not ready
 	closed     bool
@@ -263,18 +266,23 @@ func (c *conn) cleanUp() {
 		services = append(services, svc)
 	}
 	session, registered := c.sessionLocked(), c.registered
+	var asSubscriber, asListener push.Departure
+	if registered {
+		asSubscriber = c.departureLocked(c.sdkLocked().SubscribesWithin)
+		asListener = c.departureLocked(c.sdkLocked().ListensWithin)
+	}
 	c.mu.Unlock()
 	if report := c.server.cfg.Closed; registered && report != nil {
 		report(session)
 	}
 	if subscriber != nil {
-		subscriber.Close()
+		subscriber.Leave(asSubscriber)
 	}
 	if fuzzy != nil {
 		fuzzy.close()
 	}
 	if configs != nil {
-		configs.Close()
+		configs.Leave(asListener)
 	}
 	c.endRefusalsIfClosed()
 	c.endRenderFailure()
@@ -561,9 +569,16 @@ type trackedConn struct {
 
 func (t *trackedConn) Read(p []byte) (int, error) {
 	n, err := t.Conn.Read(p)
+	t.conn.noteFailure(err)
 	if refused := t.conn.countReceived(p[:n]); refused != nil {
 		return 0, refused
 	}
+	return n, err
+}
+
+func (t *trackedConn) Write(p []byte) (int, error) {
+	n, err := t.Conn.Write(p)
+	t.conn.noteFailure(err) // the system reports a reset only once
 	return n, err
 }
 

@@ -136,18 +136,9 @@ func (c *conn) expel(ago time.Duration) bool {
 	return true
 }
 
-// LastMove returns when a client was last asked to move, or expelled; zero if none was.
-func (s *Server) LastMove() time.Time {
-	if at := s.lastMove.Load(); at != nil {
-		return *at
-	}
-	return time.Time{}
-}
-
 // noteMoveLocked records that the client goes to another node now.
 func (c *conn) noteMoveLocked() {
 	c.resetAt = time.Now()
-	c.server.lastMove.Store(new(c.resetAt))
 }
 
 // all returns every connection, set up or not.

@@ -51,6 +51,7 @@ func (c *readyConn) ReadOnReady(size int, pool mem.BufferPool) (*[]byte, int, er
 	if err == nil {
 		err = c.err
 	}
+	c.conn.noteFailure(err)
 	if err == nil && n == 0 {
 		err = io.EOF
 	}

@@ -101,9 +101,8 @@ type Server struct {
 	listener   net.Listener
 	grpc       *grpc.Server
 	started    time.Time
-	seq        atomic.Uint64 // last request id
-	ids        atomic.Int64  // time of the last connection id, in milliseconds
-	lastMove   atomic.Pointer[time.Time]
+	seq        atomic.Uint64             // last request id
+	ids        atomic.Int64              // time of the last connection id, in milliseconds
 	outageEnd  atomic.Pointer[time.Time] // see noteOutage
 	ejected    prometheus.Counter
 	requests   map[string]requestType

@@ -45,7 +45,10 @@ func (c *conn) handleSetup(p *wire.Payload) {
 	if !c.server.admit(c, &setup, ip) {
 		return
 	}
-	c.register(&setup, push.Client{ID: c.id, IP: ip, Agent: string(setup.ClientVersion), App: string(setup.Labels["AppName"])})
+	c.register(&setup, push.Client{
+		ID: c.id, IP: ip, Agent: string(setup.ClientVersion), App: string(setup.Labels["AppName"]),
+		Self: string(setup.Labels[applied.SelfLabel]),
+	})
 	c.reportUnservedModule()
 	if setup.AbilityTable != nil {
 		present, lacking := abilitiesFor(setup.AbilityTable, c.tested.Load())

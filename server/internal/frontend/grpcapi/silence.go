@@ -7,6 +7,7 @@ import (
 	"rollcall/internal/protocol/copies"
 	"rollcall/internal/system/socket"
 	"rollcall/internal/wire"
+	"rollcall/push"
 )
 
 // checkInterval is the time between checks for silent connections.
@@ -60,7 +61,8 @@ func (c *conn) expireListenersLocked(now time.Duration) {
 		return
 	}
 	if sdk := c.sdkLocked(); sdk.RenewsListeners && now-time.Duration(c.changed.Load()) > sdk.ListensWithin {
-		c.configs.Close()
+		renewed := c.server.started.Add(time.Duration(c.changed.Load()))
+		c.configs.Leave(push.Departure{Heard: renewed, ReturnsWithin: time.Nanosecond}) // it has had its time
 		c.configs = nil
 	}
 }
@@ -104,6 +106,7 @@ func (c *conn) checkSilence() {
 	unanswered := c.askedAt > active && onTime
 	switch {
 	case unanswered && (silent >= c.maxSilenceLocked() || c.hostFailedLocked()):
+		c.frozen = !c.hostFailedLocked()
 		c.closeLocked(fmt.Sprintf("no answer within %v", detect))
 	case silent <= idle-checkInterval:
 		c.askedAt = 0

@@ -10,11 +10,13 @@ import (
 	"time"
 
 	"rollcall/naming"
+	"rollcall/push"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/watch"
 	"rollcall/server/internal/frontend/nacos"
 	"rollcall/server/internal/frontend/web"
+	"rollcall/server/internal/request/agent"
 )
 
 // Separators in the list of a long poll, and how the answer encodes them.
@@ -125,7 +127,7 @@ func (s *Server) listenConfigs(q *request) (any, error) {
 			case <-web.Closing(q.Request): // the client goes on at another node
 				waiting = false
 			case <-q.Context().Done():
-				w.Close()
+				w.Leave(push.Departure{Closed: true, ReturnsWithin: agent.Of(client.Agent).ListensWithin})
 				return written{}, nil
 			}
 		}

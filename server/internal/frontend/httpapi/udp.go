@@ -295,7 +295,7 @@ func (u *udp) sweep() {
 			return
 		case now := <-ticker.C:
 			for _, c := range u.expired(now) {
-				c.subscriber.Drop()
+				c.subscriber.Drop(c.seen) // nothing renews it after its removal
 			}
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/monitor/events"
 	"rollcall/server/internal/request/panics"
-	"rollcall/server/internal/service/drain"
 )
 
 // gathering has the answers of all nodes about some addresses of a service.
@@ -97,7 +96,7 @@ func (x *Explainer) gather(ctx context.Context, q Question, svc naming.ServiceKe
 	calls.Go(func() { g.subscribers = slices.Clone(x.from.Callers.Subscribers(ctx, svc, false, q.After).Items) })
 	if q.Client != "" {
 		calls.Go(func() {
-			pollers := x.from.Waiter.Holders(ctx, drain.Target{Service: svc, IP: addresses[0].IP}).Pollers
+			pollers := x.from.Waiter.Pollers(ctx, svc)
 			g.pollers = slices.DeleteFunc(pollers, func(p api.Poller) bool { return !isClient(p.Caller, q.Client) })
 		})
 	}

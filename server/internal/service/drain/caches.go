@@ -1,11 +1,13 @@
 package drain
 
 import (
+	"slices"
 	"strings"
 	"time"
 
 	"rollcall/api"
 	"rollcall/internal/problem/message"
+	"rollcall/internal/protocol/copies"
 	"rollcall/internal/protocol/quirks"
 	"rollcall/naming"
 	"rollcall/push"
@@ -14,99 +16,99 @@ import (
 // inFlight is the time for calls that chose an instance just before their caller got the new list.
 const inFlight = time.Second
 
-// recentCaller is a caller whose list is so new that it may still use the previous one.
-type recentCaller struct {
-	Namespace, Client, IP string
-	Java                  bool
-	Dubbo                 bool
-	// Age is that of its list, because the clocks of two nodes differ. It is negative until a polling client has asked
-	// again.
-	Age time.Duration
+// framework is what the Java callers of a service are known to use.
+type framework uint8
+
+const (
+	unknownFramework framework = iota // which may be Spring Cloud: a subscription does not show it
+	dubboInterface
+	dubboApplication
+)
+
+// frameworkOf tells the framework of the callers by that of the providers.
+func frameworkOf(svc naming.ServiceKey, publishers []naming.Published) framework {
+	isOther := func(p naming.Published) bool {
+		return !quirks.IsDubboApplication(p.Instance) || quirks.RegisteredBySpringCloud(p.Instance)
+	}
+	switch {
+	case quirks.IsDubboInterface(svc):
+		return dubboInterface
+	case len(publishers) > 0 && !slices.ContainsFunc(publishers, isOther):
+		return dubboApplication
+	}
+	return unknownFramework
 }
 
-// recentCallers returns the recent ones among the clients of a service on this node. changed is its last change.
-func recentCallers(svc naming.ServiceKey, changed time.Time, subscriptions []push.Progress, polls []push.Poll) (recent []recentCaller) {
-	add := func(c push.Client, updated time.Time) {
-		if age := time.Since(updated); age < quirks.SpringCloudCache {
-			java := strings.Contains(c.Agent, "Java")
-			recent = append(recent, recentCaller{svc.Namespace, c.ID, c.IP, java, quirks.IsDubboInterface(svc), age})
-		}
-	}
-	for _, p := range subscriptions {
-		add(p.Client, p.Updated)
-	}
-	for _, p := range polls {
-		interval := p.Next.Sub(p.At) * 6 / 5 // a query can be late
-		switch {
-		case p.At.Before(changed):
-			add(p.Client, p.At.Add(interval))
-		case p.At.Sub(changed) < interval:
-			add(p.Client, p.At)
-		default:
-			add(p.Client, changed.Add(interval))
-		}
-	}
-	return recent
-}
-
-// caches says how long callers may use an instance after all subscribers have acknowledged a list without it.
+// caches says for how long each kind of caller may still use its previous list.
 type caches struct {
-	Since time.Time
-	// The time that each kind of caller needs from then.
 	InFlight, Polls, Dubbo, Spring time.Duration
 	SpringCallers                  int
 }
 
-// estimateCaches returns the caches of callers that have just acknowledged.
-func (d *Drainer) estimateCaches(callers []recentCaller) *caches {
-	c, usesSpring := &caches{Since: time.Now()}, d.springDetector(callers)
-	for _, caller := range callers {
-		c.InFlight = max(c.InFlight, inFlight-caller.Age)
-		if caller.Age < 0 {
-			c.Polls = c.InFlight
-		}
-		if caller.Dubbo {
-			c.Dubbo = max(c.Dubbo, quirks.DubboNotificationDelay+inFlight-caller.Age)
-		} else if usesSpring(caller) {
-			c.Spring, c.SpringCallers = max(c.Spring, quirks.SpringCloudCache-caller.Age), c.SpringCallers+1
+// addCallers adds the clients of a service on this node. changed is its last change.
+func (c *caches) addCallers(f framework, changed time.Time, subscriptions []push.Progress, polls []push.Poll) {
+	for _, p := range subscriptions {
+		c.add(f, p.Client, p.Updated)
+	}
+	for _, p := range polls {
+		interval := p.Next.Sub(p.At) * 6 / 5 // a query can be late
+		switch {
+		case p.At.Before(changed): // it has yet to ask again
+			c.add(f, p.Client, p.At.Add(interval))
+		case p.At.Sub(changed) < interval:
+			c.add(f, p.Client, p.At)
+		default: // an earlier query has got the change
+			c.add(f, p.Client, changed.Add(interval))
 		}
 	}
-	return c
 }
 
-// springDetector returns a function that reports whether one of the callers uses Spring Cloud.
-//
-// A subscription does not show the framework, but a registration does. A caller counts if Spring Cloud has
-// registered an instance in its namespace over the same connection, or, for a Java client, at the same host.
-func (d *Drainer) springDetector(callers []recentCaller) func(recentCaller) bool {
-	read, publishers, hosts := make(map[string]bool), make(map[string]bool), make(map[string]bool)
-	for _, c := range callers {
-		if read[c.Namespace] {
-			continue
-		}
-		read[c.Namespace] = true
-		for _, svc := range d.registry.Search(naming.Search{
-			Namespace: c.Namespace, NotEmpty: true, Visible: naming.AllVisible(),
-		}) {
-			for _, p := range d.registry.Publishers(svc) {
-				if quirks.RegisteredBySpringCloud(p.Instance) {
-					publishers[p.Client], hosts[naming.CanonicalHost(p.Instance.IP)] = true, true
-				}
-			}
-		}
+// add adds a caller that has, or will have, its new list at a time.
+func (c *caches) add(f framework, caller push.Client, updated time.Time) {
+	age := time.Since(updated)
+	if age >= quirks.SpringCloudCache {
+		return
 	}
-	return func(c recentCaller) bool { return publishers[c.Client] || c.Java && hosts[naming.CanonicalHost(c.IP)] }
+	c.InFlight = max(c.InFlight, inFlight-age)
+	if age < 0 {
+		c.Polls = c.InFlight
+	}
+	behindLink := caller.App == copies.App // the callers at the other registry are unknown
+	switch {
+	case !behindLink && !strings.Contains(caller.Agent, "Java") && f == unknownFramework:
+	case behindLink, f == unknownFramework:
+		c.Spring = max(c.Spring, quirks.SpringCloudCache-age)
+		c.SpringCallers++
+	case f == dubboInterface:
+		c.Dubbo = max(c.Dubbo, quirks.DubboNotificationDelay+inFlight-age)
+	default:
+		c.Dubbo = max(c.Dubbo, quirks.DubboMetadataDelay+inFlight-age)
+	}
+}
+
+func (c *caches) merge(other caches) {
+	c.InFlight = max(c.InFlight, other.InFlight)
+	c.Polls = max(c.Polls, other.Polls)
+	c.Dubbo = max(c.Dubbo, other.Dubbo)
+	c.Spring = max(c.Spring, other.Spring)
+	c.SpringCallers += other.SpringCallers
+}
+
+// settling is the time after all subscribers have confirmed, in which their caches expire.
+type settling struct {
+	Since  time.Time
+	Caches caches // at that time
 }
 
 // left returns the time until the last cache has expired, and describes it. settle replaces the estimate unless it is nil.
-func (c *caches) left(settle *time.Duration) (time.Duration, *api.Message) {
+func (s *settling) left(settle *time.Duration) (time.Duration, *api.Message) {
+	c := s.Caches
 	total := max(c.InFlight, c.Dubbo, c.Spring)
 	if settle != nil {
 		total = *settle
 	}
-	left := total - time.Since(c.Since)
-	shown := (left + time.Second - 1).Truncate(time.Second)
-	switch {
+	left := total - time.Since(s.Since)
+	switch shown := roundUp(left); {
 	case left <= 0:
 		return 0, nil
 	case settle != nil:
@@ -118,5 +120,8 @@ func (c *caches) left(settle *time.Duration) (time.Duration, *api.Message) {
 	case total == c.Polls:
 		return left, message.New("stop.pollers", "duration", shown)
 	}
-	return left, message.New("stop.in-flight")
+	return left, message.New(api.ObstacleInFlight)
 }
+
+// roundUp returns a time that is left in whole seconds.
+func roundUp(d time.Duration) time.Duration { return (d + time.Second - 1).Truncate(time.Second) }

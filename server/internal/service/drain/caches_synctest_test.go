@@ -7,61 +7,45 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/protocol/copies"
 	"rollcall/naming"
 	"rollcall/push"
-	"rollcall/server/internal/cluster/confirm"
 )
-
-// springMachine has a Spring Cloud instance at 10.0.0.1, of the connection "spring", and another instance at 10.0.0.2.
-type springMachine struct{ machine }
-
-func (*springMachine) Search(naming.Search) []naming.ServiceKey {
-	return []naming.ServiceKey{serviceKey("shop")}
-}
-
-func (*springMachine) Publishers(naming.ServiceKey) []naming.Published {
-	mark := map[string]string{"preserved.register.source": "SPRING_CLOUD"}
-	return []naming.Published{
-		{Client: "spring", Instance: &naming.Instance{IP: "10.0.0.1", Metadata: mark}},
-		{Client: "plain", Instance: &naming.Instance{IP: "10.0.0.2"}},
-	}
-}
 
 // caches returns what a new wait says about the caches of callers.
 func (d *duo) caches() (count int, left time.Duration) {
 	d.t.Helper()
-	m := new(springMachine)
-	h, err := New(m, m, d.n1.Waiter).Await(d.t.Context(), new(Wait), db(), api.HoldersQuery{Address: "::1"},
+	m := new(machine)
+	h, err := New(m, m, m, d.n1.Waiter).Await(d.t.Context(), new(Wait), db(), api.HoldersQuery{Address: "::1"},
 		naming.AllVisible(), Limits{})
 	require.NoError(d.t, err)
 	return h.Caching, time.Duration(h.CachingMs) * time.Millisecond
 }
 
-func TestCaches_CountsOnlyCallersOfSpringCloud(t *testing.T) {
-	const java = "Nacos-Java-Client:v2.5.1"
+const java = "Nacos-Java-Client:v2.5.1"
+
+func TestCaches_OneThatCannotBeRuledOutIsAssumed(t *testing.T) {
+	dubbo := map[string]string{"dubbo.metadata.revision": "1"}
+	both := map[string]string{"dubbo.metadata.revision": "1", "preserved.register.source": "SPRING_CLOUD"}
 	for name, c := range map[string]struct {
-		client push.Client
-		want   int
+		client   push.Client
+		provider map[string]string
+		want     time.Duration
 	}{
-		"its connection":             {push.Client{ID: "spring", IP: "172.17.0.2", Agent: java}, 1},
-		"Java at its host":           {push.Client{ID: "1", IP: "10.0.0.1", Agent: java}, 1},
-		"Go at its host":             {push.Client{ID: "1", IP: "10.0.0.1", Agent: "Nacos-Go-Client:v2.3.0"}, 0},
-		"Java with another instance": {push.Client{ID: "plain", IP: "10.0.0.2", Agent: java}, 0},
+		"Java":                       {push.Client{Agent: java}, nil, 40 * time.Second},
+		"Go":                         {push.Client{Agent: "Nacos-Go-Client:v2.3.0"}, nil, time.Second},
+		"link":                       {push.Client{App: copies.App}, dubbo, 40 * time.Second},
+		"Dubbo application":          {push.Client{Agent: java}, dubbo, 15 * time.Second},
+		"provider of Spring as well": {push.Client{Agent: java}, both, 40 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withDuo(t, func(t *testing.T, d *duo) {
+				d.n2.publishers = []naming.Published{{Client: "provider", Instance: &naming.Instance{Metadata: c.provider}}}
 				s := d.n2.engine.NewSubscriber(c.client, d.n2.engine.GRPC(), func() {})
 				s.Subscribe(db(), naming.Filter{})
 				d.confirm(s)
-				count, _ := d.caches()
-				require.Equal(t, c.want, count, "as a subscriber")
-
-				s.Close()
-				time.Sleep(confirm.ReconnectTime)
-				d.n2.changedAt = time.Now()
-				d.n2.engine.Polled(c.client, api.TransportHTTP, &naming.ServiceInfo{Key: db(), CacheMs: 10000})
-				count, _ = d.caches()
-				require.Equal(t, c.want, count, "as a polling client")
+				_, left := d.caches()
+				require.Equal(t, c.want, left)
 			})
 		})
 	}
@@ -69,7 +53,7 @@ func TestCaches_CountsOnlyCallersOfSpringCloud(t *testing.T) {
 
 func TestCaches_TimeRunsFromTheAcknowledgementOfTheNewList(t *testing.T) {
 	withDuo(t, func(t *testing.T, d *duo) {
-		s := d.n2.engine.NewSubscriber(push.Client{ID: "spring"}, d.n2.engine.GRPC(), func() {})
+		s := d.n2.engine.NewSubscriber(push.Client{Agent: java}, d.n2.engine.GRPC(), func() {})
 		s.Subscribe(db(), naming.Filter{})
 		d.n1.listed.Store(true)
 		d.confirm(s)
@@ -116,11 +100,11 @@ func TestAwait_WaitsForTheCachesWithinItsLimits(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			withDuo(t, func(t *testing.T, d *duo) {
-				s := d.n2.engine.NewSubscriber(push.Client{ID: "spring"}, d.n2.engine.GRPC(), func() {})
+				s := d.n2.engine.NewSubscriber(push.Client{Agent: java}, d.n2.engine.GRPC(), func() {})
 				s.Subscribe(db(), naming.Filter{})
 				d.confirm(s)
-				m, began := new(springMachine), time.Now()
-				h, err := New(m, m, d.n1.Waiter).Await(t.Context(), new(Wait), db(), api.HoldersQuery{Address: "::1"},
+				m, began := new(machine), time.Now()
+				h, err := New(m, m, m, d.n1.Waiter).Await(t.Context(), new(Wait), db(), api.HoldersQuery{Address: "::1"},
 					naming.AllVisible(), c.limits)
 				require.NoError(t, err)
 				require.Equal(t, c.took, time.Since(began))

@@ -23,8 +23,7 @@ type Registry interface {
 	Decide(ctx context.Context, scope consistency.Scope, change func(*consistency.Tx) error) error
 	ServiceInfo(svc naming.ServiceKey, f naming.Filter) *naming.ServiceInfo
 	InstancesWhere(namespace string, match func(*naming.Instance) bool, visible naming.Visibility) []consistency.Datum
-	Search(q naming.Search) []naming.ServiceKey
-	Publishers(svc naming.ServiceKey) []naming.Published
+	Service(svc naming.ServiceKey) (naming.Service, bool)
 	AbsentInstances(within naming.ServiceKey) []registry.AbsentInstance
 	DisabledWithoutDrain(svc naming.ServiceKey, k naming.InstanceKey) bool
 	Drain(
@@ -40,16 +39,22 @@ type Instances interface {
 	Runs(ctx context.Context, svc naming.ServiceKey, i api.Instance, since time.Time) bool
 }
 
+// History knows the instances that have left; see history.Tracker.
+type History interface {
+	Departed(at func(ip string, port int) bool) map[naming.ServiceKey][]naming.InstanceKey
+}
+
 // Drainer drains instances anywhere in the cluster. Safe for concurrent use.
 type Drainer struct {
 	registry  Registry
 	instances Instances
+	history   History
 	waiter    *Waiter
 }
 
 // New returns a drainer.
-func New(r Registry, instances Instances, waiter *Waiter) *Drainer {
-	return &Drainer{registry: r, instances: instances, waiter: waiter}
+func New(r Registry, instances Instances, history History, waiter *Waiter) *Drainer {
+	return &Drainer{registry: r, instances: instances, history: history, waiter: waiter}
 }
 
 // Await continues a wait for the instances that a query names, within a key as in [Selection]. Without a service it waits for
@@ -84,8 +89,9 @@ func (d *Drainer) Await(
 		return len(registered) > 0 || len(d.absentInstances(svc, f)) > 0
 	})
 	if h.UnknownAddress { // and the answer must not show whether a hidden service has it
-		h.Obstacles = slices.DeleteFunc(h.Obstacles, func(o api.Obstacle) bool { return o.Code == "stop.unreadable" })
-		h.SafeToStop, h.Obstacles = false, append(h.Obstacles, lasting(message.New("stop.unknown-address"), "check the address"))
+		h.Obstacles = slices.DeleteFunc(h.Obstacles, func(o api.Obstacle) bool { return o.Code == "stop.hidden-services" })
+		h.SafeToStop = false
+		h.Obstacles = append(h.Obstacles, lasting(message.New("stop.unknown-address"), "check the address"))
 	}
 	return h, nil
 }

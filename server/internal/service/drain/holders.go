@@ -7,6 +7,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/protocol/copies"
+	"rollcall/internal/protocol/traffic"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/confirm"
@@ -14,155 +15,140 @@ import (
 	"rollcall/server/internal/monitor/callers"
 )
 
-// Target selects instances of a service.
-type Target struct {
-	Service naming.ServiceKey
-	IP      string
-	Port    int    // 0: any
-	Cluster string // empty: any
-}
+// receipt says whether one subscription has the state that a wait asks for.
+type receipt = confirm.Receipt[api.Subscriber]
 
-// targets are the targets within one service, with canonical hosts and without the service.
-type targets map[Target]bool
-
-func (ts targets) match(i *naming.Instance) bool {
-	host := naming.CanonicalHost(i.IP)
-	return ts[Target{IP: host, Port: i.Port, Cluster: i.Cluster}] || ts[Target{IP: host, Port: i.Port}] ||
-		ts[Target{IP: host, Cluster: i.Cluster}] || ts[Target{IP: host}]
-}
-
-func byService(all []Target) map[naming.ServiceKey]targets {
-	out := make(map[naming.ServiceKey]targets)
-	for _, t := range all {
-		if out[t.Service] == nil {
-			out[t.Service] = make(targets)
-		}
-		out[t.Service][Target{IP: naming.CanonicalHost(t.IP), Port: t.Port, Cluster: t.Cluster}] = true
-	}
-	return out
-}
-
-type holdersRequest struct {
+// question asks a node which of its clients still have the targets.
+type question struct {
 	Targets []Target
-	Index   uint64 // of the Raft log, which the node applies before it answers
-	Wait    time.Duration
-	Pending []confirm.Identity       // the subscriptions that were pending in the previous round; see subscriptionID
-	Absent  map[string]time.Duration // see Wait.Absent
-	Census  bool                     `json:",omitempty"` // see Wait.census
+	Index   uint64        // of the Raft log, which the node applies before it answers
+	Wait    time.Duration // for the connected subscribers; the node answers earlier if they confirm
+	// InTraffic asks the opposite: which clients lack them in traffic. Each target then names one instance.
+	InTraffic bool `json:",omitempty"`
 }
 
-// holdersAnswer has all pending subscribers of a node.
-type holdersAnswer struct {
-	api.Holders
+// answer describes the clients that the services of the targets have at one node.
+type answer struct {
 	confirm.Status
-	Connected map[confirm.Identity]int // by clientIdentity
-	Known     []confirm.Identity       // those of holdersRequest.Pending that the node had when it was asked
-	Arriving  []api.Subscriber         // were not sent the instances, but have confirmed no list
-	Recent    []recentCaller
-	Called    []audience          // of this node, without the instances of the service itself
-	Emptied   []naming.ServiceKey // have an audience without an instance in traffic
-	Missed    missed              `json:",omitzero"`
+	Receipts []receipt
+	Lags     bool // the node's own lists do not have the state yet
+	PushOff  bool
+	ViaLink  bool // a link subscribes
+	Caches   caches
+	Groups   []callerGroup
+
+	Polling     int
+	PollingMore bool // than the node can remember
+	Pollers     []api.Poller
+	NextPoll    time.Time // the latest one
 }
 
-// subscriptionID identifies a subscription at a node.
-func subscriptionID(s api.Subscriber) confirm.Identity {
-	return confirm.Identify(s.Node, s.Client, s.Namespace, s.Group, s.Service, s.Clusters)
-}
-
-// clientIdentity identifies a subscription at any node. Only the id of a UDP subscriber outlasts a reconnect.
-func clientIdentity(s api.Subscriber) confirm.Identity {
-	address := s.IP
-	if s.Transport == api.TransportUDP {
-		address = s.Client
-	}
-	return confirm.Identify(address, s.App, s.Agent, s.Namespace, s.Group, s.Service, s.Clusters)
-}
-
-// localHolders waits until this node does not list the instances and none of its subscribers has them.
-func (wr *Waiter) localHolders(ctx context.Context, q holdersRequest) (holdersAnswer, error) {
-	a := holdersAnswer{Status: wr.transit.Status(confirm.Subscribers), Connected: make(map[confirm.Identity]int)}
-	services := byService(q.Targets)
-	progress := make(map[naming.ServiceKey]func() []push.Progress)
-	for svc, ts := range services {
-		progress[svc] = wr.engine.Follow(svc, ts.match)
-	}
-	a.Known = wr.known(services, q.Pending) // after Follow, which reports those that leave from now on
-	if !q.Census {
-		a.Reconnecting = append(a.Reconnecting, wr.returning(services)...)
-	}
-	var err error
-	a.Missed, err = wr.localMissed(services, q.Absent)
-	if err != nil {
-		return a, err
-	}
+// answer answers for this node.
+func (wr *Waiter) answer(ctx context.Context, q question) (answer, error) {
+	a := answer{Status: wr.transit.Status(confirm.Subscribers), PushOff: wr.engine.Paused()}
 	waiting, cancel := context.WithTimeout(ctx, q.Wait)
 	defer cancel()
 	applying, cancel := context.WithTimeout(ctx, max(q.Wait, fanout.Timeout/2))
 	defer cancel()
-	listing := wr.log.WaitApplied(applying, q.Index) != nil
+	a.Lags = wr.log.WaitApplied(applying, q.Index) != nil
+
+	services := byService(q.Targets)
+	if q.InTraffic {
+		for svc, ts := range services {
+			wr.addLacking(&a, svc, ts)
+		}
+		return a, nil
+	}
 	for svc, ts := range services {
 		wr.awaitUnlisted(waiting, svc, ts)
 		_ = wr.engine.Await(waiting, svc, ts.match) // the answer names the remaining holders
 	}
 	for svc, ts := range services {
-		listing = listing || wr.lists(svc, ts)
-		wr.count(&a, svc, ts, progress[svc]())
-	}
-	if a.Holding > 0 && wr.engine.Paused() {
-		a.PushOffNodes = []string{wr.node}
-	}
-	if listing {
-		a.ListingNodes = []string{wr.node}
+		wr.addHolders(&a, svc, ts)
 	}
 	return a, nil
 }
 
-// known returns those of the subscriptions that this node has.
-func (wr *Waiter) known(services map[naming.ServiceKey]targets, ids []confirm.Identity) (known []confirm.Identity) {
-	if len(ids) == 0 {
-		return nil
+// addHolders adds the clients of a service. Those that may have a target are unconfirmed.
+func (wr *Waiter) addHolders(a *answer, svc naming.ServiceKey, ts targets) {
+	a.Lags = a.Lags || wr.lists(svc, ts)
+	open, departed, unknownUntil := wr.engine.Clients(svc, ts.match)
+	a.Overflow(wr.node, unknownUntil)
+	for _, p := range open {
+		a.Receipts = append(a.Receipts, wr.receiptOf(p, holderState(p)))
+		a.ViaLink = a.ViaLink || p.App == copies.App
 	}
-	asked := setOf(ids)
-	for svc := range services {
-		for _, p := range wr.engine.Progress(svc, nil) {
-			if id := subscriptionID(callers.SubscriberOf(wr.node, p)); asked[id] {
-				known = append(known, id)
-			}
+	for _, d := range departed {
+		r := wr.receiptOf(d.Progress, holderState(d.Progress))
+		r.Leave(d.Absence)
+		if r.Remaining() <= 0 { // it only shows that an earlier client has returned
+			r.Row = nil
 		}
+		a.Receipts = append(a.Receipts, r)
 	}
-	return known
+
+	polls, more := wr.engine.Polls(svc)
+	wr.addPollers(a, svc, polls)
+	a.PollingMore = a.PollingMore || more
+
+	publishers := wr.registry.Publishers(svc)
+	polls = withoutLookups(polls, publishers)
+	a.Caches.addCallers(frameworkOf(svc, publishers), wr.registry.LastChange(svc), open, polls)
+	a.Groups = append(a.Groups, wr.callerGroups(svc, publishers, open, polls)...)
 }
 
-// count adds the clients of a service on this node.
-func (wr *Waiter) count(a *holdersAnswer, svc naming.ServiceKey, ts targets, subscriptions []push.Progress) {
-	for _, p := range subscriptions {
-		s := callers.SubscriberOf(wr.node, p)
-		s.Disconnected = p.Dropped
-		if s.App == copies.App {
-			a.ViaLink = true
-		}
-		if !p.Dropped {
-			a.Connected[clientIdentity(s)]++
-		}
-		if p.Holds {
-			a.Holding++
-			a.Pending = append(a.Pending, s)
-		} else if !p.Dropped {
-			a.Acknowledged++
-		}
-		if p.Arriving && !p.Holds {
-			a.Arriving = append(a.Arriving, s)
+func holderState(p push.Progress) confirm.State {
+	switch {
+	case p.Holds:
+		return confirm.Unconfirmed
+	case p.Arriving:
+		return confirm.Arriving
+	}
+	return confirm.Confirmed
+}
+
+// addLacking adds the connected subscribers of a service. Those that may lack a target in traffic are unconfirmed.
+func (wr *Waiter) addLacking(a *answer, svc naming.ServiceKey, ts targets) {
+	inTraffic := func(i *naming.Instance) bool { return ts.match(i) && traffic.Receives(i) }
+	listed := 0
+	for _, i := range wr.registry.ServiceInfo(svc, naming.Filter{}).Hosts {
+		if inTraffic(i) {
+			listed++
 		}
 	}
-	polls, more := wr.engine.Polls(svc)
-	calling := wr.withoutLookups(svc, polls)
-	a.Recent = append(a.Recent, recentCallers(svc, wr.registry.LastChange(svc), subscriptions, calling)...)
-	wr.noteCallers(a, svc, ts, subscriptions, calling)
+	a.Lags = a.Lags || listed < len(ts)
+	open, _, _ := wr.engine.Clients(svc, inTraffic)
+	for _, p := range open {
+		state := confirm.Confirmed
+		if p.Lacks {
+			state = confirm.Unconfirmed
+		}
+		a.Receipts = append(a.Receipts, wr.receiptOf(p, state))
+	}
+}
+
+func (wr *Waiter) receiptOf(p push.Progress, state confirm.State) receipt {
+	subject := p.Service.String() + " " + p.Clusters
+	r := receipt{Kind: confirm.Identify(subject, p.IP, p.App, p.Agent), State: state, Joined: confirm.MomentOf(p.Joined)}
+	switch {
+	case p.Transport == api.TransportUDP: // its id is its address, and it subscribes at each node that it queries
+		r.Self = confirm.Identify(p.ID)
+		r.Roams = true
+	case p.Self != "":
+		r.Self = confirm.Identify(p.Self)
+	}
+	if state != confirm.Confirmed {
+		r.Row = new(callers.SubscriberOf(wr.node, p))
+	}
+	return r
+}
+
+func (wr *Waiter) addPollers(a *answer, svc naming.ServiceKey, polls []push.Poll) {
 	a.Polling += len(polls)
-	a.PollingMore = a.PollingMore || more
 	for _, p := range polls {
 		a.Pollers = appendHolders(a.Pollers, api.Poller{
-			Caller: callers.CallerOf(wr.node, p.Client, p.Transport), ServiceName: api.ServiceNameOf(svc), LastPoll: p.At, NextPoll: p.Next,
+			Caller: callers.CallerOf(wr.node, p.Client, p.Transport), ServiceName: api.ServiceNameOf(svc),
+			LastPoll: p.At, NextPoll: p.Next,
 		})
 		if p.Next.After(a.NextPoll) {
 			a.NextPoll = p.Next

@@ -25,15 +25,15 @@ import (
 type replica struct {
 	push.Source
 	*Waiter
-	nodes     *fanout.Nodes
-	notify    func(naming.ServiceKey)
-	appliesAt time.Time
-	changedAt time.Time
-	movedAt   time.Time
-	resumedAt time.Time
-	conns     []confirm.Connection
-	listed    atomic.Bool
-	down      atomic.Bool
+	nodes      *fanout.Nodes
+	notify     func(naming.ServiceKey)
+	appliesAt  time.Time
+	changedAt  time.Time
+	resumedAt  time.Time
+	publishers []naming.Published
+	conns      []confirm.Connection
+	listed     atomic.Bool
+	down       atomic.Bool
 }
 
 func newReplica(t *testing.T, name string, peers fanout.Peers) *replica {
@@ -42,7 +42,7 @@ func newReplica(t *testing.T, name string, peers fanout.Peers) *replica {
 	require.NoError(t, err)
 	r := &replica{nodes: fanout.New(name, peers)}
 	node := confirm.Undisturbed(name)
-	node.Moved, node.Resumed = func() time.Time { return r.movedAt }, func() time.Time { return r.resumedAt }
+	node.Resumed = func() time.Time { return r.resumedAt }
 	node.Connections = func(yield func(confirm.Connection) bool) { slices.Values(r.conns)(yield) }
 	r.Waiter = NewWaiter(r.nodes, engine, r, r, confirm.NewTransit(node))
 	engine.Connect(r)
@@ -61,7 +61,7 @@ func (r *replica) Listen(fn func(naming.ServiceKey)) { r.notify = fn }
 
 func (r *replica) LastChange(naming.ServiceKey) time.Time { return r.changedAt }
 
-func (*replica) Publishers(naming.ServiceKey) []naming.Published { return nil }
+func (r *replica) Publishers(naming.ServiceKey) []naming.Published { return r.publishers }
 
 func (*replica) Idle(naming.ServiceKey) {}
 
@@ -111,11 +111,12 @@ func TestAwait_WaitsForANodeThatLagsAndNamesIt(t *testing.T) {
 				n1 := newReplica(t, "n1", n2)
 				delay(n2)
 				for _, timeout := range []time.Duration{0, time.Second} {
-					h := n1.Await(t.Context(), new(Wait), []Target{leaving}, timeout)
-					require.False(t, h.Complete)
+					h := n1.await(t.Context(), new(Wait), Scope{Targets: []Target{leaving}}, timeout)
+					require.False(t, h.confirmed(true))
 					require.Equal(t, []string{"n2"}, append(h.ListingNodes, h.SilentNodes...))
 				}
-				require.True(t, n1.Await(t.Context(), new(Wait), []Target{leaving}, time.Minute).Complete)
+				h := n1.await(t.Context(), new(Wait), Scope{Targets: []Target{leaving}}, time.Minute)
+				require.True(t, h.confirmed(false))
 				require.InDelta(t, lag, time.Since(began), float64(fanout.Timeout/4))
 			})
 		})

@@ -1,9 +1,7 @@
 package drain
 
 import (
-	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -21,67 +19,91 @@ const maxNamed = 5
 const repeat = "repeat the command to wait again"
 
 // callerObstacles describes why callers may still get, or still have, one of the targets.
-func (d *Drainer) callerObstacles(h *api.Holders, targets []Target, visible naming.Visibility) (all []api.Obstacle) {
-	note := func(applies bool, text *api.Message, fix string) {
-		if applies {
-			all = append(all, message.Obstacle(text, fix))
-		}
+func (d *Drainer) callerObstacles(r *round, s Scope, visible naming.Visibility) []api.Obstacle {
+	if count, services := d.listed(s.Targets); count > 0 && len(r.ListingNodes) > 0 {
+		text := message.New("stop.listed", "count", count, "services", serviceList(only(services, visible)))
+		return []api.Obstacle{message.Obstacle(text, "they were not drained, or their drain has ended: drain them")}
 	}
-	if count, services := d.listed(targets); count > 0 && len(h.ListingNodes) > 0 {
-		note(true, message.New("stop.listed", "count", count, "services", serviceList(only(services, visible))), "they were not drained, or their drain has ended: drain them")
-		return all
+	all := slices.Concat(
+		unknownObstacle(r, api.UnknownSilent, "stop.silent", silentFix),
+		unknownObstacle(r, api.UnknownReconnecting, "stop.reconnecting", repeat),
+	)
+	if len(r.PushOffNodes) > 0 {
+		all = append(all, message.Obstacle(message.New("stop.push-off", "nodes", r.PushOffNodes),
+			"turn it on with rollcall switch set pushEnabled true, and repeat the command"))
 	}
-	var silent, reconnecting []string
-	var details [2][]string
-	for _, n := range h.UnknownNodes {
-		if n.Reason == api.UnknownSilent {
-			silent, details[0] = append(silent, n.Node), append(details[0], n.Text)
-		} else {
-			reconnecting, details[1] = append(reconnecting, n.Node), append(details[1], n.Text)
-		}
+	if len(r.ListingNodes) > 0 {
+		all = append(all, message.Obstacle(message.New("stop.listing-nodes", "nodes", r.ListingNodes), repeat))
 	}
-	note(len(silent) > 0, message.New("stop.silent", "nodes", silent, "detail", strings.Join(details[0], "; ")),
-		"start or remove a node that is down: see rollcall node list")
-	note(len(reconnecting) > 0, message.New("stop.reconnecting", "nodes", reconnecting, "detail", strings.Join(details[1], "; ")), repeat)
-	note(len(h.PushOffNodes) > 0, message.New("stop.push-off", "nodes", h.PushOffNodes),
-		"turn it on with rollcall switch set pushEnabled true, and repeat the command")
-	note(len(h.ListingNodes) > 0, message.New("stop.listing-nodes", "nodes", h.ListingNodes), repeat)
-	return append(all, subscriberObstacles(h, visible)...)
+	return slices.Concat(all, pendingObstacles(r.outcome.Pending, visible), lostObstacle(r, s.Forced, visible))
 }
 
-// subscriberObstacles groups the pending subscribers by cause.
-func subscriberObstacles(h *api.Holders, visible naming.Visibility) (all []api.Obstacle) {
-	var disconnected, denied, hidden int
+const silentFix = "start or remove a node that is down, or finish the upgrade of an older one: see rollcall node list"
+
+// unknownObstacle describes the nodes whose clients are unknown for a reason, if there are any.
+func unknownObstacle(r *round, reason, code, fix string) []api.Obstacle {
+	var nodes, details []string
+	for _, n := range r.UnknownNodes {
+		if n.Reason == reason {
+			nodes = append(nodes, n.Node)
+			details = append(details, n.Text)
+		}
+	}
+	if len(nodes) == 0 {
+		return nil
+	}
+	return []api.Obstacle{message.Obstacle(message.New(code, "nodes", nodes, "detail", strings.Join(details, "; ")), fix)}
+}
+
+// pendingObstacles groups the connected subscribers that have not confirmed by cause.
+func pendingObstacles(pending []receipt, visible naming.Visibility) (all []api.Obstacle) {
+	var denied, slow, hidden int
 	var links []string
-	for _, s := range h.Pending {
-		switch {
-		case !visible.Shows(s.ServiceKey()):
+	for _, r := range pending {
+		switch s := r.Row; {
+		case s == nil || !visible.Shows(s.ServiceKey()):
 			hidden++
-		case s.Disconnected:
-			disconnected++
 		case s.Denied:
 			denied++
 		case s.App == copies.App:
 			links = append(links, s.IP)
+		default:
+			slow++
 		}
 	}
-	note := func(count int, text *api.Message, fix string) {
-		if count > 0 {
-			all = append(all, message.Obstacle(text, fix))
-		}
+	if denied > 0 {
+		all = append(all, message.Obstacle(message.New("stop.denied", "count", denied),
+			"give them the permission, or stop them: see rollcall auth report"))
 	}
-	note(disconnected, message.New("stop.disconnected", "count", disconnected),
-		"check that those clients have stopped or reconnected, because a repeated drain does not count them")
-	note(denied, message.New("stop.denied", "count", denied), "give them the permission, or stop them: see rollcall auth report")
-	note(len(links), message.New("stop.link", "addresses", slices.Compact(slices.Sorted(slices.Values(links)))),
-		"see the output of that link, or wait for its --hold, and repeat the command")
-	slow := h.Holding - disconnected - denied - len(links)
-	count := message.NonZero(slow)
-	if hidden > 0 {
+	if len(links) > 0 {
+		slices.Sort(links)
+		all = append(all, message.Obstacle(message.New("stop.link", "addresses", slices.Compact(links)),
+			"see the output of that link, or wait for its --hold, and repeat the command"))
+	}
+	switch {
+	case hidden > 0:
+		all = append(all, message.Obstacle(message.New(api.ObstaclePending, "count", ""), repeat))
+	case slow > 0:
+		all = append(all, message.Obstacle(message.New(api.ObstaclePending, "count", slow), repeat))
+	}
+	return all
+}
+
+// lostObstacle describes the subscribers that have left with a target, if there are any. It has no addresses, because a
+// caller who may read a service need not be allowed to identify its clients.
+func lostObstacle(r *round, forced bool, visible naming.Visibility) []api.Obstacle {
+	lost := r.outcome.Lost
+	if len(lost) == 0 {
+		return nil
+	}
+	count := message.NonZero(len(lost))
+	if slices.ContainsFunc(lost, func(l receipt) bool { return l.Row != nil && !visible.Shows(l.Row.ServiceKey()) }) {
 		count = ""
 	}
-	note(slow, message.New("stop.pending", "count", count), repeat)
-	return all
+	text := message.New("stop.disconnected", "count", count, "duration", roundUp(r.outcome.LostFor()))
+	o := message.Obstacle(text, "repeat the command to wait for them, or add --force if they no longer call")
+	o.Accepted = forced
+	return []api.Obstacle{o}
 }
 
 // listed returns how many of the targets this node gives to clients, and in which services.
@@ -100,88 +122,64 @@ func (d *Drainer) listed(targets []Target) (count int, services []naming.Service
 	return count, services
 }
 
-// emptiedObstacles describes the services whose callers have no other instance, and adds them to h. Such a caller may
-// keep its last list.
-func emptiedObstacles(h *api.Holders, w *Wait, visible naming.Visibility) []api.Obstacle {
-	if len(w.unserved) == 0 {
-		return nil
-	}
-	services := only(slices.SortedFunc(maps.Keys(w.unserved), naming.ServiceKey.Compare), visible)
-	for _, svc := range services {
-		h.Unserved = append(h.Unserved, api.ServiceNameOf(svc))
-	}
-	h.Ignoring = slices.DeleteFunc(h.Ignoring, func(s api.Subscriber) bool { return !slices.Contains(services, s.ServiceKey()) })
-	var callers []string
-	for _, s := range h.Ignoring {
-		callers = append(callers, strings.TrimSpace(fmt.Sprintf("%s %s (%s)", s.App, s.IP, s.Agent)))
-	}
-	text := message.New("stop.emptied", "services", serviceList(services), "callers", shortList(callers))
-	return []api.Obstacle{lasting(text, "start another instance; only a forced drain completes without one")}
-}
-
-// addressObstacles describes the other services in which callers use the addresses of a scope, and adds them to h.
-func (d *Drainer) addressObstacles(
-	ctx context.Context, h *api.Holders, s Scope, visible naming.Visibility,
+// harmObstacles describes what the drain of a scope has made worse for the callers. It also adds the services without
+// an instance in traffic to h, whatever has emptied them.
+func (d *Drainer) harmObstacles(
+	h *api.Holders, groups []callerGroup, s Scope, visible naming.Visibility,
 ) (all []api.Obstacle) {
-	shown := d.otherUses(ctx, s, h.Complete, visible)
-	for _, svc := range shown {
-		h.OtherServices = append(h.OtherServices, api.ServiceNameOf(svc))
+	services := byService(s.Targets)
+	splits := make(map[naming.ServiceKey]*trafficSplit)
+	harmed := make(map[harm][]naming.ServiceKey)
+	for _, g := range distinct(groups) {
+		if splits[g.Service] == nil {
+			splits[g.Service] = d.split(g.Service, services[g.Service], true)
+		}
+		done := splits[g.Service].harmOf(splits[g.Service].count(g.includes()))
+		harmed[done] = append(harmed[done], g.Service)
+		concerned := g.Clusters == "" || done == emptied
+		if concerned && visible.Shows(g.Service) {
+			d.addUnserved(h, g)
+		}
 	}
-	if len(shown) > 0 {
-		all = append(all, lasting(message.New("stop.other-services", "services", serviceList(shown)),
-			"drain it in those too: without a service and a namespace, a drain covers all that you may write"))
+	if len(harmed[emptied]) > 0 {
+		names := serviceList(only(harmed[emptied], visible))
+		text := message.New("stop.emptied", "services", names, "callers", callerList(h.Ignoring))
+		all = append(all, lasting(text, "start another instance, or add --force"))
 	}
-	// No answer may show whether a hidden service has an address. A whole host often has the processes of other teams.
-	if !visible.ShowsAll() && len(s.Hosts) > 0 {
-		all = append(all, lasting(message.New("stop.unreadable"), "ask someone who may read all services"))
+	if len(harmed[protected]) > 0 {
+		text := message.New("stop.protected", "services", serviceList(only(harmed[protected], visible)))
+		all = append(all, lasting(text, "drain the failing instances too, or add --force"))
+	}
+	for n := range all {
+		all[n].Accepted = s.Forced
 	}
 	return all
 }
 
-// otherUses returns the visible services that have an instance in traffic at an address of a scope, besides its targets.
-// With askCallers, an instance also counts while callers may still use it, as just after another drain.
-func (d *Drainer) otherUses(
-	ctx context.Context, s Scope, askCallers bool, visible naming.Visibility,
-) (used []naming.ServiceKey) {
-	own, addresses := byService(s.Targets), make(targets)
-	for _, t := range s.Targets {
-		addresses[Target{IP: naming.CanonicalHost(t.IP), Port: t.Port}] = true
+// addUnserved adds a group of callers to h if it has no instance in traffic.
+func (d *Drainer) addUnserved(h *api.Holders, g callerGroup) {
+	listed := d.registry.ServiceInfo(g.Service, naming.Filter{Clusters: g.Clusters}).Hosts
+	if slices.ContainsFunc(listed, traffic.Receives) {
+		return
 	}
-	for _, host := range s.Hosts {
-		addresses[Target{IP: naming.CanonicalHost(host)}] = true
+	name := api.ServiceNameOf(g.Service)
+	if !slices.Contains(h.Unserved, name) {
+		h.Unserved = append(h.Unserved, name)
 	}
-	var others []Target
-	for _, datum := range d.registry.InstancesWhere("", addresses.match, visible) {
-		if i := datum.Instance; !own[datum.Service].match(i) {
-			others = append(others, Target{Service: datum.Service, IP: i.IP, Port: i.Port, Cluster: i.Cluster})
-		}
+	if len(listed) > 0 {
+		return
 	}
-	for svc, ts := range byService(others) {
-		serves := func(i *naming.Instance) bool { return ts.match(i) && traffic.Receives(i) }
-		if slices.ContainsFunc(d.registry.ServiceInfo(svc, naming.Filter{}).Hosts, serves) {
-			used = append(used, svc)
-		}
+	for _, c := range g.KeepLast {
+		h.Ignoring = appendHolders(h.Ignoring, api.Subscriber{Caller: c, ServiceName: name})
 	}
-	if askCallers && len(used) == 0 {
-		used = d.stillCalled(ctx, others)
-	}
-	slices.SortFunc(used, naming.ServiceKey.Compare)
-	return used
 }
 
-// stillCalled returns the services of some targets if a caller has not dropped all of those that are out of the lists.
-func (d *Drainer) stillCalled(ctx context.Context, targets []Target) []naming.ServiceKey {
-	_, listed := d.listed(targets) // as unhealthy, or without a weight
-	isListed := setOf(listed)
-	targets = slices.DeleteFunc(targets, func(t Target) bool { return isListed[t.Service] })
-	if len(targets) == 0 {
-		return nil
+func callerList(callers []api.Subscriber) string {
+	var names []string
+	for _, s := range callers {
+		names = append(names, strings.TrimSpace(fmt.Sprintf("%s %s (%s)", s.App, s.IP, s.Agent)))
 	}
-	h, cache := d.awaitCallers(ctx, new(Wait), targets, Limits{})
-	if h.Complete && (cache == nil || cache.Code == api.ObstacleInFlight) {
-		return nil
-	}
-	return slices.Collect(maps.Keys(byService(targets)))
+	return shortList(names)
 }
 
 func lasting(text *api.Message, fix string) api.Obstacle {
@@ -198,7 +196,7 @@ func only(services []naming.ServiceKey, visible naming.Visibility) []naming.Serv
 // serviceList names the first of some services, with their groups and namespaces unless those are the default ones.
 func serviceList(services []naming.ServiceKey) string {
 	var names []string
-	for _, svc := range slices.SortedFunc(slices.Values(services), naming.ServiceKey.Compare) {
+	for _, svc := range slices.Compact(slices.SortedFunc(slices.Values(services), naming.ServiceKey.Compare)) {
 		names = append(names, hint.ServiceText(svc))
 	}
 	return shortList(names)

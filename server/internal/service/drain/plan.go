@@ -29,7 +29,7 @@ type Plan struct {
 	leftOut bool   // a further instance is in a service that the caller may only read
 
 	hosts           []string // see [Scope]
-	whole           bool     // see [Scope]
+	ofProcess       bool     // see [Scope]
 	hiddenLeft      bool     // an instance was left in traffic that the caller may not know of
 	otherNamespaces []string // see api.DrainChange
 }
@@ -58,7 +58,7 @@ type Options struct {
 	Limits
 	Until  time.Time // the drain ends by itself; zero: it ends when the process starts again
 	Reason string
-	Force  bool // no instance stays in traffic for the callers of its service
+	Force  bool // see [Scope].Forced
 	DryRun bool // neither write nor wait
 	Keep   bool // an earlier drain stays as it is
 }
@@ -67,18 +67,19 @@ type Options struct {
 type Written struct {
 	plan    *Plan
 	options Options
-	spares  spares
+	guard   guard
 	copies  []api.InstanceName
 	leftOut []api.Obstacle // for the copies
 }
 
-// Drain takes the instances out of traffic, also if ctx ends. It leaves out copies and last instances.
+// Drain takes the instances out of traffic, also if ctx ends. It leaves out copies, and the instances that callers
+// need.
 func (p *Plan) Drain(ctx context.Context, tx *consistency.Tx, o Options) (_ *Written, err error) {
 	d := &Written{plan: p, options: o}
 	if d.copies, d.leftOut, err = p.leaveOutCopies(ctx); err != nil {
 		return nil, err
 	}
-	d.spares, err = p.writeDrains(ctx, tx, o)
+	d.guard, err = p.writeDrains(ctx, tx, o)
 	return d, err
 }
 
@@ -86,15 +87,19 @@ func (p *Plan) Drain(ctx context.Context, tx *consistency.Tx, o Options) (_ *Wri
 // was left out.
 func (d *Written) Await(ctx context.Context) (result api.DrainResult, err error) {
 	p, o := d.plan, d.options
-	last, obstacles := p.leaveOutSpares(d.spares)
-	scope := Scope{Hosts: p.hosts, Whole: p.whole, Guarded: !o.Force, Targets: p.targets(), LeftOut: append(obstacles, d.leftOut...)}
+	last, obstacles := p.leaveOutKept(d.guard)
+	scope := Scope{
+		Targets: p.targets(), Hosts: p.hosts, OfProcess: p.ofProcess, Forced: o.Force,
+		LeftOut: append(obstacles, d.leftOut...),
+	}
 	result.Copies, result.Last = d.copies, last
 	result.DrainChange = p.describe(p.items, o.DryRun, func(i item, name *api.InstanceName) {
 		name.Gone, name.Kept = i.absent && o.Until.IsZero(), o.keeps(i)
 	})
 	result.Emptied = p.emptied()
 	if len(p.items) == 0 {
-		result.Holders, result.Obstacles = merge(nil), scope.LeftOut
+		result.Holders = merge(nil).Holders
+		result.Obstacles = scope.LeftOut
 		return result, nil
 	}
 	if o.DryRun {
@@ -113,24 +118,24 @@ func (d *Written) Await(ctx context.Context) (result api.DrainResult, err error)
 
 func (o Options) keeps(i item) bool { return o.Keep && i.drained() }
 
-// writeDrains drains all items but the spares, and returns those. It chooses again if a spare leaves traffic meanwhile.
-func (p *Plan) writeDrains(ctx context.Context, tx *consistency.Tx, o Options) (s spares, err error) {
+// writeDrains drains all items but those that its guard keeps. It chooses again if a spare leaves traffic meanwhile.
+func (p *Plan) writeDrains(ctx context.Context, tx *consistency.Tx, o Options) (g guard, err error) {
 	for {
 		if !o.Force {
-			s = p.chooseSpares(context.WithoutCancel(ctx))
+			g = p.newGuard(context.WithoutCancel(ctx))
 		}
 		if o.DryRun {
-			return s, nil
+			return g, nil
 		}
-		items := slices.DeleteFunc(slices.Clone(p.items), func(i item) bool { return o.keeps(i) || s.has(i) })
+		items := slices.DeleteFunc(slices.Clone(p.items), func(i item) bool { return o.keeps(i) || g.keeps(i) })
 		err = p.write(ctx, items, func(ctx context.Context, i item) error {
 			// An instance that has just gone is not drained, but subscribers may still have it.
-			options := registry.DrainOptions{Until: o.Until, Reason: o.Reason, Spare: s.of(i)}
+			options := registry.DrainOptions{Until: o.Until, Reason: o.Reason, Spare: g.spareOf(i)}
 			_, err := p.drainer.registry.Drain(ctx, tx, i.service, i.key(), options)
 			return err
 		})
 		if !errors.Is(err, registry.ErrNoSpare) {
-			return s, err
+			return g, err
 		}
 	}
 }
@@ -209,7 +214,12 @@ func (p *Plan) emptied() (services []api.ServiceName) {
 
 // redact removes the counts, and the clients of the services that the caller may not read.
 func (p *Plan) redact(h *api.Holders) {
-	h.Acknowledged, h.Holding, h.Polling, h.PollingMore, h.NextPoll, h.Caching = 0, 0, 0, false, time.Time{}, 0
+	h.Acknowledged = 0
+	h.Holding = 0
+	h.Caching = 0
+	h.Polling = 0
+	h.PollingMore = false
+	h.NextPoll = time.Time{}
 	h.Pending = slices.DeleteFunc(h.Pending, func(s api.Subscriber) bool { return !mayRead(p.caller, s.ServiceKey()) })
 	h.Pollers = slices.DeleteFunc(h.Pollers, func(s api.Poller) bool { return !mayRead(p.caller, s.ServiceKey()) })
 }

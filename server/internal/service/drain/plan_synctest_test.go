@@ -43,6 +43,12 @@ func direct() *consistency.Tx {
 
 func (*machine) AbsentInstances(naming.ServiceKey) []registry.AbsentInstance { return nil }
 
+func (*machine) Departed(func(string, int) bool) map[naming.ServiceKey][]naming.InstanceKey {
+	return nil
+}
+
+func (*machine) Service(naming.ServiceKey) (naming.Service, bool) { return naming.Service{}, false }
+
 func (*machine) ServiceInfo(naming.ServiceKey, naming.Filter) *naming.ServiceInfo {
 	return new(naming.ServiceInfo)
 }
@@ -104,7 +110,7 @@ func (r role) Visible() naming.Visibility {
 // plan selects the instances at the address of the machine.
 func (m *machine) plan(d *duo, caller role, s Selection) (*Plan, error) {
 	s.Filter.Addresses = []selection.Address{{IP: "::1", Port: selection.AnyPort}}
-	return New(m, m, d.n1.Waiter).Select(direct(), caller, s)
+	return New(m, m, m, d.n1.Waiter).Select(direct(), caller, s)
 }
 
 func TestDrain_ChangesAndShowsOnlyWhatTheCallerMay(t *testing.T) {
@@ -204,7 +210,7 @@ func TestDrain_DoesNotRevealACopyInAHiddenService(t *testing.T) {
 func TestOtherNamespaces_OnlyThoseThatTheCallerMayRead(t *testing.T) {
 	t.Parallel()
 	m := &machine{services: []string{"db", "web"}}
-	d, s := New(m, m, nil), Selection{Within: naming.ServiceKey{Namespace: "shop"}}
+	d, s := New(m, m, m, nil), Selection{Within: naming.ServiceKey{Namespace: "shop"}}
 	s.Filter.Addresses = []selection.Address{{IP: "::1"}}
 	require.Equal(t, []string{"public"}, d.otherNamespaces(role{reads: m.services}, s))
 	require.Empty(t, d.otherNamespaces(role{writes: m.services}, s))

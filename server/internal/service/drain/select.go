@@ -34,6 +34,8 @@ type Selection struct {
 	Filter   selection.Filter
 	HasPorts bool // each address of the filter has a port
 	Inspects bool // the result would reveal data of instances, so only readable services count
+
+	departed bool // the instances that only the history knows count as absent ones
 }
 
 // Scope returns the data that a selection depends on.
@@ -42,6 +44,13 @@ func (s Selection) Scope() consistency.Scope {
 		return consistency.Everything
 	}
 	return consistency.ServiceScope(s.Within)
+}
+
+func (s Selection) contains(svc naming.ServiceKey) bool {
+	w := s.Within
+	return naming.ServiceKey{
+		Namespace: cmp.Or(w.Namespace, svc.Namespace), Group: cmp.Or(w.Group, svc.Group), Name: cmp.Or(w.Name, svc.Name),
+	} == svc
 }
 
 // hosts returns the hosts that a selection names without a service and a port.
@@ -62,6 +71,11 @@ func (d *Drainer) Select(tx *consistency.Tx, caller Permissions, s Selection) (*
 		return nil, err
 	}
 	p, err := d.findLocal(caller, s)
+	incomplete := err == nil && len(s.Filter.Unmatched(p.instances())) > 0
+	if incomplete || errors.Is(err, ErrNoService) { // a script must be able to replace a process that has crashed
+		s.departed = true
+		p, err = d.findLocal(caller, s)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -88,8 +102,12 @@ func (d *Drainer) find(ctx context.Context, caller Permissions, s Selection) (p 
 
 // findLocal is find by the data of this node.
 func (d *Drainer) findLocal(caller Permissions, s Selection) (*Plan, error) {
+	s = d.withProcesses(s)
 	services, absent := d.candidates(s)
-	p := &Plan{drainer: d, caller: caller, hosts: s.hosts(), whole: s.Within.Name == "", otherNamespaces: d.otherNamespaces(caller, s)}
+	p := &Plan{
+		drainer: d, caller: caller, hosts: s.hosts(), ofProcess: s.Within.Name == "",
+		otherNamespaces: d.otherNamespaces(caller, s),
+	}
 	var refusal error // for a service that the caller may read
 	for _, svc := range services {
 		found, exists := d.instances.Select(svc, s.Filter)
@@ -123,6 +141,9 @@ func (d *Drainer) findLocal(caller Permissions, s Selection) (*Plan, error) {
 // candidates returns the sorted services in which a selection may have instances, and its absent instances.
 func (d *Drainer) candidates(s Selection) ([]naming.ServiceKey, map[naming.ServiceKey][]api.Instance) {
 	absent := d.absentInstances(s.Within, s.Filter)
+	if s.departed {
+		d.addDeparted(absent, s)
+	}
 	services := slices.AppendSeq(d.servicesOf(s), maps.Keys(absent))
 	slices.SortFunc(services, naming.ServiceKey.Compare)
 	return slices.Compact(services), absent
@@ -163,11 +184,8 @@ func (d *Drainer) otherNamespaces(caller Permissions, s Selection) (others []str
 func (d *Drainer) absentInstances(within naming.ServiceKey, f selection.Filter) map[naming.ServiceKey][]api.Instance {
 	found := make(map[naming.ServiceKey][]api.Instance)
 	for _, a := range d.registry.AbsentInstances(within) {
-		i := api.Instance{
-			ServiceName: api.ServiceNameOf(a.Service),
-			Address:     selection.Address{IP: a.Key.IP, Port: a.Key.Port}.String(), IP: a.Key.IP, Port: a.Key.Port, Cluster: a.Key.Cluster,
-			InstanceValues: api.InstanceValues{Metadata: a.Metadata},
-		}
+		i := absentInstance(a.Service, a.Key)
+		i.Metadata = a.Metadata
 		if a.Drained {
 			i.State = api.InstanceDrained
 		}
@@ -181,6 +199,35 @@ func (d *Drainer) absentInstances(within naming.ServiceKey, f selection.Filter) 
 		})
 	}
 	return found
+}
+
+func absentInstance(svc naming.ServiceKey, k naming.InstanceKey) api.Instance {
+	return api.Instance{
+		ServiceName: api.ServiceNameOf(svc),
+		Address:     selection.Address{IP: k.IP, Port: k.Port}.String(), IP: k.IP, Port: k.Port, Cluster: k.Cluster,
+	}
+}
+
+// addDeparted adds the selected instances that the history shows as departed, unless their service has another one at
+// the address.
+func (d *Drainer) addDeparted(absent map[naming.ServiceKey][]api.Instance, s Selection) {
+	at := func(ip string, port int) bool { return s.Filter.MatchesAddress(&naming.Instance{IP: ip, Port: port}) }
+	for svc, keys := range d.history.Departed(at) {
+		if !s.contains(svc) {
+			continue
+		}
+		registered, _ := d.instances.Select(svc, s.Filter)
+		known := make(map[string]bool)
+		for _, i := range slices.Concat(registered, absent[svc]) {
+			known[i.Address] = true
+		}
+		for _, k := range keys {
+			if i := absentInstance(svc, k); !known[i.Address] && s.Filter.Matches(&i) {
+				absent[svc] = append(absent[svc], i)
+				known[i.Address] = true
+			}
+		}
+	}
 }
 
 // noInstanceAt returns the error for an address without an instance.

@@ -1,7 +1,6 @@
 package drain
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -10,11 +9,8 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/internal/problem/message"
-	"rollcall/internal/protocol/traffic"
 	"rollcall/internal/text/hint"
-	"rollcall/naming"
 	"rollcall/server/internal/cluster/confirm"
-	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/request/panics"
 )
 
@@ -40,7 +36,6 @@ type comeback struct {
 	caller    Permissions
 	selection Selection
 	began     time.Time
-	listed    time.Time // since then all nodes have had them in traffic; zero: they have not
 	result    api.UndrainResult
 }
 
@@ -91,7 +86,7 @@ func (c *comeback) round(ctx context.Context) (obstacles []api.Obstacle, err err
 	if len(obstacles) > 0 {
 		return obstacles, nil
 	}
-	return c.awaitTraffic(ctx, plan), nil
+	return c.trafficObstacles(ctx, plan), nil
 }
 
 // leaveOutAbsent removes the instances that are not registered. missing is set if one of them is still drained, or if an
@@ -132,36 +127,19 @@ func (p *Plan) leaveOutSilent(ctx context.Context, since time.Time) (silent []it
 	return silent
 }
 
-// awaitTraffic asks all nodes once whether their subscribers have the instances of a plan in traffic.
-func (c *comeback) awaitTraffic(ctx context.Context, p *Plan) (all []api.Obstacle) {
+// trafficObstacles asks all nodes once whether their subscribers have the instances of a plan in traffic. A client
+// that is lost, or between two nodes, gets them when it returns, and loses no call meanwhile.
+func (c *comeback) trafficObstacles(ctx context.Context, p *Plan) []api.Obstacle {
 	if out := slices.DeleteFunc(slices.Clone(p.items), func(i item) bool { return i.InTraffic }); len(out) > 0 {
-		c.listed = time.Time{}
-		return []api.Obstacle{message.Obstacle(message.New("back.out", "instances", instanceList(out)), "rollcall explain shows why")}
+		text := message.New("back.out", "instances", instanceList(out))
+		return []api.Obstacle{message.Obstacle(text, "rollcall explain shows why")}
 	}
-	q := trafficRequest{Targets: p.targets(), Index: c.drainer.waiter.log.AppliedIndex()}
-	if !c.listed.IsZero() {
-		q.ListedFor = time.Since(c.listed)
+	r := c.drainer.waiter.askOnce(ctx, new(Wait), question{Targets: p.targets(), InTraffic: true})
+	all := unknownObstacle(&r, api.UnknownSilent, "stop.silent", silentFix)
+	if len(r.ListingNodes) > 0 {
+		all = append(all, message.Obstacle(message.New("back.lacking-nodes", "nodes", r.ListingNodes), repeat))
 	}
-	answers, failures := c.drainer.waiter.askTraffic.Gather(ctx, fanout.Timeout, q)
-	var lacking []string
-	pending := 0
-	for _, a := range answers {
-		if pending += a.Value.Pending; a.Value.Lacking {
-			lacking = append(lacking, a.Node)
-		}
-	}
-	switch {
-	case len(failures) > 0:
-		text := message.New("stop.silent", "nodes", fanout.Names(failures), "detail", failures[0].Err.Error())
-		return []api.Obstacle{message.Obstacle(text, "start or remove a node that is down: see rollcall node list")}
-	case len(lacking) > 0:
-		c.listed = time.Time{}
-		return []api.Obstacle{message.Obstacle(message.New("back.lacking-nodes", "nodes", lacking), repeat)}
-	case pending > 0:
-		c.listed = cmp.Or(c.listed, time.Now())
-		return []api.Obstacle{message.Obstacle(message.New("stop.pending", "count", ""), "rollcall subscribers shows them")}
-	}
-	return nil
+	return append(all, pendingObstacles(r.outcome.Pending, c.caller.Visible())...)
 }
 
 // instanceList names the first of the items that the caller may know of.
@@ -173,36 +151,4 @@ func instanceList(items []item) string {
 		}
 	}
 	return shortList(names)
-}
-
-type trafficRequest struct {
-	Targets   []Target      // each names one instance
-	Index     uint64        // of the Raft log, which the node applies before it answers
-	ListedFor time.Duration // any list of this age has them
-}
-
-type trafficAnswer struct {
-	Lacking bool // the node does not list them all in traffic
-	Pending int  // subscribers that may not have them
-}
-
-func (wr *Waiter) localTraffic(ctx context.Context, q trafficRequest) (a trafficAnswer, err error) {
-	if err := wr.log.WaitApplied(ctx, q.Index); err != nil {
-		return a, err
-	}
-	for svc, ts := range byService(q.Targets) {
-		found := 0
-		for _, i := range wr.registry.ServiceInfo(svc, naming.Filter{}).Hosts {
-			if ts.match(i) && traffic.Receives(i) {
-				found++
-			}
-		}
-		a.Lacking = a.Lacking || found < len(ts)
-		for _, p := range wr.engine.Progress(svc, nil) {
-			if !p.Current && !p.Dropped && p.Behind >= q.ListedFor {
-				a.Pending++
-			}
-		}
-	}
-	return a, nil
 }

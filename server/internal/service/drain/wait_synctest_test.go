@@ -16,7 +16,6 @@ import (
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/confirm"
-	"rollcall/server/internal/cluster/fanout"
 )
 
 // duo is a wait at n1 for an instance that the subscribers of both nodes have had.
@@ -50,6 +49,11 @@ func withDuo(t *testing.T, run func(*testing.T, *duo)) {
 
 func db() naming.ServiceKey { return naming.ServiceKey{Namespace: "public", Group: "g", Name: "db"} }
 
+func leaving() Scope { return Scope{Targets: []Target{{Service: db(), IP: "::1"}}} }
+
+// exit is the departure of a client that closes its connection.
+func exit() push.Departure { return push.Departure{Closed: true, ReturnsWithin: 5 * time.Second} }
+
 // subscribe connects a client. All have the same address, and none has acknowledged a list.
 func (d *duo) subscribe(at *replica) *push.Subscriber {
 	d.clients++
@@ -80,11 +84,12 @@ func (d *duo) await(timeout time.Duration) api.Holders {
 	if d.state != "" {
 		require.NoError(d.t, confirm.Decode(d.state, &w))
 	}
-	h := d.n1.Await(d.t.Context(), &w, []Target{{Service: db(), IP: "::1"}}, timeout)
+	r := d.n1.await(d.t.Context(), &w, leaving(), timeout)
+	r.Complete = r.confirmed(false)
 	state, err := confirm.Encode(w)
 	require.NoError(d.t, err)
 	d.state = state
-	return h
+	return r.Holders
 }
 
 func TestAwait_ASubscriberThatItsNodeForgetsStaysPendingUntilItIsBack(t *testing.T) {
@@ -92,7 +97,6 @@ func TestAwait_ASubscriberThatItsNodeForgetsStaysPendingUntilItIsBack(t *testing
 		"restart":             func(d *duo, _ *push.Subscriber) { d.restart() },
 		"removal":             func(d *duo, _ *push.Subscriber) { d.removed = true },
 		"drop between rounds": func(_ *duo, s *push.Subscriber) { s.Close() },
-		"drop during a round": func(_ *duo, s *push.Subscriber) { time.AfterFunc(1500*time.Millisecond, s.Close) },
 		"silence, then restart": func(d *duo, _ *push.Subscriber) {
 			d.n2.down.Store(true)
 			require.Equal(d.t, []api.UnknownNode{{Node: "n2", Reason: api.UnknownSilent, Text: "refused"}}, d.await(time.Second).UnknownNodes)
@@ -103,9 +107,11 @@ func TestAwait_ASubscriberThatItsNodeForgetsStaysPendingUntilItIsBack(t *testing
 			withDuo(t, func(t *testing.T, d *duo) {
 				frozen, twin := d.subscribe(d.n2), d.subscribe(d.n2)
 				d.confirm(twin)
+				time.Sleep(time.Minute)
 				require.Equal(t, 1, d.await(0).Holding)
 				lose(d, frozen)
 				twin.Close()
+				time.Sleep(time.Second)
 				d.confirm(d.subscribe(d.n1))
 				h := d.await(time.Minute)
 				require.False(t, h.Complete, "the twin that is back does not stand in")
@@ -138,9 +144,9 @@ func TestAwait_ASubscriberThatLeftJustBeforeGetsTheTimeToReconnect(t *testing.T)
 	for name, returns := range map[string]bool{"it returns": true, "it has stopped": false} {
 		t.Run(name, func(t *testing.T) {
 			withDuo(t, func(t *testing.T, d *duo) {
-				d.subscribe(d.n2).Close()
+				d.subscribe(d.n2).Leave(exit())
 				time.Sleep(time.Second)
-				require.Empty(t, New(nil, nil, d.n1.Waiter).audiences(t.Context(), []Target{{Service: db(), IP: "::1"}}))
+				require.Empty(t, New(nil, nil, nil, d.n1.Waiter).callerGroups(t.Context(), []naming.ServiceKey{db()}))
 				require.False(t, d.await(3*time.Second).Complete)
 				if returns {
 					d.subscribe(d.n1)
@@ -167,6 +173,7 @@ func TestAwait_ASubscriberThatLeavesAPartitionedNodeIsPending(t *testing.T) {
 		"before the first answer": func(d *duo) { d.partition(d.subscribe(d.n2).Close) },
 		"beside a twin": func(d *duo) {
 			d.confirm(d.subscribe(d.n1))
+			time.Sleep(time.Second)
 			d.partition(d.subscribe(d.n2).Close)
 		},
 		"already pending": func(d *duo) {
@@ -194,42 +201,56 @@ func TestAwait_ASubscriberThatLeavesAPartitionedNodeIsPending(t *testing.T) {
 
 func TestAwait_ASubscriberCanReturnDuringThePartition(t *testing.T) {
 	withDuo(t, func(t *testing.T, d *duo) {
-		d.subscribe(d.n2).Close() // it was offline before the wait
 		s := d.subscribe(d.n2)
 		d.partition(func() {
 			s.Close()
 			d.subscribe(d.n2).Close()
+			time.Sleep(time.Millisecond)
 			s = d.subscribe(d.n1)
 			d.answer(s)
 		})
 		require.Equal(t, 1, d.await(time.Second).Holding, "it may not have stored the answer")
 		d.confirm(s)
-		require.True(t, d.await(confirm.ReconnectTime).Complete)
+		require.True(t, d.await(0).Complete)
 	})
 }
 
 func TestAwait_ASubscriberThatLeftAPausedNodeBeforeTheWaitCountsOnce(t *testing.T) {
 	withDuo(t, func(t *testing.T, d *duo) {
 		old := d.subscribe(d.n2)
+		paused := time.Now()
+		time.Sleep(10 * time.Second)
 		d.confirm(d.subscribe(d.n1))
 		d.partition(func() {
 			d.n2.resumedAt = time.Now()
-			old.Close()
+			old.Leave(push.Departure{Heard: paused})
 		})
 		require.True(t, d.await(time.Minute).Complete)
 	})
 }
 
-func TestAwait_ANodeThatHasForgottenWhoLeftIsUnknown(t *testing.T) {
-	withDuo(t, func(t *testing.T, d *duo) {
-		d.partition(d.subscribe(d.n2).Close)
-		time.Sleep(time.Hour)
-		h := d.await(time.Second)
-		require.False(t, h.Complete)
-		require.Contains(t, h.UnknownNodes[0].Text, "start a new wait")
-		d.state = ""
-		require.True(t, d.await(0).Complete)
-	})
+func TestAwait_ALostSubscriberDelaysOnlyAnUnforcedDrain(t *testing.T) {
+	for name, c := range map[string]struct {
+		forced, plusLost, allows bool
+		took                     time.Duration
+	}{
+		"default timeout": {plusLost: true, allows: true, took: 3 * time.Minute},
+		"chosen timeout":  {took: time.Minute},
+		"forced":          {forced: true, allows: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withDuo(t, func(t *testing.T, d *duo) {
+				d.subscribe(d.n2).Close()
+				m, began, scope := new(machine), time.Now(), leaving()
+				scope.Forced = c.forced
+				limits := Limits{Timeout: time.Minute, PlusLost: c.plusLost}
+				h := New(m, m, m, d.n1.Waiter).Continue(t.Context(), &Wait{Drain: &scope}, naming.AllVisible(), limits)
+				require.Equal(t, c.allows, h.Allows())
+				require.Equal(t, c.plusLost, h.SafeToStop)
+				require.InDelta(t, c.took, time.Since(began), float64(time.Second))
+			})
+		})
+	}
 }
 
 func TestAwait_AnArrivingSubscriberCountsOnlyIfItPrecedesTheWait(t *testing.T) {
@@ -281,10 +302,9 @@ func TestAwait_GivesTheClientsOfANodeTheTimeToReconnect(t *testing.T) {
 		lose func(*duo)
 		want time.Duration
 	}{
-		"restarted":             {(*duo).restart, 15 * time.Second},
-		"stopped":               {func(d *duo) { d.n1.transit.Stopped("n2", true); d.removed = true }, 15 * time.Second},
-		"been paused":           {func(d *duo) { d.n2.resumedAt = time.Now() }, 5 * time.Second},
-		"asked clients to move": {func(d *duo) { d.n2.movedAt = time.Now() }, 5 * time.Second},
+		"restarted":   {(*duo).restart, 15 * time.Second},
+		"stopped":     {func(d *duo) { d.n1.transit.Stopped("n2", true); d.removed = true }, 15 * time.Second},
+		"been paused": {func(d *duo) { d.n2.resumedAt = time.Now() }, 5 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withDuo(t, func(t *testing.T, d *duo) {
@@ -294,7 +314,6 @@ func TestAwait_GivesTheClientsOfANodeTheTimeToReconnect(t *testing.T) {
 				require.False(t, h.Complete)
 				require.Len(t, h.UnknownNodes, 1)
 				require.Contains(t, h.UnknownNodes[0].Text, "node n2 has "+name)
-				d.n2.movedAt = time.Now() // the wait knows the clients that move from now on
 				require.True(t, d.await(time.Minute).Complete)
 				require.InDelta(t, c.want, time.Since(began), float64(time.Second/4))
 			})
@@ -319,7 +338,7 @@ func TestAwait_AShutdownBlamesNoOtherNode(t *testing.T) {
 		d.subscribe(d.n2)
 		ctx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(1500*time.Millisecond, cancel)
-		h := d.n1.Await(ctx, new(Wait), []Target{{Service: db(), IP: "::1"}}, time.Minute)
+		h := d.n1.await(ctx, new(Wait), leaving(), time.Minute)
 		require.Equal(t, 1, h.Holding)
 		require.Equal(t, []api.UnknownNode{confirm.Interrupted("n1")}, h.UnknownNodes)
 	})
@@ -348,21 +367,4 @@ func TestAwait_EndsWithTheReportOfALink(t *testing.T) {
 		require.True(t, h.ViaLink)
 		require.Zero(t, time.Since(began))
 	})
-}
-
-func TestWait_AUDPSubscriberOfSeveralNodesConfirmsAtOne(t *testing.T) {
-	s := api.Subscriber{Caller: api.Caller{Node: "n1", Client: "127.0.0.1:5000", Transport: api.TransportUDP}}
-	absent := holdersAnswer{Status: confirm.Status{Run: 1}}
-	confirmed := absent
-	confirmed.Connected = map[confirm.Identity]int{clientIdentity(s): 1}
-	holding := confirmed
-	holding.Holding, holding.Pending = 1, []api.Subscriber{s}
-
-	var w Wait
-	complete := func(n1, n2 holdersAnswer) bool {
-		return w.observe([]fanout.Answer[holdersAnswer]{{Node: "n1", Value: n1}, {Node: "n2", Value: n2}}, nil).Complete
-	}
-	require.False(t, complete(holding, confirmed))
-	require.False(t, complete(absent, absent))
-	require.True(t, complete(absent, confirmed))
 }

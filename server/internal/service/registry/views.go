@@ -2,10 +2,12 @@ package registry
 
 import (
 	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"rollcall/internal/protocol/quirks"
 	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 )
@@ -118,6 +120,7 @@ func (vs *views) look(v *view, k naming.ServiceKey, f naming.Filter, age time.Du
 	}
 	if info == nil {
 		info = f.View(&v.service)
+		info.Hosts = slices.DeleteFunc(info.Hosts, func(i *naming.Instance) bool { return quirks.HiddenFromDubbo(k, i) })
 		info.CacheMs = vs.cacheMs.Load()
 		if former := v.former[f]; former != nil && former.SameContent(info) {
 			info = former

@@ -82,11 +82,11 @@ and asks first, and needs --yes in a script. It refuses to remove anything on a 
 	return c
 }
 
-func (a *applyCommand) check(c *cobra.Command, args []string) error {
+func (a *applyCommand) check(c *cobra.Command, _ []string) error {
 	if empty := a.emptyScope(c); a.query.Prune && empty != "" {
 		return fmt.Errorf("nothing was changed: %s is empty, so it is unclear what --prune should remove. Give it a value, or leave it out", empty)
 	}
-	return a.wait.check(c, args)
+	return nil
 }
 
 func (a *applyCommand) run(c *cobra.Command, cl *admin.Client, args []string) (err error) {

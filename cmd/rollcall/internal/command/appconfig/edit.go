@@ -39,7 +39,6 @@ If your edit cannot be published, its file is kept, and the error shows how to p
 		Example: `  rollcall appconfig edit shop.yaml --note 'raise the pool' --wait
   VISUAL='code --wait' rollcall appconfig edit shop.yaml -n test`,
 		Options: cli.Output,
-		Check:   e.wait.check,
 		Call:    checkingNamespace(t, e.run),
 	})
 	e.noteFlags(c)

@@ -74,7 +74,6 @@ func newGrayEnd(t *cli.Tool, verb, done, short string, end endRelease) *cobra.Co
 		Short:   short,
 		Long:    short + ". NAME may be left out if the configuration has one release.",
 		Example: "  rollcall appconfig gray " + verb + " shop.yaml\n  rollcall appconfig gray " + verb + " shop.yaml tag_blue --wait",
-		Check:   wait.check,
 		Call: checkingNamespace(t, func(c *cobra.Command, cl *admin.Client, args []string) error {
 			k, name := namedRelease(t, args)
 			return changeRelease(c, cl, k, done, wait, func() (api.ConfigReleaseChanged, error) {

@@ -50,9 +50,6 @@ it shows their change, and publishes nothing until you confirm with --discard.`,
 			}
 			change.Rule = api.ConfigRule{Addresses: strings.Join(addresses, ","), Tag: strings.Join(tags, ""), Labels: strings.Join(labels, ",")}
 			change.DataKey = cli.ChangedFlag(c, "data-key", dataKey)
-			if err := wait.check(c, args); err != nil {
-				return err
-			}
 			change.Content, err = readContent(c, args[1:])
 			return err
 		},

@@ -58,7 +58,7 @@ func (l *listenersCommand) check(c *cobra.Command, args []string) error {
 	case waits && (l.address != "" || c.Flags().Changed("watch")):
 		return cli.Usagef("--wait works with neither --address nor --watch")
 	}
-	return l.wait.check(c, args)
+	return nil
 }
 
 func (l *listenersCommand) run(c *cobra.Command, cl *admin.Client, args []string) error {

@@ -44,11 +44,11 @@ You can approve your own proposal only with --emergency. The history, the audit 
 	return c
 }
 
-func (a *approveCommand) check(c *cobra.Command, args []string) error {
+func (a *approveCommand) check(c *cobra.Command, _ []string) error {
 	if c.Flags().Changed("emergency") && strings.TrimSpace(a.approval.Emergency) == "" {
 		return cli.Usagef("--emergency is empty: give the reason why no second person can approve")
 	}
-	return a.wait.check(c, args)
+	return nil
 }
 
 func (a *approveCommand) run(c *cobra.Command, cl *admin.Client, args []string) error {

@@ -41,7 +41,6 @@ The command changes nothing and fails if somebody else publishes in the meantime
 		Example: `  rollcall appconfig rollback shop.yaml --wait
   rollcall appconfig rollback shop.yaml --to 12 -n test --note 'pool too large'`,
 		Options: cli.Output,
-		Check:   r.wait.check,
 		Call:    checkingNamespace(t, r.run),
 	})
 	r.flags(c)

@@ -94,7 +94,7 @@ func (p *setCommand) check(c *cobra.Command, args []string) error {
 	case p.keepContent && attribute.Given(&p.change) == attribute.Values{}:
 		return cli.Usagef("--keep-content alone changes nothing: add %s or %s", strings.Join(flags[:last], ", "), flags[last])
 	}
-	return p.wait.check(c, args)
+	return nil
 }
 
 func (p *setCommand) run(c *cobra.Command, cl *admin.Client, args []string) error {

@@ -68,7 +68,7 @@ func (u *undoCommand) check(c *cobra.Command, args []string) error {
 	if len(args) == 1 && args[0] == "" {
 		return cli.Usagef("BATCH is empty: rollcall appconfig undo lists the batches")
 	}
-	return u.wait.check(c, args)
+	return nil
 }
 
 func (u *undoCommand) run(c *cobra.Command, cl *admin.Client, args []string) error {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -12,7 +11,6 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
-	"rollcall/internal/endpoint"
 	"rollcall/internal/system/pause"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
@@ -20,8 +18,7 @@ import (
 
 const (
 	defaultWait    = 30 * time.Second
-	longestWait    = 10 * time.Minute // below api.MaxListenerLookback
-	namedListeners = 20               // in the error of a wait
+	namedListeners = 20 // in the error of a wait
 	// waitStep is how long one request of a wait blocks. The progress is shown, and a node that fails is
 	// replaced, between two of them.
 	waitStep = time.Second
@@ -32,7 +29,6 @@ const (
 type listenerWait struct {
 	tool  *cli.Tool
 	limit *time.Duration
-	began time.Time
 	known map[api.ConfigName]int64 // the newest change before the command's own
 }
 
@@ -42,15 +38,6 @@ func newListenerWait(t *cli.Tool) *listenerWait {
 
 func (w *listenerWait) addFlag(c *cobra.Command) {
 	w.limit = cli.WaitFlagUntil(c, defaultWait, "every listener on every node has the content that it should have")
-}
-
-// check is the Check of a [cli.Spec]: it refuses a limit that is too long.
-func (w *listenerWait) check(*cobra.Command, []string) error {
-	if *w.limit > longestWait {
-		return cli.Usagef("--wait is %s: the limit is %s, because nodes forget the listeners that have left",
-			cli.ShortDuration(*w.limit), cli.ShortDuration(longestWait))
-	}
-	return nil
 }
 
 // begin fails if the wait cannot work, so that the change is not made in vain.
@@ -71,7 +58,6 @@ func (w *listenerWait) begin(c *cobra.Command, cl *admin.Client, keys ...naming.
 			w.known[item.ConfigName] = item.Number
 		}
 	}
-	w.began = time.Now()
 	return nil
 }
 
@@ -96,13 +82,14 @@ func (w *listenerWait) end(c *cobra.Command, cl *admin.Client, versions ...api.C
 
 // await returns nil when the server has found that all listeners have confirmed the versions. It asks at least once.
 func (w *listenerWait) await(c *cobra.Command, cl *admin.Client, versions ...api.ConfigVersion) error {
-	deadline, request := time.Now().Add(*w.limit), api.ConfigWait{Configs: slices.Clone(versions)}
+	began := time.Now()
+	deadline := cli.NewDeadline(c)
+	request := api.ConfigWait{Configs: slices.Clone(versions)}
 	var failures []error
 	var last api.ConfigProgress // with the items that are pending
 	var shown string
 	var confirmed []api.ConfigDelivery
 	for len(request.Configs) > 0 {
-		request.SinceMs = time.Since(w.began).Milliseconds()
 		p, err := cl.WaitForListeners(c.Context(), request)
 		refusal, refused := errors.AsType[*api.Error](err)
 		var text string
@@ -115,28 +102,27 @@ func (w *listenerWait) await(c *cobra.Command, cl *admin.Client, versions ...api
 			text, cl = err.Error(), w.tool.Reselect(c.Context(), cl)
 			pause.For(c.Context(), cli.PollInterval)
 		default:
+			deadline.AllowForLost(p.LostMs)
 			done, ended := w.record(c, &request, &p)
 			confirmed, failures, last, text = append(confirmed, done...), append(failures, ended...), p, pendingSummary(&p)
 		}
 		switch {
 		case len(request.Configs) == 0:
-		case time.Now().After(deadline):
+		case deadline.Left() == 0:
+			waited := max(*w.limit, time.Since(began).Truncate(time.Minute/2))
 			unconfirmed := fmt.Errorf("%s not confirmed after %s: %s%s",
-				subjectOf(request.Configs), cli.ShortDuration(*w.limit), text, pendingLines(last.Items...))
+				subjectOf(request.Configs), cli.ShortDuration(waited), text, pendingLines(last.Items...))
 			return errors.Join(append(failures, unconfirmed)...)
 		case text != shown && request.Timeout != "":
 			shown = text
 			w.tool.Progress(c, "waiting: %s", text)
 		}
-		request.Timeout = min(max(0, time.Until(deadline)), waitStep).String()
+		request.Timeout = min(deadline.Left(), waitStep).String()
 	}
 	if len(failures) > 0 {
 		return errors.Join(failures...)
 	}
 	printConfirmed(c.ErrOrStderr(), confirmed)
-	for _, v := range versions {
-		warnOfDeparted(c, cl, v.ConfigName)
-	}
 	return nil
 }
 
@@ -181,28 +167,4 @@ func (w *listenerWait) record(c *cobra.Command, next *api.ConfigWait, p *api.Con
 		}
 	}
 	return done, failures
-}
-
-// warnOfDeparted names the listeners that had left before the wait began, and that it has therefore not
-// waited for. They may be frozen, or have ended for good.
-func warnOfDeparted(c *cobra.Command, cl *admin.Client, name api.ConfigName) {
-	q := api.ConfigListenersQuery{
-		ConfigName: name, Pending: true, SinceMs: api.MaxListenerLookback.Milliseconds(), Page: api.Page{Size: namedListeners},
-	}
-	list, err := cl.Call(c.Context(), endpoint.ListListeners, q, nil)
-	if err != nil {
-		cli.Printf(c.ErrOrStderr(), "warning: the listeners that have left %s cannot be read: %v\n", name.DataID, err)
-		return
-	}
-	list.Items = slices.DeleteFunc(list.Items, func(l api.ConfigListener) bool {
-		return l.State != api.ListenerAway && l.State != api.ListenerDisconnected
-	})
-	if len(list.Items) > 0 {
-		cli.Printf(c.ErrOrStderr(), "warning: %s has listeners that left without confirming in the last %s, "+
-			"and are not back (at most %d are named):",
-			name.DataID, cli.ShortDuration(api.MaxListenerLookback), namedListeners)
-		for line := range strings.SplitSeq(pendingLines(api.ConfigDelivery{Listeners: list.Items}), "\n") {
-			cli.Printf(c.ErrOrStderr(), "%s\n", line)
-		}
-	}
 }

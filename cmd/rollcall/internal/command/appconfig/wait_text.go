@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
@@ -76,6 +77,10 @@ func pendingSummary(p *api.ConfigProgress) string {
 	if pending > 0 {
 		parts = append(parts, fmt.Sprintf("%d of %d listeners have not confirmed", pending, pending+current))
 	}
+	if p.LostMs > 0 { // whole minutes, because each new text is printed
+		left := (time.Duration(p.LostMs)*time.Millisecond + time.Minute - 1).Truncate(time.Minute)
+		parts = append(parts, "those that have left may return for up to "+cli.ShortDuration(left))
+	}
 	var silent []string
 	for _, n := range p.UnknownNodes {
 		if n.Reason == api.UnknownSilent {
@@ -112,6 +117,9 @@ func pendingLines(items ...api.ConfigDelivery) string {
 		for _, l := range shown {
 			client := strings.Join(strings.Fields(l.Transport+" "+l.Agent+" "+l.App), " ")
 			cli.Printf(&text, "\n  %s%s at node %s (%s), %s: %s", prefix, l.Address, l.Node, client, l.State, reasons[l.State])
+			if l.LostMs > 0 {
+				cli.Printf(&text, "; pending for %s, unless it returns", cli.Remaining(l.LostMs))
+			}
 		}
 		if item.Pending > len(shown) {
 			cut = item.ConfigKey()

@@ -35,8 +35,8 @@ func newNodeDrain(t *cli.Tool) *cobra.Command {
 		Short: "Move the clients of a node to other nodes",
 		Long: `Move the clients of a node to other nodes. Until it is undrained or restarted, the node is not
 ready, but serves each client until its SDK can move safely: up to 70s after it has connected.
---wait returns when the node is safe to stop: its gRPC clients have left, and the other nodes keep
-a quorum without it.` + whichNode,
+The command returns when the node is safe to stop: its gRPC clients have left, and the other nodes
+keep a quorum without it.` + whichNode,
 		Example: "  rollcall node drain n2\n  rollcall node drain --server n2:8848 --wait 2m",
 	}, func(c *cobra.Command, cl *admin.Client) (string, error) {
 		if err := cl.Drain(c.Context(), true); err != nil || *wait == 0 {
@@ -54,7 +54,7 @@ a quorum without it.` + whichNode,
 			return nodeObstacles(n, lastSeen), nil
 		})
 	})
-	wait = cli.TerminalWaitFlag(c, 2*time.Minute)
+	wait = cli.DefaultWaitFlag(c, 2*time.Minute, "the node is safe to stop")
 	return c
 }
 
@@ -112,8 +112,8 @@ func newNodeLeave(t *cli.Tool) *cobra.Command {
 		Short: "Remove a live node from the cluster permanently",
 		Long: `Remove a node from the cluster permanently: it moves its clients to other nodes, leaves Raft,
 and exits. First disable its automatic restart. Its data directory remains; a node that is started
-with it joins the cluster again. --wait returns when the other nodes no longer count it.` + whichNode,
-		Example: "  rollcall node leave n2\n  rollcall node leave --server n2:8848 --wait --yes",
+with it joins the cluster again. The command returns when the other nodes no longer count it.` + whichNode,
+		Example: "  rollcall node leave n2\n  rollcall node leave --server n2:8848 --yes",
 		Options: cli.Yes,
 	}, func(c *cobra.Command, cl *admin.Client) (string, error) {
 		if err := t.ConfirmOnTerminal(c, "This stops the node at "+t.Server+" and removes it from the cluster"); err != nil {
@@ -139,7 +139,7 @@ with it joins the cluster again. --wait returns when the other nodes no longer c
 		}
 		return "left the cluster", t.Await(c, *wait, pendingLeave(witnesses, leaver.Name))
 	})
-	wait = cli.TerminalWaitFlag(c, 2*time.Minute)
+	wait = cli.DefaultWaitFlag(c, 2*time.Minute, "the node has left")
 	return c
 }
 

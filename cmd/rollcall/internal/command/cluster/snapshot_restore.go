@@ -31,12 +31,12 @@ and the snapshot may come from another cluster. Data that is not in the snapshot
 deleted; --dry-run lists the changes first. The nodes save a backup before the restore, with
 which you can undo it. A snapshot of this cluster leaves users, roles, tokens and keys as
 they are; any other snapshot replaces them. Subscribers are notified of all changes.
-The name - is standard input. --wait returns when every live node has the data.
+The name - is standard input. The command returns when every live node has the data.
 
 A snapshot that is encrypted with another secret than that of the cluster is refused before any
 change. --secret-file decrypts it, and the cluster encrypts the data with its own secret.`,
 		Example: `  rollcall snapshot restore monday.snap --dry-run
-  rollcall snapshot restore monday.snap --wait --yes`,
+  rollcall snapshot restore monday.snap --yes`,
 		Options: cli.Yes,
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			secrets, err := secretOfBackup(c, secretFile)
@@ -77,13 +77,14 @@ change. --secret-file decrypts it, and the cluster encrypts the data with its ow
 				return fmt.Errorf("the snapshot is restored, but has not reached %s, where the previous users may keep their access until then: "+
 					"repair or stop those nodes, and run `rollcall status --wait`", strings.Join(done.Lacking, ", "))
 			}
-			if err != nil || done.DryRun || *wait == 0 {
+			// A restore that replaces the users has already waited for all nodes, and may have ended the caller's access.
+			if err != nil || done.DryRun || *wait == 0 || !done.KeepsAccess {
 				return err
 			}
 			return t.Await(c, *wait, pendingRestore(cl))
 		},
 	})
-	wait = cli.TerminalWaitFlag(c, time.Minute)
+	wait = cli.DefaultWaitFlag(c, time.Minute, "every live node has the data")
 	c.Flags().BoolVar(&options.DryRun, "dry-run", false, "verify the snapshot, try the secrets, and show the changes without making them")
 	cli.StringFlag(c.Flags(), input.Path, &secretFile, "secret-file", "",
 		"file with the secret that the cluster had when the snapshot was saved")
@@ -157,8 +158,9 @@ func pendingRestore(cl *admin.Client) func(context.Context) (string, error) {
 	renewed := time.Now().Add(3 * compareInterval) // until then, the states of other nodes may be from before
 	return func(ctx context.Context) (string, error) {
 		nodes, err := cl.Nodes(ctx)
-		if err != nil { // the snapshot of another cluster has replaced the users too
-			return "", fmt.Errorf("the snapshot is restored and on its way to all nodes, but %w: %w", cli.ErrUnverifiable, err)
+		if err != nil {
+			return "", fmt.Errorf("the snapshot is restored and on its way to all nodes, but their state cannot be read: %w",
+				err)
 		}
 		early := len(nodes) > 1 && time.Now().Before(renewed)
 		if index == 0 || early {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,31 +29,26 @@ func newDrain(t *cli.Tool) *cobra.Command {
 		Name:  "drain",
 		Args:  drainArgs(t),
 		Short: "Take instances out of traffic, and wait until no caller uses them",
-		Long: `Take instances out of all lists, and wait until no caller uses them: every subscriber has acknowledged the new
-list, and the caches that the nodes have detected have expired. For Spring Cloud callers that takes 40s. The last
-line says whether the process is safe to stop.
+		Long: `Take instances out of all lists, and wait until their processes are safe to stop: every caller has acknowledged
+the new list, and its caches have expired. For Java callers that takes 40s. A caller that was lost is waited for until it
+returns, for up to 3m.
 
-Without SERVICE it drains all services of the address, in all namespaces unless --namespace, ROLLCALL_NAMESPACE
-or the context selects one. Without PORT it drains all ports.
+Without SERVICE it drains all services of the process, also at its other ports, in all namespaces unless --namespace,
+ROLLCALL_NAMESPACE or the context selects one. Without PORT it drains all ports.
 
 A drain ends with undrain, a deregistration, or a restart of the process. With --for it ends at that time at the latest.
 
-The last instance of a service with callers stays in traffic unless you add --force. The other selected instances
-are drained, and the exit status is 4.
+An instance stays in traffic if its callers would have no working one left, or would get failing ones through the
+protection threshold. --force drains it anyway, and does not wait for lost callers.
 
 A copy that rollcall link has made cannot be drained here: drain or disable the instance where it is registered.
-The other selected instances are drained, and the exit status is 1. If a link subscribes to the service, the drain
-waits until its copy has left the other registry. The callers there are not asked; --settle gives them time.
 
-The exit status is also 1 if a subscriber may still have an instance, if callers have no other one and you have not
-added --force, or if you have named no SERVICE and the address still gets calls. The instances are drained then too.`,
+The exit status is 0 if the processes are safe to stop, 1 if a caller may still have an instance or a copy was left out,
+and 4 if waiting does not help, as when the process serves another service. What was drained stays drained.`,
 		Example: `  rollcall instance drain 10.0.0.7:8080
   rollcall instance drain orders 10.0.0.7:8080 --for 1h --reason "heap dump"
   rollcall instance drain orders --selector zone=b --dry-run`,
 		Check: func(c *cobra.Command, args []string) (err error) {
-			if !c.Flags().Changed("wait") {
-				*wait = api.DefaultDrainWait
-			}
 			err = errors.Join(naming.CheckReason(q.Reason), checkDrainTime("wait", *wait), checkDrainTime("settle", settle),
 				cli.CheckWaitUnit(c, args))
 			if err != nil {
@@ -71,23 +67,25 @@ added --force, or if you have named no SERVICE and the address still gets calls.
 			return err
 		},
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
-			result, err := newWaiter(t, c, cl, *wait).drain(q)
+			result, err := newWaiter(t, c, cl).drain(q)
 			if err != nil {
 				return drainError(c, args, err)
 			}
-			if err := t.PrintList(c, result, drainedAddresses(result.DrainChange), func(w io.Writer) { writeDrain(w, result) }); err != nil {
+			waited := !result.DryRun && (*wait > 0 || settle > 0)
+			write := func(w io.Writer) { writeDrain(w, result, waited) }
+			if err := t.PrintList(c, result, drainedAddresses(result.DrainChange), write); err != nil {
 				return err
 			}
 			warnOfLeftOut(c.ErrOrStderr(), result.DrainChange)
-			return drainOutcome(result, *wait > 0 && !result.DryRun)
+			return drainOutcome(result, waited)
 		},
 	})
 	selector.SelectFlags(c)
-	wait = cli.WaitFlag(c, api.DefaultDrainWait)
-	c.Flags().Lookup("wait").Usage = "wait for subscribers at most this long, plus their caches; up to 5m (default 1m30s); --wait=0 returns at once"
+	wait = cli.DefaultWaitFlag(c, api.DefaultDrainWait, "the callers have the new list, plus their caches")
 	c.Flags().DurationVar(&lasts, "for", 0, "keep the drain for this time, also while the instance is absent")
-	c.Flags().DurationVar(&settle, "settle", 0, "allow this time for the caches of callers, instead of the time that the nodes have detected")
-	c.Flags().BoolVar(&q.Force, "force", false, "drain the last instance of a service with callers too")
+	c.Flags().DurationVar(&settle, "settle", 0,
+		"allow this time for the caches of callers, instead of the time that the nodes assume")
+	c.Flags().BoolVar(&q.Force, "force", false, "also drain instances that callers need, and do not wait for lost callers")
 	c.Flags().StringVar(&q.Reason, "reason", "", "why the instances are drained; lists and events show it")
 	return c
 }
@@ -163,21 +161,32 @@ func printDrainChange(w io.Writer, verb string, change api.DrainChange) {
 	}
 }
 
-func writeDrain(w io.Writer, r api.DrainResult) {
+func writeDrain(w io.Writer, r api.DrainResult, waited bool) {
 	printDrainChange(w, "drain", r.DrainChange)
 	for _, i := range r.Copies {
 		cli.Printf(w, "left out %s %s: it is a copy from %s\n", hint.ServiceText(i.ServiceKey()), i.Address, cmp.Or(i.CopiedFrom, "another registry"))
 	}
-	for _, i := range r.Last {
-		cli.Printf(w, "left out %s %s: it is the last instance in traffic\n", hint.ServiceText(i.ServiceKey()), i.Address)
+	why := "it is the last instance in traffic"
+	if r.Has(api.ObstacleThreshold) {
+		why = "its callers need it"
 	}
-	if r.DryRun || r.Instances == 0 && !r.Redacted {
+	for _, i := range r.Last {
+		cli.Printf(w, "left out %s %s: %s\n", hint.ServiceText(i.ServiceKey()), i.Address, why)
+	}
+	nothingDrained := r.Instances == 0 && !r.Redacted
+	if !waited || nothingDrained {
 		return
 	}
+	if len(r.OtherPorts) > 0 {
+		cli.Printf(w, "not drained, because other clients have registered them: %s\n", firstOf(r.OtherPorts))
+	}
 	writeSubscribers(w, r)
-	if r.SafeToStop {
+	switch {
+	case r.SafeToStop:
 		cli.Printf(w, "safe to stop\n")
-	} else if len(r.Obstacles) > 0 {
+	case r.Allows():
+		cli.Printf(w, "accepted by --force: %s\n", cli.ObstacleText(r.Obstacles))
+	default:
 		cli.Printf(w, "do not stop yet: %s\n", cli.ObstacleText(r.Obstacles))
 	}
 	if len(r.Pending) > 0 {
@@ -199,9 +208,15 @@ func writeSubscribers(w io.Writer, r api.DrainResult) {
 		line += fmt.Sprintf(": %d of %d subscribers%s have acknowledged", r.Acknowledged, r.Acknowledged+r.Holding, known)
 	}
 	cli.Printf(w, "%s\n", line)
-	if r.Complete && r.ViaLink {
-		cli.Printf(w, "callers at the other side of a link were not asked; --settle gives them time\n")
+}
+
+// firstOf lists the first of some addresses.
+func firstOf(addresses []string) string {
+	const shown = 5
+	if more := len(addresses) - shown; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(addresses[:shown], ", "), more)
 	}
+	return strings.Join(addresses, ", ")
 }
 
 func pendingTable() cli.Table[api.Subscriber] {
@@ -219,7 +234,7 @@ func pendingTable() cli.Table[api.Subscriber] {
 			}
 			switch {
 			case s.Disconnected:
-				last += ", disconnected"
+				last += ", disconnected, pending for " + cli.Remaining(s.LostMs)
 			case s.Denied:
 				last += ", denied"
 			}
@@ -238,17 +253,22 @@ func warnOfLeftOut(w io.Writer, change api.DrainChange) {
 	}
 }
 
-// drainOutcome returns an error unless a drain has done all that was asked.
+// drainOutcome returns an error unless the processes are safe to stop. Without a wait, it is enough that all selected
+// instances are drained.
 func drainOutcome(r api.DrainResult, waited bool) error {
+	obstacles := slices.DeleteFunc(slices.Clone(r.Obstacles), func(o api.Obstacle) bool { return o.Accepted })
+	keptInTraffic := r.Has(api.ObstacleLastInstance) || r.Has(api.ObstacleThreshold)
+	leftCopies := r.Has(api.ObstacleCopies)
 	switch {
-	case r.Has(api.ObstacleLastInstance): // it is the first obstacle
-		return fmt.Errorf("%w: %s; %s", cli.ErrLastInstance, cli.ObstacleText(r.Obstacles[:1]), r.Obstacles[0].Fix)
-	case r.Complete || !waited && len(r.Copies) == 0:
+	case keptInTraffic: // it is the first obstacle
+		return fmt.Errorf("%w: %s; %s", cli.ErrUnsafe, cli.ObstacleText(obstacles[:1]), obstacles[0].Fix)
+	case leftCopies:
+		return fmt.Errorf("%s; %s", cli.ObstacleText(obstacles[:1]), obstacles[0].Fix)
+	case !waited || r.Allows():
 		return nil
-	case r.DryRun:
-		return fmt.Errorf("copies cannot be drained here (%d); drain or disable those instances where they are registered", len(r.Copies))
-	case len(r.Obstacles) == 0:
-		return errors.New("drained, but callers may still send requests; repeat the command to wait again")
+	case r.Waits():
+		return fmt.Errorf("drained, but callers may still send requests: %s; %s", cli.ObstacleText(obstacles),
+			obstacles[0].Fix)
 	}
-	return fmt.Errorf("drained, but callers may still send requests: %s; %s", cli.ObstacleText(r.Obstacles), r.Obstacles[0].Fix)
+	return fmt.Errorf("drained, but %w: %s; %s", cli.ErrUnsafe, cli.ObstacleText(obstacles), obstacles[0].Fix)
 }

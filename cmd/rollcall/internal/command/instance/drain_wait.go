@@ -14,6 +14,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
 	"rollcall/internal/system/pause"
+	"rollcall/internal/text/printable"
 )
 
 // waitStep is how long one request of a wait blocks. Between two of them, the progress is shown, and a node that has
@@ -25,16 +26,15 @@ type waiter struct {
 	tool     *cli.Tool
 	command  *cobra.Command
 	client   *admin.Client
-	deadline time.Time
-	reached  bool   // a node has answered
-	shown    string // the codes of the obstacles that were shown last
+	deadline *cli.Deadline
+	reached  bool     // a node has answered
+	shown    string   // the codes of the obstacles that were shown last
+	lost     []string // the lost subscribers that were named
 }
 
-func newWaiter(t *cli.Tool, c *cobra.Command, cl *admin.Client, limit time.Duration) *waiter {
-	return &waiter{tool: t, command: c, client: cl, deadline: time.Now().Add(limit)}
+func newWaiter(t *cli.Tool, c *cobra.Command, cl *admin.Client) *waiter {
+	return &waiter{tool: t, command: c, client: cl, deadline: cli.NewDeadline(c)}
 }
-
-func (w *waiter) left() time.Duration { return max(0, time.Until(w.deadline)).Round(time.Millisecond) }
 
 // send makes a request, and repeats it until the deadline while a node restarts or the cluster elects a leader.
 func (w *waiter) send(request func(context.Context, *admin.Client) error) error {
@@ -43,7 +43,7 @@ func (w *waiter) send(request func(context.Context, *admin.Client) error) error 
 		refusal, answered := errors.AsType[*api.Error](err)
 		w.reached = w.reached || answered || err == nil || connectionEnded(err)
 		passing := answered && refusal.Code == api.CodeUnavailable || !answered && w.reached && !admin.Lasting(err)
-		if err == nil || !passing || w.left() == 0 || !pause.For(ctx, cli.PollInterval) {
+		if err == nil || !passing || w.deadline.Left() == 0 || !pause.For(ctx, cli.PollInterval) {
 			return err
 		}
 		w.show([]api.Obstacle{{Code: "retry", Text: err.Error()}})
@@ -57,12 +57,26 @@ func connectionEnded(err error) bool {
 
 // show says what the command waits for, whenever that changes. A pipeline's log gets it too.
 func (w *waiter) show(obstacles []api.Obstacle) {
-	obstacles = slices.DeleteFunc(slices.Clone(obstacles), func(o api.Obstacle) bool { return o.Lasting || o.Code == api.ObstacleInFlight })
+	obstacles = slices.DeleteFunc(slices.Clone(obstacles), func(o api.Obstacle) bool {
+		return o.Lasting || o.Accepted || o.Code == api.ObstacleInFlight
+	})
 	codes := strings.Join(cli.NamesOf(obstacles, func(o api.Obstacle) string { return o.Code }), " ")
 	if codes != w.shown && len(obstacles) > 0 {
 		cli.Printf(w.command.ErrOrStderr(), "waiting: %s\n", cli.ObstacleText(obstacles))
 	}
 	w.shown = codes
+}
+
+// showLost names the subscribers that the command waits for although they have left, each once.
+func (w *waiter) showLost(pending []api.Subscriber) {
+	for _, s := range pending {
+		name := strings.TrimSpace(printable.Text(s.App + " at " + s.IP))
+		if s.Disconnected && !slices.Contains(w.lost, name) {
+			w.lost = append(w.lost, name)
+			cli.Printf(w.command.ErrOrStderr(), "waiting: the subscriber %s is lost, and pending for %s\n", name,
+				cli.Remaining(s.LostMs))
+		}
+	}
 }
 
 // drain drains instances, and waits until the server has nothing left to wait for. The time in which it waits for
@@ -78,21 +92,23 @@ func (w *waiter) drain(q api.DrainQuery) (r api.DrainResult, err error) {
 		r, err = cl.DrainInstances(ctx, first)
 		return err
 	})
-	if err != nil || q.DryRun || r.Instances == 0 && !r.Redacted || w.left() == 0 && !settles {
+	if err != nil || q.DryRun || r.Instances == 0 && !r.Redacted || w.deadline.Left() == 0 && !settles {
 		return r, err
 	}
-	for again := settles || waits(r.Holders); again && err == nil; {
+	for again := settles || r.Waits(); again && err == nil; {
+		w.deadline.AllowForLost(r.LostMs)
 		if r.CachingMs > 0 && !settles {
 			w.show(r.Obstacles)
 		}
 		stepBegan, caching := time.Now(), r.CachingMs > 0
 		err = w.send(func(ctx context.Context, cl *admin.Client) error { return w.step(ctx, cl, q, &r) })
 		if caching && r.CachingMs > 0 {
-			w.deadline = w.deadline.Add(time.Since(stepBegan))
+			w.deadline.Extend(time.Since(stepBegan))
 		}
-		again = waits(r.Holders) && (w.left() > 0 || r.CachingMs > 0) && w.command.Context().Err() == nil
+		again = r.Waits() && (w.deadline.Left() > 0 || r.CachingMs > 0) && w.command.Context().Err() == nil
 		if again {
 			w.show(r.Obstacles)
+			w.showLost(r.Pending)
 		}
 	}
 	r.TookMs, r.Continue = time.Since(began).Milliseconds(), ""
@@ -102,7 +118,7 @@ func (w *waiter) drain(q api.DrainQuery) (r api.DrainResult, err error) {
 // step continues the wait of a drain. Without its state, as for a caller who may not read the service, it repeats the
 // drain with all the time that is left.
 func (w *waiter) step(ctx context.Context, cl *admin.Client, q api.DrainQuery, r *api.DrainResult) error {
-	timeLeft := w.left() + time.Duration(r.CachingMs)*time.Millisecond
+	timeLeft := w.deadline.Left() + time.Duration(r.CachingMs)*time.Millisecond
 	if r.Continue == "" {
 		q.Wait = min(timeLeft, api.MaxDrainWait).String()
 		next, err := cl.DrainInstances(ctx, q)
@@ -119,30 +135,19 @@ func (w *waiter) step(ctx context.Context, cl *admin.Client, q api.DrainQuery, r
 	return err
 }
 
-// waits reports whether a longer wait can change an answer.
-func waits(h api.Holders) bool {
-	passing := func(o api.Obstacle) bool { return !o.Lasting }
-	return !h.Complete && (len(h.Obstacles) == 0 || slices.ContainsFunc(h.Obstacles, passing))
-}
-
 // undrain ends drains, and waits until the instances are in traffic.
 func (w *waiter) undrain(target api.DrainTarget) (r api.UndrainResult, err error) {
-	for longest := waitStep; ; {
+	for {
 		change := r.DrainChange
 		err = w.send(func(ctx context.Context, cl *admin.Client) (err error) {
-			step := max(min(w.left(), longest, api.MaxDrainWait), time.Millisecond)
+			step := max(min(w.deadline.Left(), waitStep), time.Millisecond)
 			r, err = cl.UndrainInstances(ctx, api.UndrainQuery{DrainTarget: target, Wait: step.String()})
 			return err
 		})
 		r.DrainChange = change.Join(r.DrainChange) // earlier requests may have ended drains
-		if err != nil || r.Complete || w.left() == 0 {
+		if err != nil || r.Complete || w.deadline.Left() == 0 {
 			return r, err
 		}
 		w.show(r.Obstacles)
-		// While a service keeps changing, a slow subscriber never has the newest list. It passes once a request has lasted for
-		// longer than the subscriber is behind.
-		if slices.ContainsFunc(r.Obstacles, func(o api.Obstacle) bool { return o.Code == api.ObstaclePending }) {
-			longest *= 2
-		}
 	}
 }

@@ -40,7 +40,7 @@ once the process has shown that it runs.`,
 			if *wait == 0 || target.DryRun {
 				r, err = cl.UndrainInstances(c.Context(), api.UndrainQuery{DrainTarget: target})
 			} else {
-				r, err = newWaiter(t, c, cl, *wait).undrain(target)
+				r, err = newWaiter(t, c, cl).undrain(target)
 			}
 			if err != nil {
 				return drainError(c, args, err)

@@ -40,7 +40,7 @@ To move clients without restarting them, run a further link with --hold for thos
 every instance to both sides, so that none is missing while its client reconnects.
 
 With --check, the command only compares both sides. It exits with 1 if a difference lasts for 3 seconds.
-It also lists the clients that are still connected to Nacos, which does not affect the exit code.
+It also exits with 1 while applications are connected to Nacos, and lists them.
 
 --username is a user of the other side. A session here expires, so give a link that runs for long a token
 from rollcall token add in ROLLCALL_TOKEN, or that of its workload in ROLLCALL_TOKEN_FILE. Both sides need
@@ -82,7 +82,8 @@ func Command(env *cli.Env) *cobra.Command {
 	flags.BoolVar(&o.follow, followFlag, false, "copy configurations from there to here; on for Nacos, unless you give --follow-configs=false")
 	flags.DurationVar(&o.cfg.Hold, "hold", 0, "copy every instance to both sides, and keep a stopped one listed for this time")
 	flags.DurationVar(&o.cfg.Keep, "keep", o.cfg.Keep, "how long the copies from a side stay while it does not answer")
-	flags.BoolVar(&o.check, "check", false, "only compare both sides, and exit with 1 if they differ")
+	flags.BoolVar(&o.check, "check", false,
+		"only compare both sides, and exit with 1 if they differ, or if Nacos still has clients")
 	flags.StringVar(&o.listen, "listen", "", "serve /readyz and /metrics at this address, such as :9850")
 	for _, name := range []string{"hold", "keep", "listen"} {
 		c.MarkFlagsMutuallyExclusive("check", name)
@@ -207,6 +208,8 @@ func (o *command) compare(c *cobra.Command, configs linkconfig.Config, there *ad
 		return errors.New("the two sides differ")
 	case len(r.Configs) > 0:
 		return errors.New("the configurations of the two sides differ")
+	case r.Clients != nil && len(r.Clients.Items) > 0:
+		return errors.New("both sides are equal, but applications are still connected to Nacos: move them before you stop it")
 	case r.Services == 0 && len(o.cfg.Services) > 0:
 		return errors.New("no service matches at either side: check --service and --namespace")
 	case r.Services == 0 && !o.all:

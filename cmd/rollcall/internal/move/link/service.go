@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"rollcall/client"
+	"rollcall/internal/protocol/quirks"
 	"rollcall/naming"
 )
 
@@ -218,7 +219,11 @@ func (s *service) subscribe(side Side) error {
 	defer s.link.starting[side].Release(1)
 	ctx, cancel := context.WithTimeout(s.ctx, callTimeout)
 	defer cancel()
-	changed := func(c client.Change) { s.received(side, c.Service.Instances) }
+	changed := func(c client.Change) {
+		// Rollcall does not list these, so their copies would look missing.
+		listed := func(i *naming.Instance) bool { return !quirks.HiddenFromDubbo(c.Service.Key, i) }
+		s.received(side, instances(c.Service.Instances).where(listed))
+	}
 	sub, err := s.shard.readers[side].Subscribe(ctx, s.key, naming.Filter{}, changed)
 	s.mu.Lock()
 	defer s.mu.Unlock()

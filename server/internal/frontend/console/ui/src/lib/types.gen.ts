@@ -507,6 +507,7 @@ export interface ConfigListener {
   tag?: string
   labels?: Record<string, string>
   state: string
+  lostMs?: number
   md5?: string
   number?: number
   wantedMd5?: string
@@ -555,6 +556,7 @@ export interface ConfigProgress {
   items: Array<ConfigDelivery> | null
   unknownNodes?: Array<UnknownNode>
   uncertain?: Array<string>
+  lostMs?: number
   continue: string
 }
 
@@ -777,6 +779,8 @@ export interface DrainResult {
   ignoring?: Array<Subscriber>
   clientsHidden?: boolean
   otherServices?: Array<ServiceName>
+  otherPorts?: Array<string>
+  lostMs?: number
   caching?: number
   cachingMs?: number
   emptied?: Array<ServiceName>
@@ -924,6 +928,8 @@ export interface Holders {
   ignoring?: Array<Subscriber>
   clientsHidden?: boolean
   otherServices?: Array<ServiceName>
+  otherPorts?: Array<string>
+  lostMs?: number
   caching?: number
   cachingMs?: number
 }
@@ -950,6 +956,8 @@ export interface HoldersProgress {
   ignoring?: Array<Subscriber>
   clientsHidden?: boolean
   otherServices?: Array<ServiceName>
+  otherPorts?: Array<string>
+  lostMs?: number
   caching?: number
   cachingMs?: number
   continue: string
@@ -1447,6 +1455,7 @@ export interface Obstacle {
   textMessage: Message
   fix?: string
   lasting?: boolean
+  accepted?: boolean
 }
 
 export interface Override {
@@ -1923,6 +1932,7 @@ export interface Subscriber {
   lastAck?: string
   refusals: number
   disconnected?: boolean
+  lostMs?: number
   denied?: boolean
 }
 

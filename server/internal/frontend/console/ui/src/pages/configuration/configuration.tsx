@@ -78,9 +78,9 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
     name,
     live,
     writable: may('configuration write', creating ? { namespace: name.namespace } : { ...name, name: name.dataId }),
-    changed({ number, md5 } = {}, startedAt = Date.now()) {
+    changed({ number, md5 } = {}) {
       query.reload()
-      if (number) setLast({ number, md5, startedAt })
+      if (number) setLast({ number, md5 })
     },
   }
   const tab = (['history', 'listeners', 'gray', 'compare'] as const).find((view) => !creating && view === params.get('tab'))

@@ -172,7 +172,6 @@ export function Content({ name, live, writable, changed, creating, settle, relea
     showProposal(name.namespace, proposal)
   }
   const write = async (publication: Publication) => {
-    const startedAt = Date.now()
     if (publication.gray) {
       const { ends } = publication.gray
       const former = ends && { ...name, release: ends, ifNumber: base.number, note }
@@ -192,7 +191,7 @@ export function Content({ name, live, writable, changed, creating, settle, relea
     dropDraft(publication)
     settle?.()
     setFull(false)
-    if (result.changed) changed(result, startedAt)
+    if (result.changed) changed(result)
     else toast(proposeText.unchanged)
   }
   const publish = async (publication: Publication, proposing: boolean) => {

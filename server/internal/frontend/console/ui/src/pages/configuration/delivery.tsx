@@ -15,18 +15,14 @@ const t = messages({
   unconfirmed: ['Not confirmed by all nodes', '尚未得到所有节点确认'],
 })
 
-export type Published = { number: number; md5?: string; startedAt: number }
-
-const longestLookback = 600_000
+export type Published = { number: number; md5?: string }
 
 type Delivered = ConfigProgress & ConfigDelivery
 
-/** Counts the listeners. After a publication it waits for all that were there, also if they leave. */
+/** Counts the listeners. After a publication it remembers them, in case their node restarts. */
 export function useDelivery(name: Name, { number, md5 }: Version, published: Published | undefined): Delivered | undefined {
-  const ask = (state: string | undefined, signal: AbortSignal) => {
-    const sinceMs = published && Math.min(Math.max(0, Date.now() - published.startedAt), longestLookback)
-    return call('POST configs/wait', {}, { configs: [{ ...name, md5 }], sinceMs, continue: published && state }, signal)
-  }
+  const ask = (state: string | undefined, signal: AbortSignal) =>
+    call('POST configs/wait', {}, { configs: [{ ...name, md5 }], continue: published && state }, signal)
   const { data, failure } = useWait(number ? JSON.stringify([name, number, md5, published]) : '', ask, {
     ...changesOf(name),
     every: polling(published ? 1000 : 5000),

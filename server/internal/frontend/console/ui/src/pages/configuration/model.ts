@@ -18,7 +18,7 @@ export interface Subject {
   live: Version
   writable: boolean
   /** Reports a change. With a new main content, the page shows the listeners receiving it. */
-  changed: (published?: Pick<Version, 'number' | 'md5'>, startedAt?: number) => void
+  changed: (published?: Pick<Version, 'number' | 'md5'>) => void
 }
 
 /** The options of a write that a dialog decides. */

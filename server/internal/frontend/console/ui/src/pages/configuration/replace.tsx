@@ -47,8 +47,7 @@ export function Replace({ of, number, expected, children, write, ...dialog }: Pr
   const approval = useApproval(name.namespace, key, () => write({ ...options, dryRun: true }))
   const submit = async () => {
     if (approval.needed) return showProposal(name.namespace, (await write({ ...options, propose: true })).proposal)
-    const startedAt = Date.now()
-    changed(await write(options), startedAt)
+    changed(await write(options))
   }
   return (
     <LastStep

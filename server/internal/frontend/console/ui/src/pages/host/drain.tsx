@@ -7,7 +7,7 @@ import { number, plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { useLoad } from '../../lib/query'
 import type { DrainResult } from '../../lib/types.gen'
-import { confirmations, type DrainOptions, refuseLast } from '../service/changes'
+import { confirmations, type DrainOptions, harmIn, refuseLast } from '../service/changes'
 import { mayWrite, written } from '../service/data'
 import { Opener } from '../service/dialogs'
 import { Drain, DrainDialog, drainedSince } from '../service/drain'
@@ -24,6 +24,7 @@ const t = messages({
     (n) => `将摘流 ${number(n)} 个实例，所在命名空间：`,
   ],
   emptied: ['No instance will be left in traffic in:', '以下服务将没有实例接收流量：'],
+  protection: ['The protection threshold may send calls to failing instances in:', '以下服务可能因保护阈值把调用发给故障实例：'],
   leftOut: ['Instances that you may not change stay in traffic.', '你无权修改的实例仍会接收流量。'],
   copies: [
     'Copies from another registry stay in traffic. Drain them there.',
@@ -76,7 +77,7 @@ function Plan({ of: plan }: { of: DrainResult }) {
         ))}
       </p>
       {emptied.length > 0 && (
-        <Notice tone="warn" title={t.emptied}>
+        <Notice tone="warn" title={harmIn(plan) === 'protected' ? t.protection : t.emptied}>
           {emptied.map((s) => (
             <p key={[s.namespace, s.group, s.service].join('/')} class="row">
               <Text whole>{`${s.service} (${s.group})`}</Text>

@@ -47,11 +47,11 @@ interface Props {
   proposal: Proposal
   of: ProposedChange
   /** When the user approved it on this page. The card then shows the listeners receiving it. */
-  approvedAt?: number
+  justApproved?: boolean
 }
 
 /** One change of a proposal, with its whole diff. */
-export function Change({ proposal, of: c, approvedAt }: Props) {
+export function Change({ proposal, of: c, justApproved }: Props) {
   const rules = [...new Set([describe(c.previousRule), describe(c.rule)])].filter(Boolean).join(' → ')
   const remarks = [c.origin && t.origin(c.origin), c.seen && t.seen(c.seen), c.listeners != null && reachOf(c.listeners)]
   const title = (
@@ -76,7 +76,7 @@ export function Change({ proposal, of: c, approvedAt }: Props) {
   )
   return (
     <Card title={title} actions={facts}>
-      {approvedAt && c.number && c.action !== 'removed' && !c.release && <Delivered of={c} startedAt={approvedAt} />}
+      {justApproved && c.number && c.action !== 'removed' && !c.release && <Delivered of={c} />}
       {(rules || c.gray) && (
         <Facts
           of={[
@@ -111,9 +111,9 @@ function ContentDiff({ of: { dataId, previous = '', content = '' } }: { of: Prop
   return near ? <Diff before={previous} after={content} type={formatOf({ dataId })} /> : <div ref={space} class="diff-space" />
 }
 
-function Delivered({ of: c, startedAt }: { of: ProposedChange; startedAt: number }) {
+function Delivered({ of: c }: { of: ProposedChange }) {
   const [closed, setClosed] = useState(false)
-  const published = { number: c.number ?? 0, md5: c.md5, startedAt }
+  const published = { number: c.number ?? 0, md5: c.md5 }
   const delivery = useDelivery(nameOf(c), closed ? {} : published, published)
   return closed ? null : <Delivery number={published.number} of={delivery} onClose={() => setClosed(true)} />
 }

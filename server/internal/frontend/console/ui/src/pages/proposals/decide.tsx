@@ -44,7 +44,7 @@ interface Props {
   of: Proposal
   /** Nothing can be approved before they are all on the page. */
   changes: ProposedChange[] | undefined
-  onApproved: (startedAt: number) => void
+  onApproved: () => void
 }
 
 /** The buttons below a review. An approval has a dialog only if it needs a reason or the guard. */
@@ -61,9 +61,8 @@ export function Decide({ of: p, changes, onApproved }: Props) {
 
   const decided = () => decisions.set(decisions.get() + 1)
   const approve = async () => {
-    const startedAt = Date.now()
     await call('POST proposal/approve', { id: p.id }, { emergency: reason || undefined }).finally(decided)
-    onApproved(startedAt)
+    onApproved()
   }
   const atOnce = useAction(approve)
   const close = () => {

@@ -64,16 +64,16 @@ export function ProposalPage() {
 }
 
 function Review({ of: p }: { of: Proposal }) {
-  const [approvedAt, setApprovedAt] = useState<number>()
+  const [justApproved, setJustApproved] = useState(false)
   // The diffs never change, so they are read and rendered again only with the state.
   const state = JSON.stringify([p.state, p.written, p.outdated])
   const changes = useLoad(state, (signal) => readChanges({ id: p.id, contents: true }, signal), { keep: true })
   const cards = useMemo(
     () =>
       changes.data?.items.map((c) => (
-        <Change key={keyOf(c)} proposal={p} of={c} approvedAt={p.size <= mostDeliveries ? approvedAt : undefined} />
+        <Change key={keyOf(c)} proposal={p} of={c} justApproved={justApproved && p.size <= mostDeliveries} />
       )),
-    [changes.data, approvedAt, useAtom(language)],
+    [changes.data, justApproved, useAtom(language)],
   )
   return (
     <>
@@ -101,7 +101,7 @@ function Review({ of: p }: { of: Proposal }) {
         </Notice>
       )}
       <Await query={changes}>{() => <div class="proposed stack">{cards}</div>}</Await>
-      <Decide of={p} changes={changes.data?.items} onApproved={setApprovedAt} />
+      <Decide of={p} changes={changes.data?.items} onApproved={() => setJustApproved(true)} />
     </>
   )
 }

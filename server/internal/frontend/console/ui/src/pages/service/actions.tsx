@@ -11,7 +11,7 @@ import { messages } from '../../lib/i18n'
 import { hostLink } from '../../lib/links'
 import { useLoad } from '../../lib/query'
 import type { Instance } from '../../lib/types.gen'
-import { deregister, drain, edit, leavesCallersWithout, putBack, who } from './changes'
+import { deregister, drain, edit, type Harm, harmOf, putBack, who } from './changes'
 import { keyOf, mayWrite } from './data'
 import { closeDialog, Opener, openDialog } from './dialogs'
 import { DrainDialog } from './drain'
@@ -29,9 +29,14 @@ const t = messages({
   withReason: ['Drain with a reason…', '摘流并填写原因…'],
   last: [
     (service: string) => `This leaves the callers of ${service} without an instance.`,
-    (service) => `摘流后，${service} 的调用方将没有可用实例。`,
+    (service) => `此操作后，${service} 的调用方将没有可用实例。`,
   ],
   startFirst: ['Their requests may fail. Start another instance first.', '调用方的请求可能失败，请先启动其他实例。'],
+  protection: [
+    (service: string) => `This reaches the protection threshold of ${service}, so its callers get failing instances again.`,
+    (service) => `此操作会使 ${service} 达到保护阈值，调用方将重新收到故障实例。`,
+  ],
+  failingFirst: ['Their requests may fail. Drain the failing instances first.', '调用方的请求可能失败，请先摘流故障实例。'],
   enable: ['Enable', '上线'],
   healthy: ['Mark as healthy', '标记为健康'],
   unhealthy: ['Mark as unhealthy', '标记为不健康'],
@@ -115,29 +120,36 @@ export function drainNow(list: Instance[]) {
   if (copies.length) drain(copies).catch(toastFailure)
   if (isGuarded(own)) openDialog(<DrainWithReason of={own} />)
   else if (own.length)
-    leavesCallersWithout(own)
-      .then((last) => (last ? openDialog(<DrainWithReason of={own} last />) : drain(own)))
+    harmOf(own)
+      .then((harm) => (harm === 'none' ? drain(own) : openDialog(<DrainWithReason of={own} known={harm} />)))
       .catch(toastFailure)
 }
 
-/** Warns if the instances are the last ones of their callers. It asks the server unless that is known. */
-function DrainWithReason({ of, last }: { of: Instance[]; last?: boolean }) {
-  const asked = useLoad(last ? '' : who(of), () => leavesCallersWithout(of))
-  const warns = last || asked.data
+function HarmNotice({ harm, of }: { harm?: Harm; of: Instance[] }) {
+  if (!harm || harm === 'none') return null
+  const [title, advice] = harm === 'emptied' ? [t.last, t.startFirst] : [t.protection, t.failingFirst]
+  return (
+    <Notice tone="warn" title={title(of[0]?.service ?? '')}>
+      {advice}
+    </Notice>
+  )
+}
+
+/** Warns if the callers need the instances. It asks the server unless that is known. */
+function DrainWithReason({ of, known }: { of: Instance[]; known?: Harm }) {
+  const asked = useLoad(known ? '' : who(of), () => harmOf(of))
+  const harm = known ?? asked.data
+  const warns = !!harm && harm !== 'none'
   return (
     <DrainDialog
       title={`${words.drain} ${who(of)}`}
       namespace={of[0]?.namespace}
       damage={useDamage(of)}
       action={warns ? words.drainAnyway : words.drain}
-      disabled={warns === undefined && !asked.failure}
-      onSubmit={(options) => drain(of, { ...options, force: !!warns })}
+      disabled={!harm && !asked.failure}
+      onSubmit={(options) => drain(of, { ...options, force: warns })}
     >
-      {warns && (
-        <Notice tone="warn" title={t.last(of[0]?.service ?? '')}>
-          {t.startFirst}
-        </Notice>
-      )}
+      <HarmNotice harm={harm} of={of} />
     </DrainDialog>
   )
 }
@@ -175,9 +187,11 @@ function Edit({ of, only }: { of: Instance[]; only?: 'weight' | 'metadata' }) {
 
 function Deregister({ of }: { of: Instance[] }) {
   const { namespace = '', service } = of[0] ?? {}
+  const asked = useLoad(who(of), () => harmOf(of))
   return (
     <FormDialog
       danger
+      disabled={!asked.data && !asked.failure}
       title={`${t.deregister} ${who(of)}`}
       namespace={namespace}
       action={t.deregister}
@@ -186,6 +200,7 @@ function Deregister({ of }: { of: Instance[] }) {
       onClose={closeDialog}
       onSubmit={() => deregister(of)}
     >
+      <HarmNotice harm={asked.data} of={of} />
       <p>{t.consequence}</p>
     </FormDialog>
   )

@@ -16,8 +16,8 @@ export const confirmations = messages({
   cleared: [(who: string) => `Cleared the changes of ${who}`, (who) => `已清除 ${who} 的人工修改`],
   deregistered: [(who: string) => `Deregistered ${who}`, (who) => `已注销 ${who}`],
   last: [
-    (who: string) => `${who} stays in traffic, because it has become the last instance of its callers.`,
-    (who) => `${who} 已是调用方的最后一个实例，仍保持接收流量。`,
+    (who: string) => `${who} stays in traffic, because its callers have come to need it.`,
+    (who) => `调用方现在需要 ${who}，因此它仍保持接收流量。`,
   ],
   overtaken: [
     'Somebody has ended or changed this drain in the meantime, so nothing was saved.',
@@ -129,11 +129,19 @@ export async function changeDrain(list: Instance[], options: DrainOptions) {
   await drain(list, options)
 }
 
-/** Reports whether a drain of some instances of one service would take the last one in traffic from its callers. */
-export async function leavesCallersWithout(list: Instance[]) {
+/** What callers suffer if instances leave traffic: they have no working one, or get failing ones again. */
+export type Harm = 'none' | 'emptied' | 'protected'
+
+export function harmIn(plan: DrainResult): Harm {
+  if (!plan.last) return 'none'
+  return plan.obstacles?.some((o) => o.code === 'stop.last-instance') ? 'emptied' : 'protected'
+}
+
+/** Asks the server what it does to the callers if some instances of one service leave traffic. */
+export async function harmOf(list: Instance[]): Promise<Harm> {
   const serving = list.filter((i) => i.inTraffic && !i.copy)
   const [first] = serving
-  if (!first) return false
+  if (!first) return 'none'
   const all = (part: 'address' | 'cluster') => [...new Set(serving.map((i) => i[part]))].join()
   const plan = await call('POST instances/drain', {
     ...nameOf(first),
@@ -141,7 +149,7 @@ export async function leavesCallersWithout(list: Instance[]) {
     cluster: all('cluster'),
     dryRun: true,
   })
-  return !!plan.last
+  return harmIn(plan)
 }
 
 export async function putBack(list: Instance[]) {

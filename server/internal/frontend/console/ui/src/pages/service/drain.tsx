@@ -31,18 +31,13 @@ const t = messages({
   left: [(time: string) => `Wait ${time} more.`, (time) => `请再等待 ${time}。`],
   noCallers: ['There are no callers.', '没有调用方。'],
   waiting: ['Waiting for ', '正在等待 '],
-  readableOut: ['The services that you may read no longer use this host.', '你有权查看的服务已不再使用该主机。'],
-  readable: [
-    'This covers only the services that you may read. Before you stop the host, ask someone who may read all of them.',
-    '仅涵盖你有权查看的服务。停止主机前，请向有权查看全部服务的人员确认。',
+  lost: [
+    (who: string, time: string) => `${who} is lost, and may return for ${time}.`,
+    (who, time) => `${who} 已失联，可能在 ${time}内返回。`,
   ],
   caches: [
-    'This allows for the caches that the nodes have detected, but not for those of DNS clients and gateways.',
-    '已计入节点检测到的缓存，但未计入 DNS 客户端和网关的缓存。',
-  ],
-  viaLink: [
-    'Callers at the other side of a link were not asked. Allow them time to get the new list.',
-    '未向同步对端注册中心的调用方确认，请为其留出接收新列表的时间。',
+    'This allows for the caches of SDKs and frameworks, but not for those of DNS clients and gateways.',
+    '已计入 SDK 和框架的缓存，但未计入 DNS 客户端和网关的缓存。',
   ],
   toChange: ['Drain to change', '要修改的摘流'],
   unknown: [
@@ -161,7 +156,6 @@ export function Drain({ subject, part, query, topics, of, actions }: DrainProps)
   const obstacles = holders?.obstacles ?? []
   const has = (code: string) => obstacles.some((o) => o.code === code)
   const [safe, listed] = [!!holders?.safeToStop, has('stop.listed')]
-  const onlyUnreadable = obstacles.length === 1 && has('stop.unreadable')
   const idle = !!holders?.complete || listed
   useEffect(() => setEvery(idle ? 5000 : 500), [idle])
 
@@ -169,13 +163,14 @@ export function Drain({ subject, part, query, topics, of, actions }: DrainProps)
   const done = holders?.acknowledged ?? 0
   const caller = (c: { app?: string; ip: string }) => (c.app && c.app !== 'unknown' ? `${c.app} ${c.ip}` : c.ip)
   const awaited = listed ? [] : (holders?.pending ?? []).filter((s) => !s.disconnected).map(caller)
+  const lost = listed ? [] : (holders?.pending ?? []).filter((s) => s.disconnected)
   const reasons = reasonsOf(of)
   // The wait is a POST, but changes nothing.
   const unanswered = failure && ['offline', 'redirected'].includes(failure.body.code)
-  const out = t.out(part && (listed || has('stop.unreadable') || !holders) ? part : subject)
-  const title = onlyUnreadable && part ? t.readableOut : `${out} ${safe ? t.safe : holders || failure ? t.notYet : ''}`
+  const out = t.out(part && (listed || has('stop.hidden-services') || !holders) ? part : subject)
+  const title = `${out} ${safe ? t.safe : holders || failure ? t.notYet : ''}`
   return (
-    <Notice tone={safe ? 'good' : onlyUnreadable ? 'info' : 'warn'} title={title} actions={actions}>
+    <Notice tone={safe ? 'good' : 'warn'} title={title} actions={actions}>
       <div class="drain" aria-live="off">
         {reasons && <Text>{t.because(reasons)}</Text>}
         {!!holders?.cachingMs && <strong role="timer">{t.left(duration(holders.cachingMs + 999))}</strong>}
@@ -185,9 +180,10 @@ export function Drain({ subject, part, query, topics, of, actions }: DrainProps)
         </p>
         <Obstacles of={obstacles} />
         {awaited.length > 0 && <Text>{t.waiting + awaited.slice(0, 5).join(', ') + (awaited.length > 5 ? ', …' : '')}</Text>}
+        {lost.slice(0, 5).map((s) => (
+          <Text key={`${s.node} ${s.client} ${s.service}`}>{t.lost(caller(s), duration((s.lostMs ?? 0) + 999))}</Text>
+        ))}
         {safe && all > 0 && <p>{t.caches}</p>}
-        {holders?.complete && holders.viaLink && <p>{t.viaLink}</p>}
-        {part && has('stop.unreadable') && <p>{t.readable}</p>}
         {unanswered ? <p>{t.unknown}</p> : <FailureNotice of={failure} />}
       </div>
     </Notice>

@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-SQA3OBIA.js";import"./chunk-ZGFBY3IQ.js";import"./chunk-OZZ53TQD.js";import"./chunk-JLTFYXQQ.js";import"./chunk-O55OMJCZ.js";import"./chunk-B43ISNWH.js";import"./chunk-MCUC7EUX.js";import"./chunk-FPWM5GKA.js";import"./chunk-R3XQFEZS.js";import"./chunk-SX3XU2GK.js";import"./app.js";export{o as Replace};

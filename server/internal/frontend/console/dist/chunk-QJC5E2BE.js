@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-LQVVN4EN.js";import"./chunk-JQVF6SGS.js";import"./chunk-7JRSSDYZ.js";import"./chunk-HAVRXCVS.js";import"./chunk-5OMY73FR.js";import"./chunk-B43ISNWH.js";import"./chunk-MCUC7EUX.js";import"./chunk-FPWM5GKA.js";import"./chunk-SX3XU2GK.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

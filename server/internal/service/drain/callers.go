@@ -1,0 +1,86 @@
+package drain
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/push"
+	"rollcall/server/internal/monitor/callers"
+	"rollcall/server/internal/request/agent"
+)
+
+// callerGroup stands for the callers that ask for the same clusters of a service. Each group needs an instance.
+type callerGroup struct {
+	Service  naming.ServiceKey
+	Clusters string // comma-separated; empty: all
+	// KeepLast are the first of its callers whose SDK ignores an empty list.
+	KeepLast []api.Caller `json:",omitempty"`
+}
+
+// includes returns the test whether the group asks for a cluster. It reads the list once.
+func (g callerGroup) includes() func(cluster string) bool {
+	named := make(map[string]bool)
+	for name := range strings.SplitSeq(g.Clusters, ",") {
+		named[strings.TrimSpace(name)] = true
+	}
+	return func(cluster string) bool { return g.Clusters == "" || named[cluster] }
+}
+
+// distinct joins the groups of several nodes. Those that name clusters come first within their service, because their
+// instances serve the others too.
+func distinct(groups []callerGroup) (joined []callerGroup) {
+	compare := func(a, b callerGroup) int {
+		return cmp.Or(a.Service.Compare(b.Service), strings.Compare(b.Clusters, a.Clusters))
+	}
+	for _, g := range slices.SortedStableFunc(slices.Values(groups), compare) {
+		last := len(joined) - 1
+		if last >= 0 && compare(joined[last], g) == 0 {
+			joined[last].KeepLast = appendHolders(joined[last].KeepLast, g.KeepLast...)
+		} else {
+			joined = append(joined, g)
+		}
+	}
+	return joined
+}
+
+// callerGroups returns the groups of a service at this node.
+func (wr *Waiter) callerGroups(
+	svc naming.ServiceKey, publishers []naming.Published, subscriptions []push.Progress, polls []push.Poll,
+) (groups []callerGroup) {
+	own := make(map[string]bool) // frameworks subscribe to the service of their application, and do not call it
+	for _, p := range publishers {
+		own[p.Client] = true
+	}
+	add := func(s push.Subscription, transport string) {
+		g := callerGroup{Service: svc, Clusters: strings.TrimSpace(s.Clusters)}
+		if agent.Of(s.Agent).IgnoresEmptyList {
+			g.KeepLast = []api.Caller{callers.CallerOf(wr.node, s.Client, transport)}
+		}
+		groups = append(groups, g)
+	}
+	for _, p := range subscriptions {
+		if !own[p.ID] {
+			add(p.Subscription, p.Transport)
+		}
+	}
+	for _, p := range polls {
+		add(p.Subscription, p.Transport)
+	}
+	return distinct(groups)
+}
+
+// withoutLookups leaves out the scripts at the hosts of a service that have read its list only once. That is how a
+// deployment checks its registration.
+func withoutLookups(polls []push.Poll, publishers []naming.Published) []push.Poll {
+	hosts := make(map[string]bool)
+	for _, p := range publishers {
+		hosts[naming.CanonicalHost(p.Instance.IP)] = true
+	}
+	return slices.DeleteFunc(polls, func(p push.Poll) bool {
+		return hosts[naming.CanonicalHost(p.IP)] && !agent.IsSDK(p.Agent) && p.At.Sub(p.First) < time.Second
+	})
+}
