@@ -4,6 +4,7 @@ package drain
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -35,8 +36,10 @@ const (
 // deployedKind is a service with three providers and one caller.
 type deployedKind struct {
 	client, providerVersion, callerVersion string
-	service, target                        string // the target is the service, or an interface of Dubbo
-	killed                                 bool   // ./stop sends SIGKILL; otherwise the provider deregisters
+	service, target                        string   // the target is the service, or an interface of Dubbo
+	killed                                 bool     // ./stop sends SIGKILL; otherwise the provider deregisters
+	registeredAs                           string   // the service of its instances; empty: service
+	env                                    []string // of all its processes
 }
 
 // The script of docs/use/drain.md replaces the providers of four services at the same time: first in place, while a
@@ -48,10 +51,13 @@ func TestRuntimes_DeploymentScript(t *testing.T) {
 	c.AwaitLeader(t)
 	var calling, draining, restarted, finished sync.WaitGroup
 	kinds := []deployedKind{
-		{"spring", "2023.0.3.4", "2023.0.3.4", "orders", "orders", false},
-		{"dubbo", "3.3.6", "3.3.6", "billing", "shop.Billing", true},
-		{"python", "0.1.17", "3.2.0", "stock", "stock", true},
-		{"go-v2", "2.3.2", "2.3.2", "shipping", "shipping", false},
+		{client: "spring", providerVersion: "2023.0.3.4", callerVersion: "2023.0.3.4", service: "orders", target: "orders"},
+		{
+			client: "dubbo", providerVersion: "3.3.6", callerVersion: "3.3.6", service: "billing", target: "shop.Billing",
+			killed: true,
+		},
+		{client: "python", providerVersion: "0.1.17", callerVersion: "3.2.0", service: "stock", target: "stock", killed: true},
+		{client: "go-v2", providerVersion: "2.3.2", callerVersion: "2.3.2", service: "shipping", target: "shipping"},
 	}
 	calling.Add(len(kinds))
 	draining.Add(len(kinds))
@@ -116,6 +122,7 @@ func startDeployment(t *testing.T, c *Cluster, kind deployedKind) *deployment {
 			T: t, Env: map[string][]string{kind.client: env}, Answered: make(map[external.AnsweredCall]int),
 		}
 	}
+	kind.registeredAs = cmp.Or(kind.registeredAs, kind.service)
 	d := &deployment{deployedKind: kind, cluster: c, running: make(map[string]*external.FleetMember)}
 	d.servers = strings.TrimPrefix(external.ServersVariable(c.Nodes, (*Node).Addr), "SERVERS=")
 	d.providers = install(kind.providerVersion)
@@ -131,14 +138,15 @@ func startDeployment(t *testing.T, c *Cluster, kind deployedKind) *deployment {
 	for _, m := range byPort {
 		m.Process.Await(t, m.Process.Ready)
 	}
-	AwaitAddresses(t, c.Nodes[0], d.service, len(byPort))
-	for _, h := range List(t, c.Nodes[0], Params{"serviceName": d.service}).Hosts { // Dubbo chooses its own IP
+	AwaitAddresses(t, c.Nodes[0], d.registeredAs, len(byPort))
+	for _, h := range List(t, c.Nodes[0], Params{"serviceName": d.registeredAs}).Hosts { // Dubbo chooses its own IP
 		port := strconv.Itoa(h.Port)
 		d.running[net.JoinHostPort(h.IP, port)] = byPort[port]
 	}
 	d.awaitInstances(t, d.addresses())
 	d.caller = &external.FleetMember{
 		Client: d.client, Service: d.service + "-caller", Offers: []string{"shop.Caller"}, Calls: []string{d.target},
+		Env: slices.Concat(d.env, []string{"ONLY_CALLS=1"}),
 	}
 	d.callers.Start(t, d.caller, d.servers)
 	t.Cleanup(func() {
@@ -153,7 +161,7 @@ func startDeployment(t *testing.T, c *Cluster, kind deployedKind) *deployment {
 func (d *deployment) addresses() []string { return slices.Sorted(maps.Keys(d.running)) }
 
 func (d *deployment) newProvider() *external.FleetMember {
-	return &external.FleetMember{Client: d.client, Service: d.service, Offers: []string{d.target}}
+	return &external.FleetMember{Client: d.client, Service: d.service, Offers: []string{d.target}, Env: d.env}
 }
 
 // start returns before the process has registered.
@@ -234,7 +242,7 @@ func deploymentDir(t *testing.T) string {
 func (d *deployment) inTraffic(t *testing.T, n *Node) map[string]bool {
 	t.Helper()
 	var listed struct{ Instances []api.Instance }
-	require.NoError(t, json.Unmarshal([]byte(n.RequireTool(t, "instance", "list", d.service, "-o", "json")), &listed))
+	require.NoError(t, json.Unmarshal([]byte(n.RequireTool(t, "instance", "list", d.registeredAs, "-o", "json")), &listed))
 	states := make(map[string]bool)
 	for _, i := range listed.Instances {
 		states[i.Address] = i.InTraffic

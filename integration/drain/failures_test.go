@@ -85,7 +85,9 @@ func clientFailures() map[string]clientFailure {
 	stop := func(s *waitScene) { s.client.Close() }
 	const noticed = 30 * time.Second // by the node
 	return map[string]clientFailure{
-		"frozen":                {silent: true, happen: func(*waitScene) {}, earliest: gracePeriod, latest: gracePeriod + noticed},
+		"frozen": {
+			silent: true, happen: func(*waitScene) {}, earliest: gracePeriod, latest: gracePeriod + noticed,
+		},
 		"partitioned":           {happen: partition, earliest: gracePeriod, latest: gracePeriod + noticed},
 		"partitioned, and back": {happen: partition, returns: true, earliest: returnTime, latest: returnTime + 5*time.Second},
 		"stopped":               {happen: stop, earliest: 5 * time.Second, latest: 8 * time.Second},

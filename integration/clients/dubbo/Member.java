@@ -29,6 +29,9 @@ public class Member {
             application.setRegisterMode("instance");
             application.setMetadataType("remote");
         }
+        if (System.getenv().containsKey("REGISTER_MODE")) {
+            application.setRegisterMode(System.getenv("REGISTER_MODE"));
+        }
         RegistryConfig registry = Provider.registry();
         registry.setParameters(new HashMap<>(Map.of("namespace", System.getenv("NAMESPACE"))));
         DubboBootstrap dubbo = DubboBootstrap.getInstance().application(application).registry(registry)

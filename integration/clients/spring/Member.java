@@ -51,6 +51,7 @@ public class Member {
                 "--spring.cloud.nacos.username=" + System.getenv("LOGIN_USER"),
                 "--spring.cloud.nacos.password=" + System.getenv("LOGIN_PASSWORD"),
                 "--spring.cloud.nacos.discovery.ip=127.0.0.1",
+                "--spring.cloud.nacos.discovery.register-enabled=" + !System.getenv().containsKey("ONLY_CALLS"),
                 "--spring.cloud.nacos.discovery.graceful-shutdown-wait-time=0",
                 "--spring.cloud.nacos.config.enabled=false",
                 "--spring.cloud.nacos.config.import-check.enabled=false",

@@ -24,6 +24,7 @@ const MoveTimeout = 5 * time.Minute
 type FleetMember struct {
 	Client, Service string   // client is a directory under clients
 	Offers, Calls   []string // services of Spring, or interfaces of Dubbo
+	Env             []string // further variables of its process
 	Process         *MemberProcess
 }
 
@@ -63,7 +64,7 @@ func (f *CallingFleet) Start(t *testing.T, m *FleetMember, servers string) {
 func (f *CallingFleet) StartAt(t *testing.T, m *FleetMember, servers, port string) {
 	t.Helper()
 	p := &MemberProcess{Port: port, Servers: servers, Ready: make(chan struct{}), Exited: make(chan struct{})}
-	cmd := Command(f.T.Context(), filepath.Join("clients", m.Client, "member"), slices.Concat(f.Env[m.Client], []string{
+	cmd := Command(f.T.Context(), filepath.Join("clients", m.Client, "member"), slices.Concat(f.Env[m.Client], m.Env, []string{
 		"HOME=" + f.T.TempDir(), "SERVERS=" + servers, "SERVICE=" + m.Service, "PORT=" + p.Port,
 		"OFFERS=" + strings.Join(m.Offers, ","),
 	}))
@@ -178,4 +179,16 @@ func (f *CallingFleet) TakeCounts() (answered int, failures []string) {
 	clear(f.Answered)
 	failures, f.failures = f.failures, nil
 	return answered, failures
+}
+
+// AnswersOf returns how many calls a provider has answered since the last [CallingFleet.TakeCounts].
+func (f *CallingFleet) AnswersOf(provider *FleetMember) (answers int) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for call, count := range f.Answered {
+		if call.instance == provider.Process.Port {
+			answers += count
+		}
+	}
+	return answers
 }

@@ -154,7 +154,8 @@ func (p *Plan) leaveOutKept(g guard) (names []api.InstanceName, obstacles []api.
 		}
 	}
 	p.items = slices.DeleteFunc(p.items, g.keeps)
-	const fix = "start another instance first, or add --force; any other selected instances stay drained until you undrain them"
+	const fix = "start another instance first, or add --force; " +
+		"any other selected instances stay drained until you undrain them"
 	if done[emptied] {
 		text := message.New(api.ObstacleLastInstance, "services", serviceList(services[emptied]))
 		obstacles = append(obstacles, lasting(text, fix))

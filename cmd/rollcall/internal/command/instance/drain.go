@@ -30,8 +30,8 @@ func newDrain(t *cli.Tool) *cobra.Command {
 		Args:  drainArgs(t),
 		Short: "Take instances out of traffic, and wait until no caller uses them",
 		Long: `Take instances out of all lists, and wait until their processes are safe to stop: every caller has acknowledged
-the new list, and its caches have expired. For Java callers that takes 40s. A caller that was lost is waited for until it
-returns, for up to 3m.
+the new list, and its caches have expired. For Java callers that takes 40s. A caller that was lost is waited for
+until it returns, for up to 3m.
 
 Without SERVICE it drains all services of the process, also at its other ports, in all namespaces unless --namespace,
 ROLLCALL_NAMESPACE or the context selects one. Without PORT it drains all ports.

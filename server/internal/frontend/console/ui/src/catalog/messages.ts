@@ -18,7 +18,7 @@ export const templates: Record<string, string> = {
   plain: '{detail:detail}',
 
   'stop.last-instance': '仍有调用方的服务的最后一个实例保持接收流量[：{services}]',
-  'stop.threshold': '实例保持接收流量，否则保护阈值会把调用发给故障实例[：{services}]',
+  'stop.threshold': '保护阈值会把调用发给[ {services} 的]故障实例',
   'stop.copies': '其他注册中心的副本未被摘流[（{count} 个）]',
   'stop.listed': '调用方仍会收到[ {services} 的] {count} 个实例',
   'stop.silent': '节点 {nodes} 无应答，无法确认其订阅方[：{detail:detail}]',

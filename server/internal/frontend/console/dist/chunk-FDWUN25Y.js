@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-IG4M2K5D.js";import"./chunk-XJTWG6KN.js";import"./chunk-6H7GPZTR.js";import"./chunk-CI4POXWP.js";import"./chunk-OG6VRZHR.js";import"./chunk-S75GATRU.js";import"./chunk-OZ54GKHZ.js";import"./chunk-L4QQ5WHH.js";import"./chunk-EW25EXEN.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

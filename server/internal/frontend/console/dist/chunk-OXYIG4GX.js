@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-N23TZKJ3.js";import"./chunk-QYUMYAN7.js";import"./chunk-E2X24LLB.js";import"./chunk-3ULMS674.js";import"./chunk-5Z724JPC.js";import"./chunk-S75GATRU.js";import"./chunk-OZ54GKHZ.js";import"./chunk-L4QQ5WHH.js";import"./chunk-IWPPM4QZ.js";import"./chunk-EW25EXEN.js";import"./app.js";export{o as Replace};
