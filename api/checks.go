@@ -6,11 +6,12 @@ type Checks struct {
 	Silent []string     `json:"silentNodes,omitempty"` // nodes that did not answer
 }
 
-// The states of a check. All after CheckWaiting say why results do not count as usual.
+// The states of a check. All after CheckStarting say why results do not count as usual.
 const (
 	CheckUp            = "up"
 	CheckDown          = "down"
-	CheckWaiting       = "waiting" // for a verdict
+	CheckWaiting       = "waiting"  // for a verdict
+	CheckStarting      = "starting" // a new process has not passed yet
 	CheckDisputed      = "disputed"
 	CheckUnreachable   = "unreachable"
 	CheckMisconfigured = "misconfigured"
@@ -20,7 +21,10 @@ const (
 
 // CheckStates returns all states of a check.
 func CheckStates() []string {
-	return []string{CheckUp, CheckDown, CheckWaiting, CheckDisputed, CheckUnreachable, CheckMisconfigured, CheckFlapping, CheckFrozen}
+	return []string{
+		CheckUp, CheckDown, CheckWaiting, CheckStarting,
+		CheckDisputed, CheckUnreachable, CheckMisconfigured, CheckFlapping, CheckFrozen,
+	}
 }
 
 // CheckState describes an instance that the nodes probe.
@@ -70,6 +74,10 @@ type CheckSettings struct {
 	User         string `json:"user,omitempty"` // of MYSQL, like the next two
 	Password     string `json:"password,omitempty"`
 	Command      string `json:"command,omitempty"`
+
+	// NotPassed is set only in the answer to a change. It has a result for each instance in traffic that has not passed
+	// a probe with the new settings.
+	NotPassed []Probe `json:"notPassed,omitempty"`
 }
 
 // CheckChange is the body of PATCH /rollcall/v1/checks/settings; see [CheckSettings]. Absent values stay as
@@ -103,6 +111,12 @@ type CheckChange struct {
 type ClusterName struct {
 	ServiceName
 	Cluster string `query:"cluster"`
+}
+
+// CheckTarget is the query of PATCH /rollcall/v1/checks/settings.
+type CheckTarget struct {
+	ClusterName
+	Force bool `query:"force"` // store the settings without a probe, even if all instances in traffic fail them
 }
 
 // ProbePassed is the [Probe].Result of a success.

@@ -1,12 +1,21 @@
 package api
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // The limits of the waiting times of a [DrainQuery].
 const (
 	DefaultDrainWait = 90 * time.Second // covers the restart of a node
-	MaxDrainWait     = 5 * time.Minute  // of Wait, and of Settle
+	MaxDrainWait     = 5 * time.Minute  // of Wait, of Settle and of MinHealthy
 )
+
+// DefaultMinHealthy is the default of [UndrainQuery].MinHealthy.
+const DefaultMinHealthy = 10 * time.Second
+
+// MaxSignOfLife is the longest wait for the heartbeat with which a process shows that it has outlived MinHealthy.
+const MaxSignOfLife = time.Minute
 
 // DrainTarget selects instances. It needs an address,
 // or a service and a selector. Without a service it selects from all services that the caller
@@ -33,9 +42,11 @@ type DrainQuery struct {
 // UndrainQuery is the query of DELETE /rollcall/v1/instances/drain.
 type UndrainQuery struct {
 	DrainTarget
-	// Wait is the longest wait until the instances are registered and run, and their subscribers have them in traffic.
-	// Empty or 0s: the drains end at once.
+	// Wait is the longest wait until the instances are registered, pass their checks, and their subscribers have them in
+	// traffic. Empty or 0s: the drains end at once.
 	Wait string `query:"wait"`
+	// MinHealthy is the time for which all of that must then stay true. It is added to Wait. Empty: 10s.
+	MinHealthy string `query:"minHealthy"`
 }
 
 // Join returns a later change of the same instances, with the items of c before its own.
@@ -49,7 +60,15 @@ func (c DrainChange) Join(later DrainChange) DrainChange {
 type UndrainResult struct {
 	DrainChange
 	Complete  bool       `json:"complete,omitempty"`
-	Obstacles []Obstacle `json:"obstacles,omitempty"`
+	Obstacles []Obstacle `json:"obstacles,omitempty"` // a lasting one is evidence against a process
+	// Verified says what a complete wait has seen.
+	Verified        string   `json:"verified,omitempty"`
+	VerifiedMessage *Message `json:"verifiedMessage,omitempty"`
+}
+
+// Failed reports whether a wait has found evidence against a process, so that further waiting does not help.
+func (r *UndrainResult) Failed() bool {
+	return slices.ContainsFunc(r.Obstacles, func(o Obstacle) bool { return o.Lasting })
 }
 
 // InstanceName names an instance.

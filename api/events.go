@@ -20,6 +20,7 @@ const (
 	EventChanged        EventKind = "changed" // by its client, or by an override
 	EventOverrideEnded  EventKind = "override-ended"
 
+	EventCheckStarting      EventKind = "check-starting"
 	EventCheckDisputed      EventKind = "check-disputed"
 	EventCheckUnreachable   EventKind = "check-unreachable"
 	EventCheckMisconfigured EventKind = "check-misconfigured"
@@ -63,7 +64,7 @@ func EventKinds() []EventKind {
 	return []EventKind{
 		EventRegistered, EventReplaced, EventDeregistered, EventExpired, EventConnectionLost, EventOrphanRemoved,
 		EventHealthy, EventUnhealthy, EventDrained, EventUndrained, EventChanged, EventOverrideEnded,
-		EventCheckDisputed, EventCheckUnreachable, EventCheckMisconfigured, EventCheckFlapping,
+		EventCheckStarting, EventCheckDisputed, EventCheckUnreachable, EventCheckMisconfigured, EventCheckFlapping,
 		EventServiceCreated, EventServiceChanged, EventServiceRemoved, EventProtected, EventUnprotected,
 		EventPushFailed, EventPushDenied, EventSubscriberDropped, EventNodeJoined, EventNodeLost, EventNodeLeft, EventSkipped,
 		EventConfigCreated, EventConfigChanged, EventConfigRestored, EventConfigRemoved, EventGrayPublished, EventGrayStopped, EventGrayPromoted,

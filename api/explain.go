@@ -92,6 +92,7 @@ const (
 	ReasonClusterFilter   = "cluster-filter"
 	ReasonDisabled        = "disabled"
 	ReasonNoWeight        = "no-weight"
+	ReasonStarting        = "starting"
 	ReasonChecksOff       = "checks-off"
 	ReasonCheckFrozen     = "check-frozen"
 	ReasonNotSubscribed   = "not-subscribed"

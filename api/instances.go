@@ -6,6 +6,7 @@ import "time"
 const (
 	InstanceHealthy   = "healthy"
 	InstanceUnhealthy = "unhealthy"
+	InstanceStarting  = "starting" // its process has not passed its check yet
 	InstanceDisabled  = "disabled"
 	InstanceDrained   = "drained"
 )
@@ -13,7 +14,7 @@ const (
 // InstanceStates returns the values of [InstanceFilter].State: the states, and "overridden" for instances
 // with an override.
 func InstanceStates() []string {
-	return []string{InstanceHealthy, InstanceUnhealthy, InstanceDisabled, InstanceDrained, "overridden"}
+	return []string{InstanceHealthy, InstanceUnhealthy, InstanceStarting, InstanceDisabled, InstanceDrained, "overridden"}
 }
 
 // Instance has all facts about one instance of a service.
@@ -86,6 +87,7 @@ const (
 	HealthNoHeartbeat = "no-heartbeat"
 	HealthCheckPassed = "check-passed"
 	HealthCheckFailed = "check-failed"
+	HealthStarting    = "starting"
 	HealthOperator    = "operator"
 )
 

@@ -132,6 +132,7 @@ const (
 	ProblemHistoryQuota       ProblemCode = "history-quota"
 	ProblemProtected          ProblemCode = "protected"
 	ProblemUnhealthy          ProblemCode = "unhealthy"
+	ProblemCheckStarting      ProblemCode = "check-starting"
 	ProblemCheckMisconfigured ProblemCode = "check-misconfigured"
 	ProblemCheckUnreachable   ProblemCode = "check-unreachable"
 	ProblemCheckDisputed      ProblemCode = "check-disputed"

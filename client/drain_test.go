@@ -231,21 +231,16 @@ func TestDrain_BehindAProxyWithTLSAndAContextPath(t *testing.T) {
 	}
 }
 
-func TestDrain_CallerThatLeavesWithoutAcknowledging(t *testing.T) {
+func TestDrain_NamesALostCaller(t *testing.T) {
 	t.Parallel()
-	caller := api.Subscriber{Caller: api.Caller{Client: "1", IP: "127.0.0.1", App: "reports"}}
-	provider := drainer(t, withHolders(t, func(w http.ResponseWriter, r *http.Request) {
-		var wait api.Wait
-		_ = json.NewDecoder(r.Body).Decode(&wait)
-		answer := api.HoldersProgress{Holders: api.Holders{Holding: 1, Pending: []api.Subscriber{caller}}, Continue: wait.Continue + "."}
-		answer.Pending[0].Disconnected = wait.Continue != ""
-		if wait.Continue == "." {
-			answer.UnknownNodes = []api.UnknownNode{{Node: "n2", Reason: api.UnknownReconnecting}}
-			answer.Pending[0].App = "may return"
-		}
-		_ = json.NewEncoder(w).Encode(answer)
+	caller := api.Subscriber{Caller: api.Caller{Client: "1", IP: "127.0.0.1", App: "reports"}, Disconnected: true}
+	provider := drainer(t, withHolders(t, func(w http.ResponseWriter, _ *http.Request) {
+		holders := api.Holders{Holding: 1, Pending: []api.Subscriber{caller}}
+		holders.Obstacles = []api.Obstacle{{Text: "subscribers lost their connection"}}
+		_ = json.NewEncoder(w).Encode(api.HoldersProgress{Holders: holders})
 	}))
-	require.ErrorContains(t, provider.Drain(bounded(t)), `left without acknowledging, and may still use their lists: ["127.0.0.1 reports`)
+	err := drainFails(t, provider, `subscribers lost their connection; callers: ["127.0.0.1 reports`)
+	require.ErrorIs(t, err, context.DeadlineExceeded)
 }
 
 func TestDrain_WarnsOfAnEmptyList(t *testing.T) {
@@ -272,7 +267,7 @@ func TestDrain_WaitsForCallersOfAnIPv6Address(t *testing.T) {
 	}
 }
 
-func TestDrain_CallerLostWithTheOwnConnection_ReportsBoth(t *testing.T) {
+func TestDrain_ReportsTheLossOfItsOwnConnection(t *testing.T) {
 	t.Parallel()
 	node := clienttest.Start(t)
 	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: node.Addr()})
@@ -291,7 +286,26 @@ func TestDrain_CallerLostWithTheOwnConnection_ReportsBoth(t *testing.T) {
 	provider := drainer(t, cfg)
 	subscribed(t, caller, svc("s"), naming.Filter{}).await(host(1))
 	node.DelayPushes(time.Hour)
-	err := provider.Drain(bounded(t))
-	require.ErrorIs(t, err, client.ErrNotConnected)
-	require.ErrorContains(t, err, "left without acknowledging")
+	require.ErrorIs(t, provider.Drain(bounded(t)), client.ErrNotConnected)
+}
+
+func TestUndrain_ReturnsWhenTheCallersHaveTheInstances(t *testing.T) {
+	t.Parallel()
+	node := clienttest.Start(t)
+	provider := dial(t, config(t, node))
+	require.ErrorContains(t, provider.Undrain(bounded(t), 0), "register one first")
+
+	subscribed(t, dial(t, config(t, node)), svc("s"), naming.Filter{}).await()
+	node.DelayPushes(time.Hour)
+	require.NoError(t, provider.Register(bounded(t), svc("s"), host(1)))
+	short, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+	defer cancel()
+	require.ErrorIs(t, provider.Undrain(short, 0), context.DeadlineExceeded)
+
+	other := clienttest.Start(t)
+	provider = drainer(t, config(t, other))
+	subscribed(t, dial(t, config(t, other)), svc("s"), naming.Filter{}).await(host(1))
+	began := time.Now()
+	require.NoError(t, provider.Undrain(bounded(t), time.Second))
+	require.GreaterOrEqual(t, time.Since(began), time.Second)
 }

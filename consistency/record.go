@@ -230,9 +230,11 @@ func (d *DataStore) loadLocked(records []Record) {
 func (s *service) read(k RecordKey, value []byte) {
 	switch k.Collection {
 	case CollectionSettings:
-		s.settings = decode[naming.Settings](value)
+		s.settings = decode[naming.Settings](value).WithChecks(s.clusters)
 	case CollectionClusters:
 		s.clusters = with(s.clusters, k.Name, decode[naming.Cluster](value))
+		_, settings := s.records[CollectionSettings].get("")
+		s.settings = decode[naming.Settings](settings).WithChecks(s.clusters)
 	case CollectionOverrides:
 		if key, err := naming.ParseInstanceKey(k.Name); err == nil {
 			s.overrides = with(s.overrides, key, decode[naming.Override](value))

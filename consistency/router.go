@@ -84,6 +84,12 @@ func dropEnded(s, ephemeral *naming.Service) {
 	})
 }
 
+// Checks reports whether an operator has set a check for the ephemeral instances of a cluster.
+func (r *Router) Checks(svc naming.ServiceKey, cluster string) bool {
+	s, _ := r.persistent.ServiceAt(svc, naming.InstanceKey{Cluster: cluster})
+	return s.Clusters[cluster] != nil && s.Clusters[cluster].Checks(true)
+}
+
 // Stat joins the facts of both stores. Kind is the kind of instances that the service accepts now.
 func (r *Router) Stat(k naming.ServiceKey) (st Stat, kind naming.Kind) {
 	p, e := r.persistent.Stat(k), r.ephemeral.Stat(k)

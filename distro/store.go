@@ -99,6 +99,8 @@ type Store struct {
 	cancel     context.CancelFunc
 	wg         sync.WaitGroup
 
+	startListeners []func(naming.ServiceKey, naming.InstanceKey) // set before Start
+
 	mu      sync.Mutex
 	core    *replica.Core
 	senders map[string]*sender
@@ -125,6 +127,7 @@ func New(cfg Config, log *problem.Reporter) (*Store, error) {
 	core.Origin, core.Wake = replica.Origin{Node: cfg.Node, Boot: cfg.Boot}, s.wake
 	core.Adopt = func(svc naming.ServiceKey, publisher string, i *naming.Instance) { s.clients.Adopt(svc, publisher, i) }
 	core.Owns = s.ownsAmong
+	core.Starts = s.announceStart
 	if cfg.Contact != nil {
 		core.Contact = cfg.Contact
 	}

@@ -15,13 +15,43 @@ type Filter struct {
 // View returns the list for a client: the enabled instances of the clusters, with HealthyOnly
 // reduced to the healthy ones, then protection (semantics.md S1 to S4). If no instance is healthy,
 // HealthyOnly has no effect while protection is active. Hosts keep the order of s.
+//
+// Starting instances are left out, unless the list has no other one to offer.
 func (f Filter) View(s *Service) *ServiceInfo {
+	info, _ := f.view(s)
+	return info
+}
+
+func (f Filter) view(s *Service) (info *ServiceInfo, listsStarting bool) {
+	all := s.Effective()
+	info = f.list(s, all)
+	takesCalls := func(i *Instance) bool { return i.Healthy && i.Weight > 0 }
+	if slices.ContainsFunc(info.Hosts, takesCalls) || !slices.ContainsFunc(all, isStarting) {
+		return info, false
+	}
+	if !s.Protects(0, 1) { // an operator has chosen the empty list
+		return info, false
+	}
+	all = slices.Clone(all)
+	for n, i := range all {
+		if i.Starting {
+			all[n] = i.With(func(c *Instance) {
+				c.Starting = false
+				c.Healthy = true
+			})
+		}
+	}
+	return f.list(s, all), true
+}
+
+// list returns the list of some effective instances, without the starting ones.
+func (f Filter) list(s *Service, all []*Instance) *ServiceInfo {
 	info := &ServiceInfo{Key: s.Key, Clusters: f.Clusters}
 	hosts := make([]*Instance, 0, len(s.Instances))
 	inCluster := clusterSet(f.Clusters, s.Instances)
 	healthy := 0
-	for _, i := range s.Effective() {
-		if !i.Enabled || !inCluster(i.Cluster) {
+	for _, i := range all {
+		if !i.Enabled || i.Starting || !inCluster(i.Cluster) {
 			continue
 		}
 		if i.Healthy {

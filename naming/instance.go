@@ -42,6 +42,9 @@ type Instance struct {
 	// SelfRegistered is set if an ephemeral instance was registered from its own IP address, so that nodes may probe
 	// it. Unreachable is set if it is unhealthy because of those probes. Clients see neither, and Equal ignores them.
 	SelfRegistered, Unreachable bool `json:"-"`
+	// Starting is set until the process of an ephemeral instance has passed the check of its cluster for the first time.
+	// In a publication it says that there is such a check. No list of a client has it.
+	Starting bool `json:"-"`
 }
 
 // NewInstance returns an instance with the defaults of the protocol: weight 1,
@@ -81,7 +84,7 @@ func (i *Instance) With(change func(*Instance)) *Instance {
 func (i *Instance) Equal(o *Instance) bool {
 	return i == o || i.ID == o.ID && i.IP == o.IP && i.Port == o.Port && i.Cluster == o.Cluster &&
 		i.Weight == o.Weight && i.Healthy == o.Healthy && i.Enabled == o.Enabled &&
-		i.Ephemeral == o.Ephemeral && maps.Equal(i.Metadata, o.Metadata)
+		i.Ephemeral == o.Ephemeral && i.Starting == o.Starting && maps.Equal(i.Metadata, o.Metadata)
 }
 
 // BeatInterval returns the time between two heartbeats from the metadata, or def if it is missing

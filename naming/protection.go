@@ -33,7 +33,38 @@ func (s *Settings) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// protects reports whether protection is active (semantics.md S3). It requires a threshold and at least
+// WithChecks returns the settings that apply to a service with these clusters. A check chooses among instances and
+// never empties a list, so it implies the threshold 0 unless an operator has decided otherwise. s may be nil.
+func (s *Settings) WithChecks(clusters map[string]*Cluster) *Settings {
+	if s == nil || !s.NoThreshold || s.Unprotected {
+		return s
+	}
+	for _, c := range clusters {
+		if c.Checks(s.Kind != KindPersistent) {
+			protected := *s
+			protected.NoThreshold = false
+			return &protected
+		}
+	}
+	return s
+}
+
+// Fallback says which instances a list shows as healthy although they are not, because callers have too few others.
+type Fallback struct {
+	Protected bool // the failing ones
+	Starting  bool // the starting ones
+}
+
+// Fallback returns that of the unfiltered list.
+func (s *Service) Fallback() Fallback {
+	if s.Settings == nil {
+		return Fallback{}
+	}
+	info, listsStarting := Filter{}.view(s)
+	return Fallback{Protected: info.ReachedProtection, Starting: listsStarting}
+}
+
+// Protects reports whether protection is active (semantics.md S3). It requires a threshold and at least
 // one host.
 func (s *Service) Protects(healthy, all int) bool {
 	if s.Settings == nil || s.Settings.NoThreshold || all == 0 || s.Settings.Metadata[MetaProtection] == "off" {

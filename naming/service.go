@@ -32,9 +32,11 @@ type Settings struct {
 	ProtectThreshold float64           `json:"protectThreshold"`
 	Metadata         map[string]string `json:"metadata"`
 	Selector         Selector          `json:"selector"`
-	// NoThreshold turns protection off: the settings were created for another purpose, such as a
-	// health check, and no operator has set a threshold since.
+	// NoThreshold turns protection off: the settings were created for another purpose, such as
+	// metadata, and no operator has set a threshold since.
 	NoThreshold bool `json:"-"`
+	// Unprotected is set if an operator has turned protection off, so that a check does not turn it on again.
+	Unprotected bool `json:"unprotected,omitempty"`
 }
 
 // Selector filters instances by labels of a CMDB. Rollcall has no CMDB, so every selector matches
@@ -190,10 +192,10 @@ func (s *Service) LifeAt(n int) Life {
 	return s.Lives[n]
 }
 
-// Effective returns the instances with overrides and verdicts applied, in the order of Instances. The
-// slice may be shared: do not change it.
+// Effective returns the instances with overrides and verdicts applied, in the order of Instances. A starting one is not
+// healthy. The slice may be shared: do not change it.
 func (s *Service) Effective() []*Instance {
-	if len(s.Overrides) == 0 && len(s.Verdicts) == 0 {
+	if len(s.Overrides) == 0 && len(s.Verdicts) == 0 && !slices.ContainsFunc(s.Instances, isStarting) {
 		return s.Instances
 	}
 	out := slices.Clone(s.Instances)
@@ -207,12 +209,20 @@ func (s *Service) effective(i *Instance) *Instance {
 	if o := s.OverrideOf(i); o != nil {
 		i = o.Apply(i)
 	}
+	if i.Starting {
+		return i.With(func(c *Instance) {
+			c.Starting = s.ClusterOf(i.Cluster).Checks(true) // its node may be lost, and miss the end of the check
+			c.Healthy = c.Healthy && !c.Starting
+		})
+	}
 	v := s.Verdicts[i.Key()]
 	if v == nil || v.Healthy == i.Healthy || !v.decides(i, s.ClusterOf(i.Cluster)) {
 		return i
 	}
 	return i.With(func(c *Instance) { c.Healthy = v.Healthy })
 }
+
+func isStarting(i *Instance) bool { return i.Starting }
 
 // decides reports whether a verdict sets the health of an instance. A passed check does not make up for missing heartbeats.
 func (v *Verdict) decides(i *Instance, c *Cluster) bool {

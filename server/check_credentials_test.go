@@ -56,7 +56,7 @@ func registerWeb(t *testing.T, n *Node, serverURL string) {
 func changeWebCheck(t *testing.T, n *Node, change api.CheckChange) (api.CheckSettings, error) {
 	t.Helper()
 	return adminOf(t, n).Call(t.Context(), endpoint.ChangeCheckSettings,
-		api.ClusterName{ServiceName: api.ServiceNameOf(publicService("web"))}, change)
+		api.CheckTarget{ServiceName: api.ServiceNameOf(publicService("web"))}, change)
 }
 
 func setWebCheck(t *testing.T, n *Node, change api.CheckChange) api.CheckSettings {

@@ -133,6 +133,7 @@ func (n *Node) connect(u *useCases, d *diagnosis) {
 	// A listener gets the key of what has changed, and reads it again.
 	u.persistent.Listen(u.checker.Changed)
 	u.ephemeral.Listen(u.checker.EphemeralChanged)
+	u.ephemeral.ListenStarting(u.checker.Starts)
 	u.persistent.Listen(n.configs.Changed)
 	n.guard.ListenKeys(n.configs.Reload)
 	n.guard.ListenKeys(u.checker.Moved)

@@ -21,7 +21,8 @@ import (
 //   - whether its target exists; see [revealsExistence]
 //   - the version number of a configuration and the cluster of an instance: they are equal on both nodes
 //   - whether a successful write has changed something, and whether casMd5 is right: no such write has stored values
-//   - that a limit or a quota is reached, and whether the subscribers have acknowledged a drain.
+//   - that a limit or a quota is reached, and whether the subscribers have acknowledged a drain
+//   - that a drained process is not safe to stop, because it serves another service; see [withoutHiddenObstacle].
 func TestOpenAPI_RestrictedUser_LearnsNothingOfUnreadableData(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow with the race detector")
@@ -159,10 +160,20 @@ func (p *worldPair) compare(t *testing.T, endpoint string, request any, a, b str
 		return
 	}
 	a, b = p.volatile.ReplaceAllString(a, "_"), p.volatile.ReplaceAllString(b, "_")
+	if strings.Contains(a+b, `"stop.hidden-services"`) {
+		a, b = withoutHiddenObstacle(a), withoutHiddenObstacle(b)
+	}
 	if a != b && !p.mayDiffer.MatchString(endpoint) {
 		p.reported[endpoint] = true
 		t.Errorf("%s\n%s\n%s", request, a, b)
 	}
+}
+
+// withoutHiddenObstacle removes the obstacle that names no service from the result of a drain, and the verdict.
+func withoutHiddenObstacle(result string) string {
+	obstacle := regexp.MustCompile(`,?\{"code":"stop.hidden-services".*?"lasting":true\}`)
+	verdict := regexp.MustCompile(`"obstacles":\[\],|"(safeToStop|complete)":\w+,`)
+	return verdict.ReplaceAllString(obstacle.ReplaceAllString(result, ""), "")
 }
 
 // compareEndpoints sends the writes last.

@@ -16,7 +16,7 @@ func TestScreenshotsOfTheDemo(t *testing.T) {
 	b := newTab(t, base)
 	b.visit(login)
 
-	d.RequirePaste(t, d.Suggestions[2][0])
+	d.RequirePaste(t, d.Suggestions[3][0])
 	b.visit("overview")
 	b.sees("Changed before: demo-orders.yaml version 2", "Roll back…", "orders No instances")
 	b.saveImage(filepath.Join(folder, "demo.png"), look{"en", "light", 1100}, 558)

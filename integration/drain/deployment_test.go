@@ -42,6 +42,21 @@ type deployedKind struct {
 	env                                    []string // of all its processes
 }
 
+func deployedKinds() []deployedKind {
+	return []deployedKind{
+		{client: "spring", providerVersion: "2023.0.3.4", callerVersion: "2023.0.3.4", service: "orders", target: "orders"},
+		{
+			client: "dubbo", providerVersion: "3.3.6", callerVersion: "3.3.6", service: "billing", target: "shop.Billing",
+			killed: true,
+		},
+		{
+			client: "python", providerVersion: "0.1.17", callerVersion: "3.2.0", service: "stock", target: "stock",
+			killed: true,
+		},
+		{client: "go-v2", providerVersion: "2.3.2", callerVersion: "2.3.2", service: "shipping", target: "shipping"},
+	}
+}
+
 // The script of docs/use/drain.md replaces the providers of four services at the same time: first in place, while a
 // node restarts, and then at new addresses. No caller repeats a call. Each subtest can run alone.
 func TestRuntimes_DeploymentScript(t *testing.T) {
@@ -50,15 +65,7 @@ func TestRuntimes_DeploymentScript(t *testing.T) {
 	c := StartCluster(t, 3)
 	c.AwaitLeader(t)
 	var calling, draining, restarted, finished sync.WaitGroup
-	kinds := []deployedKind{
-		{client: "spring", providerVersion: "2023.0.3.4", callerVersion: "2023.0.3.4", service: "orders", target: "orders"},
-		{
-			client: "dubbo", providerVersion: "3.3.6", callerVersion: "3.3.6", service: "billing", target: "shop.Billing",
-			killed: true,
-		},
-		{client: "python", providerVersion: "0.1.17", callerVersion: "3.2.0", service: "stock", target: "stock", killed: true},
-		{client: "go-v2", providerVersion: "2.3.2", callerVersion: "2.3.2", service: "shipping", target: "shipping"},
-	}
+	kinds := deployedKinds()
 	calling.Add(len(kinds))
 	draining.Add(len(kinds))
 	restarted.Add(1)
@@ -115,6 +122,20 @@ type deployment struct {
 // startDeployment returns when the caller has reached three providers.
 func startDeployment(t *testing.T, c *Cluster, kind deployedKind) *deployment {
 	t.Helper()
+	d := newDeployment(t, c, kind)
+	byPort := make(map[string]*external.FleetMember)
+	for range 3 {
+		m := d.newProvider()
+		d.providers.Start(t, m, d.servers)
+		byPort[m.Process.Port] = m
+	}
+	d.begin(t, byPort)
+	return d
+}
+
+// newDeployment installs the clients, and starts no process.
+func newDeployment(t *testing.T, c *Cluster, kind deployedKind) *deployment {
+	t.Helper()
 	install := func(version string) *external.CallingFleet {
 		env := append(external.InstallClient(t, filepath.Join("clients", kind.client), version),
 			"DEFAULTS=1", "NAMESPACE=public", "LOGIN_USER=", "LOGIN_PASSWORD=")
@@ -129,12 +150,13 @@ func startDeployment(t *testing.T, c *Cluster, kind deployedKind) *deployment {
 	if d.callers = d.providers; kind.callerVersion != kind.providerVersion {
 		d.callers = install(kind.callerVersion)
 	}
-	byPort := make(map[string]*external.FleetMember)
-	for range 3 {
-		m := d.newProvider()
-		d.providers.Start(t, m, d.servers)
-		byPort[m.Process.Port] = m
-	}
+	return d
+}
+
+// begin starts the caller, and returns when it has reached the providers, which are given by their registered ports.
+func (d *deployment) begin(t *testing.T, byPort map[string]*external.FleetMember) {
+	t.Helper()
+	c := d.cluster
 	for _, m := range byPort {
 		m.Process.Await(t, m.Process.Ready)
 	}
@@ -155,7 +177,6 @@ func startDeployment(t *testing.T, c *Cluster, kind deployedKind) *deployment {
 		}
 	})
 	d.awaitTraffic(t, d.addresses())
-	return d
 }
 
 func (d *deployment) addresses() []string { return slices.Sorted(maps.Keys(d.running)) }
@@ -186,9 +207,19 @@ func (d *deployment) stop(t *testing.T, address string) {
 	delete(d.running, address)
 }
 
-// runScript starts the manual's script. Its ./start and ./stop print a request, and wait for a line on standard
-// input. finish carries out these requests, and requires that the script succeeds.
+// runScript starts the manual's script. finish carries out its requests, and requires that it succeeds.
 func (d *deployment) runScript(t *testing.T, args []string) (finish func()) {
+	t.Helper()
+	serve := d.startScript(t, args)
+	return func() { require.NoError(t, serve(d.start, d.stop), "deploy") }
+}
+
+// scriptCommand is ./start or ./stop.
+type scriptCommand func(t *testing.T, address string)
+
+// startScript starts the manual's script. Its ./start and ./stop print a request, and wait for a line on standard
+// input. serve carries out these requests, and returns the result of the script.
+func (d *deployment) startScript(t *testing.T, args []string) (serve func(start, stop scriptCommand) error) {
 	t.Helper()
 	dir := deploymentDir(t)
 	ctx, cancel := context.WithTimeout(t.Context(), deploymentTimeout)
@@ -204,8 +235,8 @@ func (d *deployment) runScript(t *testing.T, args []string) (finish func()) {
 	cmd.Stderr = cmd.Stdout
 	t.Log(timeOfDay(), "deploy", args)
 	require.NoError(t, cmd.Start())
-	return func() {
-		commands := map[string]func(*testing.T, string){"./start": d.start, "./stop": d.stop}
+	return func(start, stop scriptCommand) error {
+		commands := map[string]scriptCommand{"./start": start, "./stop": stop}
 		for lines := bufio.NewScanner(out); lines.Scan(); {
 			t.Log(timeOfDay(), lines.Text())
 			if name, address, _ := strings.Cut(lines.Text(), " "); commands[name] != nil {
@@ -214,7 +245,7 @@ func (d *deployment) runScript(t *testing.T, args []string) (finish func()) {
 				require.NoError(t, err)
 			}
 		}
-		require.NoError(t, cmd.Wait(), "deploy")
+		return cmd.Wait()
 	}
 }
 

@@ -60,8 +60,9 @@ func otherCluster(t *testing.T) []string {
 func TestDemo_SuggestionsWorkAsPrinted(t *testing.T) {
 	t.Parallel()
 	d := StartDemo(t, otherCluster(t)...)
-	require.Len(t, d.Suggestions, 4)
-	drain, kill, incident, explain := d.Suggestions[0], d.Suggestions[1], d.Suggestions[2], d.Suggestions[3]
+	require.Len(t, d.Suggestions, 5)
+	drain, deploy, kill := d.Suggestions[0], d.Suggestions[1], d.Suggestions[2]
+	incident, explain := d.Suggestions[3], d.Suggestions[4]
 	next := func(pattern string) []string { return d.Await(t, len(d.Output()), pattern) }
 	prints := func(line, pattern string) {
 		Eventually(t, DemoTimeout, func() error {
@@ -76,6 +77,12 @@ func TestDemo_SuggestionsWorkAsPrinted(t *testing.T) {
 	require.Contains(t, d.RequirePaste(t, drain[0]), "3 of 3 subscribers have acknowledged")
 	next(`inventory-1 +0/s +inventory-2` + served)
 	d.RequirePaste(t, drain[1])
+
+	d.RequirePaste(t, deploy[0])
+	refusal, err := d.Paste(t, deploy[1])
+	require.Error(t, err)
+	require.Contains(t, refusal, "has not passed its health check")
+	require.Regexp(t, `starting .* 500`, d.RequirePaste(t, deploy[2]))
 
 	killed := len(d.Output())
 	d.RequirePaste(t, kill[0])

@@ -202,7 +202,7 @@ func TestWebhook_TellsTheIncidentOfTheDemoInFourMessages(t *testing.T) {
 	Long(t)
 	t.Parallel()
 	d := StartDemo(t)
-	incident := d.Suggestions[2]
+	incident := d.Suggestions[3]
 	program := strings.Fields(incident[2])[0]
 	receiver := startWebhookReceiver(t, "127.0.0.1", "slack", filepath.Join(filepath.Dir(program), "webhooks.yaml"), nil)
 	Pause(t, Secs(15)) // the nodes read the file every ten seconds

@@ -174,7 +174,8 @@ func (c *cluster) check(ctx context.Context) error {
 		settings := api.CheckChange{Type: new("HTTP"), Path: new("/"), IntervalMs: new(int32(500)), Rise: new(1), Fall: new(1), Strict: new(true)}
 		err := steps(
 			func() error {
-				return errorOf(c.any().admin.Call(ctx, endpoint.ChangeCheckSettings, api.ClusterName{ServiceName: nameOf(svc)},
+				return errorOf(c.any().admin.Call(ctx, endpoint.ChangeCheckSettings,
+					api.CheckTarget{Force: true, ServiceName: nameOf(svc)},
 					settings))
 			},
 			count.becomes(ctx, 0))

@@ -142,9 +142,29 @@ func (c *Client) DrainInstances(ctx context.Context, q api.DrainQuery) (api.Drai
 // UndrainInstances ends the drains of instances. The result lists only those that were drained.
 func (c *Client) UndrainInstances(ctx context.Context, q api.UndrainQuery) (api.UndrainResult, error) {
 	wait, _ := time.ParseDuration(q.Wait) // the server refuses an invalid one
-	ctx, cancel := context.WithTimeout(ctx, min(max(wait, 0), api.MaxDrainWait)+3*apiTimeout)
+	limit := 3 * apiTimeout
+	if wait > 0 {
+		minHealthy, err := time.ParseDuration(q.MinHealthy)
+		if err != nil {
+			minHealthy = api.DefaultMinHealthy
+		}
+		limit += min(wait, api.MaxDrainWait) + min(max(minHealthy, 0), api.MaxDrainWait) + api.MaxSignOfLife
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	return c.Call(ctx, endpoint.UndrainInstances, q, nil)
+}
+
+// longestTrial covers the probes with which the nodes try new settings: three in a row, of up to 30 s each.
+const longestTrial = 90 * time.Second
+
+// ChangeCheck changes the check settings of a cluster. Only Rollcall supports it.
+func (c *Client) ChangeCheck(
+	ctx context.Context, t api.CheckTarget, change api.CheckChange,
+) (api.CheckSettings, error) {
+	ctx, cancel := context.WithTimeout(ctx, longestTrial+apiTimeout)
+	defer cancel()
+	return c.Call(ctx, endpoint.ChangeCheckSettings, t, change)
 }
 
 // WaitForHolders continues a wait until no caller uses some instances.

@@ -20,7 +20,7 @@ var (
 	GetCheckSettings = Endpoint[api.ClusterName, None, api.List[api.CheckSettings]]{
 		Method: "GET", Path: "checks/settings",
 	}
-	ChangeCheckSettings = Endpoint[api.ClusterName, api.CheckChange, api.CheckSettings]{
+	ChangeCheckSettings = Endpoint[api.CheckTarget, api.CheckChange, api.CheckSettings]{
 		Method: "PATCH", Path: "checks/settings",
 	}
 	Probe = Endpoint[api.InstanceFilter, None, api.List[api.Probe]]{

@@ -296,6 +296,11 @@ var codes = []Code{
 		"repair or deregister them; `rollcall explain SERVICE` shows the causes",
 	},
 	{
+		"check-starting", warning,
+		"a new process has not passed its [health check](../use/health-checks.md) for a minute",
+		"repair the process, or deploy the previous release; `rollcall checks SERVICE` shows the last result",
+	},
+	{
 		"check-misconfigured", warning,
 		"a [health check](../use/health-checks.md) cannot run with its settings",
 		"correct the check, or allow its address; `rollcall checks SERVICE` shows the cause",

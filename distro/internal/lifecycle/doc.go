@@ -174,6 +174,13 @@
 // runs it in the same way. Apart from these rules, package replica sets Born to Time if a registration has a start
 // marker in its metadata that differs from those of all listed entries.
 //
+// # Starting
+//
+// A registration in a cluster with a health check is Checked. It is also Starting, unless an entry of its kind with the
+// same [naming.Life.Began] is neither Starting nor deregistered. So a client that reconnects or moves keeps its state,
+// and so does one that had registered before the check was set. The rule applies again when a corrected life has
+// another Began. The node of an Attached entry ends the state when a probe passes. Starting affects no other rule.
+//
 // # Example
 //
 // Connection A registers at second 1, and is firstSeen with Born 1. B registers at second 5 while A is held, and is a

@@ -47,6 +47,8 @@ type Statement struct {
 	Life     naming.Life
 	Kind     Kind
 	Adopted  bool // the node has taken over the timer of an HTTP client, and has had no heartbeat yet
+	Checked  bool // the cluster had a health check at the registration
+	Starting bool // the process has not passed that check yet; see "Starting" in the package comment
 }
 
 // deregistered reports whether the statement is a deregistration that has ended a life.

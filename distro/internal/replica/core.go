@@ -37,6 +37,8 @@ type Config struct {
 	// Adopt says that this node now keeps the heartbeat timer of an HTTP client. It must not call
 	// the core.
 	Adopt func(svc naming.ServiceKey, publisher string, i *naming.Instance)
+	// Starts says that this node must probe an instance; see [Core.Starting]. It must not call the core.
+	Starts func(svc naming.ServiceKey, k naming.InstanceKey)
 
 	// Ahead is how far the clock that the nodes share was ahead of this node's own in its last run.
 	Ahead time.Duration
@@ -57,9 +59,10 @@ const MaxJournalAge = 10 * time.Minute
 func DefaultConfig() Config {
 	return Config{
 		Contact: func() bool { return true }, Wake: func(string) {},
-		Owns:  func(string, func(string) bool) bool { return true },
-		Adopt: func(naming.ServiceKey, string, *naming.Instance) {},
-		Grace: DefaultGrace, Memory: MaxJournalAge + isolationGraces*DefaultGrace, PartSize: 64 << 10,
+		Owns:   func(string, func(string) bool) bool { return true },
+		Adopt:  func(naming.ServiceKey, string, *naming.Instance) {},
+		Starts: func(naming.ServiceKey, naming.InstanceKey) {},
+		Grace:  DefaultGrace, Memory: MaxJournalAge + isolationGraces*DefaultGrace, PartSize: 64 << 10,
 	}
 }
 

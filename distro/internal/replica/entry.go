@@ -79,14 +79,20 @@ func (e *entry) attached() bool { return e.state == live && e.log.alive }
 
 // shown returns what readers get of an entry.
 func (e *entry) shown() *naming.Instance {
+	i := e.instance
+	if e.Starting {
+		i = i.With(starting)
+	}
 	if e.reach == unreachable || e.reported {
-		return e.instance.With(failsProbes)
+		return i.With(failsProbes)
 	}
 	if e.state == absent {
-		return e.instance.With(unhealthy)
+		return i.With(unhealthy)
 	}
-	return e.instance
+	return i
 }
+
+func starting(i *naming.Instance) { i.Starting = true }
 
 func unhealthy(i *naming.Instance) { i.Healthy = false }
 

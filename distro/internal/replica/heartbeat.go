@@ -56,7 +56,8 @@ func (c *Core) takeOver(from *entry, i *naming.Instance, s lifecycle.Statement, 
 	a := from.address()
 	own := c.enter(c.own, a, from.publisher, i)
 	s.Ends, own.opened = max(s.Ends, own.Ends), s.Since
-	s.Life = lifecycle.Inherit(s, own.opened, c.viewsOf(c.at(a)))
+	views := c.viewsOf(c.at(a))
+	s = s.WithLife(lifecycle.Inherit(s, own.opened, views), views)
 	c.write(own, a, i, s, live, cause)
 }
 

@@ -45,7 +45,7 @@ func (c *Core) respond(all []*entry, views []lifecycle.Entry, changed *entry) bo
 // reviseLife corrects the life of a registration that this node has taken before it knew how the predecessor ended.
 func (c *Core) reviseLife(e *entry, views []lifecycle.Entry) {
 	if life := lifecycle.Inherit(e.Statement, e.opened, views); life != e.Life {
-		e.Life = life
+		e.Statement = e.WithLife(life, views)
 		c.restate(e)
 	}
 }

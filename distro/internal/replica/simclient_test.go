@@ -17,6 +17,7 @@ type simClient struct {
 	ip           string
 	http         bool
 	interval     time.Duration // between heartbeats
+	checked      bool          // its service has a check
 	alive        bool
 	wanted       bool // it wants to be registered
 	gen          int  // raised with each registration after a deregistration
@@ -42,6 +43,7 @@ func (c *simClient) instance() *naming.Instance {
 	i := naming.NewInstance(c.ip, 80)
 	i.Metadata = map[string]string{"gen": strconv.Itoa(c.gen), "content": strconv.Itoa(c.content), "life": c.life()}
 	i.SelfRegistered = true
+	i.Starting = c.checked
 	return &i
 }
 
@@ -55,7 +57,7 @@ func (s *sim) newClient(http bool, svc naming.ServiceKey, ip string) *simClient 
 	n := len(s.clients)
 	c := &simClient{
 		id: n, svc: svc, ip: ip,
-		http: http, alive: true, wanted: true, gen: 1, interval: 5 * time.Second,
+		http: http, alive: true, wanted: true, gen: 1, interval: 5 * time.Second, checked: s.checked(),
 	}
 	if n%9 == 5 {
 		c.interval = time.Minute

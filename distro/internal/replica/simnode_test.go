@@ -34,6 +34,7 @@ type simNode struct {
 	rows     map[naming.ServiceKey]map[string]int // address: registration, as last read
 	shown    map[string]bool                      // the lives that were ever read
 	spoilt   map[string]bool
+	starting map[consistency.Key]bool
 	beats    map[beatOf]time.Duration
 	closed   map[string]time.Duration // connection: when this node lost it
 	received map[string]datum         // connection: the newest entry that the network delivered
@@ -105,6 +106,10 @@ func (n *simNode) boots() {
 	cfg.Adopt = func(svc naming.ServiceKey, publisher string, _ *naming.Instance) {
 		n.log("%s adopts %s", n.name, publisher)
 		n.beats[beatOf{svc, publisher}] = n.now
+	}
+	n.starting = make(map[consistency.Key]bool)
+	cfg.Starts = func(svc naming.ServiceKey, k naming.InstanceKey) {
+		n.starting[consistency.Key{Service: svc, Instance: k}] = true
 	}
 	n.configure(&cfg)
 	n.core = New(cfg, n.table, n.time())
@@ -184,6 +189,7 @@ func (n *simNode) tick() {
 		for n.core.Tick(n.time()) {
 		}
 		n.expire()
+		n.probeStarts()
 		n.ask()
 		n.offset = n.core.Ahead()
 		if !n.serving && n.core.serving && n.contact() && n.hasMetPeers() {
@@ -436,6 +442,7 @@ func (n *simNode) changed(c consistency.ServiceChanged) {
 		gen, _ := strconv.Atoi(i.Metadata["gen"])
 		rows[i.IP], lives[i.IP] = gen, i.Metadata["life"]
 		n.shown[lives[i.IP]] = true
+		n.judgeStart(i)
 		if cl := n.byAddr[i.IP]; !i.Healthy && lives[i.IP] == cl.life() && cl.alive && cl.wanted && !n.abandonedBy(cl) && !n.excused(cl) {
 			n.traceRow(cl)
 			n.fail("%s shows %s as unhealthy, whose client is alive", n.name, i.IP)
@@ -641,6 +648,9 @@ func (n *simNode) difference() string {
 			have := i.Metadata["gen"] + "/" + i.Metadata["content"]
 			if want[i.IP] != have && want[i.IP] != "any" {
 				out = append(out, fmt.Sprintf("%s has %s instead of %q", i.IP, have, want[i.IP]))
+			}
+			if n.stillStarting(i) {
+				out = append(out, i.IP+" is starting")
 			}
 			delete(want, i.IP)
 		}

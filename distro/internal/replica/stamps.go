@@ -44,7 +44,7 @@ func (c *codec) list(s *lifecycle.Statement, head naming.Stamp) bool {
 
 func (c *codec) statement(s *lifecycle.Statement, head naming.Stamp) {
 	lowBit, highBit := s.Kind&1 != 0, s.Kind&2 != 0
-	c.flags(&lowBit, &highBit, &s.Adopted)
+	c.flags(&lowBit, &highBit, &s.Adopted, &s.Checked, &s.Starting) // a node of 0.7.0 ignores the last two
 	if c.reading {
 		s.Kind = 0
 		if lowBit {

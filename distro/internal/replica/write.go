@@ -78,6 +78,10 @@ func (c *Core) register(p *consistency.Publication, a address, i *naming.Instanc
 	if hasNewStart(i, c.at(a)) {
 		s.Life.Born = s.Time
 	}
+	s = s.WithCheck(i.Starting, c.viewsOf(c.at(a)))
+	if i.Starting { // from here on the statement has the state
+		i = i.With(func(c *naming.Instance) { c.Starting = false })
+	}
 	e.opened = p.Opened
 	c.write(e, a, i, s, live, p.Cause)
 }
@@ -116,7 +120,9 @@ func (c *Core) deregister(p *consistency.Publication, a address, i *naming.Insta
 	}
 	tombstone := keyOnly(i)
 	tombstone.ID = p.Actor // see entry.instance
-	c.write(e, a, tombstone, statement(c.viewsOf(all)), removed, p.Cause)
+	views := c.viewsOf(all)
+	// A withdrawal keeps the life, and so it must keep the state of its check.
+	c.write(e, a, tombstone, statement(views).WithCheck(previous.Checked, views), removed, p.Cause)
 }
 
 // arrivals is the publisher of the statements of noteArrival.
@@ -204,6 +210,9 @@ func (c *Core) appendSlot(e *entry, a address, to state) {
 	c.own.length++
 	c.own.put(e, a, c.own.length, to)
 	e.dirty = true
+	if e.awaitsProbe() {
+		c.cfg.Starts(e.service.key, a.key)
+	}
 	for _, p := range c.alive {
 		c.cfg.Wake(p.name)
 	}

@@ -2,12 +2,14 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"os"
+	"strconv"
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/clients"
@@ -29,15 +31,16 @@ func runMember() {
 	param := settings(app.Must(story.Servers()), home)
 	param.ClientConfig = constant.NewClientConfig(constant.WithLogDir(home), constant.WithCacheDir(home))
 	sdk := app.Must(clients.NewNamingClient(param))
+	public := app.Must(strconv.ParseUint(cmp.Or(os.Getenv("PUBLIC_PORT"), port), 10, 16))
 	app.Check(done(sdk.RegisterInstance(vo.RegisterInstanceParam{
-		ServiceName: service, Ip: "127.0.0.1", Port: app.Port(), Weight: 1, Enable: true, Healthy: true, Ephemeral: true,
+		ServiceName: service, Ip: "127.0.0.1", Port: public, Weight: 1, Enable: true, Healthy: true, Ephemeral: true,
 	})))
 	app.Say("ready")
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
 		go keepCalling(sdk, lines.Text())
 	}
 	app.Check(done(sdk.DeregisterInstance(vo.DeregisterInstanceParam{
-		ServiceName: service, Ip: "127.0.0.1", Port: app.Port(), Ephemeral: true,
+		ServiceName: service, Ip: "127.0.0.1", Port: public, Ephemeral: true,
 	})))
 }
 

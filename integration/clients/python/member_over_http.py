@@ -20,7 +20,8 @@ class Handler(BaseHTTPRequestHandler):
 
 threading.Thread(target=ThreadingHTTPServer(("127.0.0.1", int(port)), Handler).serve_forever, daemon=True).start()
 sdk = nacos.NacosClient(os.environ["SERVERS"])
-sdk.add_naming_instance(os.environ["SERVICE"], "127.0.0.1", int(port), cluster_name="DEFAULT", heartbeat_interval=5)
+public_port = int(os.environ.get("PUBLIC_PORT", port))
+sdk.add_naming_instance(os.environ["SERVICE"], "127.0.0.1", public_port, cluster_name="DEFAULT", heartbeat_interval=5)
 print("ready", flush=True)
 sys.stdin.read()
 os._exit(0)  # the SDK cannot be closed

@@ -51,6 +51,7 @@ public class Member {
                 "--spring.cloud.nacos.username=" + System.getenv("LOGIN_USER"),
                 "--spring.cloud.nacos.password=" + System.getenv("LOGIN_PASSWORD"),
                 "--spring.cloud.nacos.discovery.ip=127.0.0.1",
+                "--spring.cloud.nacos.discovery.port=" + System.getenv().getOrDefault("PUBLIC_PORT", System.getenv("PORT")),
                 "--spring.cloud.nacos.discovery.register-enabled=" + !System.getenv().containsKey("ONLY_CALLS"),
                 "--spring.cloud.nacos.discovery.graceful-shutdown-wait-time=0",
                 "--spring.cloud.nacos.config.enabled=false",
@@ -71,7 +72,7 @@ public class Member {
             }
         }, 0, 100, TimeUnit.MILLISECONDS));
 
-        app.getBean(NacosServiceRegistry.class).deregister(app.getBean(NacosRegistration.class));
+        app.getBeanProvider(NacosRegistration.class).ifAvailable(app.getBean(NacosServiceRegistry.class)::deregister);
         Thread.sleep(SERVE_AFTER_DEREGISTRATION_MS);
         calls.shutdown();
         calls.awaitTermination(TIMEOUT_MS, TimeUnit.MILLISECONDS);

@@ -64,7 +64,8 @@ func (f *CallingFleet) Start(t *testing.T, m *FleetMember, servers string) {
 func (f *CallingFleet) StartAt(t *testing.T, m *FleetMember, servers, port string) {
 	t.Helper()
 	p := &MemberProcess{Port: port, Servers: servers, Ready: make(chan struct{}), Exited: make(chan struct{})}
-	cmd := Command(f.T.Context(), filepath.Join("clients", m.Client, "member"), slices.Concat(f.Env[m.Client], m.Env, []string{
+	program := filepath.Join("clients", m.Client, "member")
+	cmd := Command(f.T.Context(), program, slices.Concat(f.Env[m.Client], m.Env, []string{
 		"HOME=" + f.T.TempDir(), "SERVERS=" + servers, "SERVICE=" + m.Service, "PORT=" + p.Port,
 		"OFFERS=" + strings.Join(m.Offers, ","),
 	}))

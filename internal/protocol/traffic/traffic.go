@@ -8,9 +8,15 @@ func Allowed(i *naming.Instance) bool { return i.Enabled && i.Weight > 0 }
 
 // Receives reports whether an instance is in traffic. Use it for the instances of a list, which shows all of them as
 // healthy while the protection threshold is reached.
-func Receives(i *naming.Instance) bool { return ReceivesIn(i, false) }
+func Receives(i *naming.Instance) bool { return ReceivesIn(i, naming.Fallback{}) }
 
-// ReceivesIn is [Receives] for a stored instance. protected says whether its service has reached the threshold.
-func ReceivesIn(i *naming.Instance, protected bool) bool {
-	return Allowed(i) && (i.Healthy || protected)
+// ReceivesIn is [Receives] for a stored instance. f is that of its service.
+func ReceivesIn(i *naming.Instance, f naming.Fallback) bool {
+	switch {
+	case !Allowed(i):
+		return false
+	case i.Starting:
+		return f.Starting
+	}
+	return i.Healthy || f.Protected
 }

@@ -73,7 +73,7 @@ func settingsOf(prefix string, parent []int, v reflect.Value) []Setting {
 	for n := range v.NumField() {
 		field := v.Type().Field(n)
 		key, index := prefix+field.Tag.Get("koanf"), append(slices.Clip(parent), n)
-		if key == "-" {
+		if key == prefix+"-" {
 			continue
 		}
 		if field.Type.Kind() == reflect.Struct {

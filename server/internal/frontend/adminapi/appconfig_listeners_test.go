@@ -44,7 +44,6 @@ func TestListeners_OfAnAddressArePagedAndOnlyTheReadableOnes(t *testing.T) {
 		"config/release?dataId=secret":                           http.StatusForbidden,
 		"config/listeners?namespace=shop&dataId=a":               http.StatusOK,
 		"config/listeners?namespace=shop&dataId=typo":            http.StatusNotFound,
-		"config/listeners?namespace=shop&dataId=a&sinceMs=-1":    http.StatusBadRequest,
 		"config/listeners?namespace=shop&dataId=a&after=eA":      http.StatusBadRequest,
 		"configs/listeners?namespace=shop&address=127.0.0.7:443": http.StatusBadRequest,
 	} {

@@ -2,6 +2,7 @@ package adminapi
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -10,10 +11,9 @@ import (
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/service/checks"
+	"rollcall/server/internal/service/instances"
+	"rollcall/server/internal/service/probe"
 )
-
-// maxProbed is the number of instances that one request may have probed.
-const maxProbed = 100
 
 func checkRoutes() []route {
 	return []route{
@@ -58,16 +58,23 @@ func getCheckSettings(q *request, name api.ClusterName, _ none) (out api.List[ap
 	return out, nil
 }
 
-func changeCheckSettings(q *request, name api.ClusterName, change api.CheckChange) (out api.CheckSettings, err error) {
-	svc, err := q.allowedCluster(name)
+func changeCheckSettings(q *request, t api.CheckTarget, change api.CheckChange) (out api.CheckSettings, err error) {
+	svc, err := q.allowedCluster(t.ClusterName)
 	if err != nil {
 		return out, err
 	}
 	if change == (api.CheckChange{}) {
 		return out, missingValue("body", "send a setting such as type, or reset", "the body changes nothing")
 	}
-	reg, cluster := q.Backend.Registry, cmp.Or(name.Cluster, naming.DefaultCluster)
+	reg, cluster := q.Backend.Registry, cmp.Or(t.Cluster, naming.DefaultCluster)
 	apply := func(c *naming.Cluster) error { return checks.Apply(c, reg.Kind(svc), change) }
+	var notPassed []api.Probe
+	if !t.Force {
+		notPassed, err = q.tryCheck(svc, cluster, apply)
+		if err != nil {
+			return out, err
+		}
+	}
 	if err := reg.EditCluster(q.Context(), svc, cluster, apply); err != nil {
 		return out, q.withServiceHint(svc, err)
 	}
@@ -76,7 +83,32 @@ func changeCheckSettings(q *request, name api.ClusterName, change api.CheckChang
 	}
 	s, _ := reg.Service(svc)
 	all := q.describeClusters(&s, cluster)
-	return all[slices.IndexFunc(all, func(c api.ServiceCluster) bool { return c.Name == cluster })].Check, nil
+	out = all[slices.IndexFunc(all, func(c api.ServiceCluster) bool { return c.Name == cluster })].Check
+	out.NotPassed = notPassed
+	return out, nil
+}
+
+// tryCheck probes the instances of a cluster with the settings that a change would store.
+func (q *request) tryCheck(
+	svc naming.ServiceKey, cluster string, change func(*naming.Cluster) error,
+) (notPassed []api.Probe, err error) {
+	if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil { // the change builds on the stored settings
+		return nil, err
+	}
+	settings, err := q.Backend.Registry.PreviewCluster(svc, cluster, change)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := q.waitContext(3 * probe.MaxTimeout)
+	defer cancel()
+	notPassed, err = q.Backend.Instances.TryCheck(ctx, svc, cluster, settings)
+	if refusal, ok := errors.AsType[*api.Error](err); ok && !q.showsService(svc) {
+		return nil, &api.Error{
+			Code: refusal.Code, Reason: refusal.Reason,
+			Text: "every instance in traffic fails this check", Hint: "correct the settings, or add --force",
+		}
+	}
+	return notPassed, cmp.Or(err, ctx.Err()) // probes that were canceled prove nothing
 }
 
 // probeNow probes all instances of the service unless the filter names some.
@@ -103,8 +135,12 @@ func probeNow(q *request, filter api.InstanceFilter, _ none) (out api.List[api.P
 	switch {
 	case len(found) == 0:
 		return out, &api.Error{Code: api.CodeConflict, Text: "the checks of cluster " + first.Cluster + " are off", Hint: "choose a type with rollcall checks set"}
-	case len(found) > maxProbed:
-		return out, &api.Error{Code: api.CodeLimit, Text: fmt.Sprintf("%d instances are selected, the limit is %d", len(found), maxProbed), Hint: "name fewer by address, cluster or selector"}
+	case len(found) > instances.MaxProbed:
+		return out, &api.Error{
+			Code: api.CodeLimit,
+			Text: fmt.Sprintf("%d instances are selected, the limit is %d", len(found), instances.MaxProbed),
+			Hint: "name fewer by address, cluster or selector",
+		}
 	}
 	return q.Backend.Instances.Probe(q.Context(), svc, found), nil
 }

@@ -22,7 +22,7 @@ func drainRoutes() []route {
 		call(endpoint.DrainInstances, access.WriteService,
 			"Take instances out of traffic, and wait until no caller uses them", drainInstances),
 		call(endpoint.UndrainInstances, access.WriteService,
-			"End the drain of instances, and optionally wait until they are in traffic", undrainInstances),
+			"End the drain of instances, and optionally wait until they have proved to work", undrainInstances),
 	}
 }
 
@@ -48,12 +48,17 @@ func drainInstances(q *request, query api.DrainQuery, _ none) (result api.DrainR
 }
 
 func undrainInstances(q *request, query api.UndrainQuery, _ none) (result api.UndrainResult, err error) {
-	wait, err := readDuration("wait", query.Wait, 0, api.MaxDrainWait)
-	if err != nil {
+	wait, waitErr := readDuration("wait", query.Wait, 0, api.MaxDrainWait)
+	minHealthy, minErr := readDuration("minHealthy", query.MinHealthy, 0, api.MaxDrainWait)
+	if err := cmp.Or(waitErr, minErr); err != nil {
 		return result, err
 	}
-	if wait != nil && *wait > 0 && !query.DryRun {
-		return q.undrainAndWait(query.DrainTarget, *wait)
+	waits := wait != nil && *wait > 0
+	if minHealthy != nil && !waits {
+		return result, missingValue("wait", "add a wait, such as wait=1m", "minHealthy needs a wait")
+	}
+	if waits && !query.DryRun {
+		return q.undrainAndWait(query.DrainTarget, *wait, *cmp.Or(minHealthy, new(api.DefaultMinHealthy)))
 	}
 	err = q.withPlan(query.DrainTarget, false, func(tx *consistency.Tx, plan *drain.Plan) (err error) {
 		result.DrainChange, err = plan.Undrain(q.Context(), tx, query.DryRun)
@@ -62,7 +67,7 @@ func undrainInstances(q *request, query api.UndrainQuery, _ none) (result api.Un
 	return result, err
 }
 
-func (q *request) undrainAndWait(target api.DrainTarget, wait time.Duration) (api.UndrainResult, error) {
+func (q *request) undrainAndWait(target api.DrainTarget, wait, minHealthy time.Duration) (api.UndrainResult, error) {
 	if target.State != "" {
 		return api.UndrainResult{}, conflictingValue("state", "select the instances by address or selector",
 			"state is %q: it cannot be combined with wait, because the state changes", web.Printable(target.State))
@@ -72,9 +77,9 @@ func (q *request) undrainAndWait(target api.DrainTarget, wait time.Duration) (ap
 		return api.UndrainResult{}, err
 	}
 	q.Audit()
-	ctx, cancel := q.waitContext(wait)
+	ctx, cancel := q.waitContext(wait + minHealthy + api.MaxSignOfLife)
 	defer cancel()
-	return q.Backend.Drainer.UndrainAndWait(ctx, q.Pass, s, wait)
+	return q.Backend.Drainer.UndrainAndWait(ctx, q.Pass, s, wait, minHealthy)
 }
 
 // withPlan selects the instances of a request and changes them, as one decision. Unless it is a dry run, the request

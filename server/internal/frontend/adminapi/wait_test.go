@@ -25,7 +25,6 @@ func TestWait_ChecksItsRequest(t *testing.T) {
 		`{"configs":[` + own + `,` + own + `]}`: "body.configs.1 repeats a",
 		`{"configs":[` + own + `],"timeout":"5"}`:                     `body.timeout is "5"`,
 		`{"configs":[` + own + `],"timeout":"6m"}`:                    `body.timeout is "6m"`,
-		`{"configs":[` + own + `],"sinceMs":-1}`:                      "body.sinceMs is -1",
 		`{"configs":[` + own + `],"continue":"x"}`:                    "body.continue cannot be read",
 		`{"configs":[{"namespace":"shop","dataId":"a","number":-1}]}`: "body.configs.0.number is -1",
 	} {

@@ -80,8 +80,13 @@ func (l *Log) describeInstance(e *api.Event, c *consistency.Change) {
 	switch {
 	case c.Before == nil || c.After != nil && c.After.Equal(c.Before): // a new process can register the same values
 		e.Kind = api.EventRegistered
+		if c.After.Starting {
+			say(e, message.New("event.starting"))
+		}
 	case c.After == nil:
 		l.describeRemoval(e, c)
+	case c.Before.Starting != c.After.Starting:
+		describeStart(e, c)
 	case c.Before.Healthy != c.After.Healthy && c.Cause != consistency.CauseRegistered:
 		e.Kind = healthKind(c.After.Healthy)
 		if c.Cause == consistency.CauseHeartbeatExpired {
@@ -94,6 +99,21 @@ func (l *Log) describeInstance(e *api.Event, c *consistency.Change) {
 	default:
 		e.Kind = api.EventChanged
 		e.Old, e.New = difference(instanceFields(c.Before), instanceFields(c.After))
+	}
+}
+
+// describeStart describes the beginning or the end of a start at an address that was listed before.
+func describeStart(e *api.Event, c *consistency.Change) {
+	switch {
+	case c.After.Starting:
+		e.Kind = api.EventRegistered
+		say(e, message.New("event.starting"))
+	case c.Cause == consistency.CauseChecksOff:
+		e.Kind = api.EventHealthy
+		say(e, message.New("event.started-unchecked"))
+	default:
+		e.Kind = api.EventHealthy
+		say(e, message.New("event.started"))
 	}
 }
 

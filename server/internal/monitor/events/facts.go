@@ -64,6 +64,8 @@ func messageOf(kind api.EventKind, value string) *api.Message {
 		return message.New("event.push-denied", "agent", value)
 	case api.EventSubscriberDropped:
 		return message.New("event.subscriber-dropped", "agent", value)
+	case api.EventCheckStarting:
+		return message.New("event.check-starting", "detail", value)
 	case api.EventCheckDisputed:
 		return message.New("event.check-disputed", "detail", value)
 	case api.EventCheckUnreachable:

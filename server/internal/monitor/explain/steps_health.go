@@ -24,6 +24,9 @@ func health(f *facts) outcome {
 		return note(reason, text)
 	case i.Health.Healthy:
 		return ok(text)
+	case i.Health.Cause == api.HealthStarting:
+		why := api.Finding{Reason: api.ReasonStarting, Time: i.Registered, Node: i.Node}
+		return stop(why, message.New("state.starting"), text)
 	}
 	o := stop(f.unhealthy(), message.New("state.unhealthy", "client", f.client), text)
 	if f.protection.active && i.Enabled { // the next step has the answer
@@ -86,7 +89,7 @@ func protected(f *facts) outcome {
 	switch {
 	case !p.active:
 		return ok(share)
-	case i.Health.Healthy || !i.Enabled:
+	case i.Health.Healthy || !i.Enabled || i.Health.Cause == api.HealthStarting:
 		return note(string(api.EventProtected), message.New("protection.of-others", "share", share))
 	}
 	// The actor of protection is the author of the threshold.

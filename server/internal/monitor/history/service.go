@@ -212,8 +212,8 @@ func (t *Tracker) countLocked(k naming.ServiceKey, s *service) {
 // inTraffic returns the instances that callers choose. With protection they choose unhealthy ones too.
 // The caller must not modify the result.
 func inTraffic(s *naming.Service) []*naming.Instance {
-	protected := s.Settings != nil && naming.Filter{}.View(s).ReachedProtection
-	out := func(i *naming.Instance) bool { return !traffic.ReceivesIn(i, protected) }
+	fallback := s.Fallback()
+	out := func(i *naming.Instance) bool { return !traffic.ReceivesIn(i, fallback) }
 	all := s.Effective()
 	if slices.ContainsFunc(all, out) {
 		return slices.DeleteFunc(slices.Clone(all), out)

@@ -17,7 +17,7 @@ const checkPrefix = "check-"
 
 // checkProblems sums up the failing health checks of all nodes by service.
 func checkProblems(failing []checks.Trouble, visible naming.Visibility) (out []finding) {
-	for _, state := range []string{api.CheckMisconfigured, api.CheckUnreachable, api.CheckDisputed} {
+	for _, state := range []string{api.CheckStarting, api.CheckMisconfigured, api.CheckUnreachable, api.CheckDisputed} {
 		counts, refusals := make(map[naming.ServiceKey]int), make(map[naming.ServiceKey]probe.Refusal)
 		for _, t := range failing {
 			if t.State == state && visible.Shows(t.Service) {
@@ -36,6 +36,9 @@ func checkProblems(failing []checks.Trouble, visible naming.Visibility) (out []f
 func checkProblem(state string, k naming.ServiceKey, count int, refusal probe.Refusal) api.Problem {
 	results := hint.Service("checks", k)
 	switch state {
+	case api.CheckStarting:
+		return about(api.ProblemCheckStarting, k, count,
+			message.New("service.check-starting", "count", count), message.New("fix.repair-release", "command", results))
 	case api.CheckMisconfigured:
 		if refusal != 0 {
 			return about(api.ProblemCheckMisconfigured, k, count,

@@ -103,7 +103,7 @@ func restOf(code api.ProblemCode) (subject, fix *api.Message) {
 		return message.New("more.protected"), list("rollcall service list --state protected")
 	case api.ProblemUnhealthy:
 		return message.New("more.unhealthy"), list("rollcall service list --state unhealthy")
-	case api.ProblemCheckMisconfigured, api.ProblemCheckUnreachable, api.ProblemCheckDisputed:
+	case api.ProblemCheckStarting, api.ProblemCheckMisconfigured, api.ProblemCheckUnreachable, api.ProblemCheckDisputed:
 		return message.New("more.checks", "state", code[len(checkPrefix):]), list("rollcall checks")
 	case api.ProblemOldDrain:
 		return message.New("more.old-drains"), list("rollcall service list --state overridden")

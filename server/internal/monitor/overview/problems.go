@@ -78,7 +78,7 @@ func (r *Reporter) healthProblems(visible naming.Visibility) (out []finding) {
 	// A sorted query would visit all services.
 	unhealthy := r.services(registry.ServiceQuery{State: api.ServiceUnhealthy, Visible: visible})
 	for n := range unhealthy {
-		r.leaveOutDrained(&unhealthy[n])
+		r.leaveOutExpected(&unhealthy[n])
 	}
 	slices.SortStableFunc(unhealthy, func(a, b api.ServiceRow) int {
 		return cmp.Or((b.Instances-b.Healthy)-(a.Instances-a.Healthy), a.Instances-b.Instances)
@@ -97,14 +97,12 @@ func (r *Reporter) healthProblems(visible naming.Visibility) (out []finding) {
 	return out
 }
 
-// leaveOutDrained removes the drained instances from the counts of a service, because they are expected to stop.
-func (r *Reporter) leaveOutDrained(row *api.ServiceRow) {
-	if row.Disabled == 0 {
-		return
-	}
+// leaveOutExpected removes the drained and the starting instances from the counts of a service. Every deployment has
+// those.
+func (r *Reporter) leaveOutExpected(row *api.ServiceRow) {
 	s, _ := r.from.Registry.Service(row.ServiceKey())
 	for _, i := range s.Effective() {
-		if s.OverrideOf(i).Drain() == nil {
+		if s.OverrideOf(i).Drain() == nil && !i.Starting {
 			continue
 		}
 		row.Instances--

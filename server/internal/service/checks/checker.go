@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/sync/singleflight"
 	"golang.org/x/time/rate"
 
 	"rollcall/consistency"
@@ -101,10 +102,13 @@ type Checker struct {
 	spacer    spacer
 	reviews   reviews
 	questions questions
+	arrivals  arrivals
+	samples   singleflight.Group // by service; see canJudge
 
 	mu       sync.Mutex
 	running  bool
 	services map[naming.ServiceKey][]check // sorted by instance
+	starting map[Instance]*target          // those whose clients are at this node
 	targets  index
 	deleting map[naming.ServiceKey]bool // verdicts of the service are being deleted
 	byState  stateCounts
@@ -114,8 +118,8 @@ type Checker struct {
 	contacts [2]contact // the latest, of two different hosts
 }
 
-// New returns a checker that is not started. Register Changed and EphemeralChanged with the stores before those
-// start. remote returns when a client on another machine last made a request.
+// New returns a checker that is not started. Register Changed, EphemeralChanged and Starts with the stores before
+// those start. remote returns when a client on another machine last made a request.
 func New(cfg Config, store Store, ephemeral Ephemeral, vault *credentials.Vault, cluster Cluster, timers Timers,
 	switches func() naming.Switches, remote func() time.Time, log *problem.Reporter, reg prometheus.Registerer,
 ) *Checker {
@@ -128,6 +132,8 @@ func New(cfg Config, store Store, ephemeral Ephemeral, vault *credentials.Vault,
 		notices: rate.NewLimiter(rate.Every(time.Minute), noticeBurst), writeCh: make(chan struct{}, maxWrites),
 		reviews:   reviews{services: make(map[naming.ServiceKey]bool), verdicts: make(map[Instance]bool)},
 		questions: questions{open: make(map[batchKey]*batch)},
+		arrivals:  arrivals{wakeCh: make(chan struct{}, 1)},
+		starting:  make(map[Instance]*target),
 		services:  make(map[naming.ServiceKey][]check), targets: newIndex(), deleting: make(map[naming.ServiceKey]bool), byState: make(stateCounts),
 	}
 	c.pacer.turnCh, c.spacer = make(chan struct{}, 1), newSpacer(cfg, func() int { return len(c.flightCh) })
@@ -145,7 +151,7 @@ func (c *Checker) Run(ctx context.Context) {
 	c.Moved()
 	c.after(0, c.reviewChanged)
 
-	<-ctx.Done()
+	c.takeArrivals(ctx)
 	c.mu.Lock()
 	c.running = false
 	c.schedule.endIdle(1)

@@ -260,6 +260,29 @@ func TestChecker_AsksPeersInBatches(t *testing.T) {
 	})
 }
 
+func TestChecker_ObeysAnExplicitFall(t *testing.T) {
+	withChecker(t, Config{}, func(t *testing.T, f *fixture) {
+		i := instanceAt("db", "10.0.0.1", 80)
+		cluster := naming.DefaultClusterSettings()
+		cluster.Checker.Fall = 5
+		f.configure(i, cluster)
+		f.register(i)
+		time.Sleep(time.Minute)
+		f.awaitProbe(i)
+		f.set(f.own, Failed, i)
+		began := time.Now()
+		for range 4 {
+			f.awaitProbe(i)
+		}
+		time.Sleep(tick)
+		require.Empty(t, f.unhealthy(i))
+		f.awaitProbe(i)
+		time.Sleep(tick)
+		require.Len(t, f.unhealthy(i), 1)
+		require.Greater(t, time.Since(began), 4*probe.DefaultInterval)
+	})
+}
+
 func TestChecker_PendingVerdictsGoFirst(t *testing.T) {
 	withChecker(t, Config{InFlight: 1}, func(t *testing.T, f *fixture) {
 		all := f.hosts(30)

@@ -15,7 +15,8 @@
 // which has no goroutine, socket or clock, so that a simulation can run it.
 //
 //   - Two refusals in a row, or three other bad results, make an instance unhealthy if no peer reaches
-//     it. All live peers are asked with the last probe, so that this takes no further time. Asking
+//     it. A number that an operator has set replaces both.
+//   - All live peers are asked with the last probe, so that this takes no further time. Asking
 //     only two could miss the one that has a route. A peer probes each port: its result for another
 //     port of the host, which a firewall may block, is no evidence.
 //   - There is no such verdict while a peer gives no result. The wait ends when the peer answers or
@@ -39,6 +40,15 @@
 // The verdict about an ephemeral instance names its process. Each node ignores it for any other process at the address,
 // so a new process inherits nothing, also while no quorum can delete the record. Without a quorum no verdict changes.
 //
+// # Starting
+//
+// For a new process the risks are the other way round: it has no callers to lose, and no evidence in its favor. So an
+// ephemeral one is starting until its first passed probe. The ephemeral store keeps that state, and the node that has
+// the client probes, because neither needs a quorum. The owner of the host takes over afterwards.
+//
+// A process that no node reaches is admitted if they reach no other instance of its service either: such a check
+// counts as not set.
+//
 // # Outages
 //
 // Probes that may change a verdict go first and ignore the rate. When thousands of targets fail,
@@ -50,6 +60,7 @@
 //   - One worker for each round of probes in progress, and some idle ones. The node's timers
 //     start them. Without targets there are none.
 //   - One for each call to a peer, and for each probe that a peer has asked for.
+//   - Run takes up the starting instances. One for each of those about which peers are being asked.
 //   - One reviews the services and verdicts that have changed.
 //   - One for each service with obsolete verdicts, and one for each deletion in progress.
 package checks

@@ -14,6 +14,10 @@ type Ephemeral interface {
 	Ready() error
 	Service(k naming.ServiceKey) (naming.Service, bool)
 	ServiceAt(svc naming.ServiceKey, k naming.InstanceKey) (naming.Service, bool)
+	// Starting returns an instance whose client is at this node, and whose process is starting; otherwise nil.
+	Starting(svc naming.ServiceKey, k naming.InstanceKey) (*naming.Instance, naming.Life)
+	// Admit ends the start of the process that began at a time.
+	Admit(svc naming.ServiceKey, k naming.InstanceKey, began naming.Stamp, cause consistency.Cause)
 }
 
 // EphemeralChanged is a listener of the ephemeral store. A service without a check costs one lookup.

@@ -18,6 +18,7 @@ const (
 // rules are the settings that the judge goes by.
 type rules struct {
 	rise, fall int32         // equal results in a row that change the health
+	exact      bool          // an operator has chosen fall, so neither a definite failure nor a short pause shortens it
 	interval   time.Duration // between two probes of a stable target
 	pending    time.Duration // while a change may be near
 	silent     time.Duration // for a target without an answer for a minute
@@ -60,7 +61,8 @@ type plan struct {
 
 // plan returns the nodes that probe next: all of them if the result can make the target unhealthy.
 func (j *judge) plan(now instant, r rules) plan {
-	decides := j.shown != unhealthy && (j.failed > 0 || j.bad >= r.fall-1)
+	mayFall := r.suffice(j.failed+1, j.bad) || r.suffice(j.failed, j.bad+1)
+	decides := j.shown != unhealthy && mayFall
 	overdue := now.sub(j.askedAt) >= askInterval
 	switch {
 	case j.helper != "" && !decides && !overdue:
@@ -187,10 +189,21 @@ func (j *judge) fail(now instant, r rules, class Class, out *outcome) bool {
 		}
 		return false
 	}
-	if j.failed == 1 && class == Failed {
+	switch {
+	case r.exact:
+		out.next = r.interval
+	case j.failed == 1 && class == Failed:
 		out.next = secondProbe
 	}
-	return j.failed >= 2 || j.bad >= r.fall
+	return r.suffice(j.failed, j.bad)
+}
+
+// suffice reports whether so many definite failures and other bad results in a row make a target unhealthy.
+func (r rules) suffice(failed, bad int32) bool {
+	if r.exact {
+		return failed+bad >= r.fall
+	}
+	return failed >= 2 || bad >= r.fall
 }
 
 // fall counts a change to unhealthy.
@@ -238,4 +251,5 @@ const (
 	misconfigured
 	flapping
 	frozen
+	stuck // a process has been starting for too long
 )

@@ -7,7 +7,6 @@ import (
 
 	"rollcall/naming"
 	"rollcall/server/internal/request/panics"
-	"rollcall/server/internal/service/probe"
 )
 
 const (
@@ -103,18 +102,27 @@ func (c *Checker) send(k batchKey, b *batch) {
 
 // Probe probes instances for another node, and returns the results in the same order.
 func (c *Checker) Probe(ctx context.Context, instances []Instance) []Result {
+	return c.probeWith(ctx, instances, c.decryptedCluster)
+}
+
+// Try is [Checker.Probe] with settings that are not stored.
+func (c *Checker) Try(ctx context.Context, instances []Instance, settings *naming.Cluster) []Result {
+	return c.probeWith(ctx, instances, func(Instance) *naming.Cluster { return settings })
+}
+
+func (c *Checker) probeWith(
+	ctx context.Context, instances []Instance, settings func(Instance) *naming.Cluster,
+) []Result {
 	results := make([]Result, len(instances))
 	var probes panics.WaitGroup
 	for n, i := range instances {
 		instance, _ := c.find(i)
-		cluster := c.clusterOf(i)
+		cluster := settings(i)
 		if instance == nil || !cluster.Checks(instance.Ephemeral) {
 			results[n].Text = "this node does not know the instance"
 			continue
 		}
-		settings := probe.SettingsOf(c.vault.Decrypt(i.Service, i.Cluster, cluster.Checker))
-		e := probe.Endpoint{Host: probe.HostOf(i.IP), Port: checkedPort(instance, cluster), Settings: settings}
-		probes.Go(func() { results[n] = c.probe(ctx, e, false) })
+		probes.Go(func() { results[n] = c.probe(ctx, endpointOf(instance, cluster), false) })
 		yieldAfter(n)
 	}
 	probes.Wait()

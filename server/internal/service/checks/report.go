@@ -18,12 +18,15 @@ var events = [...]struct{ state, why string }{
 	misconfigured: {api.CheckMisconfigured, "an instance cannot be checked with these settings"},
 	flapping:      {api.CheckFlapping, "an instance changes its health often; it has to pass more probes"},
 	frozen:        {api.CheckFrozen, "this node cannot confirm a failure and may be partitioned; the health stays the same"},
+	stuck:         {api.CheckStarting, "a new process has not passed its check; it gets no traffic"},
 }
 
 func (t *target) state() string {
 	switch {
 	case t.event != noEvent:
 		return events[t.event].state
+	case t.starting:
+		return api.CheckStarting
 	case t.judge.shown == healthy:
 		return api.CheckUp
 	case t.judge.shown == unhealthy:
@@ -66,27 +69,48 @@ func (c *Checker) states(svc naming.ServiceKey, fits func(naming.InstanceKey) bo
 	defer c.mu.Unlock()
 	var out []api.CheckState
 	now := present()
+	isAsked := func(k naming.ServiceKey) bool {
+		if svc.Name != "" {
+			return k == svc
+		}
+		return svc.Namespace == "" || k.Namespace == svc.Namespace
+	}
+	add := func(i Instance, t *target) {
+		if fits == nil || fits(i.InstanceKey) {
+			out = append(out, c.stateLocked(i, t, now))
+		}
+	}
 	for k, instances := range c.services {
-		if svc.Name != "" && k != svc || svc.Namespace != "" && k.Namespace != svc.Namespace {
+		if !isAsked(k) {
 			continue
 		}
 		for _, x := range instances {
-			i, t := x.instance, x.target
-			if fits != nil && !fits(i.Key()) {
-				continue
-			}
-			s := api.CheckState{
-				Namespace: k.Namespace, Group: k.Group, Service: k.Name, Cluster: i.Cluster, IP: i.IP, Port: i.Port,
-				Type: t.settings.Value().Type, State: t.state(), Node: c.cfg.Node,
-				Passed: int(t.judge.passed), Failed: int(t.judge.failed + t.judge.bad), NextMs: max(0, c.schedule.next(t).sub(now).Milliseconds()),
-			}
-			if t.at != 0 {
-				s.Result, s.Reason, s.TookMs, s.AgoMs = t.class.String(), t.explain(c.cfg.Node), int64(t.tookMs), now.sub(t.at).Milliseconds()
-			}
-			out = append(out, s)
+			add(Instance{k, x.instance.Key()}, x.target)
+		}
+	}
+	for i, t := range c.starting {
+		if isAsked(i.Service) {
+			add(i, t)
 		}
 	}
 	return out
+}
+
+func (c *Checker) stateLocked(i Instance, t *target, now instant) api.CheckState {
+	s := api.CheckState{
+		Namespace: i.Service.Namespace, Group: i.Service.Group, Service: i.Service.Name,
+		Cluster: i.Cluster, IP: i.IP, Port: i.Port,
+		Type: t.settings.Value().Type, State: t.state(), Node: c.cfg.Node,
+		Passed: int(t.judge.passed), Failed: int(t.judge.failed + t.judge.bad),
+		NextMs: max(0, c.schedule.next(t).sub(now).Milliseconds()),
+	}
+	if t.at != 0 {
+		s.Result = t.class.String()
+		s.Reason = t.explain(c.cfg.Node)
+		s.TookMs = int64(t.tookMs)
+		s.AgoMs = now.sub(t.at).Milliseconds()
+	}
+	return s
 }
 
 // Compare orders states by their services and addresses.

@@ -20,6 +20,7 @@ type round struct {
 	plan   plan
 	began  instant
 	last   Class // of the round before
+	queued bool  // it has waited for a slot of its host
 
 	own      Result // of the helper if this node did not probe
 	others   []Result
@@ -27,7 +28,7 @@ type round struct {
 }
 
 func (c *Checker) beginLocked(t *target, due instant) round {
-	r := round{target: t, use: t.uses[0], rules: c.rules(t), began: present(), last: t.class}
+	r := round{target: t, use: t.uses[0], rules: c.rules(t), began: present(), last: t.class, queued: t.reserved}
 	r.plan = t.judge.plan(r.began, r.rules)
 	// Read before the probe: a later contact can follow the end of a failure of this node's network.
 	r.standing.contact = t.judge.bad > 0 && c.contactedLocked(t.ip, t.judge.badAt)
@@ -37,6 +38,10 @@ func (c *Checker) beginLocked(t *target, due instant) round {
 
 // run makes the probes of a round, stores a new verdict, and plans the next round.
 func (c *Checker) run(r *round) {
+	if r.target.starting {
+		c.runStarting(r)
+		return
+	}
 	switch e := r.target.endpoint(); {
 	case r.plan.all:
 		nodes, quorum := c.cluster.Others()
@@ -89,13 +94,22 @@ func (c *Checker) judgeLocked(r *round) outcome {
 	}
 	t.served = t.served || r.own.Class == Passed
 	t.known = t.known || t.served
-	t.event, t.class, t.tookMs, t.at = out.event, r.own.Class, int32(now.sub(r.began).Milliseconds()), now
+	c.recordLocked(r, out.event, now)
+	return out
+}
+
+// recordLocked keeps the result of a round for operators.
+func (c *Checker) recordLocked(r *round, e event, now instant) {
+	t := r.target
+	t.event = e
+	t.class = r.own.Class
+	t.tookMs = int32(now.sub(r.began).Milliseconds())
+	t.at = now
 	c.troubled.update(t)
 	if r.plan.own {
 		t.reason = unique.Make(r.own.Text)
 		t.refusal = r.own.Refusal
 	}
-	return out
 }
 
 // probe probes an endpoint once. ctx limits only the wait for its turn.

@@ -3,6 +3,7 @@ package checks
 import (
 	"container/heap"
 	"errors"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -147,6 +148,7 @@ func (c *Checker) tickAtLocked(at instant) {
 // tickLocked starts the probes that are due, unless the switch has turned checks off.
 func (c *Checker) tickLocked(now instant) {
 	if !c.switches().HealthCheckEnabled {
+		c.arrivals.add(slices.Collect(maps.Keys(c.starting))...) // their start ends without a probe
 		c.tickAtLocked(now.add(time.Second))
 		return
 	}
@@ -205,15 +207,14 @@ func (c *Checker) take(wakeCh chan struct{}, first bool) (round, bool) {
 	s.starting = s.starting && !first
 	for e := s.first(); c.running && e.target != nil && e.at <= s.now; e = s.first() {
 		t := e.target
-		if !t.known && !t.reserved {
-			slot := max(s.now, t.host.free)
-			t.reserved, t.host.free = true, slot.add(unknownSpacing)
+		if slot, waits := t.reserveSlot(s.now); waits {
 			c.enqueueLocked(t, slot, t.urgent)
 			continue
 		}
-		t.reserved = false
 		s.remove(t)
-		return c.beginLocked(t, e.at), true
+		r := c.beginLocked(t, e.at)
+		t.reserved = false
+		return r, true
 	}
 	if c.running && c.targets.Len() > 0 {
 		s.idle = append(s.idle, wakeCh)
@@ -222,6 +223,22 @@ func (c *Checker) take(wakeCh chan struct{}, first bool) (round, bool) {
 		close(wakeCh)
 	}
 	return round{}, false
+}
+
+// reserveSlot returns the time of a probe that must wait for its turn at its host; see [unknownSpacing].
+func (t *target) reserveSlot(now instant) (slot instant, waits bool) {
+	free := &t.host.free
+	if t.starting {
+		free = &t.host.startFree
+	}
+	hostIsIdle := t.starting && *free <= now
+	if t.known || t.reserved || hostIsIdle {
+		return 0, false
+	}
+	slot = max(now, *free)
+	*free = slot.add(unknownSpacing)
+	t.reserved = true
+	return slot, true
 }
 
 // reschedule plans the probe after a round. The delay counts from the beginning of the round.

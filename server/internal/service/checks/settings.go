@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"rollcall/naming"
+	"rollcall/server/internal/service/probe"
 )
 
 // checkedPort returns the port at which an instance is probed.
@@ -13,6 +14,18 @@ func checkedPort(i *naming.Instance, c *naming.Cluster) uint16 {
 		return uint16(i.Port)
 	}
 	return uint16(c.CheckPort)
+}
+
+// endpointOf returns where and how an instance is probed. The credentials of the cluster must be decrypted.
+func endpointOf(i *naming.Instance, c *naming.Cluster) probe.Endpoint {
+	return probe.Endpoint{Host: probe.HostOf(i.IP), Port: checkedPort(i, c), Settings: probe.SettingsOf(c.Checker)}
+}
+
+// decryptedCluster is [Checker.clusterOf] with decrypted credentials.
+func (c *Checker) decryptedCluster(i Instance) *naming.Cluster {
+	cluster := c.clusterOf(i)
+	cluster.Checker = c.vault.Decrypt(i.Service, i.Cluster, cluster.Checker)
+	return cluster
 }
 
 // rules combines the settings of a target with the switches.
@@ -29,6 +42,6 @@ func (c *Checker) rules(t *target) rules {
 	return rules{
 		rise: int32(cmp.Or(checker.Rise, now.CheckTimes)), fall: int32(cmp.Or(checker.Fall, now.CheckTimes)),
 		interval: checker.Interval, pending: min(ms(times.MinMs), checker.Interval), silent: ms(times.MaxMs),
-		factor: cmp.Or(times.Factor, 1), strict: checker.Strict,
+		factor: cmp.Or(times.Factor, 1), strict: checker.Strict, exact: checker.Fall != 0,
 	}
 }

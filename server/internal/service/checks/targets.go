@@ -24,6 +24,9 @@ type host struct {
 	next    instant // the next probe of most targets
 	free    instant // the next slot for a target that is not known
 	alarmAt instant // see alarmLocked
+	// startFree is the next slot for a starting target. Only probes that do not pass move it, so any number of working
+	// processes can start at once.
+	startFree instant
 }
 
 // target is an endpoint that this node probes. Small fields are adjacent to save memory.
@@ -49,6 +52,8 @@ type target struct {
 	served   bool  // it has passed a probe with these settings since this node took it over
 	reserved bool  // it waits for its slot; see host.free
 	again    bool  // another probe follows the running one at once
+	starting bool  // its uses are; see starting.go. Such a target has no verdict.
+	asking   bool  // peers are probing a starting target
 }
 
 func (t *target) endpoint() probe.Endpoint {
@@ -65,13 +70,20 @@ func newIndex() index {
 		if order := cmp.Or(strings.Compare(a.ip, b.ip), cmp.Compare(a.port, b.port)); order != 0 {
 			return order < 0
 		}
+		if a.starting != b.starting {
+			return b.starting
+		}
 		return maphash.Comparable(seed, a.settings) < maphash.Comparable(seed, b.settings) // handles have no order
 	})}
 }
 
 // at returns the target at an endpoint. It adds a missing one.
 func (x index) at(e probe.Endpoint) *target {
-	t := &target{ip: e.Host, port: e.Port, settings: e.Settings}
+	return x.add(&target{ip: e.Host, port: e.Port, settings: e.Settings})
+}
+
+// add adds a target, unless there is an equal one. It returns the one in the index.
+func (x index) add(t *target) *target {
 	if found, ok := x.Get(t); ok {
 		return found
 	}
@@ -174,7 +186,7 @@ func (c *Checker) assign(s *naming.Service) {
 	current, clusters := make([]check, 0, len(old)), make(map[string]unique.Handle[probe.Settings])
 	for n, i := range s.Instances {
 		k, cluster := i.Key(), s.ClusterOf(i.Cluster)
-		if !cluster.Checks(i.Ephemeral) || !c.cluster.Probes(i.IP) {
+		if !cluster.Checks(i.Ephemeral) || i.Starting || !c.cluster.Probes(i.IP) {
 			continue
 		}
 		u := c.withVerdictLocked(use{service: service, instance: i, began: s.LifeAt(n).Began()})

@@ -120,7 +120,7 @@ func (s *settling) left(settle *time.Duration) (time.Duration, *api.Message) {
 	case total == c.Polls:
 		return left, message.New("stop.pollers", "duration", shown)
 	}
-	return left, message.New(api.ObstacleInFlight)
+	return left, message.New("stop.in-flight")
 }
 
 // roundUp returns a time that is left in whole seconds.

@@ -31,7 +31,7 @@ func (p *Plan) leaveOutCopies(ctx context.Context) (names []api.InstanceName, ob
 		return nil, nil, onlyCopies(names)
 	}
 	if len(names) > 0 || p.hiddenLeft {
-		text := message.New(api.ObstacleCopies, "count", message.NonZero(len(names)))
+		text := message.New("stop.copies", "count", message.NonZero(len(names)))
 		obstacles = append(obstacles, lasting(text, "drain or disable those instances where they are registered"))
 	}
 	return names, obstacles, nil

@@ -12,6 +12,8 @@ import (
 	"rollcall/internal/protocol/traffic"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
+	"rollcall/server/internal/service/checks"
+	"rollcall/server/internal/service/instances"
 	"rollcall/server/internal/service/registry"
 )
 
@@ -37,6 +39,8 @@ type Instances interface {
 	Select(svc naming.ServiceKey, f selection.Filter) (found []api.Instance, exists bool)
 	Complete(ctx context.Context, svc naming.ServiceKey, list []api.Instance) (missing []string)
 	Runs(ctx context.Context, svc naming.ServiceKey, i api.Instance, since time.Time) bool
+	Examine(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) checks.Finding
+	See(svc naming.ServiceKey, k naming.InstanceKey) instances.Sighting
 }
 
 // History knows the instances that have left; see history.Tracker.

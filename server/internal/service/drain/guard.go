@@ -157,11 +157,11 @@ func (p *Plan) leaveOutKept(g guard) (names []api.InstanceName, obstacles []api.
 	const fix = "start another instance first, or add --force; " +
 		"any other selected instances stay drained until you undrain them"
 	if done[emptied] {
-		text := message.New(api.ObstacleLastInstance, "services", serviceList(services[emptied]))
+		text := message.New("stop.last-instance", "services", serviceList(services[emptied]))
 		obstacles = append(obstacles, lasting(text, fix))
 	}
 	if done[protected] {
-		text := message.New(api.ObstacleThreshold, "services", serviceList(services[protected]))
+		text := message.New("stop.threshold", "services", serviceList(services[protected]))
 		obstacles = append(obstacles, lasting(text, "drain the failing instances first, or add --force"))
 	}
 	return names, obstacles

@@ -22,6 +22,9 @@ type tally struct {
 }
 
 func (t *tally) add(i *naming.Instance) {
+	if i.Starting {
+		return
+	}
 	t.all++
 	if i.Healthy {
 		t.healthy++

@@ -24,10 +24,10 @@ func (d *Drainer) callerObstacles(r *round, s Scope, visible naming.Visibility) 
 		text := message.New("stop.listed", "count", count, "services", serviceList(only(services, visible)))
 		return []api.Obstacle{message.Obstacle(text, "they were not drained, or their drain has ended: drain them")}
 	}
-	all := slices.Concat(
-		unknownObstacle(r, api.UnknownSilent, "stop.silent", silentFix),
-		unknownObstacle(r, api.UnknownReconnecting, "stop.reconnecting", repeat),
-	)
+	all := silentObstacle(r)
+	if nodes, detail := unknownNodes(r, api.UnknownReconnecting); len(nodes) > 0 {
+		all = append(all, message.Obstacle(message.New("stop.reconnecting", "nodes", nodes, "detail", detail), repeat))
+	}
 	if len(r.PushOffNodes) > 0 {
 		all = append(all, message.Obstacle(message.New("stop.push-off", "nodes", r.PushOffNodes),
 			"turn it on with rollcall switch set pushEnabled true, and repeat the command"))
@@ -38,21 +38,26 @@ func (d *Drainer) callerObstacles(r *round, s Scope, visible naming.Visibility) 
 	return slices.Concat(all, pendingObstacles(r.outcome.Pending, visible), lostObstacle(r, s.Forced, visible))
 }
 
-const silentFix = "start or remove a node that is down, or finish the upgrade of an older one: see rollcall node list"
+// silentObstacle describes the nodes that have not answered, if there are any.
+func silentObstacle(r *round) []api.Obstacle {
+	nodes, detail := unknownNodes(r, api.UnknownSilent)
+	if len(nodes) == 0 {
+		return nil
+	}
+	const fix = "start or remove a node that is down, or finish the upgrade of an older one: see rollcall node list"
+	return []api.Obstacle{message.Obstacle(message.New("stop.silent", "nodes", nodes, "detail", detail), fix)}
+}
 
-// unknownObstacle describes the nodes whose clients are unknown for a reason, if there are any.
-func unknownObstacle(r *round, reason, code, fix string) []api.Obstacle {
-	var nodes, details []string
+// unknownNodes returns the nodes whose clients are unknown for a reason.
+func unknownNodes(r *round, reason string) (nodes []string, detail string) {
+	var details []string
 	for _, n := range r.UnknownNodes {
 		if n.Reason == reason {
 			nodes = append(nodes, n.Node)
 			details = append(details, n.Text)
 		}
 	}
-	if len(nodes) == 0 {
-		return nil
-	}
-	return []api.Obstacle{message.Obstacle(message.New(code, "nodes", nodes, "detail", strings.Join(details, "; ")), fix)}
+	return nodes, strings.Join(details, "; ")
 }
 
 // pendingObstacles groups the connected subscribers that have not confirmed by cause.
@@ -82,9 +87,9 @@ func pendingObstacles(pending []receipt, visible naming.Visibility) (all []api.O
 	}
 	switch {
 	case hidden > 0:
-		all = append(all, message.Obstacle(message.New(api.ObstaclePending, "count", ""), repeat))
+		all = append(all, message.Obstacle(message.New("stop.pending", "count", ""), repeat))
 	case slow > 0:
-		all = append(all, message.Obstacle(message.New(api.ObstaclePending, "count", slow), repeat))
+		all = append(all, message.Obstacle(message.New("stop.pending", "count", slow), repeat))
 	}
 	return all
 }

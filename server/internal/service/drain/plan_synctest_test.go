@@ -15,6 +15,8 @@ import (
 	"rollcall/consistency/storetest"
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
+	"rollcall/server/internal/service/checks"
+	"rollcall/server/internal/service/instances"
 	"rollcall/server/internal/service/registry"
 )
 
@@ -62,6 +64,14 @@ func (m *machine) InstancesWhere(string, func(*naming.Instance) bool, naming.Vis
 }
 
 func (*machine) Runs(context.Context, naming.ServiceKey, api.Instance, time.Time) bool { return true }
+
+func (*machine) Examine(context.Context, naming.ServiceKey, naming.InstanceKey) checks.Finding {
+	return checks.Finding{Kind: checks.FoundUnchecked}
+}
+
+func (*machine) See(naming.ServiceKey, naming.InstanceKey) instances.Sighting {
+	return instances.Sighting{}
+}
 
 func (m *machine) Select(svc naming.ServiceKey, _ selection.Filter) ([]api.Instance, bool) {
 	if !slices.Contains(m.services, svc.Name) {

@@ -106,7 +106,7 @@ func (d *Drainer) processObstacles(
 	}
 	text := message.New("stop.other-services", "services", serviceList(shown))
 	return []api.Obstacle{
-		lasting(text, "drain it in those too: without a service and a namespace, a drain covers all that you may write"),
+		lasting(text, "drain it there too: without a service and a namespace, a drain covers all ports of the process"),
 	}
 }
 

@@ -20,10 +20,10 @@ func (d *Directory) Causes(svc naming.ServiceKey) (causes []*api.Message) {
 	var texts []string
 	examined := 0
 	for n, effective := range s.Effective() {
-		if effective.Healthy || s.OverrideOf(effective).Drain() != nil {
+		if effective.Healthy || effective.Starting || s.OverrideOf(effective).Drain() != nil {
 			continue
 		}
-		i := describe(&s, s.Instances[n], effective, false)
+		i := describe(&s, s.Instances[n], effective, naming.Fallback{})
 		var process string
 		if i.Ephemeral {
 			process = d.addPublisher(svc, &i)

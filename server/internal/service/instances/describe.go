@@ -13,21 +13,25 @@ import (
 )
 
 // describe returns the facts that follow from the stored service.
-func describe(s *naming.Service, published, effective *naming.Instance, protected bool) api.Instance {
+func describe(s *naming.Service, published, effective *naming.Instance, f naming.Fallback) api.Instance {
 	i := api.Instance{
 		ServiceName: api.ServiceNameOf(s.Key),
 		Address:     addressOf(published),
 		IP:          published.IP, Port: published.Port, Cluster: published.Cluster, ID: published.InstanceID(s.Key), Ephemeral: published.Ephemeral,
 		Copy: published.IsCopy(), InstanceValues: valuesOf(effective), Published: valuesOf(published), Override: overrideOf(s.OverrideOf(published)),
-		Health: api.Health{Healthy: effective.Healthy, Protected: protected && effective.Enabled && !effective.Healthy},
+		Health: api.Health{Healthy: effective.Healthy},
 	}
-	if published.Unreachable {
+	i.Health.Protected = f.Protected && effective.Enabled && !effective.Healthy && !effective.Starting
+	switch {
+	case effective.Starting:
+		i.Health.Cause = api.HealthStarting
+	case published.Unreachable:
 		i.Health.Cause = api.HealthCheckFailed
 	}
 	if c := s.ClusterOf(i.Cluster); !i.Ephemeral || c.Checks(true) {
 		i.Health.Check = c.Checker.Type
 	}
-	i.State, i.InTraffic = stateOf(effective, s.OverrideOf(published)), traffic.ReceivesIn(effective, protected)
+	i.State, i.InTraffic = stateOf(effective, s.OverrideOf(published)), traffic.ReceivesIn(effective, f)
 	return i
 }
 
@@ -39,6 +43,8 @@ func stateOf(effective *naming.Instance, o *naming.Override) string {
 		return api.InstanceDrained
 	case !effective.Enabled:
 		return api.InstanceDisabled
+	case effective.Starting:
+		return api.InstanceStarting
 	case !effective.Healthy:
 		return api.InstanceUnhealthy
 	}
@@ -147,6 +153,9 @@ func reason(i *api.Instance) string {
 	}
 	if i.Health.Protected {
 		parts = append(parts, "protection lists it as healthy")
+	}
+	if i.Health.Cause == api.HealthStarting && i.InTraffic {
+		parts = append(parts, "it is listed because the service has no other instance")
 	}
 	if i.Weight == 0 {
 		parts = append(parts, "weight set to 0"+by(o.Weight != nil))

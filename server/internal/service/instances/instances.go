@@ -29,6 +29,8 @@ type Directory struct {
 	heartbeats fanout.Question[heartbeatQuestion, map[string]time.Duration]
 	removals   fanout.Question[removal, struct{}]
 	probes     fanout.Question[[]checks.Instance, []api.Probe]
+	trials     fanout.Question[trial, []checks.Result]
+	starts     fanout.Question[naming.ServiceKey, []api.CheckState]
 	answers    fanout.Question[string, struct{}]
 	self       string // name of this node
 }
@@ -41,6 +43,8 @@ func New(r *registry.Registry, router *consistency.Router, clients *presence.Tra
 	d.heartbeats = fanout.Register(nodes, "instances.heartbeats", d.localHeartbeats)
 	d.removals = fanout.Register(nodes, "instances.remove", d.removeHere)
 	d.probes = fanout.Register(nodes, "instances.probe", d.probeHere)
+	d.trials = fanout.Register(nodes, "instances.try", d.tryHere)
+	d.starts = fanout.Register(nodes, "instances.starts", d.localStarts)
 	d.answers = fanout.Register(nodes, "instances.answer", d.awaitAnswer)
 	return d
 }
@@ -57,7 +61,7 @@ func Key(i *api.Instance) naming.InstanceKey {
 }
 
 // Complete adds publishers, origins of copies, times, the cause of the health and the reason to results of [Directory.Select].
-// It asks the other nodes if an instance sends heartbeats, and returns those that did not answer.
+// It asks the other nodes if an instance sends heartbeats or is starting, and returns those that did not answer.
 func (d *Directory) Complete(ctx context.Context, svc naming.ServiceKey, list []api.Instance) (missing []string) {
 	_, missing = d.CompleteWithHealth(ctx, svc, list)
 	return missing
@@ -97,10 +101,16 @@ func (d *Directory) CompleteWithHealth(
 		}
 	}
 	var answers []fanout.Answer[map[string]time.Duration]
+	var lastResults map[naming.InstanceKey]string
+	var calls panics.WaitGroup
 	now := time.Now()
+	if slices.ContainsFunc(list, isStarting) {
+		calls.Go(func() { lastResults = d.resultsOfStarts(ctx, svc) })
+	}
 	if question.Publishers != nil {
 		answers, missing = d.heartbeats.AskAll(ctx, fanout.Timeout, question)
 	}
+	calls.Wait()
 	for n := range list {
 		i := &list[n]
 		for _, a := range answers {
@@ -109,7 +119,11 @@ func (d *Directory) CompleteWithHealth(
 				i.LastHeartbeat = at
 			}
 		}
-		health = append(health, d.explain(svc, i, processes[n], now))
+		if isStarting(*i) {
+			health = append(health, explainStart(i, lastResults[Key(i)]))
+		} else {
+			health = append(health, d.explain(svc, i, processes[n], now))
+		}
 	}
 	return health, missing
 }
@@ -119,7 +133,7 @@ func (d *Directory) CompleteWithHealth(
 func (d *Directory) Registered(svc naming.ServiceKey, published *naming.Instance) api.Instance {
 	s, _ := d.router.ServiceAt(svc, published.Key())
 	s.Key, s.Instances = svc, []*naming.Instance{published}
-	i := describe(&s, published, s.Effective()[0], false)
+	i := describe(&s, published, s.Effective()[0], naming.Fallback{})
 	d.explain(svc, &i, "", time.Now())
 	return i
 }

@@ -2,28 +2,24 @@ package instances
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/service/checks"
 )
 
 // longestHeartbeatTimeout is the longest one of a client that relies on heartbeats. Scripts set a longer one to send none.
-const longestHeartbeatTimeout = time.Minute
+const longestHeartbeatTimeout = api.MaxSignOfLife
 
 // answerTime allows for a client that cannot be asked, and whose next request counts only after a second.
 const answerTime = 2 * fanout.Timeout
 
 // Runs reports whether the process of an instance has shown since a time that it is alive: by an answer on its connection,
-// or by a heartbeat, and to its health check. An instance that has none of those counts as running.
+// or by a heartbeat. An instance that has neither counts as running.
 func (d *Directory) Runs(ctx context.Context, svc naming.ServiceKey, i api.Instance, since time.Time) bool {
 	list := []api.Instance{i}
-	checked := i.Health.Check != "" && i.Health.Check != naming.CheckNone
-	if checked && !passes(d.Probe(ctx, svc, list).Items) {
-		return false
-	}
 	if !i.Ephemeral {
 		return true
 	}
@@ -40,11 +36,32 @@ func (d *Directory) Runs(ctx context.Context, svc naming.ServiceKey, i api.Insta
 	return list[0].LastHeartbeat.After(since)
 }
 
-// passes reports whether a node has reached an instance, or no node can check it.
-func passes(probes []api.Probe) bool {
-	passed := func(p api.Probe) bool { return p.Result == "passed" || p.Result == "degraded" }
-	failed := func(p api.Probe) bool { return p.Result == "failed" || p.Result == "no-answer" }
-	return slices.ContainsFunc(probes, passed) || !slices.ContainsFunc(probes, failed)
+// Examine has the nodes probe an instance now.
+func (d *Directory) Examine(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) checks.Finding {
+	return d.checker.Examine(ctx, checks.Instance{Service: svc, InstanceKey: k})
+}
+
+// Sighting is the state of an address at this node.
+type Sighting struct {
+	Instance  *naming.Instance // with its override and verdict; nil: it is not registered
+	Process   string           // see [naming.Life.Process]
+	Publisher string           // of an ephemeral instance
+}
+
+// See returns the state of an address. Its cost hardly grows with the service.
+func (d *Directory) See(svc naming.ServiceKey, k naming.InstanceKey) Sighting {
+	s, _ := d.router.ServiceAt(svc, k)
+	seen := Sighting{Instance: s.Find(k)}
+	if seen.Instance == nil || !seen.Instance.Ephemeral {
+		return seen
+	}
+	all := d.publications(svc, k)
+	if len(all) == 0 { // it has just gone
+		return Sighting{}
+	}
+	seen.Process = all[0].Life.Process(all[0].Instance)
+	seen.Publisher = all[0].Publisher
+	return seen
 }
 
 // awaitAnswer returns when the client of a connection to this node has answered a request.

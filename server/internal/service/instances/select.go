@@ -53,12 +53,14 @@ func appendDescribed(list []api.Instance, s *naming.Service, published []*naming
 	part := *s
 	part.Instances = published
 	effective := part.Effective()
-	// Protection depends on all instances, and changes only the unhealthy ones.
-	protected := s.Settings != nil && slices.ContainsFunc(effective, func(i *naming.Instance) bool { return !i.Healthy }) &&
-		naming.Filter{}.View(s).ReachedProtection
+	// The fallback depends on all instances, and changes only the unhealthy ones.
+	var fallback naming.Fallback
+	if slices.ContainsFunc(effective, func(i *naming.Instance) bool { return !i.Healthy }) {
+		fallback = s.Fallback()
+	}
 	list = slices.Grow(list, len(published))
 	for n, i := range published {
-		list = append(list, describe(s, i, effective[n], protected))
+		list = append(list, describe(s, i, effective[n], fallback))
 	}
 	return list
 }

@@ -31,10 +31,12 @@ func (r *Registry) EditService(ctx context.Context, svc naming.ServiceKey, e Ser
 	switch {
 	case e.NoProtection:
 		fields = append(fields, removed("protectThreshold")...)
+		fields = append(fields, field(true, "unprotected"))
 	case e.Threshold == nil:
 	case *e.Threshold >= 0 && *e.Threshold <= 1:
 		// A threshold turns protection on, so the key that turns it off must go.
 		fields = append([]consistency.Field{{Path: []string{"metadata", naming.MetaProtection}}, field(*e.Threshold, "protectThreshold")}, fields...)
+		fields = append(fields, removed("unprotected")...)
 	default:
 		return valueError(naming.FaultValue, naming.RuleRange, "protectThreshold", fmt.Sprint(*e.Threshold), "it must be a number from 0 to 1")
 	}
@@ -82,21 +84,14 @@ func (r *Registry) EditCluster(ctx context.Context, svc naming.ServiceKey, name 
 			return serviceUnknown(svc)
 		}
 		version := r.router.Record(key).Version
-		s, _ := r.router.ServiceAt(svc, naming.InstanceKey{Cluster: name})
-		c := *s.ClusterOf(name)
-		stored := c.Checker
-		c.Checker = r.vault.Decrypt(svc, name, stored)
-		if err := change(&c); err != nil {
-			return err
-		}
-		if err := checkLengths(c.Checker); err != nil {
+		c, stored, err := r.editedCluster(svc, name, change)
+		if err != nil {
 			return err
 		}
 		if err := r.ensureSettings(ctx, tx, svc); err != nil {
 			return err
 		}
 		u := consistency.Update{RecordKey: key, IfVersion: &version}
-		var err error
 		if c.Checker, u.With, err = r.vault.Encrypt(ctx, tx, key, stored, c.Checker); err != nil {
 			return err
 		}
@@ -105,4 +100,26 @@ func (r *Registry) EditCluster(ctx context.Context, svc naming.ServiceKey, name 
 		}
 		return r.update(ctx, tx, u)
 	})
+}
+
+// PreviewCluster returns the settings that [Registry.EditCluster] would store, with decrypted credentials.
+func (r *Registry) PreviewCluster(
+	svc naming.ServiceKey, name string, change func(*naming.Cluster) error,
+) (naming.Cluster, error) {
+	c, _, err := r.editedCluster(svc, name, change)
+	return c, err
+}
+
+// editedCluster returns the settings of a cluster after a change, and its checker as it is stored.
+func (r *Registry) editedCluster(
+	svc naming.ServiceKey, name string, change func(*naming.Cluster) error,
+) (c naming.Cluster, stored naming.Checker, err error) {
+	s, _ := r.router.ServiceAt(svc, naming.InstanceKey{Cluster: name})
+	c = *s.ClusterOf(name)
+	stored = c.Checker
+	c.Checker = r.vault.Decrypt(svc, name, stored)
+	if err := change(&c); err != nil {
+		return c, stored, err
+	}
+	return c, stored, checkLengths(c.Checker)
 }

@@ -265,20 +265,20 @@ type summary struct {
 
 func summarize(s *naming.Service) summary {
 	out := summary{instances: len(s.Instances)}
-	protected := s.Settings != nil && naming.Filter{}.View(s).ReachedProtection
+	fallback := s.Fallback()
 	for _, i := range s.Effective() {
 		if i.Healthy {
 			out.healthy++
 		}
 		if !i.Enabled {
 			out.disabled++
-		} else if traffic.ReceivesIn(i, protected) {
+		} else if traffic.ReceivesIn(i, fallback) {
 			out.inTraffic++
 		}
 		out.states = out.states.with(stateOverridden, s.OverrideOf(i) != nil)
 	}
 	out.states = out.states.with(stateUnhealthy, out.healthy < out.instances).with(stateEmpty, out.instances == 0).
-		with(stateProtected, protected).with(stateNoTraffic, out.instances > 0 && out.inTraffic == 0)
+		with(stateProtected, fallback.Protected).with(stateNoTraffic, out.instances > 0 && out.inTraffic == 0)
 	return out
 }
 

@@ -83,6 +83,9 @@ func (r *Registry) registerEphemeral(ctx context.Context, p consistency.Publicat
 		return kindError(p.Service, "persistent", "ephemeral", batch)
 	}
 	p = withSharedTexts(p, st)
+	if st.Settings != nil { // a service with a check has settings
+		r.markChecked(p)
+	}
 	err := r.roomForInstances(p, st, r.router.Store(true).Published(p.Service, p.Publisher))
 	if err != nil {
 		return err
@@ -97,6 +100,15 @@ func (r *Registry) registerEphemeral(ctx context.Context, p consistency.Publicat
 	}
 	r.warnOfTimes(p.Service, p.Instances)
 	return nil
+}
+
+// markChecked marks the instances whose cluster has a check. The store then keeps a new process out of traffic.
+func (r *Registry) markChecked(p consistency.Publication) {
+	for n, i := range p.Instances {
+		if r.router.Checks(p.Service, i.Cluster) {
+			p.Instances[n] = i.With(func(c *naming.Instance) { c.Starting = true })
+		}
+	}
 }
 
 // registerPersistent writes a valid publication.

@@ -58,7 +58,6 @@ func TestGray_RefusesBadInputWithoutAWrite(t *testing.T) {
 		"--label zone":               "KEY=VALUE",
 		"--label a=1\uff0cb=2":       "full-width comma",
 		"--label k=a --label k=b":    "twice",
-		"--tag blue --wait=11m":      "the limit is 10m",
 		"--address 127.0.0.0/33":     "without a port",
 		"--address ::ffff:0:0/96":    "without a port",
 		"--tag seventeen-letters-xx": "16",

@@ -91,10 +91,6 @@ func TestAppConfig_MistakesInWrites_CallNoServer(t *testing.T) {
 	for line, want := range map[string]string{
 		"set a --keep-content":                    "add --type, --description, --app, --tags or --data-key",
 		"set a file --keep-content --app shop":    "leave out the flag or file",
-		"set a --wait=11m":                        "the limit is 10m",
-		"rollback a --wait=11m":                   "the limit is 10m",
-		"gray stop a --wait=11m":                  "the limit is 10m",
-		"apply files --wait=11m":                  "the limit is 10m",
 		"import 127.0.0.1 --password-file secret": "needs --username",
 	} {
 		expect(sh, "appconfig "+line+" -n shop", 2, want)

@@ -216,7 +216,7 @@ func TestConfigWait_ThreeNodes(t *testing.T) {
 		for _, repeated := range []string{"gray set conn --label zone=a --wait", "listeners conn --wait"} {
 			s = runLine(sh, "5", repeated)
 			require.NoError(t, s.Err)
-			require.Regexp(t, `warning: .* left without confirming.*\n  127.9.9.9 at node n3`, s.Notes)
+			require.Contains(t, s.Notes, "no listeners", "it has closed its connection itself, and has not returned")
 		}
 	})
 

@@ -26,6 +26,8 @@ type child struct {
 
 	Service, Callee string // the last service has no callee
 	Servers         []string
+	Port            int  // 0: any
+	Broken          bool // it answers every request with an error
 }
 
 // runChild runs this process as a child.

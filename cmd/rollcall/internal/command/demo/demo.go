@@ -23,7 +23,8 @@ func Command(env *cli.Env) *cobra.Command {
 		Short: "Run a temporary cluster with a small shop, and suggest things to try",
 		Long: `Run a cluster of three nodes, and a shop whose services find and call each other through it.
 The demo counts the calls and their failures. It prints a link to the console, and commands
-that drain an instance, kill a node, publish a bad configuration, and explain a lost instance.
+that drain an instance, deploy a bad release, kill a node, publish a bad configuration, and
+explain a lost instance.
 
 It uses free ports of 127.0.0.1 and a temporary directory, and ignores your contexts and
 ROLLCALL_* variables. Ctrl-C stops all its processes and removes the directory.`,
@@ -79,6 +80,10 @@ func play(ctx context.Context, s *supervisor, out *screen) error {
 	if err != nil {
 		return fmt.Errorf("start the shop: %w", err)
 	}
+	badRelease, err := offerBadRelease(ctx, s, nodes)
+	if err != nil {
+		return err
+	}
 	// Without a user, the console would open with the offer to create one. Nobody needs the password.
 	password := hex.EncodeToString([]byte(rand.Text())) // it contains no common word
 	if err := nodes.operator.AddUser(ctx, "demo", password, "", []string{"reader"}, true); err != nil {
@@ -93,7 +98,7 @@ func play(ctx context.Context, s *supervisor, out *screen) error {
 		return err
 	}
 	s.wg.Go(func() { visitor.shop(ctx) })
-	out.print("%s", suggestions(s.dir, link, shop))
+	out.print("%s", suggestions(s.dir, link, badRelease, shop))
 	out.follow(ctx, visitor.report)
 	return nil
 }

@@ -23,6 +23,7 @@ const callTimeout = 15 * time.Second
 // instance is one instance of a service of the shop. It answers with the name of the last instance in the chain of calls.
 type instance struct {
 	name    string
+	broken  bool
 	callee  *client.Picker // nil: it calls no service
 	timeout atomic.Int64   // a time.Duration
 }
@@ -36,7 +37,7 @@ func runInstance(ctx context.Context, self child, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	i, crashed := &instance{name: self.Name}, make(chan error, 1)
+	i, crashed := &instance{name: self.Name, broken: self.Broken}, make(chan error, 1)
 	i.timeout.Store(int64(callTimeout))
 	if self.Service == orders {
 		if err := i.watchConfig(starting, registry, crashed); err != nil {
@@ -49,7 +50,7 @@ func runInstance(ctx context.Context, self child, out io.Writer) error {
 		}
 	}
 
-	listener, err := new(net.ListenConfig).Listen(starting, "tcp", cli.HostPort(loopback, 0))
+	listener, err := new(net.ListenConfig).Listen(starting, "tcp", cli.HostPort(loopback, self.Port))
 	if err != nil {
 		return err
 	}
@@ -113,6 +114,10 @@ func (i *instance) configure(content string) error {
 
 // ServeHTTP implements http.Handler.
 func (i *instance) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if i.broken {
+		http.Error(w, "this release is broken", http.StatusInternalServerError)
+		return
+	}
 	answer := i.name
 	if i.callee != nil {
 		var err error

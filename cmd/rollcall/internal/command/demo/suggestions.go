@@ -32,10 +32,11 @@ exec env -i PATH="$PATH" TERM="$TERM" NO_COLOR="$NO_COLOR" EDITOR="$EDITOR" VISU
 }
 
 // suggestions returns the text that the visitor sees when the demo is ready.
-func suggestions(dir, link string, shop map[string]rollout) string {
+func suggestions(dir, link, badRelease string, shop map[string]rollout) string {
 	return strings.NewReplacer(
 		"{link}", link, "{rollcall}", hint.Quote(filepath.Join(dir, scriptName)), "{pid}", hint.Quote(pidFile(dir, nodeName(nodeCount-1))),
 		"{delay}", nodeRestartDelay.String(), "{config}", configID,
+		"{trigger}", hint.Quote(filepath.Join(dir, triggerName)), "{bad}", badRelease,
 		"{running}", shop[inventory].running, "{gone}", shop[orders].replaced,
 	).Replace(`The shop is open: storefront calls orders, and orders calls inventory. Each has three instances.
 
@@ -46,15 +47,19 @@ Paste these commands into another terminal. Only this path reaches the demo, so 
 1. Drain inventory-1, and put it back. Its calls move to the others, and none fails.
    {rollcall} instance drain inventory {running}
    {rollcall} instance undrain inventory {running}
-2. Kill a node. No call fails, and the demo restarts the node after {delay}.
+2. Deploy a release of inventory that answers 500. It gets no call, and the deployment stops.
+   touch {trigger}
+   {rollcall} instance undrain inventory {bad} --wait=5s
+   {rollcall} instance list inventory
+3. Kill a node. No call fails, and the demo restarts the node after {delay}.
    kill -9 $(cat {pid})
    sleep 3; {rollcall} node list
    {rollcall} status --wait
-3. Publish a configuration that crashes orders. See what changed before, and roll back.
+4. Publish a configuration that crashes orders. See what changed before, and roll back.
    echo 'timeout: soon' | {rollcall} appconfig set {config}
    sleep 5; {rollcall} status
    {rollcall} appconfig rollback {config} --to 1
-4. Ask why an instance has gone. A rolling restart has just replaced this one.
+5. Ask why an instance has gone. A rolling restart has just replaced this one.
    {rollcall} explain orders {gone}
 
 Ctrl-C stops the demo and removes its files.`)

@@ -51,7 +51,7 @@ func TestCopies_AreShownWithTheirOrigin_AndCannotBeDrained(t *testing.T) {
 	require.Empty(t, clitest.JSON[api.Graph](sh, "graph orders").Callers)
 
 	sh.Expect("instance drain orders 127.0.0.1:81", 1, "is a copy of an instance that is registered at nacos1:8848; drain or disable")
-	sh.Expect("instance drain 127.0.0.1 --dry-run", 1, "copies cannot be drained here (1)")
+	sh.Expect("instance drain 127.0.0.1 --dry-run", 1, "copies from another registry were left out (1)")
 	require.True(t, instanceOf(t, sh, "orders 127.0.0.1:80").InTraffic)
 	sh.Expect("instance drain 127.0.0.1 --wait=0", 1, "copies from another registry were left out (1)")
 	require.False(t, instanceOf(t, sh, "orders 127.0.0.1:80").InTraffic)

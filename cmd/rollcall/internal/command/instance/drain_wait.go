@@ -135,19 +135,30 @@ func (w *waiter) step(ctx context.Context, cl *admin.Client, q api.DrainQuery, r
 	return err
 }
 
-// undrain ends drains, and waits until the instances are in traffic.
-func (w *waiter) undrain(target api.DrainTarget) (r api.UndrainResult, err error) {
+// undrain ends drains, and waits until the instances have worked in traffic for minHealthy.
+func (w *waiter) undrain(target api.DrainTarget, minHealthy time.Duration) (r api.UndrainResult, err error) {
 	for {
-		change := r.DrainChange
-		err = w.send(func(ctx context.Context, cl *admin.Client) (err error) {
-			step := max(min(w.deadline.Left(), waitStep), time.Millisecond)
-			r, err = cl.UndrainInstances(ctx, api.UndrainQuery{DrainTarget: target, Wait: step.String()})
-			return err
-		})
-		r.DrainChange = change.Join(r.DrainChange) // earlier requests may have ended drains
-		if err != nil || r.Complete || w.deadline.Left() == 0 {
+		err = w.undrainStep(target, 0, &r)
+		if err == nil && r.Complete && minHealthy > 0 {
+			w.show([]api.Obstacle{{Code: "watch", Text: "in traffic, and must stay so for " + cli.ShortDuration(minHealthy)}})
+			err = w.undrainStep(target, minHealthy, &r)
+		}
+		if err != nil || r.Complete || r.Failed() || w.deadline.Left() == 0 {
 			return r, err
 		}
 		w.show(r.Obstacles)
 	}
+}
+
+// undrainStep makes one request of that wait, and adds its result to r.
+func (w *waiter) undrainStep(target api.DrainTarget, minHealthy time.Duration, r *api.UndrainResult) error {
+	change := r.DrainChange // earlier requests may have ended drains
+	err := w.send(func(ctx context.Context, cl *admin.Client) (err error) {
+		step := max(min(w.deadline.Left(), waitStep), time.Millisecond)
+		q := api.UndrainQuery{DrainTarget: target, Wait: step.String(), MinHealthy: minHealthy.String()}
+		*r, err = cl.UndrainInstances(ctx, q)
+		return err
+	})
+	r.DrainChange = change.Join(r.DrainChange)
+	return err
 }

@@ -1,6 +1,7 @@
 package instance
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -17,20 +18,29 @@ import (
 func newUndrain(t *cli.Tool) *cobra.Command {
 	var target api.DrainTarget
 	var wait *time.Duration
+	var minHealthy time.Duration
 	c := t.Command(cli.Spec{
 		Name:  "undrain",
 		Args:  drainArgs(t),
 		Short: "Put drained instances back into traffic",
 		Long: `Put drained instances back into traffic.
 
-Use --wait after you have started a process, at the same or a new address. The command then waits until the instance
-is registered, and returns when all subscribers have it in traffic. If there still is a drain, the command ends it
-once the process has shown that it runs.`,
+Use --wait after you have started a process, at the same or a new address. The command then proves that it works: it is
+registered, passes its health check if there is one, is in traffic at all subscribers, and all of that still holds
+after --min-healthy. If there still is a drain, the command ends it once the process runs and has passed its check.
+
+The exit status is 1 if the process does not get that far within --wait, and at once if it ends, restarts or becomes
+unhealthy during --min-healthy.`,
 		Example: `  rollcall instance undrain orders 10.0.0.7:8080
   rollcall instance undrain 10.0.0.7 --wait`,
 		Check: func(c *cobra.Command, args []string) (err error) {
-			if err := errors.Join(checkDrainTime("wait", *wait), cli.CheckWaitUnit(c, args)); err != nil {
+			err = errors.Join(checkDrainTime("wait", *wait), checkDrainTime("min-healthy", minHealthy),
+				cli.CheckWaitUnit(c, args))
+			if err != nil {
 				return cli.Usage(err)
+			}
+			if c.Flags().Changed("min-healthy") && *wait == 0 {
+				return cli.Usagef("min-healthy has no effect without a wait: add --wait")
 			}
 			target, err = drainTarget(t, c, args)
 			return err
@@ -40,22 +50,33 @@ once the process has shown that it runs.`,
 			if *wait == 0 || target.DryRun {
 				r, err = cl.UndrainInstances(c.Context(), api.UndrainQuery{DrainTarget: target})
 			} else {
-				r, err = newWaiter(t, c, cl).undrain(target)
+				r, err = newWaiter(t, c, cl).undrain(target, minHealthy)
 			}
 			if err != nil {
 				return drainError(c, args, err)
 			}
 			warnOfLeftOut(c.ErrOrStderr(), r.DrainChange)
 			err = t.PrintList(c, r, drainedAddresses(r.DrainChange), func(w io.Writer) { writeUndrain(w, r) })
-			if err == nil && len(r.Obstacles) > 0 {
-				err = fmt.Errorf("not in traffic after %s: %s; %s", cli.ShortDuration(*wait), cli.ObstacleText(r.Obstacles), r.Obstacles[0].Fix)
-			}
-			return err
+			return cmp.Or(err, undrainOutcome(r, *wait))
 		},
 	})
 	selector.SelectFlags(c)
-	wait = cli.WaitFlagUntil(c, api.MaxDrainWait, "the instances are registered, and their subscribers have them in traffic")
+	wait = cli.WaitFlagUntil(c, api.MaxDrainWait, "the processes work, and their subscribers have them in traffic")
+	c.Flags().DurationVar(&minHealthy, "min-healthy", api.DefaultMinHealthy,
+		"with --wait: the time for which the processes must then keep working")
 	return c
+}
+
+// undrainOutcome returns an error unless a wait has proved that the processes work.
+func undrainOutcome(r api.UndrainResult, wait time.Duration) error {
+	if len(r.Obstacles) == 0 {
+		return nil
+	}
+	text := cli.ObstacleText(r.Obstacles) + "; " + r.Obstacles[0].Fix
+	if r.Failed() {
+		return errors.New(text)
+	}
+	return fmt.Errorf("not verified after %s: %s", cli.ShortDuration(wait), text)
 }
 
 func writeUndrain(w io.Writer, r api.UndrainResult) {
@@ -63,6 +84,7 @@ func writeUndrain(w io.Writer, r api.UndrainResult) {
 	switch {
 	case r.Complete:
 		cli.Printf(w, "in traffic at all subscribers\n")
+		cli.Printf(w, "verified: %s\n", r.Verified)
 	case r.Instances == 0 && !r.Redacted && len(r.Obstacles) == 0:
 		cli.Printf(w, "none of these instances is drained\n")
 	}

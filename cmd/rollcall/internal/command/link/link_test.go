@@ -131,10 +131,10 @@ func TestLink_TwoSites_KeepTheirListsWhileTheLineIsCut(t *testing.T) {
 	}
 	await("linked 1 service", 2)
 	a.Expect("instance drain orders 127.0.0.1:81 -n shop", 1, "copy")
-	a.register(t, "public", "web", 80, 1)
-	a.Expect("instance drain 127.0.0.1:80 -n shop --wait 1m", 1, "the address still gets calls in web")
-	a.Expect("instance drain orders 127.0.0.1:80 -n shop --wait 1m", 0, "callers at the other side of a link were not asked")
+	a.Expect("instance drain orders 127.0.0.1:80 -n shop --wait 1m --settle 0s", 0, "safe to stop")
 	require.Equal(t, 1, b.count(t, "shop", "orders"))
+	a.register(t, "public", "web", 80, 1)
+	a.Expect("instance drain 127.0.0.1:80 -n shop --wait 1m --settle 0s", 4, "the address still gets calls in web")
 	a.Expect("instance undrain 127.0.0.1:80 -n shop", 0, "left out namespace public")
 	await("linked 1 service", 2)
 	toA.cut()

@@ -37,12 +37,24 @@ func start(t *testing.T) *fixture {
 	t.Helper()
 	t.Parallel()
 	sh, node := clitest.Start(t, clitest.WithSDKPorts(t))
+	return &fixture{sh.With("PATH", os.Getenv("PATH")), t, node, connect(t, node), t.TempDir()}
+}
+
+func connect(t *testing.T, node *clitest.Node) *client.Client {
+	t.Helper()
 	cfg := client.DefaultConfig()
 	cfg.Servers, cfg.Token = []string{node.HTTPAddr()}, node.Token
 	provider, err := client.New(t.Context(), cfg)
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = provider.Close() })
-	return &fixture{sh.With("PATH", os.Getenv("PATH")), t, node, provider, t.TempDir()}
+	return provider
+}
+
+// registerProcesses registers each instance on its own connection, so that it can be drained alone.
+func (f *fixture) registerProcesses(instances ...naming.Instance) {
+	for _, i := range instances {
+		require.NoError(f.t, connect(f.t, f.node).Register(f.t.Context(), naming.ServiceKey{Name: "orders"}, i))
+	}
 }
 
 func (f *fixture) path(name string) string { return filepath.Join(f.dir, name) }
@@ -103,7 +115,7 @@ func at(port int) naming.Instance { return naming.NewInstance("127.0.0.1", port)
 
 func TestRender_DrainWaitsForTheReload(t *testing.T) {
 	f := start(t)
-	f.register(at(1), at(2), at(3))
+	f.registerProcesses(at(1), at(2), at(3))
 	template := f.write("template", addresses)
 	p := f.follow(template)
 	f.await("loaded", "127.0.0.1:1 127.0.0.1:2 127.0.0.1:3 ")
@@ -121,7 +133,7 @@ func TestRender_DrainWaitsForTheReload(t *testing.T) {
 	// A new renderer has never received the instance that its program still has.
 	require.NoError(t, p.Stop().Err)
 	clitest.Eventually(t, func() bool { return len(f.subscribers()) == 0 })
-	f.OK("instance", "drain", "orders", "127.0.0.1:2")
+	f.OK("instance", "drain", "orders", "127.0.0.1:2", "--wait=0")
 	f.write("hold", "")
 	f.follow(template)
 	f.await("file", "127.0.0.1:3 ")
@@ -133,7 +145,7 @@ func TestRender_DrainWaitsForTheReload(t *testing.T) {
 
 func TestRender_DrainWaitsForARendererWhoseTemplateFailsEarlier(t *testing.T) {
 	f := start(t)
-	f.register(at(1), at(2))
+	f.registerProcesses(at(1), at(2))
 	p := f.follow(f.write("template", `{{config "shop.txt"}}{{$name := "orders"}}{{range instances $name}}{{.Address}} {{end}}`))
 	f.awaitNote(p, "does not exist")
 	f.Expect("instance drain orders 127.0.0.1:1 --wait=1s --settle 0s", 1, "render:file")
@@ -164,16 +176,16 @@ func TestRender_RepairsADeletedFile_AndLetsADaemonWrite(t *testing.T) {
 func TestRender_UndrainWaitsForTheReload(t *testing.T) {
 	f := start(t)
 	f.register(at(1), at(2))
-	f.OK("instance", "drain", "orders", "127.0.0.1:1")
+	f.OK("instance", "drain", "orders", "127.0.0.1:1", "--wait=0")
 	f.follow(f.write("template", addresses))
 	f.await("loaded", "127.0.0.1:2 ")
 	f.write("hold", "")
 	for range 10 { // the first round of the wait races with the push
 		f.OK("instance", "drain", "orders", "127.0.0.1:1", "--wait=0")
-		f.Expect("instance undrain orders 127.0.0.1:1 --wait=300ms", 1, "")
+		f.Expect("instance undrain orders 127.0.0.1:1 --wait=300ms --min-healthy=0s", 1, "")
 	}
 	require.NoError(t, os.Remove(f.path("hold")))
-	f.Expect("instance undrain orders 127.0.0.1:1 --wait", 0, "")
+	f.Expect("instance undrain orders 127.0.0.1:1 --wait --min-healthy=0s", 0, "")
 	require.Equal(t, "127.0.0.1:1 127.0.0.1:2 ", f.read("loaded"))
 }
 
@@ -184,7 +196,7 @@ func TestRender_UndrainCompletesWhileASlowProgramFollowsOtherChanges(t *testing.
 	p := f.Start("render", f.write("template", addresses), f.path("file"), "--reload", "sleep 1.6")
 	clitest.Eventually(t, func() bool { return len(f.subscribers()) == 1 })
 	f.OK("instance", "drain", "orders", "127.0.0.1:1", "--wait=0")
-	undrain := f.Start("instance", "undrain", "orders", "127.0.0.1:1", "--wait")
+	undrain := f.Start("instance", "undrain", "orders", "127.0.0.1:1", "--wait", "--min-healthy=0s")
 	for port, tick := 3, time.Tick(300*time.Millisecond); undrain.Out() == "" && !strings.Contains(undrain.Notes(), "rollcall:"); port++ {
 		f.register(at(1), at(port))
 		<-tick

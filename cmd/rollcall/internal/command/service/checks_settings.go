@@ -45,6 +45,7 @@ func newChecksSet(t *cli.Tool) *cobra.Command {
 	var cluster string
 	var svc naming.ServiceKey
 	var change api.CheckChange
+	var force bool
 	c := t.Command(cli.Spec{
 		Name:  "set",
 		Args:  []cli.Arg{t.ServiceArg()},
@@ -52,7 +53,10 @@ func newChecksSet(t *cli.Tool) *cobra.Command {
 		Long: `Change the check settings of a cluster. Other settings stay, except those of a previous type.
 An empty value or 0 selects the default.
 
-Ephemeral instances have no check until you set one. A failing check makes them unhealthy, and never removes them.`,
+The nodes try the new settings first, and refuse them if every instance in traffic fails.
+
+Ephemeral instances have no check until you set one. A new process then gets traffic only after it has passed. A failing
+check makes an instance unhealthy, and never removes it. If all fail, callers keep them.`,
 		Example: `  rollcall checks set web --type http --path /health --interval 5s
   rollcall checks set db --type mysql --user monitor --password-file ./password`,
 		Check: func(c *cobra.Command, args []string) (err error) {
@@ -63,14 +67,18 @@ Ephemeral instances have no check until you set one. A failing check makes them 
 			return err
 		},
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
-			s, err := cl.Call(c.Context(), endpoint.ChangeCheckSettings,
-				api.ClusterName{ServiceName: api.ServiceNameOf(svc), Cluster: cluster}, change)
+			name := api.ClusterName{ServiceName: api.ServiceNameOf(svc), Cluster: cluster}
+			s, err := cl.ChangeCheck(c.Context(), api.CheckTarget{ClusterName: name, Force: force}, change)
 			if err != nil {
 				return cli.InvalidAsUsage(err)
 			}
 			if s.Instances == 0 && s.Type != "" {
 				cli.Printf(c.ErrOrStderr(), "warning: cluster %s has no instance yet; "+
 					"rollcall checks get shows all clusters\n", s.Cluster)
+			}
+			for _, p := range s.NotPassed {
+				cli.Printf(c.ErrOrStderr(), "warning: %s has not passed this check: %s\n",
+					p.Address, resultText(p.Result, p.Reason))
 			}
 			return checkSettingsTable().Print(t, c, s, []api.CheckSettings{s}, clusterName)
 		},
@@ -81,7 +89,7 @@ Ephemeral instances have no check until you set one. A failing check makes them 
 	f.Duration("interval", 0, "time between two probes, 500ms to 10m")
 	f.Duration("timeout", 0, "time limit of a probe, 100ms to 30s")
 	f.Int("rise", 0, "passed probes in a row that make an instance healthy")
-	f.Int("fall", 0, "failed probes in a row that make it unhealthy; two suffice if they are definite, as a refused connection is")
+	f.Int("fall", 0, "failed probes in a row that make it unhealthy; by default, two definite failures suffice")
 	f.Bool("strict", false, "an instance that was never reached becomes unhealthy too")
 	f.Bool("tls", false, "connect with TLS")
 	f.String("server-name", "", "host name for the TLS handshake, and for HTTP and gRPC requests")
@@ -94,6 +102,7 @@ Ephemeral instances have no check until you set one. A failing check makes them 
 	cli.StringFlag(f, input.Path, new(string), "password-file", "", "mysql: file with the password; -: standard input")
 	f.String("command", "", "mysql: the statement")
 	f.Bool("reset", false, "begin with the defaults: TCP on the port of each instance; alone, no check for ephemeral instances")
+	f.BoolVar(&force, "force", false, "store the settings even if every instance in traffic fails them")
 	f.StringVar(&cluster, "cluster", "DEFAULT", "cluster of the service")
 	types := []string{"tcp", "http", "grpc", "mysql", "none"}
 	cli.CompleteFlag(c, "type", cli.Words(types...))

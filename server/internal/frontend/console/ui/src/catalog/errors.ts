@@ -225,6 +225,10 @@ export const errors: Record<string, Wording> = {
   'quota.namespace': full('The cluster has as many namespaces as it may', '命名空间的数量已达上限'),
 
   // Health checks.
+  'check-fails': [
+    'Every instance in traffic fails this check, so it was not saved.',
+    '所有接收流量的实例都未通过该检查，因此未保存。',
+  ],
   'PATCH checks/settings invalid.port': '检查端口必须是 1 到 65535 之间的数字；MySQL 检查固定使用实例的端口。',
   'invalid.interval': '检查间隔必须在 500 毫秒到 10 分钟之间。',
   'invalid.timeout': '超时时间必须在 100 毫秒到 30 秒之间。',

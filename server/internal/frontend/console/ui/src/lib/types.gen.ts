@@ -9,7 +9,7 @@ export interface Routes {
   'DELETE drain': { query: {  }; body: undefined; result: Blob }
   'DELETE instance': { query: { serviceName: string; ip: string; port: number; groupName?: string; namespaceId?: string; clusterName?: string }; body: undefined; result: Blob }
   'DELETE instances': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean }; body: undefined; result: InstanceResults }
-  'DELETE instances/drain': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean; wait?: string }; body: undefined; result: UndrainResult }
+  'DELETE instances/drain': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean; wait?: string; minHealthy?: string }; body: undefined; result: UndrainResult }
   'DELETE namespaces': { query: { namespace: string }; body: undefined; result: undefined }
   'DELETE node/drain': { query: { node: string }; body: undefined; result: undefined }
   'DELETE nodes/{node}': { query: { node: string }; body: undefined; result: Blob }
@@ -81,7 +81,7 @@ export interface Routes {
   'GET switches': { query: {  }; body: undefined; result: ListOfSwitch }
   'GET users': { query: { consistent?: boolean }; body: undefined; result: Array<User> | null }
   'GET webhooks': { query: {  }; body: undefined; result: ListOfWebhook }
-  'PATCH checks/settings': { query: { namespace?: string; group?: string; service?: string; cluster?: string }; body: Partial<CheckChange>; result: CheckSettings }
+  'PATCH checks/settings': { query: { namespace?: string; group?: string; service?: string; cluster?: string; force?: boolean }; body: Partial<CheckChange>; result: CheckSettings }
   'PATCH config': { query: { namespace?: string; group?: string; dataId: string }; body: Partial<ConfigChange>; result: ConfigChanged }
   'PATCH instances': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean }; body: Partial<InstanceChange>; result: InstanceResults }
   'PATCH namespaces': { query: { namespace: string }; body: Partial<NamespaceChange>; result: Namespace }
@@ -296,6 +296,7 @@ export interface CheckSettings {
   user?: string
   password?: string
   command?: string
+  notPassed?: Array<Probe>
 }
 
 export interface CheckState {
@@ -2012,6 +2013,8 @@ export interface UndrainResult {
   otherNamespaces?: Array<string>
   complete?: boolean
   obstacles?: Array<Obstacle>
+  verified?: string
+  verifiedMessage?: Message
 }
 
 export interface UnknownNamespace {

@@ -14,6 +14,7 @@ export const kinds = messages({
   undrained: ['Back in traffic', '已上线'],
   changed: ['Changed', '已修改'],
   'override-ended': ['Change by hand ended', '人工修改已结束'],
+  'check-starting': ['Starting', '启动中'],
   'check-disputed': ['Check disputed', '检查结果不一致'],
   'check-unreachable': ['Check unreachable', '检查不可达'],
   'check-misconfigured': ['Check misconfigured', '检查配置有误'],
@@ -64,13 +65,14 @@ export const causes = messages({
 /** The kinds by their subject, in the order of the filter. */
 export const families = {
   instances: 'registered deregistered replaced expired connection-lost orphan-removed drained undrained changed override-ended',
-  health: 'healthy unhealthy check-disputed check-unreachable check-misconfigured check-flapping',
+  health: 'healthy unhealthy check-starting check-disputed check-unreachable check-misconfigured check-flapping',
   services: 'service-created service-changed service-removed protected unprotected push-failed push-denied subscriber-dropped',
   configurations: 'config-created config-changed config-restored config-removed gray-published gray-stopped gray-promoted',
   nodes: 'node-joined node-lost node-left skipped',
 }
 
 const tones: [Tone, RegExp][] = [
+  ['info', /^check-starting$/],
   ['bad', /^(expired|connection-lost|orphan-removed|node-lost)$/],
   ['warn', /^(unhealthy|check-.*|protected|push-failed|push-denied)$/],
   ['good', /^(registered|healthy|undrained|unprotected|node-joined)$/],

@@ -34,6 +34,7 @@ export const titles = messages({
   'approvers-missing': ['Nobody can approve changes', '没有人能审批变更'],
   protected: ['Protection is active', '已触发保护阈值'],
   unhealthy: ['Unhealthy instances', '存在不健康实例'],
+  'check-starting': ['A new process does not pass its check', '新进程未通过健康检查'],
   'check-misconfigured': ['A health check is misconfigured', '健康检查配置有误'],
   'check-unreachable': ['Health checks reach nothing', '健康检查不可达'],
   'check-disputed': ['Nodes dispute a health check', '健康检查结果不一致'],

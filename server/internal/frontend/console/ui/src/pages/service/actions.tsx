@@ -18,6 +18,7 @@ import { DrainDialog } from './drain'
 import { change, isGuarded, keepFocus, useDamage } from './guarded'
 import { useMetadata } from './metadata'
 import { words } from './text'
+import { VerifyButton } from './verify'
 
 const t = messages({
   deregister: ['Deregister', '注销'],
@@ -70,6 +71,7 @@ export function Actions({ of, small }: { of: Instance[]; small?: boolean }) {
       {drainable.length > 0 && button(words.drain, () => drainNow(of))}
       {drainable.length > 0 && opener(t.withReason, <DrainWithReason of={drainable} />)}
       {out.length > 0 && changer(words.back, out, putBack)}
+      <VerifyButton of={of} small={small} />
       {opener(`${words.weight}…`, <Edit of={of} only="weight" />)}
       {opener(`${words.metadata}…`, <Edit of={of} only="metadata" />)}
       {health(true)}

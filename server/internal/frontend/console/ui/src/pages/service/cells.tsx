@@ -11,12 +11,14 @@ export const healthCauses = messages({
   'no-heartbeat': ['no heartbeat', '无心跳'],
   'check-passed': ['check passed', '检查通过'],
   'check-failed': ['check failed', '检查失败'],
+  starting: ['no passed check yet', '尚未通过检查'],
   operator: ['set by hand', '人工设置'],
 })
 
 const t = messages({
   silent: [(time: string) => `no heartbeat for ${time}`, (time) => `${time}无心跳`],
   atOrigin: ['at its registry', '来自源注册中心'],
+  noOther: ['Yes, there is no other', '是（没有其他实例）'],
   protected: ['Yes, by protection', '是（保护中）'],
 })
 
@@ -39,7 +41,11 @@ export function Address({ of: i }: { of: Instance }) {
 export function Health({ of: { health, lastHeartbeat, copy } }: { of: Instance }) {
   return (
     <>
-      <Status tone={health.healthy ? 'good' : 'warn'}>{health.healthy ? words.healthy : words.unhealthy}</Status>{' '}
+      {health.cause === 'starting' ? (
+        <Status tone="info">{words.starting}</Status>
+      ) : (
+        <Status tone={health.healthy ? 'good' : 'warn'}>{health.healthy ? words.healthy : words.unhealthy}</Status>
+      )}{' '}
       <span class="muted health-cause">
         {'· '}{' '}
         {health.cause === 'no-heartbeat' && lastHeartbeat ? (
@@ -59,6 +65,7 @@ function Silence({ since }: { since: string }) {
 }
 
 export function Traffic({ of: i }: { of: Instance }) {
+  if (i.inTraffic && i.state === 'starting') return <Status tone="warn">{t.noOther}</Status>
   if (i.inTraffic)
     return i.health.protected ? <Status tone="warn">{t.protected}</Status> : <Status tone="good">{words.yes}</Status>
   const reason = i.override?.drain?.reason

@@ -31,7 +31,7 @@ export const who = (list: Instance[]) => (list.length > 2 ? words.count(list.len
 type Target = ServiceName & { cluster: string; address: string }
 
 /** Makes one call for each cluster of each service, because an address may be in several. */
-function byCluster<T>(list: Instance[], send: (target: Target) => Promise<T>) {
+export function byCluster<T>(list: Instance[], send: (target: Target) => Promise<T>) {
   const place = (i: Instance) => JSON.stringify([nameOf(i), i.cluster])
   const targets = new Map<string, Target>()
   for (const i of list) {

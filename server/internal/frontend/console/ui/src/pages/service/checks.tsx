@@ -3,7 +3,8 @@ import { FormDialog } from '../../kit/dialog'
 import { Facts, Text } from '../../kit/display'
 import { Checkbox, Field, Input, Select } from '../../kit/form'
 import { common } from '../../kit/text'
-import { call } from '../../lib/api'
+import { toast } from '../../kit/toast'
+import { call, failureOf } from '../../lib/api'
 import { messages } from '../../lib/i18n'
 import type { CheckSettings, ServiceName } from '../../lib/types.gen'
 import { saved } from './data'
@@ -29,7 +30,12 @@ const labels = messages({
   strict: ['Unhealthy if never reached', '从未连通即视为不健康'],
 })
 
-const t = messages({ none: ['No checks', '不检查'] })
+const t = messages({
+  none: ['No checks', '不检查'],
+  anyway: ['Save although every instance fails this check', '即使所有实例都未通过检查，也要保存'],
+  tryPort: [(port: string) => `The instances have management.port ${port}.`, (port) => `这些实例的 management.port 为 ${port}。`],
+  notPassed: [(who: string) => `Has not passed the new check: ${who}`, (who) => `${who} 未通过新的检查`],
+})
 
 type Key = keyof typeof labels
 const numbers: Key[] = ['port', 'intervalMs', 'timeoutMs', 'rise', 'fall', 'expectedCode']
@@ -61,19 +67,26 @@ export function CheckDialog({ service, of }: { service: ServiceName; of: CheckSe
   const [before] = useState(of)
   const [form, setForm] = useState({ ...of, verify: of.tls ? of.verify : true })
   const set = (key: Key | 'type') => (value: string | boolean) => setForm((old) => ({ ...old, [key]: value }))
-  const save = () => {
+  const [refusal, setRefusal] = useState<{ port?: string }>()
+  const [force, setForce] = useState(false)
+  const noteRefusal = (error: unknown): never => {
+    const { reason, value } = failureOf(error).body
+    if (reason === 'check-fails') setRefusal({ port: value })
+    throw error
+  }
+  const save = async () => {
     // Untouched defaults stay defaults. A new type starts afresh, so it gets all that the form shows.
     // Without a value, the server decides whether a new check over TLS verifies the certificate.
-    const shown = (key: Key) => (form.type !== before.type && form[key]) || (key === 'verify' && !before.tls)
+    // A number of failures that is sent applies to definite ones too, so the default is not.
+    const kept = (key: Key) => form.type !== before.type && form[key] && key !== 'fall'
+    const shown = (key: Key) => kept(key) || (key === 'verify' && !before.tls)
     const keys = keysOf(form).filter((key) => form[key] !== before[key] || shown(key))
     const values = Object.fromEntries(keys.map((key) => [key, numbers.includes(key) ? Number(form[key]) : form[key]]))
-    return saved(
-      call(
-        'PATCH checks/settings',
-        { ...service, cluster: of.cluster },
-        { ...values, type: form.type === before.type ? undefined : form.type },
-      ),
-    )
+    const change = { ...values, type: form.type === before.type ? undefined : form.type }
+    const stored = call('PATCH checks/settings', { ...service, cluster: of.cluster, force }, change).catch(noteRefusal)
+    await saved(stored)
+    const { notPassed } = await stored
+    if (notPassed) toast(t.notPassed(notPassed.map((probe) => probe.address).join(', ')))
   }
   const types = Object.keys(ofType).map((type): [string, string] => [type, type])
   return (
@@ -98,6 +111,12 @@ export function CheckDialog({ service, of }: { service: ServiceName; of: CheckSe
           ),
         )}
       </div>
+      {refusal?.port && <p>{t.tryPort(refusal.port)}</p>}
+      {refusal && (
+        <Checkbox value={force} onChange={setForce}>
+          {t.anyway}
+        </Checkbox>
+      )}
     </FormDialog>
   )
 }

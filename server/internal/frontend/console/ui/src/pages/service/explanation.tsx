@@ -15,6 +15,7 @@ const reasons = messages({
   disabled: ['Out of traffic: disabled', '不接收流量：已下线'],
   'no-weight': ['Out of traffic: its weight is 0', '不接收流量：权重为 0'],
   unhealthy: ['Unhealthy', '不健康'],
+  starting: ['Starting: it has not passed its check yet', '启动中：尚未通过健康检查'],
   protected: ['Unhealthy, but in traffic by protection', '不健康，但因保护阈值仍接收流量'],
   expired: ['Gone: its heartbeats stopped', '已移除：心跳停止'],
   'connection-lost': ['Gone: its connection ended', '已移除：连接断开'],

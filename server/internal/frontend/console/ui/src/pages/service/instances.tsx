@@ -31,7 +31,7 @@ const t = messages({
   none: ['No instances', '没有实例'],
 })
 
-const states = ['healthy', 'unhealthy', 'drained', 'disabled', 'overridden'] as const
+const states = ['healthy', 'unhealthy', 'starting', 'drained', 'disabled', 'overridden'] as const
 
 /** Reports whether a text is a list of addresses or a whole IPv4 address, which must not match longer ones. */
 const isWhole = (text: string) => /,|^\d+(\.\d+){3}(:\d+)?$/.test(text)

@@ -11,6 +11,7 @@ export const words = messages({
   metadata: ['Metadata', '元数据'],
   healthy: ['Healthy', '健康'],
   unhealthy: ['Unhealthy', '不健康'],
+  starting: ['Starting', '启动中'],
   drained: ['Drained', '已摘流'],
   disabled: ['Disabled', '已下线'],
   overridden: ['Changed by hand', '人工修改'],

@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-MTO2RJSP.js";import"./chunk-R7QPSNFO.js";import"./chunk-3SNFYGS4.js";import"./chunk-TB2GD3SU.js";import"./chunk-6CUW36XS.js";import"./chunk-EZ23J7OE.js";import"./chunk-Z66LNOU3.js";import"./chunk-DZOL5DUH.js";import"./chunk-4SGIWSAC.js";import"./chunk-W22I2OJC.js";import"./app.js";export{o as Replace};

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-WOTNQKKE.js";import"./chunk-X7H6AUS4.js";import"./chunk-L4PV7YWP.js";import"./chunk-4XPFRABP.js";import"./chunk-OTHZABMK.js";import"./chunk-EZ23J7OE.js";import"./chunk-Z66LNOU3.js";import"./chunk-DZOL5DUH.js";import"./chunk-W22I2OJC.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
