@@ -54,6 +54,8 @@ type ConfigState struct {
 	Batch Batch `json:"batch,omitzero"`
 	// Approval is the proposal that has written the version, if any.
 	Approval Approval `json:"approval,omitzero"`
+	// Rollout is the ID of the [Rollout] that has written the version, if any.
+	Rollout string `json:"rollout,omitempty"`
 	// Release names the gray release that this is a version of; empty: the main content.
 	Release      string     `json:"release,omitempty"`
 	Rule         ConfigRule `json:"rule,omitzero"`
@@ -179,6 +181,7 @@ type ConfigChange struct {
 	Schema      *string `json:"schema,omitempty"`
 
 	ConfigWrite
+	RolloutOptions
 	Force bool `json:"force,omitempty"` // publish a content with a syntax error
 	// NamespaceMode lets the mode of the namespace decide about a syntax error. Force wins.
 	NamespaceMode bool `json:"namespaceMode,omitempty"`
@@ -218,6 +221,8 @@ type ConfigChanged struct {
 	Seen int64 `json:"seen,omitempty"`
 	// Proposal is the ID of the proposal that was stored. The other fields are then those of a dry run.
 	Proposal string `json:"proposal,omitempty"`
+	// Rollout is the ID of the [Rollout] that has begun. Number is then that of its gray release.
+	Rollout string `json:"rollout,omitempty"`
 }
 
 // ConfigWarning is a syntax error. Line and Column count from 1.

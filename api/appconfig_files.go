@@ -47,6 +47,7 @@ type ImportQuery struct {
 	// Group limits the import and Prune to one group, and is the group of files that are in no folder.
 	Group string `query:"group"`
 	ImportOptions
+	RolloutOptions
 	Prune bool `query:"prune"` // remove the configurations that the zip lacks
 	// MaxRemoved refuses the import if Prune would remove more, for example more than a person has confirmed.
 	MaxRemoved *int `query:"maxRemoved"`
@@ -106,6 +107,9 @@ type Imported struct {
 	ApprovalRequired bool `json:"approvalRequired,omitempty"`
 	// Proposal is the ID of the proposal that was stored. The other fields are then those of a plan.
 	Proposal string `json:"proposal,omitempty"`
+	// Rollout is the ID of the [Rollout] that has begun. The numbers of changed contents are then those of its gray
+	// releases, and Batch can be undone only after its promotion.
+	Rollout string `json:"rollout,omitempty"`
 }
 
 // ImportedConfig is the outcome for one configuration.

@@ -13,6 +13,9 @@ type ConfigRelease struct {
 	ConfigState
 	Listeners int `json:"listeners"` // that it applies to, on all nodes
 	Current   int `json:"current"`   // those of them that have it
+	// Harm is the evidence that it has harmed a recipient; empty: there is none. A promotion then needs Force.
+	Harm        string         `json:"harm,omitempty"`
+	HarmMessage EncodedMessage `json:"harmMessage,omitempty"`
 }
 
 // ConfigReleaseName names a gray release. It is the query of GET /rollcall/v1/config/release.
@@ -74,6 +77,7 @@ type PickedAddresses struct {
 type ConfigReleaseEnd struct {
 	ConfigReleaseName
 	ConfigWrite
+	Force bool `query:"force"` // promote a release that has harmed a recipient
 }
 
 // ConfigReleaseChanged is the result of a change of a gray release.

@@ -43,6 +43,7 @@ const (
 	ReasonReadOnly         = "read-only"         // a node cannot write to its disk
 	ReasonRemovalPending   = "removal-pending"   // a removal of access is stored, but the nodes in Value lack it
 	ReasonEncoding         = "encoding"          // the file in Value is not UTF-8 text
+	ReasonHarm             = "harm"              // a gray release has harmed a recipient
 	ReasonCheckFails       = "check-fails"       // all instances fail new settings; Value may have a better port
 	ReasonUnseen           = "unseen"            // a write would discard the version in Value, which its author has not seen
 )

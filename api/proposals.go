@@ -82,6 +82,8 @@ type ProposalReview struct {
 	Changes List[ProposedChange] `json:"changes"`
 	// Repeated is set in the answer to an approval that has found everything written by an earlier one.
 	Repeated bool `json:"repeated,omitempty"`
+	// Rollout is the ID of the [Rollout] that an approval has begun.
+	Rollout string `json:"rollout,omitempty"`
 }
 
 // ProposedChange is the version that a proposal adds to one configuration.
@@ -122,6 +124,7 @@ type ProposalName struct {
 // ProposalApproval is the body of POST /rollcall/v1/proposal/approve.
 type ProposalApproval struct {
 	Emergency string `json:"emergency,omitempty"` // the reason of an approver who approves their own proposal
+	RolloutOptions
 }
 
 // ProposalRejection is the body of POST /rollcall/v1/proposal/reject.

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -139,6 +140,7 @@ func (s *grpcSession) check(ctx context.Context) error {
 	if p.LocalAddr != nil {
 		s.ip, _, _ = net.SplitHostPort(p.LocalAddr.String())
 	}
+	s.ip = cmp.Or(s.client.hooks.Address, s.ip)
 	return nil
 }
 

@@ -19,6 +19,8 @@ type Departure struct {
 	Heard time.Time
 	// Closed is set if the client's side has closed the connection.
 	Closed bool
+	// Moved is set if the node has caused the departure, so that it says nothing about the application.
+	Moved bool
 	// ReturnsWithin is the time after which a client that has not returned has ended. It is 0 if its absence proves
 	// nothing.
 	ReturnsWithin time.Duration
@@ -27,14 +29,14 @@ type Departure struct {
 // Absence is the time from the departure of a client until it is given up.
 type Absence struct {
 	Heard, Left, Until time.Time
-	Closed             bool // see [Departure]
+	Closed, Moved      bool // see [Departure]
 }
 
 // Absence begins the absence of a client. It lasts for the grace period at most.
 func (d Departure) Absence(grace time.Duration) Absence {
 	now := time.Now()
 	length := min(cmp.Or(d.ReturnsWithin, grace), grace)
-	return Absence{Heard: cmp.Or(d.Heard, now), Left: now, Until: now.Add(length), Closed: d.Closed}
+	return Absence{Heard: cmp.Or(d.Heard, now), Left: now, Until: now.Add(length), Closed: d.Closed, Moved: d.Moved}
 }
 
 // departedClient is a closed subscriber. It has no pointer to it, which would keep its connection in memory.

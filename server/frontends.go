@@ -15,6 +15,7 @@ import (
 	"rollcall/server/internal/config/baseline"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/config/proposal"
+	"rollcall/server/internal/config/rollout"
 	"rollcall/server/internal/frontend/adminapi"
 	"rollcall/server/internal/frontend/console"
 	"rollcall/server/internal/frontend/grpcapi"
@@ -93,6 +94,7 @@ func (n *Node) newBackend(u *useCases, f *nacosFrontEnds, d *diagnosis) *adminap
 		Configs:       n.configs,
 		Listeners:     f.listeners,
 		Proposals:     proposal.New(n.router, n.configs, f.listeners, n.guard, n.log),
+		Rollouts:      n.newRollouts(u, f, d),
 		Events:        u.events,
 		Callers:       f.callers,
 		Drainer:       drain.New(n.registry, d.instances, d.history, waiter),
@@ -115,6 +117,18 @@ func (n *Node) newBackend(u *useCases, f *nacosFrontEnds, d *diagnosis) *adminap
 		Version:       n.version,
 		Log:           n.log.With("component", "http"),
 	}
+}
+
+func (n *Node) newRollouts(u *useCases, f *nacosFrontEnds, d *diagnosis) *rollout.Runner {
+	leads := func() bool {
+		term, _ := n.persistent.Leads()
+		return term != 0
+	}
+	runner := rollout.New(rollout.Sources{
+		Records: n.router, Configs: n.configs, Transit: f.transit, Matcher: d.recipients, Instances: d.instances, Leads: leads,
+	}, u.fanout, n.log)
+	u.persistent.Listen(runner.Changed)
+	return runner
 }
 
 // newWebServers returns the server of the main port, and that of the console if it has its own port.

@@ -204,6 +204,7 @@ func (n *Node) addFrontEnds(u *useCases, f *nacosFrontEnds, d *diagnosis) error 
 	n.run("proposals", backend.Proposals.Run)
 	n.add("history file", nil, func() error { return n.closeHistory(d.history) })
 	n.run("history", d.history.Run)
+	n.run("rollouts", backend.Rollouts.Run)
 	n.run("problems", d.overview.Latest.Run)
 	n.run("webhooks", webhooks.Run)
 

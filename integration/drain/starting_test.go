@@ -49,9 +49,7 @@ func simulateReleases(t *testing.T, test func(*testing.T, releaseScene, []*relea
 // behindFirewall returns the scene for processes that no node reaches.
 func (s releaseScene) behindFirewall() releaseScene {
 	s.ip = StageIP
-	for _, n := range s.Nodes {
-		simulation.Current().Drop(n.Host, s.ip)
-	}
+	simulation.Current().Drop(simulation.ClientHost, s.ip) // the simulation sends all probes from there
 	return s
 }
 

@@ -202,7 +202,9 @@ func TestInstanceUndrain_WaitsForTheNewProcess(t *testing.T) {
 
 		var out string
 		var undraining sync.WaitGroup
-		undraining.Go(func() { out, stderr, code = s.N2.Tool(t, "instance", "undrain", stageAddress(1), "--wait") })
+		undraining.Go(func() {
+			out, stderr, code = s.N2.Tool(t, "instance", "undrain", stageAddress(1), "--wait", "--min-healthy=0s")
+		})
 		Pause(t, time.Second)
 		Register(t, s.N1, process)
 		Beat(t, s.N1, process)

@@ -63,7 +63,7 @@ func faults() []fault {
 		}},
 		{"drain", 1, 0, func(t *testing.T, c *chaos, node *Node) {
 			t.Helper()
-			node.RequireTool(t, "node", "drain")
+			node.RequireTool(t, "node", "drain", "--wait=0")
 			c.wait(12 * time.Second)
 			node.RequireTool(t, "node", "undrain")
 		}},

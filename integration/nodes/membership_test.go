@@ -29,7 +29,7 @@ func TestLife_DrainedNodeHasNoClients(t *testing.T) {
 		drained := c.Nodes[0]
 		require.Positive(t, drained.Connections(t))
 
-		drained.RequireTool(t, "node", "drain")
+		drained.RequireTool(t, "node", "drain", "--wait=0")
 		require.False(t, drained.Ready(), "a load balancer must send nobody there")
 		require.Eventually(t, func() bool { return drained.Connections(t) == 0 }, 20*time.Second, 50*time.Millisecond)
 		f.Complete(t, 10*time.Second, c.Nodes...)
@@ -57,7 +57,7 @@ func TestLife_WhoMovedIsGoneWhenItSaysSo(t *testing.T) {
 		r, err := old.TryRegister(Service{Name: "moves"}, Instance("10.0.0.1", 80))
 		require.NoError(t, err)
 		require.Zero(t, r.ErrorCode)
-		c.Nodes[0].RequireTool(t, "node", "drain")
+		c.Nodes[0].RequireTool(t, "node", "drain", "--wait=0")
 		m := old.NextExceptDetection(t, time.Minute)
 		require.Equal(t, "ConnectResetRequest", m.Type)
 		require.Contains(t, string(m.Body), fmt.Sprintf(`"serverPort":"%d"`, c.Nodes[1].HTTPPort()))

@@ -61,6 +61,7 @@ var (
 	SetRelease = Endpoint[api.ConfigName, api.ConfigReleaseChange, api.ConfigReleaseChanged]{
 		Method: "PUT", Path: "config/release", Timeout: bulkTimeout,
 	}
+	GetRollout  = Endpoint[api.RolloutName, None, api.Rollout]{Method: "GET", Path: "config/rollout"}
 	StopRelease = Endpoint[api.ConfigReleaseEnd, None, api.ConfigReleaseChanged]{
 		Method: "DELETE", Path: "config/release",
 	}

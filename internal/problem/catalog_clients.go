@@ -202,6 +202,16 @@ var (
 		Text: "proposal {subject} in {namespace} is approved, but only {written} of its {size} changes are published",
 		Fix:  "run `rollcall proposal approve {subject}` to publish the rest, or `rollcall proposal reject {subject}`",
 	})
+	ReleaseHarmful = define(Kind{
+		Name: "release-harmful", Code: "release-harmful", Log: "a gray release has harmed a recipient",
+		Text: "the gray release {subject} has harmed a recipient: {evidence}",
+		Fix:  "run `rollcall appconfig gray stop`; if the release was not the cause, promote it with `--force`",
+	})
+	RolloutWithdrawn = define(Kind{
+		Name: "rollout-withdrawn", Code: "rollout-withdrawn", Log: "a rollout was withdrawn",
+		Text: "its rollout was withdrawn: {evidence}",
+		Fix:  "correct the content, and roll it out again. This ends with the next version, or after an hour",
+	})
 	ApproversMissing = define(Kind{
 		Name: "approvers-missing", Code: "approvers-missing", Delay: 10 * time.Second, // a node may be catching up
 		Log:  "nobody can approve the changes of a namespace",

@@ -269,6 +269,11 @@ var codes = []Code{
 		"raise that limit, remove configurations, or lower `appconfig-versions`",
 	},
 	{
+		"release-harmful", warning,
+		"a recipient of a gray release has ended, or has begun to fail its check",
+		"[stop the release](../use/configurations.md#promote-or-stop-a-release), or promote it with `--force`",
+	},
+	{
 		"proposal-incomplete", warning,
 		"an [approval](../use/approval.md) was interrupted, and has published only a part",
 		"run `rollcall proposal approve` again, or `rollcall proposal reject`",
@@ -386,6 +391,12 @@ var codes = []Code{
 		"client-mistake", notice,
 		"a client asks for something that cannot work",
 		"correct the application as the message advises, or publish the configuration that it lacks",
+	},
+	{
+		"rollout-withdrawn", notice,
+		"a [rollout](../use/configurations.md#roll-out-a-change) has ended by itself, and all clients have the previous " +
+			"content",
+		"correct the content, and roll it out again",
 	},
 	{
 		"api-unserved", notice,

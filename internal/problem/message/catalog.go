@@ -72,6 +72,28 @@ var catalog = map[string]string{
 	"back.unjudged":        "it runs[ after {duration}]; its health check cannot run, so its answers were not tested",
 	"back.lacking-nodes":   "node {nodes} does not list the instance in traffic yet",
 
+	"harm.disconnected":   "the listener at {address} disconnected {duration} after the change",
+	"harm.silent":         "the client at {address} has stopped listening",
+	"harm.refused":        "the renderer at {address} has refused the file",
+	"harm.failing":        "the instance {address} fails its health check[ ({detail})]",
+	"harm.disabled":       "the instance {address} has taken itself out of traffic",
+	"harm.ended":          "the instance {address} has ended or restarted",
+	"rollout.writing":     "the recipients are being sent the change",
+	"rollout.unconfirmed": "{addresses} must confirm the change",
+	"rollout.absent":      "{addresses} must connect again",
+	"rollout.nodes":       "clients of node {nodes} may be missing",
+	"rollout.short":       "no working address can take the place of {addresses}",
+	"rollout.watching":    "the recipients have confirmed the change, and must stay unharmed",
+	"rollout.verified": "{count} recipient{count:s} stayed unharmed: {checked} with a passed check, " +
+		"{unchecked} without a check[; applications without a working listener were not tried: {skipped}]",
+	"rollout.early":     "it was finished early[ by {name}], so its steps were not all verified",
+	"rollout.stopped":   "it was stopped[ by {name}]",
+	"rollout.overtaken": "{name} was changed meanwhile",
+	"rollout.partly": "{name} was changed just before the promotion, or does not fit the quota[; other " +
+		"configurations that are published: {count}]",
+	"rollout.interrupted": "its start was interrupted",
+	"rollout.timeout":     "step {step} has waited for ten minutes: {cause}",
+
 	// The summary of an overview.
 	"summary.ok":              "Everything is all right.",
 	"summary.one-problem":     "The cluster is safe, but 1 problem needs attention.",

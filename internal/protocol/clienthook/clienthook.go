@@ -25,6 +25,8 @@ type Hooks struct {
 	// Admit gets the abilities of the server of each new gRPC connection. After an error the client tries
 	// the next server. It must not block.
 	Admit func(abilities map[string]bool) error
+	// Address is what the client reports as its IP address over gRPC; empty: that of its socket.
+	Address string
 	// QuietTime is the time without a push after which the client asks for a list again.
 	QuietTime time.Duration
 	// GraceForUnseenOnly limits the grace period to the instances that the server has not listed since the reconnect.

@@ -29,7 +29,7 @@ func (s *Store) authorize(d *draft, w Write) error {
 		granted, with, err := w.approved.Grant()
 		d.next.Approval, d.with = granted, append(d.with, with...)
 		return err
-	case w.approved != nil, !setting.Covers(k), d.undoes():
+	case w.approved != nil, w.continues, !setting.Covers(k), d.undoes():
 		return nil
 	case w.dry():
 		d.needsApproval = true

@@ -83,7 +83,7 @@ func outlines(dataKey, legacyKey []byte) func(consistency.Record) (outline, erro
 			return o, err
 		}
 		// A rule compresses well, and JSON takes up to six bytes for each of its own. The list of versions does not.
-		limit := int64(8*maxAddresses + 64*len(packed))
+		limit := int64(8*MaxAddresses + 64*len(packed))
 		_ = unpacker.(flate.Resetter).Reset(bytes.NewReader(packed), nil) // never fails
 		text.Reset()
 		size, err := text.ReadFrom(io.LimitReader(unpacker, limit))

@@ -19,7 +19,7 @@ func TestOutlines_ReadsTheLargestHead_AndRefusesABomb(t *testing.T) {
 	read := func(h *head) (outline, error) {
 		return outlines(key, nil)(consistency.Record{Value: ring.seal(consistency.RecordKey{}, h.pack()).Value})
 	}
-	h := &head{Live: gray.Set{{Sum: gray.Sum{1}, Rule: Rule{Addresses: strings.Repeat("<", maxAddresses)}}}}
+	h := &head{Live: gray.Set{{Sum: gray.Sum{1}, Rule: Rule{Addresses: strings.Repeat("<", MaxAddresses)}}}}
 	for n := range int64(20_000) {
 		h.Former = append(h.Former, former{Number: n, Size: 1000, EndedMs: 1 << 40})
 	}

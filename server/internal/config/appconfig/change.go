@@ -20,6 +20,7 @@ type draft struct {
 	discarded     []*Version           // see [Result]
 	with          []consistency.Update // further conditions and updates of the write
 	needsApproval bool                 // only in a dry run
+	staged        bool                 // see [Result]
 }
 
 // change is the path of every change that a user makes: it prepares a draft, and commits it. Only the commit
@@ -60,7 +61,7 @@ func (s *Store) change(
 	}
 	result := Result{
 		Version: d.next, Changed: true, Discarded: d.discarded, NeedsApproval: d.needsApproval, growth: grown, releases: releases,
-		Compared: d.base.Live.Find("").Number,
+		Compared: d.base.Live.Find("").Number, staged: d.staged,
 	}
 	if d.present != nil && d.present.Rule == d.next.Rule {
 		result.Compared = d.present.Number
@@ -96,13 +97,24 @@ func (s *Store) prepare(
 		if err == nil {
 			d.discarded, err = d.checkBase(w)
 		}
-		if err == nil && d.next != nil {
-			err = d.setAlias(w)
+		if err != nil || d.next == nil {
+			return err
 		}
-		if err == nil && d.next != nil {
-			err = s.authorize(&d, w)
-		}
-		return err
+		return s.complete(&d, w)
 	})
 	return d, err
+}
+
+// complete checks whether a draft with a new version may be written, and adds what follows from the write.
+func (s *Store) complete(d *draft, w Write) error {
+	if err := cmp.Or(d.checkHarm(w), d.setAlias(w)); err != nil {
+		return err
+	}
+	if err := s.authorize(d, w); err != nil {
+		return err
+	}
+	if w.continues && w.stage != nil {
+		return d.require(w.stage)
+	}
+	return d.stage(w)
 }

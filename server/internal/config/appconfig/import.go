@@ -118,6 +118,10 @@ func (s *Store) ImportIf(
 	}
 	work := make([]contentWork, len(items))
 	outcomes, err := s.plan(ctx, tx, items, work, policy, w)
+	staged := stagedKeys(items, outcomes)
+	if err == nil && len(staged) > 0 {
+		err = w.Rollout.Plan(ctx, staged, w)
+	}
 	if err == nil && approve != nil {
 		if err := approve(outcomes); err != nil {
 			return outcomes, err
@@ -137,27 +141,52 @@ func (s *Store) ImportIf(
 			}
 		}
 	}
+	if err != nil {
+		return outcomes, err
+	}
+	p := planned{items: items, work: work, outcomes: outcomes, exact: approve != nil || w.Rollout != nil}
+	if len(staged) == 0 {
+		return outcomes, s.writePlanned(ctx, tx, p, w)
+	}
+	stage, err := w.Rollout.Begin(ctx)
+	if err != nil {
+		return outcomes, err
+	}
+	w.stage = &stage
+	if err = s.writePlanned(ctx, tx, p, w); err != nil {
+		w.Rollout.Abort(ctx)
+	}
+	return outcomes, err
+}
+
+// planned is an import that has passed its check.
+type planned struct {
+	items    []Item
+	work     []contentWork
+	outcomes []Outcome
+	exact    bool // an item fails unless its configuration is as the check has seen it
+}
+
+// writePlanned writes the items whose outcome is [EffectUnwritten], the removals last, and replaces their outcomes.
+func (s *Store) writePlanned(ctx context.Context, tx *consistency.Tx, p planned, w Write) error {
 	write := func(removals bool) error {
-		return each(ctx, len(items), func(n int) error {
-			if outcomes[n].Effect != EffectUnwritten || items[n].Remove != removals {
+		return each(ctx, len(p.items), func(n int) error {
+			if p.outcomes[n].Effect != EffectUnwritten || p.items[n].Remove != removals {
 				return nil
 			}
 			var expected *Seen
-			if approve != nil {
-				expected = new(outcomes[n].Seen)
+			if p.exact {
+				expected = new(p.outcomes[n].Seen)
 			}
-			outcomes[n] = s.importItem(ctx, tx, items[n], &work[n], w, expected)
-			work[n].packed = nil
-			return outcomes[n].failure(items[n].Key)
+			p.outcomes[n] = s.importItem(ctx, tx, p.items[n], &p.work[n], w, expected)
+			p.work[n].packed = nil
+			return p.outcomes[n].failure(p.items[n].Key)
 		})
 	}
-	if err == nil {
-		err = write(false)
+	if err := write(false); err != nil {
+		return err
 	}
-	if err == nil {
-		err = write(true)
-	}
-	return outcomes, err
+	return write(true)
 }
 
 // MarkApplied records that an apply has found the live versions of some items equal to its files; see [Base.Applied].
@@ -208,6 +237,9 @@ func (s *Store) plan(
 		}
 		return outcomes[n].failure(items[n].Key)
 	})
+	if err == nil {
+		err = s.refuseWithdrawn(items, outcomes, w)
+	}
 	var total growth
 	aborted, seen := false, make(map[naming.ServiceKey]bool, len(items))
 	for n, item := range items {
@@ -269,7 +301,7 @@ func (s *Store) importItem(
 	o := Outcome{Result: result, Effect: EffectUnchanged, Seen: seen}
 	o.Version, o.Seen.Number = o.Version.described(), o.Version.Number
 	if o.Changed {
-		o.Effect, o.Seen.Number = EffectChanged, o.Version.Replaces
+		o.Effect, o.Seen.Number = EffectChanged, o.Version.Previous()
 		if o.Seen.Number == 0 {
 			o.Effect = EffectCreated
 		}

@@ -43,6 +43,8 @@ type Proposed struct {
 	SeenRule Rule              `json:"seenRule,omitzero"`  // of the gray release that it replaces
 	Releases []string          `json:"releases,omitempty"` // see [Result.Releases]
 	Syntax   SyntaxMode        `json:"syntax,omitempty"`   // see [Write]
+	// DespiteHarm is that of the [Write].
+	DespiteHarm bool `json:"despiteHarm,omitempty"`
 	// Discards has the numbers of [Result.Discarded].
 	Discards []int64  `json:"discards,omitempty"`
 	Version  *Version `json:"-"` // in a [Collector] without its content
@@ -68,6 +70,7 @@ type Collector struct {
 // add keeps the version of a draft, compressed.
 func (c *Collector) add(d draft, w Write, result Result) {
 	p := &Proposed{Key: d.base.key, Base: d.base.revision(), Releases: result.Releases(), Syntax: w.Syntax}
+	p.DespiteHarm = w.DespiteHarm
 	p.Version, p.Seen = d.next.described(), result.Compared
 	if d.present != nil {
 		p.SeenRule = d.present.Rule
@@ -147,6 +150,7 @@ func (s *Store) publishApproved(ctx context.Context, tx *consistency.Tx, item It
 		return Outcome{Effect: EffectFailed, Err: err}
 	}
 	w.approved, w.Rule, w.Syntax = item.Approved, p.Version.Rule, p.Syntax
+	w.DespiteHarm = p.DespiteHarm
 	result, err := s.change(ctx, tx, item.Key, w, func(c *snapshot, present *Version) (*Version, error) {
 		if c.revision() != p.Base {
 			return nil, ErrChanged

@@ -40,7 +40,13 @@ type Write struct {
 	Batch api.Batch
 	// Propose makes the write a dry run that passes its new versions to a collector.
 	Propose *Collector
+	// Rollout applies to [Store.Edit] and to imports; nil: the write is published at once.
+	Rollout Rollout
+	// DespiteHarm promotes a gray release that has harmed its recipients; see [Harm].
+	DespiteHarm bool
 
+	stage       *Stage
+	continues   bool // a rollout, whose start was authorized
 	approved    *Approved
 	removes     bool    // the write needs no content
 	origin      int64   // see [Item]
@@ -64,6 +70,7 @@ type Result struct {
 	// Discarded has the versions of a conflict that the write has confirmed; see [ConflictError].
 	Discarded []*Version
 
+	staged   bool // the content goes through the rollout of the write
 	growth   growth
 	releases []string
 }
@@ -121,6 +128,9 @@ func (c Config) over(stored *Config, clears []attribute.Attribute) Config {
 // is empty if there is none, and runs again if another write comes in between. A gray release keeps only
 // the content, its data key and the application; its type counts only without a main content.
 func (s *Store) Edit(ctx context.Context, k naming.ServiceKey, w Write, edit func(*Config) error) (Result, error) {
+	if w.Rollout != nil {
+		return s.editInSteps(ctx, k, w, edit)
+	}
 	return s.edit(ctx, s.records, k, w, edit)
 }
 

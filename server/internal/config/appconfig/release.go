@@ -17,9 +17,11 @@ import (
 const (
 	maxReleases   = 10 // of one configuration
 	maxReleaseTag = 16
-	maxAddresses  = 32 << 10 // bytes
-	maxLabels     = 512      // bytes
+	maxLabels     = 512 // bytes
 )
+
+// MaxAddresses is the limit of [Rule].Addresses, in bytes.
+const MaxAddresses = 32 << 10
 
 // Rule selects the clients of a gray release.
 type Rule = gray.Rule
@@ -53,7 +55,7 @@ func CheckRule(r Rule) error {
 	case strings.ContainsFunc(r.Addresses+r.Labels, unicode.IsControl):
 		return invalid("rule", "the rule is %q: it must not have control characters. Separate its members by commas", naming.Clip(r.Addresses+r.Labels))
 	}
-	return cmp.Or(checkText("addresses", r.Addresses, maxAddresses), checkText("labels", r.Labels, maxLabels))
+	return cmp.Or(checkText("addresses", r.Addresses, MaxAddresses), checkText("labels", r.Labels, maxLabels))
 }
 
 // fitRelease reduces a new version of a gray release to the fields that it keeps, and checks their number.
@@ -149,9 +151,11 @@ func (s *Store) stop(ctx context.Context, in decider, k naming.ServiceKey, name 
 	if CheckRule(w.Rule) != nil {
 		w.Rule = Rule{} // no release has such a name
 	}
-	return s.change(ctx, in, k, w, func(c *snapshot, _ *Version) (*Version, error) {
-		l, err := c.release(name)
-		return &Version{Action: Stopped, Rule: l.Rule}, err
+	return s.change(ctx, in, k, w, func(c *snapshot, release *Version) (*Version, error) {
+		if _, err := c.release(name); err != nil {
+			return nil, err
+		}
+		return release.stopped(), nil
 	})
 }
 
@@ -171,7 +175,7 @@ func (s *Store) Promote(ctx context.Context, k naming.ServiceKey, name string, w
 		}
 		history, err := c.history()
 		*w.Base = promotionBase(v, history, w.Base.Blind)
-		return v.republished(Promoted, main), err
+		return v.promoted(main), err
 	})
 }
 

@@ -50,6 +50,8 @@ type Version struct {
 	Alias *string `json:"alias,omitempty"`
 	// Approval is zero unless a proposal has written it.
 	Approval api.Approval `json:"approval,omitzero"`
+	// Rollout is nil unless a rollout has written it.
+	Rollout *Staged `json:"rollout,omitempty"`
 
 	encoded *encoded // nil unless it is from the cache
 }
@@ -123,13 +125,15 @@ func (v *Version) audited(k consistency.RecordKey, present *Version) *consistenc
 		Alias   string `json:"grayName,omitempty"`
 		Note    string `json:"note,omitempty"`
 		Broken  bool   `json:"broken,omitempty"`
+		Rollout string `json:"rollout,omitempty"`
 
 		Proposal  string `json:"proposal,omitempty"`
 		Author    string `json:"author,omitempty"` // of the proposal; the actor is the approver
 		Emergency bool   `json:"emergency,omitempty"`
 	}
 	after := side{Version: v.Number, Origin: v.Origin, Release: v.Rule.Name(), Alias: v.OwnAlias(), Broken: v.Broken}
-	maxNote := 800 // the audit cuts off a value above 1,024 bytes, and the version with it
+	after.Rollout = v.rolloutAction()
+	maxNote := 780 // the audit cuts off a value above 1,024 bytes, and the version with it
 	if a := v.Approval; a.Proposal != "" {
 		after.Proposal, after.Author, after.Emergency = a.Proposal, v.User, a.Emergency != ""
 		maxNote /= 2

@@ -89,7 +89,10 @@ func (s *Store) update(ctx context.Context, tx *consistency.Tx, c *snapshot, u c
 func (v *Version) stamp(number int64, present *Version, w Write) {
 	v.measure()
 	v.Number, v.User, v.From, v.Note, v.Live = number, w.User, w.From, w.Note, v.HasContent()
-	v.ModifiedMs, v.Batch = time.Now().UnixMilli(), w.Batch
+	v.ModifiedMs = time.Now().UnixMilli()
+	if v.Rollout == nil { // a rollout keeps its batch for the promotion
+		v.Batch = w.Batch
+	}
 	if v.CreatedMs = cmp.Or(v.CreatedMs, v.ModifiedMs); present != nil {
 		v.CreatedMs, v.Replaces = present.CreatedMs, present.Number
 	}

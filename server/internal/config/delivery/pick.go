@@ -29,7 +29,7 @@ func (d *Directory) localAddresses(_ context.Context, k naming.ServiceKey) (map[
 		}
 		if l.Absence == nil {
 			counts[address]++
-		} else if isBetweenPolls(l) {
+		} else if l.BetweenPolls() {
 			counts[address] = max(counts[address], 0)
 		}
 	})

@@ -10,12 +10,8 @@ import (
 	"rollcall/server/internal/config/watch"
 )
 
-const (
-	// maxRoster is the number of connected, pending listeners that a node describes for a wait. It counts all.
-	maxRoster = 20_000
-	// betweenPolls is how long a client whose long poll was answered still counts as a present listener.
-	betweenPolls = 3 * time.Second
-)
+// maxRoster is the number of connected, pending listeners that a node describes for a wait. It counts all.
+const maxRoster = 20_000
 
 // receipt says whether one listener has the content that it should have.
 type receipt = confirm.Receipt[row]
@@ -50,7 +46,7 @@ func (w *receiptWriter) add(s *share, k naming.ServiceKey, l *watch.Listener) {
 	case l.Absence != nil:
 		r.Leave(*l.Absence)
 		isLost := !l.Current() && r.Remaining() > 0
-		named = isLost || isBetweenPolls(l)
+		named = isLost || l.BetweenPolls()
 	case q.Waits && !l.Current():
 		named = w.rows > 0
 		w.rows--
@@ -67,8 +63,4 @@ func kindOf(l *watch.Listener) confirm.Identity {
 		labels = fmt.Sprint(l.Labels)
 	}
 	return confirm.Identify(l.Address, l.App, l.Agent, l.Tag, labels, strconv.FormatBool(l.Polls))
-}
-
-func isBetweenPolls(l *watch.Listener) bool {
-	return l.Paused && time.Since(l.Absence.Left) < betweenPolls
 }

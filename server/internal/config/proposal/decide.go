@@ -37,9 +37,15 @@ func (s *Store) mayReject(c Caller, p *proposal) bool {
 	return c.wrote(p) || c.Admin || slices.Contains(c.Roles, s.approversOf(p))
 }
 
-// Approve publishes the versions of a proposal that are not published yet. An author needs the reason of an emergency.
-func (s *Store) Approve(ctx context.Context, c Caller, id, emergency string) (out api.ProposalReview, _ error) {
-	if err := cmp.Or(c.checkLogin(), checkReason("emergency", emergency)); err != nil {
+// Approval has the options of an approver.
+type Approval struct {
+	Emergency string            // the reason of an author
+	Rollout   appconfig.Rollout // nil: publish at once
+}
+
+// Approve publishes the versions of a proposal that are not published yet.
+func (s *Store) Approve(ctx context.Context, c Caller, id string, a Approval) (out api.ProposalReview, _ error) {
+	if err := cmp.Or(c.checkLogin(), checkReason("emergency", a.Emergency)); err != nil {
 		return out, err
 	}
 	ctx, repeated := byOperator(ctx), true
@@ -49,7 +55,7 @@ func (s *Store) Approve(ctx context.Context, c Caller, id, emergency string) (ou
 			return err
 		}
 		now := s.standingOf(p)
-		if err := s.checkApproval(c, p, now, emergency); err != nil {
+		if err := s.checkApproval(c, p, now, a.Emergency); err != nil {
 			return err
 		}
 		if !now.pending {
@@ -57,7 +63,7 @@ func (s *Store) Approve(ctx context.Context, c Caller, id, emergency string) (ou
 			out.Repeated = repeated
 			return err
 		}
-		err = s.publish(ctx, tx, p, now.written, api.Decision{By: c.Name, Reason: emergency})
+		err = s.publish(ctx, tx, p, now.written, api.Decision{By: c.Name, Reason: a.Emergency}, a.Rollout)
 		repeated = repeated && errors.Is(err, consistency.ErrConflict)
 		if err == nil || errors.Is(err, appconfig.ErrChanged) {
 			return consistency.ErrConflict // the next round finds the proposal complete, outdated or rejected
@@ -100,7 +106,9 @@ func (s *Store) checkApproval(c Caller, p *proposal, now standing, emergency str
 }
 
 // publish checks the versions that are not written, stores the decision unless there is one, and writes them.
-func (s *Store) publish(ctx context.Context, tx *consistency.Tx, p *proposal, written progress, d api.Decision) error {
+func (s *Store) publish(
+	ctx context.Context, tx *consistency.Tx, p *proposal, written progress, d api.Decision, steps appconfig.Rollout,
+) error {
 	var items []appconfig.Item
 	for n := range p.Items {
 		if !written.items[n] {
@@ -109,7 +117,7 @@ func (s *Store) publish(ctx context.Context, tx *consistency.Tx, p *proposal, wr
 			items = append(items, appconfig.Item{Key: p.key(n), Bytes: p.Items[n].Size, Remove: p.Items[n].Removes, Approved: approved})
 		}
 	}
-	w := appconfig.Write{User: p.Author, From: p.From, Note: p.Note, Batch: p.Batch}
+	w := appconfig.Write{User: p.Author, From: p.From, Note: p.Note, Batch: p.Batch, Rollout: steps}
 	if w.Batch.ID != "" {
 		w.Batch.Size = len(written.items) // the import adds its own items
 	}

@@ -18,7 +18,7 @@ func TestApprove_RecordsAuthorAndApprover(t *testing.T) {
 		id := n.propose(t, dev(), 1, "1")
 		require.Empty(t, n.history(t, 0))
 		n.approvers(t, "") // the proposal keeps its rules
-		_, err := n.Approve(t.Context(), dev(), id, "")
+		_, err := n.Approve(t.Context(), dev(), id, Approval{})
 		requireError(t, err, api.CodeForbidden, "only members of the role ops")
 
 		done := n.approve(t, id)
@@ -36,13 +36,13 @@ func TestApprove_RecordsAuthorAndApprover(t *testing.T) {
 func TestApprove_OfTheAuthorNeedsAnEmergency(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
 		id := n.propose(t, lead(), 1, "1")
-		_, err := n.Approve(t.Context(), lead(), id, "")
+		_, err := n.Approve(t.Context(), lead(), id, Approval{})
 		requireError(t, err, api.CodeForbidden, "--emergency")
-		_, err = n.Approve(t.Context(), lead(), id, " \u200b\u3164")
+		_, err = n.Approve(t.Context(), lead(), id, Approval{Emergency: " \u200b\u3164"})
 		requireError(t, err, api.CodeInvalid, "emergency is blank")
-		_, err = n.Approve(t.Context(), deputy(), id, "outage")
+		_, err = n.Approve(t.Context(), deputy(), id, Approval{Emergency: "outage"})
 		requireError(t, err, api.CodeInvalid, "leave out --emergency")
-		_, err = n.Approve(t.Context(), lead(), id, "outage")
+		_, err = n.Approve(t.Context(), lead(), id, Approval{Emergency: "outage"})
 		require.NoError(t, err)
 		require.Equal(t, "outage", n.history(t, 0)[0].Approval.Emergency)
 	})
@@ -75,7 +75,7 @@ func TestApprove_ChecksEverythingBeforeTheDecision(t *testing.T) {
 		t.Run(words, func(t *testing.T) {
 			bubble(t, func(t *testing.T, n *node) {
 				id := n.propose(t, dev(), 2, noise(100<<10))
-				_, err := n.Approve(t.Context(), prepare(t, n), id, "")
+				_, err := n.Approve(t.Context(), prepare(t, n), id, Approval{})
 				require.ErrorContains(t, err, words)
 				require.Equal(t, api.ProposalOpen, n.review(t, id).State)
 				require.Empty(t, n.history(t, 0))
@@ -93,7 +93,7 @@ func TestApprove_ChecksTheSyntaxAgain(t *testing.T) {
 		require.NoError(t, err)
 		require.True(t, n.review(t, id).Changes.Items[0].Broken)
 		require.NoError(t, n.configs.SetSyntaxMode(t.Context(), n.records.Direct(), "prod", appconfig.SyntaxRefuse))
-		_, err = n.Approve(t.Context(), lead(), id, "")
+		_, err = n.Approve(t.Context(), lead(), id, Approval{})
 		require.ErrorAs(t, err, new(*appconfig.SyntaxError))
 	})
 }
@@ -104,7 +104,7 @@ func TestApprove_CompletesAfterACrashAtEachStep(t *testing.T) {
 		bubble(t, func(t *testing.T, n *node) {
 			id := n.propose(t, dev(), items, "1")
 			n.records.failAfter(writes)
-			_, err := n.Approve(t.Context(), deputy(), id, "")
+			_, err := n.Approve(t.Context(), deputy(), id, Approval{})
 			require.ErrorIs(t, err, consistency.ErrClosed)
 			n.records.intercept(nil)
 			require.Equal(t, max(writes-1, 0), n.review(t, id).Written)
@@ -132,7 +132,7 @@ func TestDecisions_NeverBothWin(t *testing.T) {
 				id := n.propose(t, dev(), 1, "1")
 				var rejected error
 				n.records.once(collection, func() { _, rejected = n.Reject(t.Context(), deputy(), id, "no") })
-				_, err := n.Approve(t.Context(), lead(), id, "")
+				_, err := n.Approve(t.Context(), lead(), id, Approval{})
 				require.NoError(t, rejected)
 				requireError(t, err, api.CodeConflict, "rejected by deputy")
 				require.Empty(t, n.history(t, 0))
@@ -144,7 +144,7 @@ func TestDecisions_NeverBothWin(t *testing.T) {
 			bubble(t, func(t *testing.T, n *node) {
 				id := n.propose(t, dev(), 1, "1")
 				n.records.failAfter(writes)
-				_, err := n.Approve(t.Context(), lead(), id, "")
+				_, err := n.Approve(t.Context(), lead(), id, Approval{})
 				require.Error(t, err)
 				n.records.once(Collection, func() { n.approve(t, id) })
 				_, err = n.Reject(t.Context(), dev(), id, "")
@@ -158,7 +158,7 @@ func TestApprove_StopsAtAVersionThatArrivesAfterTheComparison(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
 		first, second := n.propose(t, dev(), 1, "1"), n.propose(t, dev(), 1, "2")
 		n.records.once(Collection, func() { n.approve(t, second) })
-		_, err := n.Approve(t.Context(), lead(), first, "")
+		_, err := n.Approve(t.Context(), lead(), first, Approval{})
 		requireError(t, err, api.CodeConflict, "outdated")
 		require.Len(t, n.history(t, 0), 1)
 		closed, err := n.Reject(t.Context(), dev(), first, "")
@@ -190,7 +190,7 @@ func TestApprove_RefusesContentsWhoseKeyIsGone(t *testing.T) {
 		require.NoError(t, err)
 		require.NoError(t, n.guard.SetDataKey(t.Context(), n.records.Direct(), make([]byte, 32), version))
 		require.True(t, n.review(t, id).Changes.Items[0].Outdated)
-		_, err = n.Approve(t.Context(), lead(), id, "")
+		_, err = n.Approve(t.Context(), lead(), id, Approval{})
 		requireError(t, err, api.CodeConflict, "propose the change again")
 	})
 }

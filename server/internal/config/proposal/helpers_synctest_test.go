@@ -154,7 +154,7 @@ func (n *node) propose(t *testing.T, c Caller, count int, content string) string
 
 func (n *node) approve(t *testing.T, id string) api.ProposalReview {
 	t.Helper()
-	out, err := n.Approve(t.Context(), lead(), id, "")
+	out, err := n.Approve(t.Context(), lead(), id, Approval{})
 	require.NoError(t, err)
 	return out
 }

@@ -84,7 +84,7 @@ func TestStore_DeletesExpiredProposalsAndVersionsWithoutOne(t *testing.T) {
 		require.Equal(t, 3, n.count(appconfig.CollectionProposed))
 
 		time.Sleep(lifetime - 3*cleanInterval)
-		_, err = n.Approve(t.Context(), lead(), id, "")
+		_, err = n.Approve(t.Context(), lead(), id, Approval{})
 		requireError(t, err, api.CodeNotFound, "after 7 days")
 		time.Sleep(cleanInterval + time.Second)
 		require.Zero(t, n.count(Collection)+n.count(CollectionProgress)+n.count(appconfig.CollectionProposed))

@@ -70,7 +70,7 @@ func Conflict(ctx context.Context, store *appconfig.Store, k naming.ServiceKey, 
 	out := new(api.Conflict)
 	for n, v := range unseen {
 		change := api.UnseenChange{ConfigState: State(k, v)}
-		if diffs && n < maxUnseenDiffs {
+		if diffs && n < maxUnseenDiffs && v.Action != appconfig.Stopped {
 			change.Diff = diffOfVersion(ctx, store, k, v)
 		}
 		out.Changes = append(out.Changes, change)

@@ -26,7 +26,7 @@ func State(k naming.ServiceKey, v *appconfig.Version) api.ConfigState {
 		Namespace: k.Namespace, Group: k.Group, DataID: k.Name, Content: v.Content, MD5: v.MD5(), Bytes: v.Bytes,
 		ModifiedMs: v.ModifiedMs, User: v.User, From: v.From, Number: v.Number, Action: string(v.Action), Origin: v.Origin, Note: v.Note,
 		CreatedMs: v.CreatedMs, Live: v.Live, Broken: v.Broken, Release: v.Rule.Name(), Rule: api.ConfigRule(v.Rule),
-		Previous: v.Previous(), Batch: v.Batch, Approval: v.Approval, GrayName: v.OwnAlias(),
+		Previous: v.Previous(), Batch: v.Batch, Approval: v.Approval, GrayName: v.OwnAlias(), Rollout: v.RolloutID(),
 	}
 	for _, a := range attribute.All() {
 		if a.Listed || v.Content != "" {

@@ -22,6 +22,8 @@ type Listener struct {
 	Paused  bool          // see [Watcher.Pause]
 	Told    bool          // it was notified after its last report or read, or has left with an outdated content
 	Denied  bool          // its notice is withheld
+	// FailingSince is zero unless the client is a renderer that cannot write or load its file.
+	FailingSince time.Time
 
 	has    gray.Sum
 	wanted gray.Live
@@ -29,6 +31,12 @@ type Listener struct {
 
 // Current reports whether the client has confirmed the content that it would get.
 func (l *Listener) Current() bool { return !l.Told && l.has == l.wanted.Sum }
+
+// BetweenPolls reports whether the client's long poll was answered so recently that it still counts as present.
+func (l *Listener) BetweenPolls() bool {
+	const longestPause = 3 * time.Second
+	return l.Paused && time.Since(l.Absence.Left) < longestPause
+}
 
 // MD5 returns the checksum that the client has reported or read last; empty: it has no content, or sent no checksum.
 func (l *Listener) MD5() string { return l.has.Shown() }
@@ -57,7 +65,7 @@ func (t *Table) Listeners(k naming.ServiceKey, live gray.Set, visit func(*Listen
 			if w := x.watcher; x.place >= 0 {
 				batch = append(batch, Listener{
 					Client: w.client, Serial: w.serial, Since: w.since, Absence: w.absence, Paused: w.paused,
-					Told: !x.proven(), Denied: x.state == withheld, has: x.sum,
+					Told: !x.proven(), Denied: x.state == withheld, has: x.sum, FailingSince: w.failingSince,
 				})
 			}
 		}

@@ -32,6 +32,7 @@ type Watcher struct {
 	paused        bool          // it was closed with the answer to a long poll
 	serial        uint64        // 0: it has not listened yet
 	since         time.Time     // of the first Listen
+	failingSince  time.Time     // see [Listener]
 	absence       *push.Absence // after Close
 	kept          []*watch      // after Close
 }
@@ -104,6 +105,18 @@ func (w *Watcher) Identify(c gray.Client) {
 	w.client, w.reports, w.keepsNotices, w.erasesNotices = &c, sdk.ReportsChecksum, sdk.KeepsNotices, sdk.ErasesNotices
 	for _, x := range w.watches {
 		x.choose()
+	}
+}
+
+// Rendered records the result of a renderer's last attempt.
+func (w *Watcher) Rendered(failed bool) {
+	w.table.mu.Lock()
+	defer w.table.mu.Unlock()
+	switch {
+	case !failed:
+		w.failingSince = time.Time{}
+	case w.failingSince.IsZero():
+		w.failingSince = time.Now()
 	}
 }
 

@@ -45,7 +45,12 @@ func publishConfig(q *request, name api.ConfigName, c api.ConfigChange) (out api
 	if err != nil {
 		return out, err
 	}
+	steps, err := q.newRollout(c.RolloutOptions, c.Propose)
+	if err != nil {
+		return out, err
+	}
 	w := q.configWrite(c.ConfigWrite)
+	w.Rollout = steps.ForWrite()
 	switch {
 	case c.Force:
 		w.Syntax = appconfig.SyntaxWarn
@@ -56,6 +61,7 @@ func publishConfig(q *request, name api.ConfigName, c api.ConfigChange) (out api
 	if out, err = q.configAfter(k, w, result, err); err == nil && c.Content != nil {
 		out.MD5 = result.Version.MD5()
 	}
+	out.Rollout = steps.ID()
 	return out, err
 }
 

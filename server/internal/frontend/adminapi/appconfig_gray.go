@@ -13,6 +13,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/config/bundle"
 	"rollcall/internal/endpoint"
+	"rollcall/internal/problem/message"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
@@ -35,6 +36,7 @@ func releaseRoutes() []route {
 			"Publish content for the clients that a rule selects", publishRelease, withContent),
 		call(endpoint.StopRelease, access.WriteConfig, "Stop a gray release; its clients get the main content", stopRelease),
 		call(endpoint.PromoteRelease, access.WriteConfig, "Make a gray release the main content, and end it", promoteRelease),
+		call(endpoint.GetRollout, access.ReadConfig, "The step, the recipients and the result of a rollout", readRollout),
 	}
 }
 
@@ -73,7 +75,14 @@ func listReleases(q *request, asked api.ConfigReleasesQuery, _ none) (list api.L
 	list.Missing = found.Missing
 	for _, r := range page.Items {
 		count := found.Summaries[r.key].Releases[r.Rule.Name()]
-		list.Items = append(list.Items, api.ConfigRelease{ConfigState: transfer.State(r.key, r.Version), Listeners: count.Current + count.Pending, Current: count.Current})
+		item := api.ConfigRelease{
+			ConfigState: transfer.State(r.key, r.Version), Listeners: count.Current + count.Pending, Current: count.Current,
+		}
+		if harm := q.Backend.Configs.HarmOf(r.key, item.Release); harm != nil {
+			item.Harm = message.Text(harm)
+			item.HarmMessage = harm.Encode()
+		}
+		list.Items = append(list.Items, item)
 	}
 	return list, nil
 }
@@ -267,25 +276,26 @@ func strictAddress(text string) (string, error) {
 }
 
 func stopRelease(q *request, asked api.ConfigReleaseEnd, _ none) (api.ConfigReleaseChanged, error) {
-	return q.endRelease(asked, q.Backend.Configs.Stop)
+	return q.endRelease(asked, q.withRollout(false, q.Backend.Configs.Stop))
 }
 
 func promoteRelease(q *request, asked api.ConfigReleaseEnd, _ none) (api.ConfigReleaseChanged, error) {
 	promote := func(ctx context.Context, k naming.ServiceKey, name string, w appconfig.Write) (appconfig.Result, error) {
 		w.Base = &appconfig.Base{Blind: !q.showsConfig(k)}
+		w.DespiteHarm = asked.Force
 		return q.Backend.Configs.Promote(ctx, k, name, w)
 	}
-	out, err := q.endRelease(asked, promote)
+	out, err := q.endRelease(asked, q.withRollout(true, promote))
 	switch e, refused := errors.AsType[*api.Error](err); {
 	case refused && e.Reason == api.ReasonUnseen:
 		e.Hint = "copy what must stay into the gray release, and then add --discard " + e.Value + " (in the API: discard)"
-	case refused && e.Code == api.CodeConflict && asked.IfNumber != nil:
+	case refused && e.Code == api.CodeConflict && e.Reason == "" && asked.IfNumber != nil:
 		e.Text = "the main content of " + e.Text
 	}
 	return out, err
 }
 
-func (q *request) endRelease(asked api.ConfigReleaseEnd, end func(context.Context, naming.ServiceKey, string, appconfig.Write) (appconfig.Result, error)) (out api.ConfigReleaseChanged, err error) {
+func (q *request) endRelease(asked api.ConfigReleaseEnd, end releaseEnd) (out api.ConfigReleaseChanged, err error) {
 	k, name, err := q.allowedRelease(asked.ConfigReleaseName)
 	if err != nil {
 		return out, err

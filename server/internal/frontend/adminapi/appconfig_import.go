@@ -32,6 +32,11 @@ func importConfigs(q *request, query api.ImportQuery, uploads *transfer.Uploads)
 	if err = cmp.Or(err, q.checkImportScope(query)); err != nil {
 		return api.Imported{}, err
 	}
+	steps, err := q.newRollout(query.RolloutOptions, query.Propose)
+	if err != nil {
+		return api.Imported{}, err
+	}
+	change.Author.Rollout = steps.ForWrite()
 	if q.ContentLength > transfer.MaxUpload {
 		const hint = "rollcall appconfig apply sends a dump without its history, or one --group of a zip"
 		return api.Imported{}, &api.Error{Code: api.CodeLimit, Text: transfer.ErrTooLarge.Error(), Hint: hint}
@@ -52,6 +57,7 @@ func importConfigs(q *request, query api.ImportQuery, uploads *transfer.Uploads)
 		return api.Imported{}, refusedBody(err)
 	}
 	result, err := change.Import(q.Context(), tx, b, query)
+	result.Rollout = steps.ID()
 	return result, stopped(result, err, query.Prune)
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"rollcall/api"
 	"rollcall/internal/endpoint"
@@ -69,7 +70,8 @@ func changeCheckSettings(q *request, t api.CheckTarget, change api.CheckChange) 
 	reg, cluster := q.Backend.Registry, cmp.Or(t.Cluster, naming.DefaultCluster)
 	apply := func(c *naming.Cluster) error { return checks.Apply(c, reg.Kind(svc), change) }
 	var notPassed []api.Probe
-	if !t.Force {
+	endsChecks := change.Type != nil && strings.EqualFold(*change.Type, naming.CheckNone)
+	if !t.Force && !endsChecks {
 		notPassed, err = q.tryCheck(svc, cluster, apply)
 		if err != nil {
 			return out, err

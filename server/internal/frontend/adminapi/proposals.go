@@ -63,7 +63,14 @@ func reviewProposal(q *request, query api.ProposalQuery, _ none) (api.ProposalRe
 // approveProposal and rejectProposal read the account within their decision: the caller may just have lost the role.
 func approveProposal(q *request, name api.ProposalName, body api.ProposalApproval) (api.ProposalReview, error) {
 	q.allowTimeForImport()
-	return q.Backend.Proposals.Approve(q.Context(), q.account(), name.ID, body.Emergency)
+	steps, err := q.newRollout(body.RolloutOptions, false)
+	if err != nil {
+		return api.ProposalReview{}, err
+	}
+	asked := proposal.Approval{Emergency: body.Emergency, Rollout: steps.ForWrite()}
+	out, err := q.Backend.Proposals.Approve(q.Context(), q.account(), name.ID, asked)
+	out.Rollout = steps.ID()
+	return out, err
 }
 
 func rejectProposal(q *request, name api.ProposalName, body api.ProposalRejection) (api.ProposalReview, error) {

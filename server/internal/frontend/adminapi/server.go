@@ -18,6 +18,7 @@ import (
 	"rollcall/server/internal/config/baseline"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/config/proposal"
+	"rollcall/server/internal/config/rollout"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/internal/monitor/audit"
 	"rollcall/server/internal/monitor/callers"
@@ -45,6 +46,7 @@ type Backend struct {
 	Configs       *appconfig.Store
 	Listeners     *delivery.Directory
 	Proposals     *proposal.Store
+	Rollouts      *rollout.Runner
 	Events        *events.Log
 	Callers       *callers.Callers
 	Drainer       *drain.Drainer

@@ -29,7 +29,7 @@ func (c *conn) noteFailure(err error) {
 // departureLocked tells waits how the client has left. resumes is the time in which its SDK would subscribe or listen
 // again.
 func (c *conn) departureLocked(resumes time.Duration) push.Departure {
-	d := push.Departure{Heard: c.lastActive()}
+	d := push.Departure{Heard: c.lastActive(), Moved: c.expectedBackLocked() || c.server.closing.Load()}
 	if c.frozen { // its side of the connection is still open, so it has not moved
 		d.Heard = time.Now()
 	}

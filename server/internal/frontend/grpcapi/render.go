@@ -24,8 +24,11 @@ func (s *Server) renderResult(_ context.Context, c *call, body []byte) *wire.Pay
 		problem.RenderFailed.Raise(s.log, c.renderer())
 	}
 	c.mu.Lock()
-	closed := c.closed
+	closed, configs := c.closed, c.configs
 	c.mu.Unlock()
+	if configs != nil {
+		configs.Rendered(result.Failed)
+	}
 	if !result.Failed || closed {
 		c.endRenderFailure()
 	}

@@ -35,7 +35,7 @@ func readerWith(options ...option) *client { return connection(append(options, r
 
 func publisher(service string, port int, options ...option) *client {
 	registers := func(c *client) {
-		c.Instances = []instance{{naming.ServiceKey{Name: service}, naming.InstanceKey{IP: "127.0.0.1", Port: port}}}
+		c.Instances = []Instance{{naming.ServiceKey{Name: service}, naming.InstanceKey{IP: "127.0.0.1", Port: port}}}
 	}
 	return connection(append([]option{registers}, options...)...)
 }

@@ -46,12 +46,13 @@ type client struct {
 	Vanished       bool              `json:",omitempty"` // its connection has ended without deregistering
 	Opened, Closed time.Duration     `json:",omitempty"` // how long ago; 0: unknown, or it is open
 	Got            []history.Version `json:",omitempty"`
-	Instances      []instance        `json:",omitempty"`
+	Instances      []Instance        `json:",omitempty"`
 
 	services map[naming.ServiceKey]bool // see index
 }
 
-type instance struct {
+// Instance names an instance of a service.
+type Instance struct {
 	Service naming.ServiceKey
 	Key     naming.InstanceKey
 }
@@ -105,7 +106,7 @@ func (s *survey) addSession(session callers.Session, closed time.Duration) {
 	c := &client{Address: address, App: session.App, Opened: time.Since(session.Since), Closed: closed}
 	for _, k := range session.Publishes() {
 		for _, i := range s.store.Published(k, session.ID) {
-			c.Instances = append(c.Instances, instance{k, i.Key()})
+			c.Instances = append(c.Instances, Instance{k, i.Key()})
 		}
 	}
 	s.clients[session.ID] = c
@@ -132,7 +133,7 @@ func (s *survey) addHeartbeats(publishers map[string]int) {
 		for _, d := range s.store.Matching(k, wanted) {
 			if publishers[d.Publisher] > 0 {
 				c := s.httpClient(d.Publisher, naming.CanonicalHost(d.Instance.IP))
-				c.Instances = append(c.Instances, instance{k, d.Key.Instance})
+				c.Instances = append(c.Instances, Instance{k, d.Key.Instance})
 			}
 		}
 	}
@@ -164,7 +165,7 @@ func (s *survey) addLog(l *Log, services map[naming.ServiceKey]bool) {
 			c = s.httpClient(r.Publisher, address)
 		}
 		if c != nil {
-			c.Instances, c.Vanished = append(c.Instances, instance{r.Service, r.Instance}), r.vanished
+			c.Instances, c.Vanished = append(c.Instances, Instance{r.Service, r.Instance}), r.vanished
 		}
 	}
 	l.mu.Lock()

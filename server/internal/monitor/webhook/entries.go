@@ -50,6 +50,7 @@ func noticeOf(l *api.AuditLine) notice {
 	n.Type, d.DataID = typeConfig, l.Name
 	d.Version, d.Release, d.Note = after.Get("version").Int(), after.Get("release").String(), after.Get("note").String()
 	d.Proposal, d.Author, d.Emergency = after.Get("proposal").String(), after.Get("author").String(), after.Get("emergency").Bool()
+	d.Rollout = after.Get("rollout").String()
 	d.Text = cmp.Or(d.Author, actorText(l)) + " " + configText(d, after.Get("origin").Int())
 	if d.Proposal != "" {
 		d.Text += ", approved by " + actorText(l)
@@ -77,6 +78,10 @@ func configText(d *data, origin int64) string {
 	name := d.DataID + placeText(d.Namespace, d.Group)
 	if d.Version == 0 && d.Action != "deleted" { // the audit has cut off a long value
 		return "changed " + name
+	}
+	if d.Rollout != "" {
+		verb := strings.Replace(d.Rollout, "withdrawn", "withdrew", 1)
+		return fmt.Sprintf("%s the rollout of %s, version %d", verb, name, d.Version)
 	}
 	switch d.Action {
 	case "deleted":

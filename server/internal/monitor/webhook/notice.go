@@ -48,6 +48,7 @@ type data struct {
 	Name    string `json:"name,omitempty"`
 	Version int64  `json:"version,omitempty"`
 	Release string `json:"release,omitempty"`
+	Rollout string `json:"rollout,omitempty"` // started, widened, finished or withdrawn
 	Note    string `json:"note,omitempty"`
 
 	Proposal  string `json:"proposal,omitempty"`

@@ -46,22 +46,36 @@ type Sighting struct {
 	Instance  *naming.Instance // with its override and verdict; nil: it is not registered
 	Process   string           // see [naming.Life.Process]
 	Publisher string           // of an ephemeral instance
+	Withheld  bool             // an operator has taken it out of traffic; also if it is not registered
+	Failure   *naming.Verdict  // nil unless it fails its check
 }
 
 // See returns the state of an address. Its cost hardly grows with the service.
 func (d *Directory) See(svc naming.ServiceKey, k naming.InstanceKey) Sighting {
 	s, _ := d.router.ServiceAt(svc, k)
-	seen := Sighting{Instance: s.Find(k)}
+	seen := Sighting{Instance: s.Find(k), Withheld: withholds(s.Overrides[k])}
+	if v := s.Verdicts[k]; v != nil && !v.Healthy && seen.Instance != nil && !seen.Instance.Healthy {
+		seen.Failure = v
+	}
 	if seen.Instance == nil || !seen.Instance.Ephemeral {
 		return seen
 	}
 	all := d.publications(svc, k)
 	if len(all) == 0 { // it has just gone
-		return Sighting{}
+		return Sighting{Withheld: seen.Withheld}
 	}
 	seen.Process = all[0].Life.Process(all[0].Instance)
 	seen.Publisher = all[0].Publisher
 	return seen
+}
+
+// withholds reports whether an override, which may be nil, keeps calls from its instance.
+func withholds(o *naming.Override) bool {
+	if o == nil {
+		return false
+	}
+	disables := o.Enabled != nil && !*o.Enabled
+	return disables || o.Weight != nil && *o.Weight == 0
 }
 
 // awaitAnswer returns when the client of a connection to this node has answered a request.

@@ -79,6 +79,7 @@ and asks first, and needs --yes in a script. It refuses to remove anything on a 
 	f.StringVar(&a.query.Note, "note", "", "reason of the change, for the history")
 	a.wait.addFlag(c)
 	proposeFlag(t, c, &a.query.Propose)
+	a.wait.addRolloutFlags(c)
 	return c
 }
 
@@ -101,6 +102,7 @@ func (a *applyCommand) run(c *cobra.Command, cl *admin.Client, args []string) (e
 	}
 	defer func() { _ = a.files.Close() }() // it was only read
 	a.query.Namespace, a.query.Group = a.Namespace, namedGroup(a.Tool)
+	a.query.RolloutOptions = a.wait.rollout.options()
 	if a.files.Dump {
 		if a.query.Prune && ofDump == api.AllNamespaces {
 			return errors.New("nothing was changed: a dump can have several namespaces, and --prune applies to one. Name it with -n")
@@ -165,7 +167,13 @@ func (a *applyCommand) planAndApply() error {
 	if err := reportImported(a.Tool, c, result, err); err != nil {
 		return err
 	}
-	return a.wait.end(c, a.server, versionsOf(result)...)
+	if err := a.wait.endRollout(c, a.server, result.Rollout, versionsOf(result)...); err != nil {
+		return err
+	}
+	if result.Rollout != "" && !a.Structured() {
+		mentionUndo(c, result.Batch)
+	}
+	return nil
 }
 
 // review checks a plan and begins the wait. It prints the plan of a dry run, and asks before removals.

@@ -37,7 +37,7 @@ func reportImported(t *cli.Tool, c *cobra.Command, result api.Imported, err erro
 	if result.ApprovalRequired && err == nil {
 		mentionApproval(c, result.Namespace)
 	}
-	if result.Batch != "" && !t.Structured() {
+	if result.Batch != "" && result.Rollout == "" && !t.Structured() {
 		mentionUndo(c, result.Batch)
 	}
 	return err
@@ -144,6 +144,9 @@ func importedTable(t *cli.Tool, w io.Writer, result api.Imported) {
 		cli.Printf(w, "namespace %s: %s", namespace, strings.Join(sums, ", "))
 		if result.DryRun {
 			cli.Printf(w, " (dry run: nothing was written)")
+		}
+		if result.Rollout != "" {
+			cli.Printf(w, " (rolling out)")
 		}
 		cli.Printf(w, "\n")
 	}

@@ -44,6 +44,9 @@ func writeConflict(w io.Writer, label string, conflict *api.Conflict) {
 		if v.Release != "" {
 			action = "gray release " + v.Release + " " + action
 		}
+		if v.Rollout != "" && v.Action == "stopped" {
+			action = "rollout withdrawn"
+		}
 		line := fmt.Sprintf("%s version %d, %s by %s at %s", name, v.Number, action,
 			cmp.Or(changedBy(v.ConfigState), "an unknown user"), changedAt(v.ConfigState))
 		cli.Printf(w, "%s: %s\n", label, strings.TrimSuffix(line+": "+v.Note, ": "))
@@ -77,9 +80,18 @@ func (a *applyCommand) explainConflicts(plan api.Imported, err error) error {
 	for n, i := range refused {
 		steps[n] = "\n  " + a.takeChange(itemName(plan, i).ConfigKey(), i.Conflict)
 	}
+	if !slices.ContainsFunc(refused, func(i api.ImportedConfig) bool { return !isWithdrawal(i.Conflict) }) {
+		return errors.New("nothing was written, because the same change was withdrawn before.\n" +
+			"Correct the file that was the cause; if none was, add --force-conflicts")
+	}
 	return fmt.Errorf("nothing was written, because somebody has changed %s since the files were exported or applied.\n"+
 		"Take the change into the files, and repeat your own edits on top of it:%s\nTo discard it instead, add --force-conflicts",
 		countConfigs(len(refused)), strings.Join(steps, ""))
+}
+
+// isWithdrawal reports whether a file has a content whose rollout was withdrawn.
+func isWithdrawal(c *api.Conflict) bool {
+	return len(c.Changes) > 0 && c.Changes[0].Action == "stopped"
 }
 
 // takeChange returns the step that brings the change of a conflict into the files.
@@ -90,6 +102,8 @@ func (a *applyCommand) takeChange(k naming.ServiceKey, conflict *api.Conflict) s
 		return "have a user who may read " + name + " export it again"
 	case conflict.Changes[0].Action == "removed":
 		return "delete the file of " + name
+	case isWithdrawal(conflict):
+		return "correct the file of " + name + ": its rollout was withdrawn"
 	case conflict.Changes[0].Release != "":
 		return "promote or stop the gray releases of " + name + ": see " + hint.Config("gray list", k)
 	case a.files.Dump || isZipName(a.source):

@@ -43,6 +43,7 @@ If your edit cannot be published, its file is kept, and the error shows how to p
 	})
 	e.noteFlags(c)
 	e.wait.addFlag(c)
+	e.wait.addRolloutFlags(c)
 	c.Flags().BoolVar(&e.force, "force", false, forceUsage)
 	return c
 }
@@ -89,7 +90,7 @@ func (e *editCommand) run(c *cobra.Command, cl *admin.Client, args []string) err
 	if err != nil {
 		return e.keepDraft(c, err, config, path)
 	}
-	removeDraft(c, path)
+	removeDraft(c, path) // after a withdrawal, the history has the edit
 	if len(config.Releases) > 0 {
 		result.Gray = nil // they have been mentioned
 	}
@@ -131,7 +132,7 @@ func (e *editCommand) publishDraft(
 		return none, err
 	}
 	return cl.ChangeConfig(c.Context(), k, api.ConfigChange{
-		Content: &content, Type: new(""), Force: e.force,
+		Content: &content, Type: new(""), Force: e.force, RolloutOptions: e.wait.rollout.options(),
 		ConfigWrite: api.ConfigWrite{Note: e.note, Propose: e.propose, IfNumber: &number},
 	})
 }
@@ -144,6 +145,9 @@ func (e *editCommand) keepDraft(c *cobra.Command, err error, config api.Config, 
 	set := file
 	if e.note != "" {
 		set += " --note " + hint.Quote(e.note)
+	}
+	if e.wait.rollout.on && !cli.LacksApproval(err) {
+		set += " --rollout"
 	}
 	if e.propose {
 		set += " --propose"

@@ -68,16 +68,19 @@ type endRelease = endpoint.Endpoint[api.ConfigReleaseEnd, endpoint.None, api.Con
 func newGrayEnd(t *cli.Tool, verb, done, short string, end endRelease) *cobra.Command {
 	w := writeOptions{tool: t}
 	wait := newListenerWait(t)
+	var force bool
 	c := t.Command(cli.Spec{
-		Name:    verb,
-		Args:    releaseArgs(t),
-		Short:   short,
-		Long:    short + ". NAME may be left out if the configuration has one release.",
+		Name:  verb,
+		Args:  releaseArgs(t),
+		Short: short,
+		Long: short + ". NAME may be left out if the configuration has one release.\n" +
+			"If the release belongs to a rollout, this applies to all its configurations.",
 		Example: "  rollcall appconfig gray " + verb + " shop.yaml\n  rollcall appconfig gray " + verb + " shop.yaml tag_blue --wait",
 		Call: checkingNamespace(t, func(c *cobra.Command, cl *admin.Client, args []string) error {
 			k, name := namedRelease(t, args)
 			return changeRelease(c, cl, k, done, wait, func() (api.ConfigReleaseChanged, error) {
 				q := api.ConfigReleaseEnd{ConfigName: api.ConfigNameOf(k), Release: name, ConfigWrite: w.options(c)}
+				q.Force = force
 				return cl.Call(c.Context(), end, q, nil)
 			})
 		}),
@@ -86,6 +89,8 @@ func newGrayEnd(t *cli.Tool, verb, done, short string, end endRelease) *cobra.Co
 	if verb == "promote" {
 		c.Long += "\n\nIf the main content has changed since the release began, the promotion would discard that change.\n" +
 			"The command then shows it, and changes nothing. Copy what must stay into the release, and confirm with --discard."
+		c.Long += "\n\nA release that has harmed one of its recipients is refused, unless you add --force."
+		c.Flags().BoolVar(&force, "force", false, "promote the release even if it has harmed a recipient")
 		w.flags(c)
 		w.discardFlag(c)
 	} else { // a stop needs no approval
@@ -198,6 +203,11 @@ func newGrayList(t *cli.Tool) *cobra.Command {
 				names = slices.Compact(cli.NamesOf(list.Items, func(r api.ConfigRelease) string { return r.DataID }))
 			}
 			err = t.PrintList(c, list, names, func(w io.Writer) { releaseTable(t).Write(w, t.Wide(), list.Items) })
+			for _, r := range list.Items {
+				if r.Harm != "" && !t.Structured() {
+					cli.Printf(c.ErrOrStderr(), "warning: %s of %s has harmed a recipient: %s\n", r.Release, r.DataID, r.Harm)
+				}
+			}
 			return cmp.Or(err, listenersUnknown(list.Missing, nil, nil))
 		},
 	})
@@ -212,6 +222,7 @@ func releaseTable(t *cli.Tool) cli.Table[api.ConfigRelease] {
 		{Header: "DATAID", Cell: func(r api.ConfigRelease) any { return r.DataID }},
 		{Header: "GROUP", Cell: func(r api.ConfigRelease) any { return r.Group }},
 		{Header: "NAME", Cell: func(r api.ConfigRelease) any { return r.Release }},
+		{Header: "ROLLOUT", Wide: true, Cell: func(r api.ConfigRelease) any { return cmp.Or(r.Rollout, "-") }},
 		{Header: "GRAYNAME", Wide: true, Cell: func(r api.ConfigRelease) any { return cmp.Or(r.GrayName, "-") }},
 		{Header: "CLIENTS", Cell: func(r api.ConfigRelease) any { return cmp.Or(r.Rule.Addresses, r.Rule.Labels, "tag:"+r.Rule.Tag) }},
 		{Header: "VERSION", Cell: func(r api.ConfigRelease) any { return r.Number }},

@@ -41,6 +41,7 @@ You can approve your own proposal only with --emergency. The history, the audit 
 	})
 	c.Flags().StringVar(&a.approval.Emergency, "emergency", "", "approve your own proposal, for this reason")
 	a.wait.addFlag(c)
+	a.wait.addRolloutFlags(c)
 	return c
 }
 
@@ -56,6 +57,7 @@ func (a *approveCommand) run(c *cobra.Command, cl *admin.Client, args []string) 
 	if err := a.beginWait(c, cl, id); err != nil {
 		return err
 	}
+	a.approval.RolloutOptions = a.wait.rollout.options()
 	r, err := cl.ApproveProposal(c.Context(), id, a.approval)
 	switch e, refused := errors.AsType[*api.Error](err); {
 	case err == nil:
@@ -76,10 +78,10 @@ func (a *approveCommand) run(c *cobra.Command, cl *admin.Client, args []string) 
 		}
 		versions = append(versions, api.ConfigVersion{ConfigName: change.ConfigName, Number: change.Number, MD5: &change.MD5})
 	}
-	if r.Batch != "" && !r.Repeated && !a.Structured() {
+	if r.Batch != "" && !r.Repeated && r.Rollout == "" && !a.Structured() {
 		mentionUndo(c, r.Batch)
 	}
-	return a.wait.end(c, cl, versions...)
+	return a.wait.endRollout(c, cl, r.Rollout, versions...)
 }
 
 // beginWait is [listenerWait.begin] for the configurations of a proposal.
@@ -104,6 +106,10 @@ func writeApproved(w io.Writer, r api.ProposalReview) {
 		cli.Printf(w, "nothing was published now: %s has already approved %s, and its changes were written then\n", r.Approved.By, r.ID)
 		return
 	}
+	done := "published"
+	if r.Rollout != "" {
+		done = "rolling out"
+	}
 	var lines []string
 	for _, change := range r.Changes.Items {
 		name := strings.TrimPrefix(change.Group+"/", naming.DefaultGroup+"/") + change.DataID
@@ -113,7 +119,7 @@ func writeApproved(w io.Writer, r api.ProposalReview) {
 		if change.Action == "removed" || change.Action == "stopped" {
 			lines = append(lines, change.Action+" "+name)
 		} else {
-			lines = append(lines, fmt.Sprintf("published %s as version %d", name, change.Number))
+			lines = append(lines, fmt.Sprintf("%s %s as version %d", done, name, change.Number))
 		}
 	}
 	if len(lines) != 1 {

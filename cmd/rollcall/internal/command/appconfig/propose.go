@@ -49,7 +49,9 @@ func errNeedsApproval(c *cobra.Command, namespace string) error {
 	if !hasNote(c) {
 		step += " and --note"
 	}
-	if hasWait(c) {
+	if f := c.Flag("rollout"); f != nil && f.Changed {
+		step += ", and move --rollout to the approval"
+	} else if hasWait(c) {
 		step += ", and leave out --wait"
 	}
 	return fmt.Errorf("%s. %s", approvalText(namespace), step)

@@ -53,7 +53,7 @@ func newSet(t *cli.Tool) *cobra.Command {
 		Keywords: []string{"publish"},
 		Long: `Publish the content of a file, or of standard input, byte for byte. Attributes that no flag names stay
 as they are. Content with a syntax error is refused, unless you add --force.`,
-		Example: `  rollcall appconfig set shop.yaml ./shop.yaml --note 'raise the pool'
+		Example: `  rollcall appconfig set shop.yaml ./shop.yaml --note 'raise the pool' --rollout
   rollcall appconfig set shop.yaml -n test --if-number 12 < shop.yaml`,
 		Options: cli.Output,
 		Check:   p.check,
@@ -61,6 +61,7 @@ as they are. Content with a syntax error is refused, unless you add --force.`,
 	})
 	p.flags(c)
 	p.wait.addFlag(c)
+	p.wait.addRolloutFlags(c)
 	f := c.Flags()
 	for _, a := range p.attributeFlags() {
 		cli.StringFlag(f, a.kind, new(string), a.name, "", a.usage)
@@ -100,6 +101,7 @@ func (p *setCommand) check(c *cobra.Command, args []string) error {
 func (p *setCommand) run(c *cobra.Command, cl *admin.Client, args []string) error {
 	k, change := keyOf(p.tool, args[0]), p.change
 	change.ConfigWrite = p.options(c)
+	change.RolloutOptions = p.wait.rollout.options()
 	if !p.keepContent {
 		content, err := readContent(c, args[1:])
 		if err != nil {
@@ -122,10 +124,14 @@ func (w *writeOptions) reportPublication(c *cobra.Command, cl *admin.Client, wai
 	if r.Warning != nil {
 		cli.Printf(c.ErrOrStderr(), "warning: %s: %s\n", k.Name, r.Warning.Text)
 	}
-	if err := w.report(c, cl, "published", k, r); err != nil {
+	done := "published"
+	if r.Rollout != "" {
+		done = "rolling out"
+	}
+	if err := w.report(c, cl, done, k, r); err != nil {
 		return err
 	}
-	return wait.end(c, cl, versionOf(r)...)
+	return wait.endRollout(c, cl, r.Rollout, versionOf(r)...)
 }
 
 func unknownType(word string) error {

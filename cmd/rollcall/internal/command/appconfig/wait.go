@@ -30,6 +30,8 @@ type listenerWait struct {
 	tool  *cli.Tool
 	limit *time.Duration
 	known map[api.ConfigName]int64 // the newest change before the command's own
+
+	rollout rolloutFlags
 }
 
 func newListenerWait(t *cli.Tool) *listenerWait {

@@ -26,8 +26,9 @@ type child struct {
 
 	Service, Callee string // the last service has no callee
 	Servers         []string
-	Port            int  // 0: any
-	Broken          bool // it answers every request with an error
+	Host            string // that it reports to the nodes; empty: the loopback address
+	Port            int    // 0: any
+	Broken          bool   // it answers every request with an error
 }
 
 // runChild runs this process as a child.

@@ -14,6 +14,7 @@ import (
 
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/protocol/clienthook"
 	"rollcall/naming"
 )
 
@@ -33,7 +34,7 @@ type instance struct {
 func runInstance(ctx context.Context, self child, out io.Writer) error {
 	starting, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	registry, err := connect(starting, self.Service, self.Servers, slog.Default())
+	registry, err := connect(clienthook.With(starting, &clienthook.Hooks{Address: self.Host}), self.Service, self.Servers, slog.Default())
 	if err != nil {
 		return err
 	}

@@ -59,6 +59,9 @@ func deploy(ctx context.Context, s *supervisor, c child) (first rollout, err err
 	var old []*process
 	for n := range replicas {
 		c.Name = instanceName(c.Service, n)
+		if c.Service == orders { // a rollout selects addresses, so each stands for a machine of its own
+			c.Host = fmt.Sprint("127.0.1.", n+1)
+		}
 		p, err := s.start(ctx, c)
 		if err != nil {
 			return first, err

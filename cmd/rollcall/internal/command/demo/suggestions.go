@@ -51,15 +51,17 @@ Paste these commands into another terminal. Only this path reaches the demo, so 
    touch {trigger}
    {rollcall} instance undrain inventory {bad} --wait=5s
    {rollcall} instance list inventory
-3. Kill a node. No call fails, and the demo restarts the node after {delay}.
-   kill -9 $(cat {pid})
-   sleep 3; {rollcall} node list
-   {rollcall} status --wait
-4. Publish a configuration that crashes orders. See what changed before, and roll back.
+3. Roll out a configuration that crashes orders. One instance gets it, and it is withdrawn.
+   echo 'timeout: soon' | {rollcall} appconfig set {config} --rollout
+4. Publish it at once, which crashes all three. See what changed before, and roll back.
    echo 'timeout: soon' | {rollcall} appconfig set {config}
    sleep 5; {rollcall} status
    {rollcall} appconfig rollback {config} --to 1
-5. Ask why an instance has gone. A rolling restart has just replaced this one.
+5. Kill a node. No call fails, and the demo restarts the node after {delay}.
+   kill -9 $(cat {pid})
+   sleep 3; {rollcall} node list
+   {rollcall} status --wait
+6. Ask why an instance has gone. A rolling restart has just replaced this one.
    {rollcall} explain orders {gone}
 
 Ctrl-C stops the demo and removes its files.`)

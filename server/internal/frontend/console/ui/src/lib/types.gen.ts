@@ -4,7 +4,7 @@ export interface Routes {
   'DELETE appconfig': { query: { dataId: string; group: string; namespaceId?: string; groupName?: string; tenant?: string }; body: undefined; result: Blob }
   'DELETE binding': { query: { role: string; provider: string; group?: string; subject?: string }; body: undefined; result: undefined }
   'DELETE config': { query: { namespace?: string; group?: string; dataId: string; note?: string; ifNumber?: number; dryRun?: boolean; discard?: number; propose?: boolean }; body: undefined; result: ConfigChanged }
-  'DELETE config/release': { query: { namespace?: string; group?: string; dataId: string; release?: string; note?: string; ifNumber?: number; dryRun?: boolean; discard?: number; propose?: boolean }; body: undefined; result: ConfigReleaseChanged }
+  'DELETE config/release': { query: { namespace?: string; group?: string; dataId: string; release?: string; note?: string; ifNumber?: number; dryRun?: boolean; discard?: number; propose?: boolean; force?: boolean }; body: undefined; result: ConfigReleaseChanged }
   'DELETE configs': { query: { namespace?: string; configs: string; dryRun?: boolean; note?: string; plan?: string; diff?: boolean; propose?: boolean }; body: undefined; result: Imported }
   'DELETE drain': { query: {  }; body: undefined; result: Blob }
   'DELETE instance': { query: { serviceName: string; ip: string; port: number; groupName?: string; namespaceId?: string; clusterName?: string }; body: undefined; result: Blob }
@@ -39,6 +39,7 @@ export interface Routes {
   'GET config/problems': { query: { namespace?: string; group?: string; dataId: string }; body: undefined; result: ListOfProblem }
   'GET config/release': { query: { namespace?: string; group?: string; dataId: string; release?: string }; body: undefined; result: ConfigState }
   'GET config/release/match': { query: { namespace?: string; group?: string; dataId: string; addresses?: string; tag?: string; labels?: string; replaces?: string; percent?: number }; body: undefined; result: ConfigRuleMatch }
+  'GET config/rollout': { query: { id: string }; body: undefined; result: Rollout }
   'GET configs': { query: { namespace?: string; group?: string; dataId?: string; app?: string; tag?: string; type?: string; gray?: boolean; q?: string; removed?: boolean; sort?: string; listeners?: boolean; size?: number; after?: string }; body: undefined; result: ListOfConfigState }
   'GET configs/batches': { query: { namespace?: string }; body: undefined; result: ListOfRecentBatch }
   'GET configs/compare': { query: { namespace?: string; with: string; q?: string; state?: string; keys?: boolean; size?: number; after?: string }; body: undefined; result: ConfigComparison }
@@ -90,10 +91,10 @@ export interface Routes {
   'POST appconfig/restore': { query: { dataId: string; group: string; namespaceId?: string; groupName?: string; tenant?: string; version: number }; body: undefined; result: Blob }
   'POST ca/rotation': { query: {  }; body: Partial<CARotation>; result: undefined }
   'POST checks/probe': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string }; body: undefined; result: ListOfProbe }
-  'POST config/release/promote': { query: { namespace?: string; group?: string; dataId: string; release?: string; note?: string; ifNumber?: number; dryRun?: boolean; discard?: number; propose?: boolean }; body: undefined; result: ConfigReleaseChanged }
+  'POST config/release/promote': { query: { namespace?: string; group?: string; dataId: string; release?: string; note?: string; ifNumber?: number; dryRun?: boolean; discard?: number; propose?: boolean; force?: boolean }; body: undefined; result: ConfigReleaseChanged }
   'POST config/restore': { query: { namespace?: string; group?: string; dataId: string }; body: Partial<ConfigRestore>; result: ConfigChanged }
   'POST configs/clone': { query: { namespace?: string; group?: string; dataId?: string; q?: string; app?: string; tag?: string; type?: string; gray?: boolean; configs?: string; partial?: boolean; to: string; as?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; plan?: string; diff?: boolean; propose?: boolean }; body: undefined; result: Imported }
-  'POST configs/import': { query: { namespace?: string; group?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; plan?: string; diff?: boolean; propose?: boolean; prune?: boolean; maxRemoved?: number; skipInvalid?: boolean; forceConflicts?: boolean }; body: Blob; result: Imported }
+  'POST configs/import': { query: { namespace?: string; group?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; plan?: string; diff?: boolean; propose?: boolean; rollout?: boolean; minHealthy?: string; prune?: boolean; maxRemoved?: number; skipInvalid?: boolean; forceConflicts?: boolean }; body: Blob; result: Imported }
   'POST configs/key': { query: {  }; body: undefined; result: undefined }
   'POST configs/search': { query: { namespace?: string; group?: string; dataId?: string; size?: number; after?: string }; body: Partial<ConfigSearch>; result: ConfigMatches }
   'POST configs/undo': { query: { batch: string; partial?: boolean; dryRun?: boolean; note?: string; plan?: string; diff?: boolean; propose?: boolean }; body: undefined; result: Imported }
@@ -409,6 +410,7 @@ export interface Config {
   grayName?: string
   batch?: Batch
   approval?: Approval
+  rollout?: string
   release?: string
   rule?: ConfigRule
   releaseCount?: number
@@ -438,6 +440,8 @@ export interface ConfigChange {
   dryRun?: boolean
   discard?: number
   propose?: boolean
+  rollout?: boolean
+  minHealthy?: string
   force?: boolean
   namespaceMode?: boolean
 }
@@ -457,6 +461,7 @@ export interface ConfigChanged {
   approvalRequired?: boolean
   seen?: number
   proposal?: string
+  rollout?: string
 }
 
 export interface ConfigComparison {
@@ -591,6 +596,7 @@ export interface ConfigRelease {
   grayName?: string
   batch?: Batch
   approval?: Approval
+  rollout?: string
   release?: string
   rule?: ConfigRule
   releaseCount?: number
@@ -598,6 +604,8 @@ export interface ConfigRelease {
   restorable?: number
   listeners: number
   current: number
+  harm?: string
+  harmMessage?: Message
 }
 
 export interface ConfigReleaseChange {
@@ -629,6 +637,7 @@ export interface ConfigReleaseChanged {
   approvalRequired?: boolean
   seen?: number
   proposal?: string
+  rollout?: string
   release: string
 }
 
@@ -691,6 +700,7 @@ export interface ConfigState {
   grayName?: string
   batch?: Batch
   approval?: Approval
+  rollout?: string
   release?: string
   rule?: ConfigRule
   releaseCount?: number
@@ -974,6 +984,7 @@ export interface Imported {
   batch?: string
   approvalRequired?: boolean
   proposal?: string
+  rollout?: string
 }
 
 export interface ImportedConfig {
@@ -1603,6 +1614,8 @@ export interface Proposal {
 
 export interface ProposalApproval {
   emergency?: string
+  rollout?: boolean
+  minHealthy?: string
 }
 
 export interface ProposalRejection {
@@ -1630,6 +1643,7 @@ export interface ProposalReview {
   mayReject?: boolean
   changes: ListOfProposedChange
   repeated?: boolean
+  rollout?: string
 }
 
 export interface ProposedChange {
@@ -1757,6 +1771,28 @@ export interface Role {
   builtIn?: string
   bindings?: Array<Binding>
   unknownNamespaces?: Array<UnknownNamespace>
+}
+
+export interface Rollout {
+  id: string
+  state: string
+  configs: Array<ConfigName> | null
+  user?: string
+  started: string
+  ended?: string
+  step: number
+  recipients: Array<RolloutRecipient> | null
+  addresses: number
+  minHealthyMs: number
+  leftMs?: number
+  text: string
+  textMessage: Message
+}
+
+export interface RolloutRecipient {
+  address: string
+  step: number
+  excused?: boolean
 }
 
 export interface Rule {
@@ -2063,6 +2099,7 @@ export interface UnseenChange {
   grayName?: string
   batch?: Batch
   approval?: Approval
+  rollout?: string
   release?: string
   rule?: ConfigRule
   releaseCount?: number

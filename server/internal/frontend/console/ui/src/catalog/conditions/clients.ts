@@ -75,6 +75,10 @@ export const clients: Record<string, string> = {
   'fix.condition.override-unended': checkWrites,
   'condition.expired-undeleted': '{nodes} 未能删除过期的服务或覆盖设置：{detail:detail}',
   'fix.condition.expired-undeleted': checkWrites,
+  'condition.release-harmful': '灰度 {subject} 已影响到一个接收方：{evidence:detail}',
+  'fix.condition.release-harmful': '运行 `rollcall appconfig gray stop`；若并非由该灰度引起，请加 `--force` 全量发布',
+  'condition.rollout-withdrawn': '其分批发布已被撤回：{evidence:detail}',
+  'fix.condition.rollout-withdrawn': '修正内容后重新发布。发布新版本或一小时后此提示结束',
   'condition.approvers-missing': '没有人能批准 {namespace} 中的变更：角色 {subject} 没有可在其中写入的成员，或已被删除',
   'fix.condition.approvers-missing':
     '为该角色添加这样的成员，或运行 `rollcall namespace set {namespace} --approvers ROLE` 改用其他角色',

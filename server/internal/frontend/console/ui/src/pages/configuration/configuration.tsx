@@ -1,4 +1,4 @@
-import { useRef, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { cli, curl } from '../../kit/commands'
 import { Text, Time } from '../../kit/display'
 import { Page, Tabs } from '../../kit/layout'
@@ -19,6 +19,7 @@ import { Listeners } from './listeners'
 import { author, changesOf, type Name, readLive, type Subject, type Version, words } from './model'
 import { NameFields, validName } from './name'
 import { Proposed } from './proposed'
+import { Rollout } from './rollout'
 
 const t = messages({
   list: ['Configurations', '配置'],
@@ -72,15 +73,22 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
   const newest = Math.max(live.number ?? 0, ...(live.releases ?? []).map((r) => r.number ?? 0))
   const published = last?.number === newest && last.md5 === live.md5 ? last : undefined
   const delivery = useDelivery(name, creating ? {} : live, published)
+  // The result of a rollout stays on the page after its gray release has ended.
+  const [rollout, setRollout] = useState<string>()
+  const staged = live.releases?.find((r) => r.rollout)?.rollout
+  useEffect(() => {
+    if (staged) setRollout(staged)
+  }, [staged])
   const problems = useQuery('GET config/problems', !creating && name, { every: 5000 }).data?.items ?? []
 
   const subject: Subject = {
     name,
     live,
     writable: may('configuration write', creating ? { namespace: name.namespace } : { ...name, name: name.dataId }),
-    changed({ number, md5 } = {}) {
+    changed(version = {}) {
       query.reload()
-      if (number) setLast({ number, md5 })
+      if (version.changed && version.rollout) setRollout(version.rollout)
+      else if (version.number) setLast({ number: version.number, md5: version.md5 })
     },
   }
   const tab = (['history', 'listeners', 'gray', 'compare'] as const).find((view) => !creating && view === params.get('tab'))
@@ -152,6 +160,7 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
       ) : (
         <Await query={query}>{() => null}</Await>
       )}
+      {rollout && <Rollout key={rollout} id={rollout} writable={subject.writable} onClose={() => setRollout(undefined)} />}
       {published && <Delivery number={published.number} of={delivery} onClose={() => setLast(undefined)} />}
       {!creating && known && !live.number && (releases ? <Notice tone="idle" title={t.onlyGray} /> : <Absent {...subject} />)}
       {/* The editor stays while another tab is shown, with its text and what can be undone. */}

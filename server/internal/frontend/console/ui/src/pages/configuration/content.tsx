@@ -143,7 +143,7 @@ export function Content({ name, live, writable, changed, creating, settle, relea
     })
   }
 
-  const send = ({ force, discard, gray }: Publication, mode: Mode = {}) => {
+  const send = ({ force, discard, gray, rollout }: Publication, mode: Mode = {}) => {
     const options = { note, force, discard, ...mode }
     if (gray) {
       const { rule, ifNumber } = gray
@@ -157,7 +157,7 @@ export function Content({ name, live, writable, changed, creating, settle, relea
       })
     }
     const edits = Object.fromEntries(differing(base, mine).map((field) => [field, mine[field] ?? '']))
-    return call('PATCH config', name, { ...edits, ifNumber: base.number ?? 0, ...options })
+    return call('PATCH config', name, { ...edits, ifNumber: base.number ?? 0, rollout, ...options })
   }
   /** A gray release has only the content, so the changed attributes stay a draft. */
   const dropDraft = ({ gray }: Publication) => {
@@ -187,7 +187,8 @@ export function Content({ name, live, writable, changed, creating, settle, relea
       return toast(release ? t.updated : t.started)
     }
     const result = await send(publication)
-    onRead?.(await readLive(name).catch(() => ({ ...mine, number: result.number, md5: result.md5 })))
+    const expected = result.rollout ? base : { ...mine, number: result.number, md5: result.md5 }
+    onRead?.(await readLive(name).catch(() => expected))
     dropDraft(publication)
     settle?.()
     setFull(false)

@@ -7,7 +7,7 @@ import type { Name, Version } from './model'
 import type { Typed } from './rule'
 
 /** What the user has entered in the review. over is the rule of the edited gray release when they typed theirs. */
-export type Intent = { note?: string; gray?: boolean; rule?: Typed; over?: string }
+export type Intent = { note?: string; gray?: boolean; steps?: boolean; rule?: Typed; over?: string }
 
 /** Edits, and the version that they started from. A merge can leave clashes. Each save gives it a new id. */
 export type Draft = {

@@ -2,7 +2,9 @@ import { useState } from 'preact/hooks'
 import { RowMenu } from '../../kit/actions'
 import { Button } from '../../kit/button'
 import { Status, Text, Time } from '../../kit/display'
+import { Checkbox } from '../../kit/form'
 import { Card } from '../../kit/layout'
+import { Said } from '../../kit/message'
 import { Await, Empty, Notice } from '../../kit/notice'
 import { Table } from '../../kit/table'
 import { common } from '../../kit/text'
@@ -45,6 +47,8 @@ const t = messages({
   ],
   promote: ['Promote', '全量发布'],
   promotes: ['It becomes the main content, and the gray release ends.', '该内容将成为正式内容，灰度随之结束。'],
+  harmed: [(name: string) => `The gray release ${name} has harmed a recipient`, (name) => `灰度 ${name} 已影响到一个接收方`],
+  anyway: ['It was not the cause', '并非由该灰度引起'],
   stop: ['Stop', '停止灰度'],
   stops: [
     'Its clients get the main content again, unless another gray release selects them.',
@@ -112,6 +116,7 @@ function Releases(subject: Subject) {
   const list = useQuery('GET configs/releases', name, { ...changesOf(name), every: polling(2000) })
   const [asked, setAsked] = useState<{ promote?: ConfigRelease; stop?: ConfigRelease }>({})
   const [note, setNote] = useState('')
+  const [force, setForce] = useState(false)
   // A link to a stop has the version of the release.
   const linked = Number(usePlace().params.get('stop') ?? -1)
   const { promote, stop = list.data?.items?.find((r) => r.number === linked) } = asked
@@ -119,6 +124,7 @@ function Releases(subject: Subject) {
     setAsked({})
     setParams({ stop: undefined })
     setNote('')
+    setForce(false)
     list.reload()
     changed()
   }
@@ -126,11 +132,18 @@ function Releases(subject: Subject) {
     const release = { ...name, release: promote?.release }
     // The condition of a promotion is about the main content. This dry run fails if the release was replaced.
     await call('DELETE config/release', { ...release, ifNumber: promote?.number, dryRun: true })
-    return call('POST config/release/promote', { ...release, ...options })
+    return call('POST config/release/promote', { ...release, ...options, force: force || options.dryRun })
   }
+  const harmful = list.data?.items?.filter((r) => r.harm) ?? []
+  const harm = harmful.find((r) => r.release === promote?.release)
   return (
     <Card flush>
       {linked > 0 && list.data && !stop && <Notice tone="warn" title={words.superseded} />}
+      {harmful.map((r) => (
+        <Notice key={r.release} tone="warn" title={t.harmed(r.release ?? '')}>
+          <Said text={r.harm} message={r.harmMessage} />
+        </Notice>
+      ))}
       <Await query={list}>
         {(page) => (
           <Table
@@ -181,7 +194,7 @@ function Releases(subject: Subject) {
                 kind: 'actions',
                 cell: (r) => (
                   <div class="row">
-                    {writable && r.rule?.addresses && (
+                    {writable && r.rule?.addresses && !r.rollout && (
                       <a class="button small" data-writes href={hrefWith({ release: r.release, rule: 'percent' })}>
                         {t.widen}
                       </a>
@@ -216,6 +229,22 @@ function Releases(subject: Subject) {
           title={(id, ns) => t.promoteTitle(id, ns, promote.release ?? '')}
           action={t.promote}
           write={promoteShown}
+          blocked={!!harm && !force}
+          warning={
+            harm && (
+              <Notice
+                tone="bad"
+                title={t.harmed(harm.release ?? '')}
+                actions={
+                  <Checkbox value={force} onChange={setForce}>
+                    {t.anyway}
+                  </Checkbox>
+                }
+              >
+                <Said text={harm.harm} message={harm.harmMessage} />
+              </Notice>
+            )
+          }
           onClose={close}
         >
           {t.promotes}

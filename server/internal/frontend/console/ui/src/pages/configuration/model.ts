@@ -1,7 +1,7 @@
 import { actorText } from '../../kit/text'
 import { call, failureOf } from '../../lib/api'
 import { messages } from '../../lib/i18n'
-import type { Config, Update } from '../../lib/types.gen'
+import type { Config, ConfigChanged, Update } from '../../lib/types.gen'
 
 export type Name = Pick<Config, 'namespace' | 'group' | 'dataId'>
 
@@ -18,7 +18,7 @@ export interface Subject {
   live: Version
   writable: boolean
   /** Reports a change. With a new main content, the page shows the listeners receiving it. */
-  changed: (published?: Pick<Version, 'number' | 'md5'>) => void
+  changed: (published?: Pick<ConfigChanged, 'number' | 'md5' | 'rollout'> & { changed?: boolean }) => void
 }
 
 /** The options of a write that a dialog decides. */

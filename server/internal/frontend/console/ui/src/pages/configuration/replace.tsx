@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { Await, Notice } from '../../kit/notice'
 import { useQuery } from '../../lib/query'
@@ -21,12 +22,15 @@ interface Props {
   action: string
   /** What the action does. */
   children: string
+  /** Speaks against the action, and holds it back while blocked is set. */
+  warning?: ComponentChildren
+  blocked?: boolean
   write: (options: Options) => Promise<ConfigChanged>
   onClose: () => void
 }
 
 /** Makes a stored version the main content, after showing the diff. A change since the dialog opened is a conflict. */
-export function Replace({ of, number, expected, children, write, ...dialog }: Props) {
+export function Replace({ of, number, expected, children, write, warning, blocked, ...dialog }: Props) {
   const { name, live, changed } = of
   const done = () => {
     changed(live)
@@ -55,13 +59,14 @@ export function Replace({ of, number, expected, children, write, ...dialog }: Pr
       name={name}
       spares={live.releases?.filter((r) => r.number !== number)}
       {...dialog}
-      disabled={!version.data || outdated}
+      disabled={!version.data || outdated || blocked}
       approval={approval}
       unseen={unseen}
       onSubmit={() => submit().catch(onFailure)}
     >
       {outdated && <Notice tone="warn" title={words.superseded} />}
       {notice}
+      {warning}
       <p>{children}</p>
       <Await query={version}>
         {(v) => <Changes before={before} after={v.release ? { ...before, content: v.content } : v} />}

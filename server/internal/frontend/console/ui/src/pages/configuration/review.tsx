@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
 import { Checkbox, Chips } from '../../kit/form'
 import { Said } from '../../kit/message'
+import { useNamespace } from '../../kit/namespace'
 import { Notice } from '../../kit/notice'
 import { call } from '../../lib/api'
 import { messages } from '../../lib/i18n'
@@ -13,6 +14,7 @@ import { LazyConflict, useDiscard } from './discard'
 import type { Intent } from './draft'
 import { differing, type Name, type Version, words } from './model'
 import { NoteField } from './note'
+import { rolloutText } from './rollout'
 import { RuleFields, replaces, ruleOf, type Typed, typedOf, useMatch } from './rule'
 import { LastStep, reachOf } from './step'
 import { syntaxText } from './syntax'
@@ -42,7 +44,12 @@ const t = messages({
 })
 
 /** With a rule it is a gray release, and ifNumber is that of the release which it replaces. Then the release ends stops. */
-export type Publication = { force: boolean; discard?: number; gray?: { rule: ConfigRule; ifNumber: number; ends?: string } }
+export type Publication = {
+  force: boolean
+  discard?: number
+  rollout?: boolean
+  gray?: { rule: ConfigRule; ifNumber: number; ends?: string }
+}
 
 interface Props {
   name: Name
@@ -87,6 +94,13 @@ export function Review({ name, edited, before, after, releases, problem, intent,
   const overtaken = useDiscard(edited && before.number ? edited : '', () =>
     call('POST config/release/promote', { ...name, release: edited, dryRun: true }),
   ).conflict
+  // An approver chooses the rollout of a proposal.
+  const mayRollOut = !approval.needed && before.content !== after.content && !releases.some((r) => r.rule?.addresses)
+  const { production } = useNamespace(name.namespace)
+  const listeners = useQuery('GET config/listeners', production && mayRollOut && !!before.number && { ...name, size: 1 })
+  const undecided =
+    intent.steps === undefined && production && mayRollOut && !!before.number && !listeners.data && !listeners.failure
+  const rollout = !gray && mayRollOut && (intent.steps ?? (listeners.data?.total ?? 0) > 1)
   return (
     <LastStep
       wide
@@ -94,12 +108,12 @@ export function Review({ name, edited, before, after, releases, problem, intent,
       title={edited ? t.changeTitle : gray ? t.startTitle : t.title}
       reach={gray ? (match.data ? reachOf(match.data.selected, match.data.missing) : '') : undefined}
       spares={releases}
-      action={edited ? t.change : gray ? t.start : words.publish}
-      disabled={(!!problem && !force) || (gray && !counted)}
+      action={edited ? t.change : gray ? t.start : rollout ? rolloutText.begin : words.publish}
+      disabled={(!!problem && !force) || (gray ? !counted : undecided)}
       approval={approval}
       unseen={unseen}
       onClose={dialog.onClose}
-      onSubmit={() => dialog.onPublish({ ...checked, force }, approval.needed)}
+      onSubmit={() => dialog.onPublish({ ...checked, force, rollout }, approval.needed)}
     >
       {overtaken && <LazyConflict of={overtaken} overtaken />}
       <Changes before={shown} after={gray ? { ...shown, content: after.content } : after} />
@@ -120,14 +134,16 @@ export function Review({ name, edited, before, after, releases, problem, intent,
       {!after.dataKey && !edited && (
         <Chips
           label={t.audience}
-          value={gray ? 'gray' : 'all'}
-          onChange={(audience) => onIntent({ gray: audience === 'gray' })}
+          value={gray ? 'gray' : rollout ? 'steps' : 'all'}
+          onChange={(audience) => onIntent({ gray: audience === 'gray', steps: audience === 'steps' })}
           options={[
             ['all', t.everybody],
+            ...(mayRollOut ? [['steps', rolloutText.inSteps] as [string, string]] : []),
             ['gray', words.gray],
           ]}
         />
       )}
+      {rollout && <p class="muted">{rolloutText.explains}</p>}
       {gray && (
         <RuleFields name={name} value={typed} onChange={(rule) => onIntent({ rule, over })} match={match} live={before.rule} />
       )}

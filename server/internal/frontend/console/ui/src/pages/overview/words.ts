@@ -30,6 +30,8 @@ export const titles = messages({
   switch: ['A switch stops work', '开关停用了部分功能'],
   limit: ['A limit is near', '接近上限'],
   'history-quota': ['Previous versions exceed the quota', '历史版本超出配额'],
+  'release-harmful': ['A gray release has harmed a recipient', '灰度影响了接收方'],
+  'rollout-withdrawn': ['A rollout was withdrawn', '分批发布已撤回'],
   'proposal-incomplete': ['An approval was interrupted', '已批准的变更未全部写入'],
   'approvers-missing': ['Nobody can approve changes', '没有人能审批变更'],
   protected: ['Protection is active', '已触发保护阈值'],

@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { Button } from '../../kit/button'
 import { FormDialog } from '../../kit/dialog'
 import { Text } from '../../kit/display'
-import { Field, Input } from '../../kit/form'
+import { Checkbox, Field, Input } from '../../kit/form'
 import { guardOf } from '../../kit/namespace'
 import { FailureNotice } from '../../kit/notice'
 import { askForLogin, call } from '../../lib/api'
@@ -12,6 +12,7 @@ import { useAction } from '../../lib/query'
 import { session } from '../../lib/session'
 import type { Proposal, ProposedChange } from '../../lib/types.gen'
 import { loginText } from '../../shell/text'
+import { Rollout, rolloutText } from '../configuration/rollout'
 import { planWords } from '../configurations/plan'
 import { roleName } from '../settings/accounts'
 import { decisions } from './count'
@@ -51,6 +52,8 @@ interface Props {
 export function Decide({ of: p, changes, onApproved }: Props) {
   const [open, setOpen] = useState<'approve' | 'reject'>()
   const [reason, setReason] = useState('')
+  const [steps, setSteps] = useState(false)
+  const [rollout, setRollout] = useState<string>()
   const left = changes?.filter((c) => !c.number) ?? []
   const listeners = left.reduce((sum, c) => sum + (c.listeners ?? 0), 0)
   const damage = { of: left.map(() => p.namespace), reach: listeners ? planWords.reach(listeners) : undefined }
@@ -61,8 +64,10 @@ export function Decide({ of: p, changes, onApproved }: Props) {
 
   const decided = () => decisions.set(decisions.get() + 1)
   const approve = async () => {
-    await call('POST proposal/approve', { id: p.id }, { emergency: reason || undefined }).finally(decided)
-    onApproved()
+    const approval = { emergency: reason || undefined, rollout: steps }
+    const result = await call('POST proposal/approve', { id: p.id }, approval).finally(decided)
+    if (result.rollout) setRollout(result.rollout)
+    else onApproved()
   }
   const atOnce = useAction(approve)
   const close = () => {
@@ -75,7 +80,9 @@ export function Decide({ of: p, changes, onApproved }: Props) {
     </Field>
   )
   const role = roleName(p.approvers)
-  const hint = emergency ? t.waits(role) : p.mayApprove ? t.publishes(p.size - p.written) : t.needs(role)
+  const effect = steps ? rolloutText.explains : t.publishes(p.size - p.written)
+  const mayRollOut = listeners > 0 && left.every((c) => !c.release && !['removed', 'promoted'].includes(c.action))
+  const hint = emergency ? t.waits(role) : p.mayApprove ? effect : t.needs(role)
   const undecided = p.state !== 'rejected' && p.written < p.size
   // A decision removes the button that had the focus.
   useEffect(() => {
@@ -83,12 +90,18 @@ export function Decide({ of: p, changes, onApproved }: Props) {
   }, [undecided, open])
   return (
     <>
+      {rollout && <Rollout id={rollout} writable onClose={() => setRollout(undefined)} />}
       {(undecided || atOnce.failure) && (
         <div class="decision stack">
           <FailureNotice of={atOnce.failure} />
           <div class="row end">
             <span class="muted">{undecided && !p.outdated && <Text whole>{hint}</Text>}</span>
             {!session.get()?.user && <Button onClick={askForLogin}>{loginText.logIn}</Button>}
+            {p.mayApprove && mayRollOut && (
+              <Checkbox value={steps} onChange={setSteps}>
+                {rolloutText.inSteps}
+              </Checkbox>
+            )}
             {p.mayReject && (
               <Button writes onClick={() => setOpen('reject')}>
                 {`${rejectText}…`}
@@ -119,7 +132,7 @@ export function Decide({ of: p, changes, onApproved }: Props) {
           onClose={close}
         >
           <p>
-            {t.publishes(left.length)} {emergency && t.own}
+            {effect} {emergency && t.own}
           </p>
           {emergency && reasonField}
         </FormDialog>

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-UBOROT5O.js";import"./chunk-D5GHEROI.js";import"./chunk-PZOFUMDF.js";import"./chunk-MP2SSDJY.js";import"./chunk-2YJXV5BL.js";import"./chunk-RN7MMFJM.js";import"./chunk-TE3B3Y37.js";import"./chunk-5YEKHNAI.js";import"./chunk-YW3KUEJJ.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-YMVJDGEM.js";import"./chunk-F5ZSKD6C.js";import"./chunk-WTKJ2WJ3.js";import"./chunk-XILGOOVK.js";import"./chunk-ZYS772NZ.js";import"./chunk-RN7MMFJM.js";import"./chunk-TE3B3Y37.js";import"./chunk-5YEKHNAI.js";import"./chunk-R4NMG4GG.js";import"./chunk-YW3KUEJJ.js";import"./app.js";export{o as Replace};
