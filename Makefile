@@ -96,7 +96,7 @@ test-browser: build $(UI)/node_modules ## one short pass through the console in 
 SUITES := test-race test-cluster test-chaos test-simulations test-console test-manual test-fleet test-clients \
   test-deploy test-compose test-dist
 
-.PHONY: release-check $(SUITES)
+.PHONY: release-check test-kubernetes $(SUITES)
 release-check: ## each suite below once (ONLY='test-fleet test-manual' selects)
 	@results=(); for suite in $(or $(ONLY),$(SUITES)); do \
 	  SECONDS=0; $(MAKE) $$suite && result=passed || result=FAILED; results+=("$$suite $$result in $$SECONDS s"); \
@@ -132,6 +132,9 @@ test-deploy: build ## the Helm chart and the alert rules (needs helm and promtoo
 	command -v helm && command -v promtool
 	$(TEST) -count=1 ./deploy
 	$(INTEGRATION) -run '^Test(Helm|Kubernetes)_' ./deploy
+
+test-kubernetes: build ## the chart and the hooks on a real cluster (needs root; RUN=regexp selects steps)
+	RUN='$(RUN)' integration/kubernetes/test.sh
 
 test-compose: build ## the image and the compose file (needs a container engine)
 	scripts/test-compose.sh

@@ -82,7 +82,8 @@ type ProposalReview struct {
 	Changes List[ProposedChange] `json:"changes"`
 	// Repeated is set in the answer to an approval that has found everything written by an earlier one.
 	Repeated bool `json:"repeated,omitempty"`
-	// Rollout is the ID of the [Rollout] that an approval has begun.
+	// Rollout is the ID of the [Rollout] that the approval has begun. If that was withdrawn, the changes are not in
+	// effect.
 	Rollout string `json:"rollout,omitempty"`
 }
 

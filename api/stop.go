@@ -27,6 +27,8 @@ const (
 	ObstacleInFlight     = "stop.in-flight"     // only the short pause for calls under way is left
 	ObstaclePending      = "stop.pending"       // subscribers have not acknowledged
 	ObstacleQuorum       = "stop.quorum"        // the other nodes cannot go on without the node
+	ObstacleFailing      = "back.failing"       // a new process has not passed its check
+	ObstacleWithdrawn    = "back.withdrawn"     // it was taken out of traffic while it was watched
 )
 
 // Allows reports whether all obstacles are accepted. That decides the exit code of a drain.

@@ -40,7 +40,9 @@ func (s *Settings) WithChecks(clusters map[string]*Cluster) *Settings {
 		return s
 	}
 	for _, c := range clusters {
-		if c.Checks(s.Kind != KindPersistent) {
+		// Persistent instances have this check without anybody's choice, and Nacos tools store it with any setting.
+		isDefault := !c.Ephemeral && c.Checker.Type == CheckTCP
+		if c.Checks(s.Kind != KindPersistent) && !isDefault {
 			protected := *s
 			protected.NoThreshold = false
 			return &protected

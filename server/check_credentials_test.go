@@ -55,8 +55,8 @@ func registerWeb(t *testing.T, n *Node, serverURL string) {
 
 func changeWebCheck(t *testing.T, n *Node, change api.CheckChange) (api.CheckSettings, error) {
 	t.Helper()
-	return adminOf(t, n).Call(t.Context(), endpoint.ChangeCheckSettings,
-		api.CheckTarget{ServiceName: api.ServiceNameOf(publicService("web"))}, change)
+	target := api.CheckTarget{ServiceName: api.ServiceNameOf(publicService("web")), Force: true}
+	return adminOf(t, n).Call(t.Context(), endpoint.ChangeCheckSettings, target, change)
 }
 
 func setWebCheck(t *testing.T, n *Node, change api.CheckChange) api.CheckSettings {

@@ -55,6 +55,14 @@ func provideWeb(t *testing.T, mode client.Mode, nodes ...*Node) *client.Client {
 	return c
 }
 
+// unprotect lets the lists of a service with a check show that its last instance fails.
+func unprotect(t *testing.T, n *Node, query string) {
+	t.Helper()
+	status, _, body := auditCall(t, n, "PATCH /rollcall/v1/service?"+query, `{"noProtection":true}`,
+		"Content-Type", "application/json", "Authorization", "Bearer "+OperatorToken(n.cfg.DataDir, n.HTTPAddr()))
+	require.Equal(t, http.StatusOK, status, body)
+}
+
 // webIs reports whether all nodes list the instance with a health.
 func webIs(healthy bool, nodes ...*Node) bool {
 	for _, n := range nodes {
@@ -82,6 +90,7 @@ func TestEphemeralCheck_FailureBelongsToOneProcess(t *testing.T) {
 				require.Zero(t, web.probes.Load(), "Nacos tools send a checker with any setting of a cluster")
 
 				setWebCheck(t, nodes[0], api.CheckChange{Path: new("/health")})
+				unprotect(t, nodes[0], "service=web")
 				wait(t, func() bool { return web.probes.Load() > 1 })
 				web.failing.Store(true)
 				time.Sleep(10 * time.Second)
@@ -103,9 +112,13 @@ func TestEphemeralCheck_FailureBelongsToOneProcess(t *testing.T) {
 				time.Sleep(10 * time.Second)
 				require.True(t, webIs(false, nodes[0]), "the client has only moved")
 				require.NoError(t, provider.Close())
+				web.failing.Store(false)
 				provideWeb(t, mode, nodes[0])
+				time.Sleep(time.Second)
+				require.NotEmpty(t, nodes[0].router.Records(publicService("web"), "verdicts"))
 				require.True(t, webIs(true, nodes[0]), "without a quorum, the result of its predecessor is still stored")
 
+				web.failing.Store(true)
 				nodes[1], nodes[2] = runNode(t, nodes[1].cfg), runNode(t, nodes[2].cfg)
 				wait(t, func() bool { return webIs(false, nodes...) })
 				setWebCheck(t, nodes[0], api.CheckChange{Type: new(naming.CheckNone)})
@@ -124,6 +137,7 @@ func TestEphemeralCheck_PassDoesNotReplaceHeartbeats_OrEndADrain(t *testing.T) {
 		require.Equal(t, http.StatusOK, status, body)
 		wait(t, func() bool { return webIs(true, n) })
 		setWebCheck(t, n, api.CheckChange{Type: new(naming.CheckHTTP)})
+		unprotect(t, n, "service=web")
 		time.Sleep(20 * time.Second)
 		require.Positive(t, web.probes.Load())
 		require.True(t, webIs(false, n))

@@ -60,6 +60,7 @@ type Config struct {
 
 	Join            string `koanf:"join" kind:"list" doc:"gossip addresses of other nodes, host:port, separated by commas; names are resolved again for each attempt"`
 	BootstrapExpect int    `koanf:"bootstrap-expect" doc:"number of new nodes that form a new cluster together; 0: join the cluster of the nodes in join, or without join run a standalone node"`
+	ReplicasFile    string `koanf:"replicas-file" kind:"path" doc:"for a pod of a StatefulSet: file with the number of pods. Stopped nodes beyond it are removed, and a shutdown waits while it would cost the quorum; empty: neither"` //nolint:lll // a tag has one line
 	Cluster         string `koanf:"cluster" kind:"text" doc:"name of the cluster, equal on all nodes"`
 	GossipPort      int    `koanf:"gossip-port" doc:"port for gossip over TCP and UDP; 0: port - 1001"`
 	SecretFile      string `koanf:"secret-file" kind:"path" doc:"file with the secret of the cluster, equal on all nodes; made by rollcall secret new. Of several lines the first is used and all are accepted; the file is read again when it changes"`

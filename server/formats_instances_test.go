@@ -139,6 +139,9 @@ func (i fixtureInstances) checkEphemeral(t *testing.T, n *Node) {
 		var got struct{ Items []any }
 		readInstances(t, n, service, &got)
 		want = slices.DeleteFunc(slices.Clone(want), hasOutlivedItsDrain)
+		if service == "mail" { // its only instance fails its check, and a check never empties a list
+			want[0].(map[string]any)["inTraffic"] = true
+		}
 		require.Equal(t, want, withFieldsOf(want, slices.DeleteFunc(got.Items, hasOutlivedItsDrain)), service)
 	}
 }

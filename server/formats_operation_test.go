@@ -58,6 +58,9 @@ func (o fixtureOperation) checkMutes(t *testing.T, n *Node, restored bool) {
 		if restored && code == "webhook-failing" { // a backup has no state of deliveries
 			continue
 		}
+		if key == "unhealthy cache" { // the step of the changelog; otherwise its check makes the problem "protected"
+			unprotect(t, n, "namespace=shop&group=G1&service=cache")
+		}
 		admin := operatorOf(t, n)
 		muted := func(p api.Problem) bool {
 			return string(p.Code) == code && p.MutedUntil.Equal(end) && (subject == "" || subject == p.Service || subject == p.Subject)

@@ -125,7 +125,8 @@ func (n *Node) newRollouts(u *useCases, f *nacosFrontEnds, d *diagnosis) *rollou
 		return term != 0
 	}
 	runner := rollout.New(rollout.Sources{
-		Records: n.router, Configs: n.configs, Transit: f.transit, Matcher: d.recipients, Instances: d.instances, Leads: leads,
+		Records: n.router, Configs: n.configs, Transit: f.transit,
+		Matcher: d.recipients, Instances: d.instances, Leads: leads,
 	}, u.fanout, n.log)
 	u.persistent.Listen(runner.Changed)
 	return runner

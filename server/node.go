@@ -186,6 +186,9 @@ func (n *Node) addUpkeep(u *useCases, op operator) {
 	n.log.Table.Watch(n.configs.ReportLost)
 	n.run("conditions", n.log.Table.Run)
 	n.run("gRPC ports", func(ctx context.Context) { peers.WatchGRPCPorts(ctx, n.log, op.Nodes) })
+	if n.cfg.ReplicasFile != "" {
+		n.run("scale-down", func(ctx context.Context) { n.removeSurplus(ctx, op) })
+	}
 	n.run("backups", op.Schedule(n.cfg.backups(), u.fanout, n.metrics, n.log).Run)
 }
 

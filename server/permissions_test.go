@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
 
+	"rollcall/internal/wire"
 	"rollcall/naming"
 )
 
@@ -66,6 +68,23 @@ func TestOpenAPI_RestrictedUser_LearnsNothingOfUnreadableData(t *testing.T) {
 	}
 }
 
+func TestRollout_IsShownToThoseWhoReadItsConfigurations(t *testing.T) {
+	t.Parallel()
+	w := startWorld(t, restricted{"r shop:OPEN:*", "w shop:*:*"}, false, listenForProbes(t))
+	for group, status := range map[string]string{"OPEN": "200", "SECRET": "403"} {
+		listen := rpcBodies(keyOf("shop/"+group+"/orders"), 80)[0]
+		require.Contains(t, w.conn.invoke(t, w.admin, wire.TypeConfigListen, listen), `"resultCode":200`)
+		begun := w.send(t, w.admin, attempt{
+			method: "PATCH", target: "/rollcall/v1/config?namespace=shop&dataId=orders&group=" + group,
+			contentType: "application/json", body: `{"content":"new","rollout":true}`,
+		})
+		id := gjson.Get(begun[len("200 "):], "rollout").String()
+		require.NotEmpty(t, id, begun)
+		answer := w.send(t, w.token, attempt{method: "GET", target: "/rollcall/v1/config/rollout?id=" + id})
+		require.Equal(t, status, answer[:len(status)], answer)
+	}
+}
+
 func TestChangeService_UserWhoOnlyWrites_IsToldThatTheAnswerIsRedacted(t *testing.T) {
 	t.Parallel()
 	w := startWorld(t, restricted{"w shop:*:*"}, false, listenForProbes(t))
@@ -105,6 +124,7 @@ func requireServed(t *testing.T, statuses map[string]map[string]bool) {
 		`^PUT .*/health(/instance)?$|^P.*/checks/\w+$`, // they are ephemeral
 		`/mute$`,            // no service has a warning; see TestMute_WriterOfAService_SeesAndMutesOnlyItsProblems
 		`/session/start$`,   // the nodes have no provider
+		`/config/rollout$`,  // no ID can be guessed; see TestRollout_IsShownToThoseWhoReadItsConfigurations
 		`/configs/undo$`,    // no ID can be guessed; package adminapi tests its permissions
 		`^GET .*/baseline$`, // no user reads a whole namespace
 		`/v3/.*/(history|beta)$|/(session|login|password)$|/\{file}$`, // the test has no such row, release, password or file
@@ -161,7 +181,8 @@ func (p *worldPair) compare(t *testing.T, endpoint string, request any, a, b str
 	}
 	a, b = p.volatile.ReplaceAllString(a, "_"), p.volatile.ReplaceAllString(b, "_")
 	if strings.Contains(a+b, `"stop.hidden-services"`) {
-		a, b = withoutHiddenObstacle(a), withoutHiddenObstacle(b)
+		a = withoutHiddenObstacle(a)
+		b = withoutHiddenObstacle(b)
 	}
 	if a != b && !p.mayDiffer.MatchString(endpoint) {
 		p.reported[endpoint] = true

@@ -58,6 +58,11 @@ func (c Config) Preflight() error {
 	if _, err := provider.ReadFile(c.ProvidersFile); err != nil {
 		errs = append(errs, err)
 	}
+	if c.ReplicasFile != "" {
+		if _, err := readReplicas(c.ReplicasFile); err != nil {
+			errs = append(errs, err)
+		}
+	}
 	if err := webhook.Validate(c.WebhooksFile); err != nil {
 		errs = append(errs, err)
 	}

@@ -175,7 +175,7 @@ func (m *markedNode) plant(t *testing.T, port int) {
 	m.must(t, "POST /nacos/v1/ns/instance"+nacosService+fmt.Sprint(port)+metadata, "")
 	m.must(t, "PATCH /rollcall/v1/service"+service, fmt.Sprintf(`{"metadata":{"url":%q}}`, urlInMetadata))
 	for _, header := range []string{"replaced header", "header"} {
-		m.must(t, "PATCH /rollcall/v1/checks/settings"+service,
+		m.must(t, "PATCH /rollcall/v1/checks/settings"+service+"&force=true",
 			fmt.Sprintf(`{"type":"HTTP","timeoutMs":100,"path":"/up?key=%s","headers":"Authorization:Bearer %s"}`, s["query"], s[header]))
 	}
 	mysql := fmt.Sprintf(`{"type":"MYSQL","user":"probe","pwd":%q}`, s["MySQL password"])

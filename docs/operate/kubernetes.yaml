@@ -37,6 +37,13 @@ spec:
   selector:
     matchLabels: {app: rollcall}
 ---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: rollcall
+data:
+  bootstrap-expect: "3" # keep it equal to replicas
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -53,7 +60,7 @@ spec:
       labels: {app: rollcall}
     spec:
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: 3630
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -81,8 +88,9 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - {name: ROLLCALL_BIND, value: "0.0.0.0"}
             - {name: ROLLCALL_DATA_DIR, value: /data}
-            # Keep it equal to replicas.
-            - {name: ROLLCALL_BOOTSTRAP_EXPECT, value: "3"}
+            - name: ROLLCALL_BOOTSTRAP_EXPECT
+              valueFrom: {configMapKeyRef: {name: rollcall, key: bootstrap-expect}}
+            - {name: ROLLCALL_REPLICAS_FILE, value: /replicas/bootstrap-expect}
             - {name: ROLLCALL_JOIN, value: "rollcall-peers:7847"}
             - {name: ROLLCALL_SECRET_FILE, value: /secret/secret}
             - {name: ROLLCALL_SHUTDOWN_TIMEOUT, value: 25s}
@@ -100,10 +108,12 @@ spec:
             httpGet: {path: /livez, port: http}
             periodSeconds: 1
             failureThreshold: 60
+            terminationGracePeriodSeconds: 30
           livenessProbe:
             httpGet: {path: /livez, port: http}
             periodSeconds: 10
             failureThreshold: 6
+            terminationGracePeriodSeconds: 30
           readinessProbe:
             httpGet: {path: /readyz, port: http}
             periodSeconds: 2
@@ -115,9 +125,12 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: secret, mountPath: /secret, readOnly: true}
+            - {name: replicas, mountPath: /replicas, readOnly: true}
       volumes:
         - name: secret
           secret: {secretName: rollcall, defaultMode: 0440}
+        - name: replicas
+          configMap: {name: rollcall}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -19,7 +19,8 @@ import (
 func BenchmarkRollout(b *testing.B) {
 	for _, listeners := range []int{500, 5000} {
 		b.Run(fmt.Sprint(listeners), func(b *testing.B) {
-			c, file := StartCluster(b, 3), filepath.Join(b.TempDir(), shopFile)
+			c := StartCluster(b, 3)
+			file := filepath.Join(b.TempDir(), shopFile)
 			publish := func(content string, flags ...string) {
 				require.NoError(b, os.WriteFile(file, []byte(content), 0o600))
 				c.Nodes[0].RequireTool(b, append([]string{"appconfig", "set", shopFile, file}, flags...)...)
@@ -28,7 +29,8 @@ func BenchmarkRollout(b *testing.B) {
 			for n := range listeners {
 				followConfig(b, c.Nodes[n%len(c.Nodes)], fmt.Sprintf("127.1.%d.%d", n/250, 1+n%250))
 			}
-			before, began := UsageOf(b, c.Nodes), time.Now()
+			before := UsageOf(b, c.Nodes)
+			began := time.Now()
 			publish("good", "--rollout", "--min-healthy=5s")
 			var cpu time.Duration
 			for n, after := range UsageOf(b, c.Nodes) {

@@ -122,7 +122,7 @@ func (a *application) run(ctx context.Context, servers []string) error {
 	if err != nil {
 		return err
 	}
-	defer sdk.Close()
+	defer func() { _ = sdk.Close() }()
 	for _, file := range a.files {
 		if _, err := sdk.WatchConfig(ctx, client.ConfigKey{DataID: file}, func(c client.AppConfig) {
 			a.configure(file, c.Content)
@@ -135,9 +135,10 @@ func (a *application) run(ctx context.Context, servers []string) error {
 		return err
 	}
 	server := &http.Server{Handler: a, ReadHeaderTimeout: time.Minute}
-	defer server.Close()
+	defer func() { _ = server.Close() }()
 	go func() { _ = server.Serve(listener) }()
-	if err := sdk.Register(ctx, naming.ServiceKey{Name: a.service}, naming.NewInstance(a.ip, applicationPort)); err != nil {
+	self := naming.NewInstance(a.ip, applicationPort)
+	if err := sdk.Register(ctx, naming.ServiceKey{Name: a.service}, self); err != nil {
 		return err
 	}
 	<-ctx.Done()
@@ -228,8 +229,8 @@ func (s *rolloutScene) file(content string) string {
 // begin starts the rollout of some files without following it. The ID is empty if it was refused.
 func (s *rolloutScene) begin(n *Node, files ...string) (id, output string) {
 	s.t.Helper()
-	out, stderr, _ := n.Tool(s.t, "appconfig", "apply", s.directory(files...), "--rollout", "--wait=0", "--force-conflicts",
-		"-o", "json")
+	out, stderr, _ := n.Tool(s.t, "appconfig", "apply", s.directory(files...), "--rollout", "--wait=0",
+		"--force-conflicts", "-o", "json")
 	var result api.Imported
 	_ = json.Unmarshal([]byte(out), &result) // a refusal may have none
 	return result.Rollout, out + stderr
@@ -275,7 +276,8 @@ func (s *rolloutScene) awaitCanary(id string) *application {
 func (s *rolloutScene) requireNoRelease() {
 	s.t.Helper()
 	Eventually(s.t, time.Minute, func() error {
-		if out, code := s.run(s.AwaitLeader(s.t), "gray", "list", "-o", "name"); code != 0 || strings.Contains(out, ".txt\n") {
+		out, code := s.run(s.AwaitLeader(s.t), "gray", "list", "-o", "name")
+		if code != 0 || strings.Contains(out, ".txt\n") {
 			return fmt.Errorf("gray list prints %q", out)
 		}
 		return nil

@@ -58,6 +58,7 @@ func TestRollout_FilesOfAnApplySucceedOrStopTogether(t *testing.T) {
 
 		Pause(t, time.Minute)
 		good := s.directory("orders.txt", "o2", "common.txt", "c2", "pay.txt", "p2")
+		require.Contains(t, s.require(1, "apply", good), "was withdrawn before", "any of the files may have been the cause")
 		require.Contains(t, s.require(0, "apply", good, "--rollout", "--min-healthy=5s"), "appconfig undo")
 		s.awaitValue(pay, "pay.txt", "p2")
 		s.awaitValue(s.apps, "common.txt", "c2")
@@ -112,6 +113,7 @@ func TestRollout_PeopleEndIt(t *testing.T) {
 				s.deploy("shop", 2, "a.txt", "b.txt")
 				id := s.mustBegin("a.txt", "a2", "b.txt", "b2")
 				s.awaitCanary(id)
+				require.Contains(t, s.require(1, "gray", "set", "a.txt", s.file("a2"), "--percent=100"), "is being rolled out")
 				s.require(0, c.command...)
 				require.Equal(t, c.state, s.awaitEnd(id).State)
 				s.awaitValue(s.apps, "b.txt", c.value)
@@ -245,7 +247,9 @@ func rollOutUnderFaults(t *testing.T, s *rolloutScene, random *rand.Rand) {
 		s.Network.Isolate(t, []*Node{leader, follower}[fault-1], s.Nodes...)
 	}
 	wait()
-	action := [][]string{{"list"}, {"set", "b.txt", s.file("theirs")}, {"gray", "stop", "a.txt"}, {"gray", "promote", "a.txt"}}
+	action := [][]string{
+		{"list"}, {"set", "b.txt", s.file("theirs")}, {"gray", "stop", "a.txt"}, {"gray", "promote", "a.txt"},
+	}
 	chosen := random.IntN(len(action))
 	_, code := s.run(follower, action[chosen]...)
 	wait()
@@ -255,8 +259,11 @@ func rollOutUnderFaults(t *testing.T, s *rolloutScene, random *rand.Rand) {
 	t.Logf("%s, then %v with exit code %d: %s: %s", value, action[chosen], code, r.State, r.Text)
 	s.requireNoRelease()
 	Pause(t, 10*time.Second)
-	a, b := s.require(0, "get", "a.txt"), s.require(0, "get", "b.txt")
-	published, stopped, promoted := chosen == 1, chosen == 2 && code == 0, chosen == 3
+	a := s.require(0, "get", "a.txt")
+	b := s.require(0, "get", "b.txt")
+	published := chosen == 1
+	stopped := chosen == 2 && code == 0
+	promoted := chosen == 3
 	switch {
 	case published && code == 0:
 		require.Equal(t, "theirs", b, "the rollout discards no change")

@@ -23,12 +23,14 @@ func BenchmarkChecks_Start(b *testing.B) {
 			if ranInOwnNetwork(b) {
 				return
 			}
-			c, port := StartCluster(b, 3), serveChecks(b, "HTTP")
+			c := StartCluster(b, 3)
+			port := serveChecks(b, "HTTP")
 			for s := range services {
 				c.Nodes[0].RequireTool(b, "service", "set", fmt.Sprint("s", s), "--create")
 				c.Nodes[0].RequireTool(b, "checks", "set", fmt.Sprint("s", s), "--type", check)
 			}
-			before, began := totalCPU(b, c), time.Now()
+			before := totalCPU(b, c)
+			began := time.Now()
 			var starts errgroup.Group
 			starts.SetLimit(concurrent)
 			for n := range services * size {

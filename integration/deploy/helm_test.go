@@ -459,13 +459,6 @@ func TestHelm_RolloutAndRemovalOfNodesNeverOverlap(t *testing.T) {
 	stuck := `{"status":{"currentRevision":"a","updateRevision":"b"},` + five[1:]
 	require.ErrorContains(t, upgrade("replicas=3", map[string]string{"statefulsets/rollcall": stuck}), "in an upgrade of its own")
 
-	shrunk := map[string]string{
-		"statefulsets/rollcall":                  renderChart(t)["StatefulSet/rollcall"].Raw,
-		"persistentvolumeclaims/data-rollcall-3": `{"apiVersion":"v1","kind":"PersistentVolumeClaim"}`,
-	}
-	require.ErrorContains(t, upgrade("image.tag=v2", shrunk), "node remove rollcall-3")
-	require.NoError(t, upgrade("dashboard.enabled=true", shrunk))
-
 	require.NoError(t, upgrade("replicas=3", map[string]string{
 		"secrets/rollcall":      renderChart(t)["Secret/rollcall"].Raw,
 		"statefulsets/rollcall": renderChart(t, "--set", "secret.existing=mistyped")["StatefulSet/rollcall"].Raw,

@@ -147,7 +147,7 @@ func TestKubernetes_PreStopHookDrains(t *testing.T) {
 	s := NewService(t)
 	Connect(t, n.GRPCAddr()).Register(t, s, Instance("127.0.0.7", 8080)).OK(t)
 	RequireHosts(t, n, s, "127.0.0.7:8080")
-	hook := parseManifest(t, FileText(t, "../deploy/prestop.yaml"))["Deployment/checkout"].Get(containerPath +
+	hook := parseManifest(t, FileText(t, "deploy/testdata/prestop.yaml"))["Deployment/checkout"].Get(containerPath +
 		"lifecycle.preStop.exec.command").Array()
 	cmd := exec.CommandContext(t.Context(), hook[0].String(), hook[1].String(), hook[2].String())
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "POD_IP=127.0.0.7", "ROLLCALL_SERVER=" + n.Addr(), "ROLLCALL_TOKEN=" + n.AddApplication(t, "checkout", "writer")}

@@ -23,7 +23,8 @@ func TestRuntimes_DubboCallsOnlyTheInstancesInTraffic(t *testing.T) {
 				client: "dubbo", providerVersion: "3.3.6", callerVersion: "3.3.6",
 				service: "billing", registeredAs: service, target: "shop.Billing", env: []string{"REGISTER_MODE=" + mode},
 			})
-			n, svc := c.Nodes[0], Service{Name: service}
+			n := c.Nodes[0]
+			svc := Service{Name: service}
 			weightless := List(t, n, svc.Params()).Hosts[0]
 			registerUnhealthyTwin(t, n, svc, weightless)
 			address := net.JoinHostPort(weightless.IP, strconv.Itoa(weightless.Port))

@@ -28,7 +28,7 @@ func (f *front) serve(ctx context.Context, listener net.Listener) {
 }
 
 func (f *front) handle(ctx context.Context, conn net.Conn) {
-	defer conn.Close()
+	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	const check = "GET /health"
 	request := bufio.NewReader(conn)
@@ -44,7 +44,7 @@ func (f *front) handle(ctx context.Context, conn net.Conn) {
 	if err != nil {
 		return
 	}
-	defer backend.Close()
+	defer func() { _ = backend.Close() }()
 	switch {
 	case f.broken:
 		_, _ = io.WriteString(conn, "HTTP/1.1 500 Broken\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")

@@ -51,7 +51,8 @@ func TestRuntimes_BadReleases(t *testing.T) {
 
 func deployFlawedReleases(t *testing.T, r *releases) {
 	t.Helper()
-	began, all := time.Now(), r.addresses()
+	began := time.Now()
+	all := r.addresses()
 	_, firstPort, err := net.SplitHostPort(all[0])
 	require.NoError(t, err)
 	stopsAtTheFirst := func(f flaw) {

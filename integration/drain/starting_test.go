@@ -275,6 +275,20 @@ func TestStarting_UnreachableProcessStaysOutBesideReachableOnes(t *testing.T) {
 	})
 }
 
+func TestDrain_InstanceThatHasBegunToFailIsNoSpare(t *testing.T) {
+	simulateReleases(t, func(t *testing.T, s releaseScene, running []*release) {
+		Connect(t, s.N2.GRPCAddr()).Subscribe(t, s.Service, "")
+		s.N1.RequireTool(t, "checks", "set", s.Service.Name, "--fall", "10")
+		running[0].status.Store(http.StatusInternalServerError)
+
+		require.Equal(t, exitUnsafe, runClaim(t, s.N1, "instance", "drain", running[1].address).code)
+		require.NoError(t, s.called(s.Nodes, running...)())
+
+		running[0].status.Store(http.StatusOK)
+		s.N1.RequireTool(t, "instance", "drain", running[1].address)
+	})
+}
+
 func TestUndrain_FailsOnEvidenceDuringMinHealthy(t *testing.T) {
 	for want, harm := range map[string]func(releaseScene, *release){
 		"has ended":            func(_ releaseScene, r *release) { r.Close() },
@@ -340,6 +354,10 @@ func TestChecksSet_RefusesSettingsThatEveryInstanceFails(t *testing.T) {
 		set := func(flags ...string) claim {
 			return runClaim(t, s.N3, append([]string{"checks", "set", s.Service.Name}, flags...)...)
 		}
+
+		zoned := Instance(s.ip, 8005, Fields{"clusterName": "a"})
+		Connect(t, s.N1.GRPCAddr()).Register(t, Service{Name: "zoned"}, zoned).OK(t)
+		require.Contains(t, runClaim(t, s.N1, "checks", "set", "zoned", "--type", "tcp").output, "--cluster a")
 
 		refused := set("--expected-code", "204")
 		require.Equal(t, 1, refused.code, refused.text)

@@ -61,8 +61,12 @@ func TestDemo_SuggestionsWorkAsPrinted(t *testing.T) {
 	t.Parallel()
 	d := StartDemo(t, otherCluster(t)...)
 	require.Len(t, d.Suggestions, 6)
-	drain, deploy, rollout := d.Suggestions[0], d.Suggestions[1], d.Suggestions[2]
-	incident, kill, explain := d.Suggestions[3], d.Suggestions[4], d.Suggestions[5]
+	drain := d.Suggestions[0]
+	deploy := d.Suggestions[1]
+	rollout := d.Suggestions[2]
+	incident := d.Suggestions[3]
+	kill := d.Suggestions[4]
+	explain := d.Suggestions[5]
 	next := func(pattern string) []string { return d.Await(t, len(d.Output()), pattern) }
 	prints := func(line, pattern string) {
 		Eventually(t, DemoTimeout, func() error {
@@ -98,14 +102,16 @@ func TestDemo_SuggestionsWorkAsPrinted(t *testing.T) {
 
 	published := len(d.Output())
 	d.RequirePaste(t, incident[0])
-	prints(incident[1], `warning +no-instances +orders: .*\n +changed before: demo-orders.yaml, version 4, .* received by 3 of 3 failed instances`)
+	prints(incident[1], `warning +no-instances +orders: .*\n`+
+		` +changed before: demo-orders.yaml, version 4, .* received by 3 of 3 failed instances`)
 	d.Await(t, published, `orders-1 \S+ has exited \(timeout "soon" is not a duration\)`)
 	d.Await(t, published, `, [1-9]\d* failed`)
 	d.RequirePaste(t, incident[2])
 	prints(incident[1], `(?s)Everything is all right.* 9 instances`)
 	next(`inventory-1` + served)
 
-	require.Regexp(t, `^orders \S+ was removed: its application deregistered it \(.*, by the client at 127.0.[01].1:\d+\)`, d.RequirePaste(t, explain[0]))
+	require.Regexp(t, `^orders \S+ was removed: its application deregistered it \(.*, by the client at 127.0.[01].1:\d+\)`,
+		d.RequirePaste(t, explain[0]))
 	requireNothingLeft(t, d, os.Interrupt)
 }
 

@@ -126,7 +126,8 @@ priorityClassName: ""
 podLabels: {}
 podAnnotations: {}
 
-# The node gets 5 seconds less as its shutdown-timeout, so that clients can move.
+# The node gets 5 seconds less as its shutdown-timeout, so that clients can move. Before that, it waits for up to an
+# hour while its shutdown would cost the quorum.
 terminationGracePeriodSeconds: 30
 
 podSecurityContext:

@@ -80,7 +80,7 @@ func New(env *cli.Env) *cobra.Command {
 		service.Checks(env), instance.Watch(env))
 	section("Services and their callers:",
 		service.Command(env), instance.Command(env), diagnose.Subscribers(env), diagnose.Clients(env), diagnose.Graph(env),
-		render.Command(env))
+		render.Command(env), instance.Hook(env))
 	section("Configurations and namespaces:",
 		appconfig.Command(env), appconfig.Proposal(env), namespace.Command(env))
 	section("Run a cluster:",

@@ -115,6 +115,9 @@ func nothingThere(t *testing.T, c *cobra.Command, path []string, nacos string) [
 	if c.Flags().Lookup("subject") != nil {
 		path = append(path, "--provider", "nosuch", "--subject", "nosuch")
 	}
+	if c.CommandPath() == "rollcall checks set" {
+		path = append(path, "--type", "mysql") // which has a password
+	}
 	if c.Name() == "mute" {
 		path = append(path, "--for", "1h")
 	}
@@ -167,6 +170,9 @@ func TestCommandTree_RefusalsExitWith1AndShowTheReason(t *testing.T) {
 	sh = sh.With("ROLLCALL_SERVER", server.URL)
 	eachCommand(newRoot(t), func(c *cobra.Command, path []string) {
 		names, _ := placeholders(c)
+		if c.HasParent() && c.Parent().Name() == "hook" { // it waits until the nodes work again
+			return
+		}
 		if c.HasSubCommands() || c.Flag("server") == nil || !strings.Contains(c.UsageString(), "ROLLCALL_TOKEN") || slices.Contains(names, "FILE") || slices.Contains([]string{"watch", "bench", "logout"}, path[0]) {
 			return
 		}

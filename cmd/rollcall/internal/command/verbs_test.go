@@ -87,6 +87,9 @@ func TestCommandTree_ReadingVerbGetsOnlyReadingSuggestions(t *testing.T) {
 		if names, _ := placeholders(c); !c.HasSubCommands() || len(names) > 0 || c.Name() == "completion" {
 			return
 		}
+		if c.Name() == "hook" { // none of its commands reads
+			return
+		}
 		for verb := range strings.FieldsSeq("get list ls show view read describe info status cat log gte lst") {
 			if found, _, _ := root.Find(append(slices.Clip(path), verb)); found.CommandPath() != c.CommandPath() {
 				continue

@@ -120,11 +120,6 @@
 {{- if and (or $restarts $rolling) $shrinks }}
 {{- fail (printf "replicas is %d: removing some of %d nodes while another restarts can lose the quorum. Finish any rollout, and change replicas in an upgrade of its own. %s" (int $.Values.replicas) $running $force) }}
 {{- end }}
-{{- /* The volume of a removed pod is deleted last, after its node has lost its vote. */}}
-{{- $removed := printf "%s-%d" $name $running }}
-{{- if and $restarts (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (print "data-" $removed)) }}
-{{- fail (printf "the node %[1]s has no pod but may still vote, so a restart can lose the quorum. Run `rollcall node remove %[1]s`, and delete the claim data-%[1]s. %[2]s" $removed $force) }}
-{{- end }}
 {{- /* A rollout begins at the highest number, and does not look at lower ones. Unready pods at the top are replaced first, which is safe. */}}
 {{- $unready := "" }}
 {{- range $k := until $running }}

@@ -36,7 +36,8 @@ spec:
       # Service links would be variables such as ROLLCALL_PORT, which the node reads as settings.
       enableServiceLinks: false
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
+      # A node does not stop while that would cost the quorum, for up to an hour.
+      terminationGracePeriodSeconds: {{ add .Values.terminationGracePeriodSeconds 3600 }}
       {{- range $key, $value := dict "securityContext" .Values.podSecurityContext "affinity" $affinity "nodeSelector" .Values.nodeSelector "tolerations" .Values.tolerations "priorityClassName" .Values.priorityClassName }}
       {{- with $value }}
       {{- dict $key . | toYaml | nindent 6 }}
@@ -68,6 +69,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: ROLLCALL_BOOTSTRAP_EXPECT
               valueFrom: {configMapKeyRef: {name: {{ $name }}, key: bootstrap-expect}}
+            - {name: ROLLCALL_REPLICAS_FILE, value: /replicas/bootstrap-expect}
             - {name: ROLLCALL_BIND, value: "0.0.0.0"}
             - {name: ROLLCALL_DATA_DIR, value: /data}
             - {name: ROLLCALL_JOIN, value: "{{ include "rollcall.peers" . }}:7847"}
@@ -117,10 +119,12 @@ spec:
             {{ $live }}
             periodSeconds: 1
             failureThreshold: 60
+            terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
           livenessProbe:
             {{ $live }}
             periodSeconds: 10
             failureThreshold: 6
+            terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
           readinessProbe:
             {{ $ready }}
             periodSeconds: 2
@@ -131,6 +135,7 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: secret, mountPath: /secret, readOnly: true}
+            - {name: replicas, mountPath: /replicas, readOnly: true}
             - {name: rollcall-settings, mountPath: /config, readOnly: true}
             {{- if (.Values.backups).enabled }}
             - {name: backups, mountPath: /backups}
@@ -151,6 +156,8 @@ spec:
             defaultMode: 0440
             items:
               - {key: {{ ternary "secret" .Values.secret.key (empty .Values.secret.existing) | quote }}, path: secret}
+        - name: replicas
+          configMap: {name: {{ $name }}}
         {{- /* Each pod has its own copy, so that a bad setting cannot reach the pods that a rollout has not replaced. */}}
         - name: rollcall-settings
           downwardAPI:

@@ -167,7 +167,7 @@ func TestUpdate_AClientThatItsNodeForgetsIsLostForTheGracePeriod(t *testing.T) {
 		require.Len(t, roster.Update(silent, nil).Pending, 1)
 		outcome := answer(2)
 		require.Equal(t, time.Minute, outcome.LostFor())
-		time.Sleep(time.Minute)
+		synctest.Sleep(time.Minute)
 		require.Zero(t, answer(2))
 		require.Empty(t, roster.Forgotten)
 	})

@@ -107,7 +107,7 @@ func (s *Store) prepare(
 
 // complete checks whether a draft with a new version may be written, and adds what follows from the write.
 func (s *Store) complete(d *draft, w Write) error {
-	if err := cmp.Or(d.checkHarm(w), d.setAlias(w)); err != nil {
+	if err := cmp.Or(d.checkHarm(w), d.checkStaged(w), d.setAlias(w)); err != nil {
 		return err
 	}
 	if err := s.authorize(d, w); err != nil {

@@ -31,7 +31,8 @@
 //   - In a namespace with approval, a change is written only as part of an approved proposal, or as one of the
 //     exceptions in approval.go. Every write is conditional on the namespace's setting; see package proposal.
 //   - A write with a [Base] discards no change that its author has not seen, unless it confirms that; see base.go.
-//   - A write with a [Rollout] publishes its content as a gray release, which only that rollout promotes; see staged.go.
+//   - A write with a [Rollout] publishes its content as a gray release, which only that rollout promotes; see
+//     staged.go.
 //   - A value that is stored already passes every limit; see [exemption].
 //
 // # Goroutines

@@ -51,7 +51,8 @@ func (c *snapshot) harm(release string) (*api.Message, error) {
 		return nil, nil //nolint:nilerr // there is no record
 	}
 	history, err := c.history()
-	harmful, live := versionIn(history, h.Number), versionIn(history, c.Live.Find(release).Number)
+	harmful := versionIn(history, h.Number)
+	live := versionIn(history, c.Live.Find(release).Number)
 	if harmful == nil || live == nil || harmful.MD5() != live.MD5() {
 		return nil, err
 	}

@@ -301,7 +301,8 @@ func (s *Store) importItem(
 	o := Outcome{Result: result, Effect: EffectUnchanged, Seen: seen}
 	o.Version, o.Seen.Number = o.Version.described(), o.Version.Number
 	if o.Changed {
-		o.Effect, o.Seen.Number = EffectChanged, o.Version.Previous()
+		o.Effect = EffectChanged
+		o.Seen.Number = o.Version.Previous()
 		if o.Seen.Number == 0 {
 			o.Effect = EffectCreated
 		}

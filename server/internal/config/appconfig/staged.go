@@ -92,6 +92,17 @@ func (d *draft) checkRollout() error {
 	return nil
 }
 
+// checkStaged refuses to replace the gray release of a rollout. Nobody would judge or withdraw its successor.
+func (d *draft) checkStaged(w Write) error {
+	replaces := d.present != nil && d.present.Rule != (Rule{}) && d.next.Action != Stopped
+	if !replaces || d.present.Rollout == nil || w.continues {
+		return nil
+	}
+	k := d.base.key
+	text := fmt.Sprintf("%s is being rolled out: wait for that, or end it with %s", k.Name, hint.Config("gray stop", k))
+	return &naming.InvalidError{Fault: naming.FaultState, Field: "rule", Rule: naming.RuleConflict, Text: text}
+}
+
 // stage turns a new main content into the first gray release of a rollout. A dry run only checks that.
 func (d *draft) stage(w Write) error {
 	if w.Rollout == nil {
@@ -260,12 +271,13 @@ func (s *Store) Withdraw(ctx context.Context, k naming.ServiceKey, id string, re
 
 // continueRollout writes the version that next returns, while a rollout has its gray release.
 func (s *Store) continueRollout(
-	ctx context.Context, k naming.ServiceKey, id string, w Write, next func(p Progress, release, present *Version) *Version,
+	ctx context.Context, k naming.ServiceKey, id string, w Write,
+	next func(p Progress, release, present *Version) *Version,
 ) error {
 	w.continues = true
 	_, err := s.change(ctx, s.records, k, w, func(c *snapshot, present *Version) (*Version, error) {
 		p, release, err := c.progress(id)
-		if err != nil || p != Staging && p != Overtaken {
+		if err != nil || (p != Staging && p != Overtaken) {
 			return nil, err
 		}
 		release, err = c.version(release.Number, true)

@@ -7,8 +7,8 @@ import (
 	"rollcall/naming"
 )
 
-// refuseWithdrawn makes a conflict of each item of an apply that repeats the content of a withdrawn rollout. Nobody knows
-// which file of a rollout was the cause, so other content for one of them allows all.
+// refuseWithdrawn makes a conflict of each item of an apply that repeats the content of a withdrawn rollout. Nobody
+// knows which file of a rollout was the cause, so other content for one of them allows another rollout of all.
 func (s *Store) refuseWithdrawn(items []Item, plan []Outcome, w Write) error {
 	repeated := make(map[int][]*Version) // by item
 	revised := make(map[string]bool)     // by rollout
@@ -25,7 +25,7 @@ func (s *Store) refuseWithdrawn(items []Item, plan []Outcome, w Write) error {
 			if stop.Rollout.Rejected == content || item.Base.Blind { // a comparison would test a guess
 				repeated[n] = append(repeated[n], stop)
 			} else {
-				revised[stop.Rollout.ID] = true
+				revised[stop.Rollout.ID] = w.Rollout != nil
 			}
 		}
 	}

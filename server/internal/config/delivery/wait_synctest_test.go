@@ -20,7 +20,8 @@ func TestAwait_AListenerOfANodeThatRestartsStaysPendingUntilItIsBack(t *testing.
 		b.listen(t, client)
 		twin := b.listen(t, client)
 		time.Sleep(time.Minute)
-		w, second := new(Wait), []Version{{Key: shop(), Number: 2}}
+		w := new(Wait)
+		second := []Version{{Key: shop(), Number: 2}}
 		publish(t, "two", a, b)
 		b.report(t, twin)
 		require.Equal(t, 1, a.Await(t.Context(), w, second, time.Second).Items[0].Pending)

@@ -95,6 +95,7 @@ func (s *Store) summary(c Caller, p *proposal, now standing) api.Proposal {
 func (s *Store) result(c Caller, p *proposal) (api.ProposalReview, error) {
 	now := s.standingOf(p)
 	out := api.ProposalReview{Proposal: s.summary(c, p, now), Changes: api.List[api.ProposedChange]{Total: len(p.Items)}}
+	out.Rollout = s.rolloutOf(p, now.written)
 	for n := range p.Items {
 		change, _, err := s.change(c, p, now, n, false)
 		if err != nil {
@@ -103,6 +104,19 @@ func (s *Store) result(c Caller, p *proposal) (api.ProposalReview, error) {
 		out.Changes.Items = append(out.Changes.Items, change)
 	}
 	return out, nil
+}
+
+// rolloutOf returns the rollout that the approval of a proposal has begun; empty if there is none.
+func (s *Store) rolloutOf(p *proposal, written progress) string {
+	for n := range written.items {
+		history, _ := s.configs.History(p.key(n)) // it may be dropped by now
+		for _, v := range history {
+			if v.Approval.Proposal == p.id && v.RolloutID() != "" {
+				return v.RolloutID()
+			}
+		}
+	}
+	return ""
 }
 
 // Review returns a proposal with a page of its changes.
@@ -123,6 +137,7 @@ func (s *Store) Review(ctx context.Context, c Caller, q api.ProposalQuery) (out 
 	}
 	now := s.standingOf(p)
 	out = api.ProposalReview{Proposal: s.summary(c, p, now), Changes: api.List[api.ProposedChange]{Total: len(p.Items)}}
+	out.Rollout = s.rolloutOf(p, now.written)
 	next := from
 	for bytes := 0; next < min(from+size, len(p.Items)) && bytes < maxPageBytes; next++ {
 		change, proposed, err := s.change(c, p, now, next, true)

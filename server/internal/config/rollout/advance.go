@@ -82,7 +82,7 @@ func (r *Runner) judge(ctx context.Context, x *rollout, w *watch, c *census) err
 	if s.harm != nil {
 		return r.reject(ctx, x, s.harm)
 	}
-	w.filled = len(s.addresses[excused]) == 0 || w.filled && !s.changed
+	w.filled = len(s.addresses[excused]) == 0 || (w.filled && !s.changed)
 	if !w.filled && len(c.unknown) == 0 {
 		all, _ := w.candidates(ctx)
 		w.filled = x.choose(all, time.Now().UTC())

@@ -11,7 +11,6 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/internal/problem/message"
-	"rollcall/internal/text/hint"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/config/appconfig"
@@ -64,7 +63,7 @@ func (s *Start) Plan(ctx context.Context, keys []naming.ServiceKey, w appconfig.
 		x.Configs = append(x.Configs, api.ConfigNameOf(k))
 	}
 	if !x.choose(all, now) {
-		return refusal("repair them first, or leave out --rollout; see "+hint.Config("listeners", keys[0]),
+		return refusal("try again when one works, or leave out --rollout",
 			"each address with a listener is drained or failing, or has a listener of another gray release")
 	}
 	s.planned = x

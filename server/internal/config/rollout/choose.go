@@ -28,15 +28,16 @@ type candidate struct {
 	fit       bool // a rollout can reach it alone, and it can prove something
 }
 
-// candidates returns the addresses with listeners of the main contents. Their order is that of a hash, so that a step is
-// not one subnet.
+// candidates returns the addresses with listeners of the main contents. Their order is that of a hash, so that a step
+// is not one subnet.
 func (w *watch) candidates(ctx context.Context) (all []candidate, _ census) {
 	c := w.runner.count(ctx, &w.nodes, question{Keys: w.keys})
 	fresh := w.runner.newWatch(w.keys, w.release) // an instance is judged by its state when it is chosen
 	fresh.lookUp(ctx, slices.Collect(maps.Keys(c.listeners)))
 	ranks := make(map[string][]byte)
 	for address, listeners := range c.listeners {
-		e, instances := fresh.evidenceAt(&c, address, c.at), fresh.instances[address]
+		e := fresh.evidenceAt(&c, address, c.at)
+		instances := fresh.instances[address]
 		next := candidate{address: address, registers: len(instances) > 0}
 		next.fit = isSelectable(address) && e.isFit(false) && !e.has(func(l listener) bool { return l.Foreign })
 		for _, l := range listeners {
@@ -62,7 +63,8 @@ func (w *watch) candidates(ctx context.Context) (all []candidate, _ census) {
 // returns false if an audience has only excused recipients, or if there is no other recipient at all.
 func (x *rollout) choose(all []candidate, now time.Time) (complete bool) {
 	excused := make(map[string]bool) // has all recipients
-	counting, size := 0, 0
+	counting := 0
+	size := 0
 	for _, r := range x.Recipients {
 		excused[r.Address] = r.Excused
 		size += len(r.Address) + 1

@@ -9,20 +9,21 @@
 //
 // # Evidence
 //
-// A [watch] asks all nodes for the listeners of a release, and follows the instances that package recipients matches with
-// their addresses. [evidence.assess] has the rules. A recipient is harmed if
+// A [watch] asks all nodes for the listeners of a release, and follows the instances that package recipients matches
+// with their addresses. [evidence.assess] has the rules. A recipient is harmed if
 //
 //   - its listener ends, and no event of a node explains that;
 //   - its instance ends, restarts, fails its check or leaves traffic by itself; or
 //   - its renderer refuses the file.
 //
-// A recipient that is drained, was failing before, or was lost with its node is excused. It keeps the content, and another
-// address takes its place.
+// A recipient that is drained, was failing before, or was lost with its node is excused. It keeps the content, and
+// another address takes its place.
 //
 // # Invariants
 //
-//   - The record decides, and the gray releases follow it. Each decision is conditional on the version of the record, so
-//     a stop and a promotion never both win. Any node can complete a decision, and the leader does if nobody else has.
+//   - The record decides, and the gray releases follow it. Each decision is conditional on the version of the record,
+//     so a stop and a promotion never both win. Any node can complete a decision, and the leader does if nobody else
+//     has.
 //   - A gray release is written only on the condition that its rollout still runs, so none outlasts its record.
 //   - No step passes while a node is silent, or while its clients may still be reconnecting.
 //   - Every rollout ends: a step has [patience] beyond its own time.
@@ -34,10 +35,10 @@
 //
 // # Decisions
 //
-//   - An instance counts as a recipient if it may belong to a listener at its address. On a shared host, the end of
-//     a neighbor can therefore withdraw a good change, which is the safe side.
-//   - Only the leader remembers the instances of the recipients. A new leader that finds a recipient without its instance
-//     excuses it.
-//   - Configurations are promoted one by one, because one write holds 1 MB. If one of them is changed in that moment, the
-//     others are still promoted, and the rollout counts as withdrawn.
+//   - An instance counts as a recipient if it may belong to a listener at its address. On a shared host, the end of a
+//     neighbor can therefore withdraw a good change, which is the safe side.
+//   - Only the leader remembers the instances of the recipients. A new leader that finds a recipient without its
+//     instance excuses it.
+//   - Configurations are promoted one by one, because one write holds 1 MB. If one of them is changed in that moment,
+//     the others are still promoted, and the rollout counts as withdrawn.
 package rollout

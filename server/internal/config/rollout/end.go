@@ -122,7 +122,8 @@ func (r *Runner) End(ctx context.Context, e Ending) (*appconfig.Version, error) 
 		return v, nil
 	}
 	return nil, &api.Error{
-		Code: api.CodeConflict, Reason: string(naming.RuleConflict), Text: "the rollout is " + x.State + ": " + message.Text(x.Text),
+		Code: api.CodeConflict, Reason: string(naming.RuleConflict),
+		Text: "the rollout is " + x.State + ": " + message.Text(x.Text),
 		Hint: hint.Config("history --all", e.Key) + " shows the versions, and rollback restores one",
 	}
 }

@@ -50,7 +50,7 @@ type evidence struct {
 
 // assess returns the condition of a recipient, and the evidence of its harm.
 func (e *evidence) assess(r recipient) (condition, *api.Message) {
-	if e.instance(drained, failingBefore) != nil || e.refusesSince(time.Time{}, r.Since) {
+	if e.instance(drained, failingBefore) != nil || e.refusesSince(time.Time{}, r.Since) || e.isDenied() {
 		return excused, nil
 	}
 	if harm := e.directHarm(r); harm != nil {
@@ -109,12 +109,16 @@ func (e *evidence) disappearance(r recipient) *api.Message {
 func (e *evidence) isFit(registers bool) bool {
 	hasInstance := len(e.instances) > 0 || !registers
 	allRun := !slices.ContainsFunc(e.instances, func(i instanceEvidence) bool { return i.state != running })
-	return e.listens() && hasInstance && allRun && !e.refusesSince(time.Time{}, e.now)
+	return e.listens() && hasInstance && allRun && !e.refusesSince(time.Time{}, e.now) && !e.isDenied()
 }
 
 func (e *evidence) has(fits func(listener) bool) bool { return slices.ContainsFunc(e.listeners, fits) }
 
 func (e *evidence) listens() bool { return e.has(func(l listener) bool { return l.Left == 0 }) }
+
+func (e *evidence) isDenied() bool {
+	return e.has(func(l listener) bool { return l.Left == 0 && l.Denied })
+}
 
 func (e *evidence) leftAfter(l listener, since time.Time) bool {
 	return l.Left > 0 && e.now.Add(-l.Left).After(since)

@@ -39,6 +39,7 @@ type listener struct {
 	Address string `json:"a"`
 	App     string `json:"n,omitempty"`
 	Current bool   `json:"c,omitempty"`
+	Denied  bool   `json:"d,omitempty"` // it may not read the content
 	Polls   bool   `json:"p,omitempty"`
 	// Foreign is set if a rollout must not reach it: it is on another gray release, or copies contents to another site.
 	Foreign bool          `json:"f,omitempty"`
@@ -74,7 +75,8 @@ func describe(config int, l *listening.Listener) listener {
 	release := l.Rule().Name()
 	out := listener{
 		Config: config, Address: naming.CanonicalHost(l.Address), App: agent.AppName(l.App),
-		Current: l.Current(), Polls: l.Polls, Foreign: release != "" && release != betaName || l.App == copies.App,
+		Current: l.Current(), Denied: l.Denied, Polls: l.Polls,
+		Foreign: (release != "" && release != betaName) || l.App == copies.App,
 	}
 	if !l.FailingSince.IsZero() {
 		out.Refuses = max(time.Since(l.FailingSince), 1)
@@ -112,7 +114,8 @@ func (r *Runner) count(ctx context.Context, nodes *confirm.Nodes, q question) ce
 		}
 		for _, l := range a.Value.Listeners {
 			// A client leaves a node that has paused or was partitioned, without being asked to.
-			l.Moved = l.Moved || l.Left > 0 && c.at.Add(-l.Left).Before(nodes.Returns[a.Node].By)
+			leftWithNode := l.Left > 0 && c.at.Add(-l.Left).Before(nodes.Returns[a.Node].By)
+			l.Moved = l.Moved || leftWithNode
 			c.listeners[l.Address] = append(c.listeners[l.Address], l)
 		}
 	}

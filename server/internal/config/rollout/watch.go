@@ -57,7 +57,7 @@ func (w *watch) lookUp(ctx context.Context, addresses []string) {
 		for _, i := range found[address] {
 			seen := w.runner.from.Instances.See(i.Service, i.Key)
 			// Some applications register an instance that is never meant to get calls.
-			if seen.Instance == nil || !traffic.Allowed(seen.Instance) && !seen.Withheld {
+			if seen.Instance == nil || (!traffic.Allowed(seen.Instance) && !seen.Withheld) {
 				continue
 			}
 			worked := traffic.Receives(seen.Instance)
@@ -121,7 +121,8 @@ func (w *watch) judge(ctx context.Context, c *census, all []recipient) sight {
 			r.Since = c.at
 			s.changed = true
 		}
-		state, harm := excused, (*api.Message)(nil)
+		state := excused
+		var harm *api.Message
 		if !r.Excused {
 			state, harm = e.assess(*r)
 		}

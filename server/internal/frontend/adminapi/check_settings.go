@@ -67,11 +67,15 @@ func changeCheckSettings(q *request, t api.CheckTarget, change api.CheckChange) 
 	if change == (api.CheckChange{}) {
 		return out, missingValue("body", "send a setting such as type, or reset", "the body changes nothing")
 	}
-	reg, cluster := q.Backend.Registry, cmp.Or(t.Cluster, naming.DefaultCluster)
+	reg := q.Backend.Registry
+	cluster := cmp.Or(t.Cluster, naming.DefaultCluster)
 	apply := func(c *naming.Cluster) error { return checks.Apply(c, reg.Kind(svc), change) }
 	var notPassed []api.Probe
 	endsChecks := change.Type != nil && strings.EqualFold(*change.Type, naming.CheckNone)
 	if !t.Force && !endsChecks {
+		if err := q.refuseEmptyDefault(svc, cluster); err != nil {
+			return out, err
+		}
 		notPassed, err = q.tryCheck(svc, cluster, apply)
 		if err != nil {
 			return out, err
@@ -88,6 +92,21 @@ func changeCheckSettings(q *request, t api.CheckTarget, change api.CheckChange) 
 	out = all[slices.IndexFunc(all, func(c api.ServiceCluster) bool { return c.Name == cluster })].Check
 	out.NotPassed = notPassed
 	return out, nil
+}
+
+// refuseEmptyDefault refuses a check of the default cluster if all instances are in others. It would check nothing.
+func (q *request) refuseEmptyDefault(svc naming.ServiceKey, cluster string) error {
+	s, _ := q.Backend.Registry.Service(svc)
+	inCluster := func(i *naming.Instance) bool { return i.Cluster == cluster }
+	isUsed := len(s.Instances) == 0 || slices.ContainsFunc(s.Instances, inCluster) || s.Clusters[cluster] != nil
+	if cluster != naming.DefaultCluster || isUsed || !q.showsService(svc) {
+		return nil
+	}
+	return &api.Error{
+		Code: api.CodeConflict, Reason: string(naming.RuleConflict), Field: "cluster", Value: s.Instances[0].Cluster,
+		Text: "the check was not stored, because no instance is in the cluster " + cluster,
+		Hint: "set one for each cluster, such as with --cluster " + s.Instances[0].Cluster + "; --force stores it anyway",
+	}
 }
 
 // tryCheck probes the instances of a cluster with the settings that a change would store.

@@ -30,7 +30,7 @@ func TestChecks_RefusesAnUnknownState(t *testing.T) {
 	n := start(t)
 	r := n.do(t, "GET /rollcall/v1/checks?state=unhealthy", nil, nil)
 	require.Equal(t, http.StatusBadRequest, r.status, "an empty list would say that all are healthy")
-	require.Contains(t, r.body, "'unhealthy' should be one of up, down, waiting, disputed,")
+	require.Contains(t, r.body, "'unhealthy' should be one of up, down, waiting, starting, disputed,")
 	require.Equal(t, http.StatusOK, n.do(t, "GET /rollcall/v1/checks?state=frozen", nil, nil).status)
 }
 

@@ -68,9 +68,7 @@ func approveProposal(q *request, name api.ProposalName, body api.ProposalApprova
 		return api.ProposalReview{}, err
 	}
 	asked := proposal.Approval{Emergency: body.Emergency, Rollout: steps.ForWrite()}
-	out, err := q.Backend.Proposals.Approve(q.Context(), q.account(), name.ID, asked)
-	out.Rollout = steps.ID()
-	return out, err
+	return q.Backend.Proposals.Approve(q.Context(), q.account(), name.ID, asked)
 }
 
 func rejectProposal(q *request, name api.ProposalName, body api.ProposalRejection) (api.ProposalReview, error) {

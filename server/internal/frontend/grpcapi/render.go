@@ -24,7 +24,8 @@ func (s *Server) renderResult(_ context.Context, c *call, body []byte) *wire.Pay
 		problem.RenderFailed.Raise(s.log, c.renderer())
 	}
 	c.mu.Lock()
-	closed, configs := c.closed, c.configs
+	closed := c.closed
+	configs := c.configs
 	c.mu.Unlock()
 	if configs != nil {
 		configs.Rendered(result.Failed)

@@ -51,7 +51,9 @@ func hostsOf(clients []*client) map[string]*host {
 
 // index sorts the instances of a publisher by their keys, drops repetitions, and collects their services.
 func (c *client) index() {
-	slices.SortFunc(c.Instances, func(a, b Instance) int { return cmp.Or(a.Key.Compare(b.Key), a.Service.Compare(b.Service)) })
+	slices.SortFunc(c.Instances, func(a, b Instance) int {
+		return cmp.Or(a.Key.Compare(b.Key), a.Service.Compare(b.Service))
+	})
 	c.Instances, c.services = slices.Compact(c.Instances), make(map[naming.ServiceKey]bool)
 	for _, i := range c.Instances {
 		c.services[i.Service] = true

@@ -165,7 +165,8 @@ func (s *survey) addLog(l *Log, services map[naming.ServiceKey]bool) {
 			c = s.httpClient(r.Publisher, address)
 		}
 		if c != nil {
-			c.Instances, c.Vanished = append(c.Instances, Instance{r.Service, r.Instance}), r.vanished
+			c.Instances = append(c.Instances, Instance{r.Service, r.Instance})
+			c.Vanished = r.vanished
 		}
 	}
 	l.mu.Lock()

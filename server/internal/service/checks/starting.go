@@ -168,7 +168,8 @@ func (c *Checker) admit(uses []use, cause consistency.Cause) {
 
 // noteFailedStartLocked records a probe that has not passed. It reports the first one, and a start that takes too long.
 func (c *Checker) noteFailedStartLocked(r *round) {
-	t, now := r.target, present()
+	t := r.target
+	now := present()
 	defer c.byState.update(t, t.countedState())
 	if !r.queued {
 		t.host.startFree = max(t.host.startFree, now).add(unknownSpacing)
@@ -190,7 +191,8 @@ func (c *Checker) noteFailedStartLocked(r *round) {
 // askAboutStartLocked has the peers probe a target now and then, because the fault may be in the network of this node.
 // The probes of this node go on meanwhile: a peer may hang.
 func (c *Checker) askAboutStartLocked(r *round, uses []use) {
-	t, now := r.target, present()
+	t := r.target
+	now := present()
 	if t.asking || now.sub(t.judge.askedAt) < probe.DefaultInterval {
 		return
 	}

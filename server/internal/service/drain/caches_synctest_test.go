@@ -103,7 +103,8 @@ func TestAwait_WaitsForTheCachesWithinItsLimits(t *testing.T) {
 				s := d.n2.engine.NewSubscriber(push.Client{Agent: java}, d.n2.engine.GRPC(), func() {})
 				s.Subscribe(db(), naming.Filter{})
 				d.confirm(s)
-				m, began := new(machine), time.Now()
+				m := new(machine)
+				began := time.Now()
 				h, err := New(m, m, m, d.n1.Waiter).Await(t.Context(), new(Wait), db(), api.HoldersQuery{Address: "::1"},
 					naming.AllVisible(), c.limits)
 				require.NoError(t, err)

@@ -8,6 +8,8 @@ import (
 	"rollcall/internal/problem/message"
 	"rollcall/internal/protocol/traffic"
 	"rollcall/naming"
+	"rollcall/server/internal/request/panics"
+	"rollcall/server/internal/service/checks"
 )
 
 // serviceCluster is a cluster of a service.
@@ -43,10 +45,16 @@ func (g guard) spareOf(i item) *naming.InstanceKey {
 func (p *Plan) newGuard(ctx context.Context) guard {
 	g := guard{kept: make(map[serviceInstance]harm), spares: make(map[serviceCluster]*naming.InstanceKey)}
 	splits := make(map[naming.ServiceKey]*trafficSplit)
-	var endangered []naming.ServiceKey
+	var probes panics.WaitGroup
 	for svc, ts := range byService(p.targets()) {
-		splits[svc] = p.drainer.split(svc, ts, false)
-		if splits[svc].mayHarm() {
+		s := p.drainer.split(svc, ts, false)
+		splits[svc] = s
+		probes.Go(func() { p.drainer.examineSpares(ctx, s) })
+	}
+	probes.Wait()
+	var endangered []naming.ServiceKey
+	for svc, s := range splits {
+		if s.mayHarm() {
 			endangered = append(endangered, svc)
 		}
 	}
@@ -64,6 +72,28 @@ func (p *Plan) newGuard(ctx context.Context) guard {
 		g.lendSpare(group, splits[group.Service])
 	}
 	return g
+}
+
+// examineSpares probes the checked instances that stay, until one in each cluster passes. One that fails counts as
+// unhealthy: a bad release that has begun to fail stays healthy until its check has seen enough failures.
+func (d *Drainer) examineSpares(ctx context.Context, s *trafficSplit) {
+	needsSpare := make(map[string]bool) // by cluster
+	for _, i := range s.leaving {
+		if traffic.Receives(i) {
+			needsSpare[i.Cluster] = true
+		}
+	}
+	for n, i := range s.staying {
+		isChecked := i.Ephemeral && s.service.ClusterOf(i.Cluster).Checks(true)
+		if !needsSpare[i.Cluster] || !isChecked || !traffic.Receives(i) {
+			continue
+		}
+		if d.instances.Examine(ctx, s.service.Key, i.Key()).Kind == checks.FoundFailing {
+			s.staying[n] = i.With(func(c *naming.Instance) { c.Healthy = false })
+			continue
+		}
+		needsSpare[i.Cluster] = false
+	}
 }
 
 // mayHarm reports whether the drain could harm any group of callers. Otherwise the nodes need not be asked for them.

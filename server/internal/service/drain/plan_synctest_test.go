@@ -220,7 +220,8 @@ func TestDrain_DoesNotRevealACopyInAHiddenService(t *testing.T) {
 func TestOtherNamespaces_OnlyThoseThatTheCallerMayRead(t *testing.T) {
 	t.Parallel()
 	m := &machine{services: []string{"db", "web"}}
-	d, s := New(m, m, m, nil), Selection{Within: naming.ServiceKey{Namespace: "shop"}}
+	d := New(m, m, m, nil)
+	s := Selection{Within: naming.ServiceKey{Namespace: "shop"}}
 	s.Filter.Addresses = []selection.Address{{IP: "::1"}}
 	require.Equal(t, []string{"public"}, d.otherNamespaces(role{reads: m.services}, s))
 	require.Empty(t, d.otherNamespaces(role{writes: m.services}, s))

@@ -91,8 +91,9 @@ func (d *Drainer) processObstacles(
 	own, others := d.neighbors(s)
 	h.OtherPorts = otherPorts(others, visible)
 	used := d.inTraffic(own)
-	if len(used) == 0 && askCallers {
-		used = d.stillCalled(ctx, own, s.Forced)
+	// A hidden service must not decide which visible ones the answer names.
+	if askCallers && !slices.ContainsFunc(used, visible.Shows) {
+		used = append(used, d.stillCalled(ctx, own, s.Forced)...)
 	}
 	if len(used) == 0 {
 		return nil

@@ -241,7 +241,9 @@ func TestAwait_ALostSubscriberDelaysOnlyAnUnforcedDrain(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withDuo(t, func(t *testing.T, d *duo) {
 				d.subscribe(d.n2).Close()
-				m, began, scope := new(machine), time.Now(), leaving()
+				m := new(machine)
+				began := time.Now()
+				scope := leaving()
 				scope.Forced = c.forced
 				limits := Limits{Timeout: time.Minute, PlusLost: c.plusLost}
 				h := New(m, m, m, d.n1.Waiter).Continue(t.Context(), &Wait{Drain: &scope}, naming.AllVisible(), limits)

@@ -69,7 +69,8 @@ func (c *comeback) watch(ctx context.Context, p *Plan) (obstacles []api.Obstacle
 func (w *watch) setbacks(ctx context.Context) []api.Obstacle {
 	for n, i := range w.items {
 		now := w.instances.See(i.service, i.key())
-		name, after := instanceList([]item{i}), w.elapsed()
+		name := instanceList([]item{i})
+		after := w.elapsed()
 		var o api.Obstacle
 		switch {
 		case now.Instance == nil:

@@ -31,7 +31,8 @@ func describe(s *naming.Service, published, effective *naming.Instance, f naming
 	if c := s.ClusterOf(i.Cluster); !i.Ephemeral || c.Checks(true) {
 		i.Health.Check = c.Checker.Type
 	}
-	i.State, i.InTraffic = stateOf(effective, s.OverrideOf(published)), traffic.ReceivesIn(effective, f)
+	i.State = stateOf(effective, s.OverrideOf(published))
+	i.InTraffic = traffic.ReceivesIn(effective, f)
 	return i
 }
 

@@ -75,7 +75,8 @@ func withholds(o *naming.Override) bool {
 		return false
 	}
 	disables := o.Enabled != nil && !*o.Enabled
-	return disables || o.Weight != nil && *o.Weight == 0
+	hasNoWeight := o.Weight != nil && *o.Weight == 0
+	return disables || hasNoWeight
 }
 
 // awaitAnswer returns when the client of a connection to this node has answered a request.

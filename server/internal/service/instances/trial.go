@@ -81,7 +81,7 @@ func (d *Directory) bestResults(ctx context.Context, t trial) []checks.Result {
 	answers, _ := d.trials.AskExcept(ctx, timeout, t, []string{d.self}) // a missing node is no witness
 	for _, a := range answers {
 		for n, r := range a.Value[:min(len(a.Value), len(best))] {
-			isBetter := r.Class == checks.Passed || r.Class.Counts() && !best[n].Class.Counts()
+			isBetter := r.Class == checks.Passed || (r.Class.Counts() && !best[n].Class.Counts())
 			if isBetter && best[n].Class != checks.Passed {
 				best[n] = r
 			}

@@ -81,8 +81,8 @@ func (a *applyCommand) explainConflicts(plan api.Imported, err error) error {
 		steps[n] = "\n  " + a.takeChange(itemName(plan, i).ConfigKey(), i.Conflict)
 	}
 	if !slices.ContainsFunc(refused, func(i api.ImportedConfig) bool { return !isWithdrawal(i.Conflict) }) {
-		return errors.New("nothing was written, because the same change was withdrawn before.\n" +
-			"Correct the file that was the cause; if none was, add --force-conflicts")
+		return errors.New("nothing was written, because this content was withdrawn before.\n" +
+			"Correct the file that was the cause, and apply with --rollout; if none was, add --force-conflicts")
 	}
 	return fmt.Errorf("nothing was written, because somebody has changed %s since the files were exported or applied.\n"+
 		"Take the change into the files, and repeat your own edits on top of it:%s\nTo discard it instead, add --force-conflicts",

@@ -102,6 +102,10 @@ func (a *approveCommand) beginWait(c *cobra.Command, cl *admin.Client, id string
 
 // writeApproved writes a line for each published change. The names of author and approver end the last line.
 func writeApproved(w io.Writer, r api.ProposalReview) {
+	if r.Repeated && r.Rollout != "" {
+		cli.Printf(w, "nothing was published now: %s has already approved %s, which began a rollout\n", r.Approved.By, r.ID)
+		return
+	}
 	if r.Repeated {
 		cli.Printf(w, "nothing was published now: %s has already approved %s, and its changes were written then\n", r.Approved.By, r.ID)
 		return

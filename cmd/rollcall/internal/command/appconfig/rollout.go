@@ -65,12 +65,12 @@ func (r *rolloutFlags) options() api.RolloutOptions {
 // endRollout is [listenerWait.end] for a change that may have begun the rollout with an ID.
 func (w *listenerWait) endRollout(c *cobra.Command, cl *admin.Client, id string, versions ...api.ConfigVersion) error {
 	switch {
-	case id != "" && *w.limit == 0:
+	case id != "" && w.rollout.on && *w.limit == 0:
 		cli.Printf(c.ErrOrStderr(), "note: the rollout goes on, and nothing is verified yet\n")
 		return nil
 	case id == "":
 		if w.rollout.on && len(versions) > 0 {
-			cli.Printf(c.ErrOrStderr(), "note: no listener gets a new content, so there was no rollout, and nothing was verified\n")
+			c.PrintErrln("note: no listener gets a new content, so there was no rollout, and nothing was verified")
 		}
 		return w.end(c, cl, versions...)
 	}
@@ -97,30 +97,32 @@ func (w *listenerWait) follow(c *cobra.Command, cl *admin.Client, id string) (ap
 	for heard := time.Now(); ; {
 		r, err := cl.Call(c.Context(), endpoint.GetRollout, api.RolloutName{ID: id}, nil)
 		refusal, refused := errors.AsType[*api.Error](err)
-		isLasting := refused && !slices.Contains(passingRefusals(), refusal.Code)
+		isLasting := refused && refusal.Code != api.CodeUnavailable && refusal.Code != api.CodeUnauthenticated
 		switch {
 		case err == nil && r.IsOver():
-			w.printProgress(c, &shown, &r)
+			printProgress(c, &shown, &r)
 			return r, cl, nil
 		case err == nil:
 			heard = time.Now()
-			w.printProgress(c, &shown, &r)
+			printProgress(c, &shown, &r)
 			shown = r
 		case c.Context().Err() != nil:
 		case isLasting || time.Since(heard) > outOfContact:
-			return r, cl, fmt.Errorf("the rollout goes on, but its result is unknown: %w", err)
+			return r, cl, fmt.Errorf("the result of the rollout is unknown: %w", err)
 		default:
 			cl = w.tool.Reselect(c.Context(), cl)
 		}
 		if !pause.For(c.Context(), cli.PollInterval) {
-			cli.Printf(c.ErrOrStderr(), "note: the rollout goes on; rollcall appconfig gray stop ends it\n")
+			for _, first := range shown.Configs[:min(len(shown.Configs), 1)] {
+				cli.Printf(c.ErrOrStderr(), "note: the rollout goes on; %s ends it\n", hint.Config("gray stop", first.ConfigKey()))
+			}
 			return r, cl, c.Context().Err()
 		}
 	}
 }
 
 // printProgress prints what has changed since a rollout was last shown.
-func (w *listenerWait) printProgress(c *cobra.Command, shown, r *api.Rollout) {
+func printProgress(c *cobra.Command, shown, r *api.Rollout) {
 	if len(r.Recipients) > len(shown.Recipients) {
 		var added []string
 		for _, recipient := range r.Recipients[len(shown.Recipients):] {
@@ -137,9 +139,9 @@ func (w *listenerWait) printProgress(c *cobra.Command, shown, r *api.Rollout) {
 	switch {
 	case r.State != api.RolloutRunning:
 	case r.LeftMs > 0 && (shown.LeftMs == 0 || r.LeftMs/reminder != shown.LeftMs/reminder):
-		w.tool.Progress(c, "waiting: %s; %s left", r.Text, cli.Remaining(r.LeftMs))
+		cli.Printf(c.ErrOrStderr(), "waiting: %s; %s left\n", r.Text, cli.Remaining(r.LeftMs))
 	case r.Text != shown.Text && r.TextMessage.Decode().Code != "rollout.writing":
-		w.tool.Progress(c, "waiting: %s", r.Text)
+		cli.Printf(c.ErrOrStderr(), "waiting: %s\n", r.Text)
 	}
 }
 

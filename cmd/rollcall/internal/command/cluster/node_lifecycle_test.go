@@ -31,7 +31,7 @@ func TestNodeDrain_ReachesTheNamedNode_AndWaits(t *testing.T) {
 	})
 	sh := clitest.New(t).With("ROLLCALL_SERVER", n1)
 	drained := clitest.Result{Out: "n2 drained, and safe to stop\n", Notes: "waiting: n2 still has 1 gRPC connection\n"}
-	require.Equal(t, drained, sh.Run("node", "drain", "n2"))
+	require.Equal(t, drained, sh.OnTerminal().Run("node", "drain", "n2"))
 	require.Equal(t, clitest.Result{Out: "n2 draining\n"}, sh.Run("node", "drain", "n2", "--wait=0"))
 	require.ErrorContains(t, sh.Run("node", "drain", "n3").Err, "another node than n3 answers")
 	for _, line := range []string{"node drain", "node drain --wait 1m", "node undrain", "node leave --wait 1m"} {

@@ -38,7 +38,7 @@ func offerBadRelease(ctx context.Context, s *supervisor, nodes cluster) (address
 		Port: reserved.Addr().(*net.TCPAddr).Port, Broken: true,
 	}
 	s.wg.Go(func() {
-		defer reserved.Close()
+		defer func() { _ = reserved.Close() }()
 		for pause.For(ctx, cli.PollInterval) {
 			if os.Remove(filepath.Join(s.dir, triggerName)) != nil {
 				continue

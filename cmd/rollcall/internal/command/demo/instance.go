@@ -34,11 +34,13 @@ type instance struct {
 func runInstance(ctx context.Context, self child, out io.Writer) error {
 	starting, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	registry, err := connect(clienthook.With(starting, &clienthook.Hooks{Address: self.Host}), self.Service, self.Servers, slog.Default())
+	fromHost := clienthook.With(starting, &clienthook.Hooks{Address: self.Host})
+	registry, err := connect(fromHost, self.Service, self.Servers, slog.Default())
 	if err != nil {
 		return err
 	}
-	i, crashed := &instance{name: self.Name, broken: self.Broken}, make(chan error, 1)
+	i := &instance{name: self.Name, broken: self.Broken}
+	crashed := make(chan error, 1)
 	i.timeout.Store(int64(callTimeout))
 	if self.Service == orders {
 		if err := i.watchConfig(starting, registry, crashed); err != nil {

@@ -70,13 +70,17 @@ func (w *waiter) show(obstacles []api.Obstacle) {
 // showLost names the subscribers that the command waits for although they have left, each once.
 func (w *waiter) showLost(pending []api.Subscriber) {
 	for _, s := range pending {
-		name := strings.TrimSpace(printable.Text(s.App + " at " + s.IP))
+		name := subscriberName(s)
 		if s.Disconnected && !slices.Contains(w.lost, name) {
 			w.lost = append(w.lost, name)
 			cli.Printf(w.command.ErrOrStderr(), "waiting: the subscriber %s is lost, and pending for %s\n", name,
 				cli.Remaining(s.LostMs))
 		}
 	}
+}
+
+func subscriberName(s api.Subscriber) string {
+	return strings.TrimSpace(printable.Text(s.App + " at " + s.IP))
 }
 
 // drain drains instances, and waits until the server has nothing left to wait for. The time in which it waits for
@@ -92,7 +96,9 @@ func (w *waiter) drain(q api.DrainQuery) (r api.DrainResult, err error) {
 		r, err = cl.DrainInstances(ctx, first)
 		return err
 	})
-	if err != nil || q.DryRun || r.Instances == 0 && !r.Redacted || w.deadline.Left() == 0 && !settles {
+	foundNone := r.Instances == 0 && !r.Redacted
+	isOver := w.deadline.Left() == 0 && !settles
+	if err != nil || q.DryRun || foundNone || isOver {
 		return r, err
 	}
 	for again := settles || r.Waits(); again && err == nil; {

@@ -30,7 +30,8 @@ registered, passes its health check if there is one, is in traffic at all subscr
 after --min-healthy. If there still is a drain, the command ends it once the process runs and has passed its check.
 
 The exit status is 1 if the process does not get that far within --wait, and at once if it ends, restarts or becomes
-unhealthy during --min-healthy.`,
+unhealthy during --min-healthy. A restart within about a second looks like a reconnect, after which that time begins
+again.`,
 		Example: `  rollcall instance undrain orders 10.0.0.7:8080
   rollcall instance undrain 10.0.0.7 --wait`,
 		Check: func(c *cobra.Command, args []string) (err error) {

@@ -89,6 +89,7 @@ func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings []string,
 	limit := cfg.ShutdownTimeout
 	select {
 	case <-c.Context().Done():
+		node.AwaitSafeStop(context.WithoutCancel(ctx)) // the kubelet ends the wait
 	case <-node.Left():
 		limit += server.LeaveTimeout
 	case failure = <-node.Failed():

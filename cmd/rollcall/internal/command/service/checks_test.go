@@ -30,7 +30,9 @@ func TestChecksCommands_SetAndProbe(t *testing.T) {
 	sh.Expect("checks set web --verify", 2, "without tls")
 	sh.Expect("checks set web --server-name https://shop.example/", 2, "it must be a host name")
 	sh.Expect("checks set web --type udp", 2, "one of TCP")
-	sh.Expect("checks set web --type http --header X-Token:hidden-word --fall 1 --interval 500ms", 0, "X-Token:******")
+	const withoutPath = "checks set web --type http --header X-Token:hidden-word --fall 1 --interval 500ms"
+	sh.Expect(withoutPath, 1, "HTTP status 418")
+	sh.Expect(withoutPath+" --force", 0, "X-Token:******")
 	sh.Expect("checks probe web", 1, "418")
 	sh.Expect("checks set web --path /health --header X-Token:******", 0, "500ms")
 	sh.Expect("checks probe web "+address, 0, "passed")
@@ -39,7 +41,7 @@ func TestChecksCommands_SetAndProbe(t *testing.T) {
 
 	file := filepath.Join(t.TempDir(), "password")
 	require.NoError(t, os.WriteFile(file, []byte("hidden-word\n"), 0o600))
-	sh.Expect("checks set web --cluster b --type mysql --user u --password-file "+file, 0, "password=******")
+	sh.Expect("checks set web --cluster b --force --type mysql --user u --password-file "+file, 0, "password=******")
 	require.NotContains(t, sh.Expect("checks get web -o json", 0, "MYSQL")+sh.Expect("service get web -o json", 0, "MYSQL"), "hidden-word")
 	require.Empty(t, clitest.JSON[api.CheckSettings](sh, "checks set web --reset").Headers)
 	sh.Expect("checks set web --type none", 0, "NONE")
@@ -48,7 +50,7 @@ func TestChecksCommands_SetAndProbe(t *testing.T) {
 	sh.Expect("instance register app 127.0.0.1:1"+lasting, 0, "")
 	sh.Expect("checks probe app", 1, "are off")
 	sh.Expect("checks get app", 0, "NONE")
-	sh.Expect("checks set app --interval 500ms", 0, "TCP")
+	sh.Expect("checks set app --interval 500ms --force", 0, "TCP")
 	sh.Expect("checks probe app", 1, "refused")
 	sh.Expect("checks set app --reset", 0, "NONE")
 }

@@ -1,4 +1,4 @@
-# An application that leaves traffic before it stops; see docs/operate/kubernetes.md. Its image needs sh, curl and sleep.
+# The hook of release 0.7.0, which applications may still have. Its image needs sh, curl and sleep.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
