@@ -247,6 +247,10 @@ export const errors: Record<string, Wording> = {
   ],
   'invalid.content': ['The content is too large. Divide it into several configurations.', '配置内容过大，请拆分为多个配置。'],
   'quota.content': full('The space for configurations is used up', '配置的存储配额已用完'),
+  harm: [
+    'This gray release has harmed a recipient, so it was not promoted. The list of gray releases shows the evidence.',
+    '该灰度发布已对某个接收者造成损害，因此未转为正式发布。具体证据见灰度发布列表。',
+  ],
   unseen: [
     'Version {value} was published in the meantime, and this would discard it. Nothing was changed.',
     '期间已发布版本 {value}，此操作会将其覆盖，因此未做任何修改。',

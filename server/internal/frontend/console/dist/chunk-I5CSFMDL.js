@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-XDD5AVHO.js";import"./chunk-LKFFRI7J.js";import"./chunk-6SDZRBRW.js";import"./chunk-U4OEVGSQ.js";import"./chunk-RQVCWTEM.js";import"./chunk-LPDRMF22.js";import"./chunk-7QFMXHB2.js";import"./chunk-5FXS62IJ.js";import"./chunk-YQN5ORME.js";import"./chunk-4YO334CD.js";import"./app.js";export{o as Replace};

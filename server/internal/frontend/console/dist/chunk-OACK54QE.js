@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-FLWUJFMR.js";import"./chunk-K22WODWV.js";import"./chunk-VMDTYZXD.js";import"./chunk-J5KJEJMN.js";import"./chunk-B23X37OX.js";import"./chunk-LPDRMF22.js";import"./chunk-7QFMXHB2.js";import"./chunk-5FXS62IJ.js";import"./chunk-4YO334CD.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
