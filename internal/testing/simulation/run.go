@@ -69,6 +69,9 @@ func run(t *testing.T, test func(*testing.T), admit func(), program string, args
 	if deadline, ok := t.Deadline(); ok { // the process must not outlive this one, and its stacks must be printed
 		args = append(args, "-test.timeout", (time.Until(deadline) / 10 * 9).String())
 	}
+	if testing.Short() {
+		args = append(args, "-test.short")
+	}
 	cmd := exec.CommandContext(t.Context(), program, append(args, "-test.v", "-test.run", only)...)
 	// With GOGC, nodes leave the garbage collector alone.
 	cmd.Env = append(os.Environ(), simulatedEnv+"="+t.Name(), "GOGC=400", "GOMAXPROCS=1", "TMPDIR="+t.TempDir())
