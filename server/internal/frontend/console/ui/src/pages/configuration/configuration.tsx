@@ -15,11 +15,11 @@ import { Absent } from './absent'
 import { Actions } from './actions'
 import { Content } from './content'
 import { Delivery, type Published, Reach, useDelivery } from './delivery'
+import { Rollout } from './lazyrollout'
 import { Listeners } from './listeners'
 import { author, changesOf, type Name, readLive, type Subject, type Version, words } from './model'
 import { NameFields, validName } from './name'
 import { Proposed } from './proposed'
-import { Rollout } from './rollout'
 
 const t = messages({
   list: ['Configurations', '配置'],

@@ -12,15 +12,6 @@ import { messages } from '../../lib/i18n'
 import { useAction, useQuery } from '../../lib/query'
 import type { Rollout as State } from '../../lib/types.gen'
 
-export const rolloutText = messages({
-  inSteps: ['In steps', '分批发布'],
-  begin: ['Roll out', '开始分批发布'],
-  explains: [
-    'One address of each application gets it first, then a quarter, then all. It is withdrawn if a recipient ends or fails its check within 30 seconds.',
-    '先发布到每个应用的一个地址，再到四分之一的地址，最后全量发布。若接收方在 30 秒内退出或未通过检查，变更将被撤回。',
-  ],
-})
-
 const t = messages({
   step: [
     (step: number, n: number, all: number) => `Rollout, step ${step}: ${number(n)} of ${number(all)} addresses`,

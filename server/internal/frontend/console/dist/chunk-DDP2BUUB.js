@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-U22IQUFM.js";import"./chunk-FVPAHXPA.js";import"./chunk-E6EJUGLA.js";import"./chunk-JECMBQ6Y.js";import"./chunk-WVRK4YZR.js";import"./chunk-F7VFYXVP.js";import"./chunk-MMDIQH2B.js";import"./chunk-TYU3SWQM.js";import"./chunk-AT5BVAT3.js";import"./chunk-TGW7R6QZ.js";import"./app.js";export{o as Replace};

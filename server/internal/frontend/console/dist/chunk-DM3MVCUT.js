@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-DXVEL25Y.js";import"./chunk-EARAPFCA.js";import"./chunk-CU2RCD3Q.js";import"./chunk-W7HXWA4O.js";import"./chunk-2DXUBZO7.js";import"./chunk-F7VFYXVP.js";import"./chunk-MMDIQH2B.js";import"./chunk-TYU3SWQM.js";import"./chunk-TGW7R6QZ.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
