@@ -1,5 +1,5 @@
-# listening N: succeeds if N clients have the present content of shop.yaml.
-listening() { [ "$(rollcall appconfig listeners shop.yaml | grep -cw current)" = "$1" ]; }
+# listening N [DATAID]: succeeds if N clients have the present content, by default of shop.yaml.
+listening() { [ "$(rollcall appconfig listeners "${2:-shop.yaml}" | grep -cw current)" = "$1" ]; }
 
 # with_editor COMMAND: gives the next rollcall a terminal, and a command as its editor.
 with_editor() {
