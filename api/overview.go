@@ -132,8 +132,6 @@ const (
 	ProblemHistoryQuota       ProblemCode = "history-quota"
 	ProblemProtected          ProblemCode = "protected"
 	ProblemUnhealthy          ProblemCode = "unhealthy"
-	ProblemReleaseHarmful     ProblemCode = "release-harmful"
-	ProblemRolloutWithdrawn   ProblemCode = "rollout-withdrawn"
 	ProblemCheckStarting      ProblemCode = "check-starting"
 	ProblemCheckMisconfigured ProblemCode = "check-misconfigured"
 	ProblemCheckUnreachable   ProblemCode = "check-unreachable"

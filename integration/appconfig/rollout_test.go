@@ -26,7 +26,7 @@ func TestRollout_BadValueReachesOneOfTwelve(t *testing.T) {
 				s.require(1, "set", shopFile, s.file(value), "--rollout"))
 			require.Len(t, s.reached(value), 1)
 			require.Regexp(t, evidence, s.require(0, "history", shopFile, "--all"))
-			require.Regexp(t, evidence, problemtest.Await(t, s.N3.Status(t), api.ProblemRolloutWithdrawn).Text)
+			require.Regexp(t, evidence, problemtest.Await(t, s.N3.Status(t), "rollout-withdrawn").Text)
 			s.awaitValue(apps, shopFile, firstValue)
 			Pause(t, time.Minute)
 			AwaitAddresses(t, s.N1, "shop", 12)
@@ -38,7 +38,7 @@ func TestRollout_BadValueReachesOneOfTwelve(t *testing.T) {
 		require.Greater(t, time.Since(began), 2*api.DefaultRolloutMinHealthy)
 		require.Len(t, s.reached("good"), 12)
 		require.Contains(t, s.require(0, "list", "-o", "json"), `"new"`)
-		problemtest.AwaitEnd(t, s.N3.Status(t), api.ProblemRolloutWithdrawn)
+		problemtest.AwaitEnd(t, s.N3.Status(t), "rollout-withdrawn")
 	})
 }
 
@@ -166,13 +166,13 @@ func TestGray_PromotionIsRefusedAfterHarm(t *testing.T) {
 					s.require(0, "gray", "set", shopFile, s.file(content), "--address", apps[0].ip)
 				}
 				release(value)
-				problemtest.Await(t, s.N1.Status(t), api.ProblemReleaseHarmful)
+				problemtest.Await(t, s.N1.Status(t), "release-harmful")
 				require.Contains(t, s.require(0, "gray", "list"), "has harmed a recipient")
 				require.Contains(t, s.require(1, "gray", "promote", shopFile), "--force")
 				s.require(0, "gray", "promote", shopFile, "--force", "--dry-run")
 
 				release("good")
-				problemtest.AwaitEnd(t, s.N1.Status(t), api.ProblemReleaseHarmful)
+				problemtest.AwaitEnd(t, s.N1.Status(t), "release-harmful")
 				apps[1].stop() // it is no recipient
 				Pause(t, time.Minute)
 				s.require(0, "gray", "promote", shopFile)

@@ -23,7 +23,9 @@ func TestDrain_SafeToStopWaitsForTheCacheOfSpringCloud(t *testing.T) {
 			b := open(t, n, place)
 			n.RequireTool(t, "instance", "drain", "orders", "127.0.0.7:8080", "--wait=false")
 
-			counting := []string{"Do not stop yet.", "s more.", "1 Spring Cloud caller may have the old list", "1 of 1 caller has the new list."}
+			counting := []string{
+				"Do not stop yet.", "s more.", "1 caller may have the old list in a cache", "1 of 1 caller has the new list.",
+			}
 			b.sees(counting...)
 			b.reload()
 			b.sees(counting...)

@@ -42,6 +42,7 @@ func TestChinese_EachProblemIsTranslated(t *testing.T) {
 		api.ProblemMixedVersions: "各节点的版本不一致", api.ProblemAuthObserve: "任何人都能通过客户端接口",
 		api.ProblemNodeDraining:  "节点维护中",
 		api.ProblemInstancesLost: "3 个实例未注销即终止", api.ProblemInstancesRestarting: "反复未注销即终止",
+		api.ProblemCheckStarting:   "超过一分钟仍未通过检查",
 		api.ProblemProviderDown:    "未能使用身份提供方 corp",
 		"callers-refused":          "调用方被拒绝",
 		api.ProblemProvidersDiffer: "n 上缺少 corp；corp 在 n2 上的设置与 n1 不同",

@@ -109,7 +109,7 @@ func TestGuard_SeveralInstancesInProductionNeedItsName(t *testing.T) {
 	guarded("Drain anyway")
 	b.sees("0 of 3 in traffic")
 	b.visit("host?ip=127.0.0.7")
-	b.sees("127.0.0.7 out of traffic", "no instance in traffic") // the page of the service has the same button
+	b.sees("127.0.0.7 out of traffic", "no working instance in traffic") // the page of the service has the same button
 	b.click("Back into traffic")
 	guarded("Back into traffic")
 	b.lacks("Drained ·")

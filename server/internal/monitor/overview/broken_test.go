@@ -64,6 +64,8 @@ func brokenOverviews() []api.Overview {
 		warning(api.ProblemInstancesRestarting, message.New("service.restarting", "count", 1, "address", "10.0.0.7:80", "since", since),
 			message.New("fix.stop-restarts", "events", command)),
 		warning(api.ProblemHistoryQuota, message.New("limit.history", "usedMB", 5, "limitMB", 4, "previousMB", 3), message.New("fix.shrink-history")),
+		warning(api.ProblemCheckStarting, message.New("service.check-starting", "count", 1),
+			message.New("fix.repair-release", "command", command)),
 		warning(api.ProblemCheckMisconfigured, message.New("service.check-misconfigured", "count", 1), message.New("fix.correct-check", "command", command)),
 		warning(api.ProblemCheckUnreachable, message.New("service.check-unreachable", "count", 1), message.New("fix.reach-instances", "command", command)),
 		warning(api.ProblemCheckDisputed, message.New("service.check-disputed", "count", 1), message.New("fix.check-network", "command", command)),
