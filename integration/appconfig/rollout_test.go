@@ -181,6 +181,21 @@ func TestGray_PromotionIsRefusedAfterHarm(t *testing.T) {
 	}
 }
 
+func TestGray_PromotionRightAfterACrashIsRefused(t *testing.T) {
+	simulateRollouts(t, func(t *testing.T, s *rolloutScene) {
+		apps := s.deploy("shop", 3, shopFile)
+		for n, node := range s.Nodes { // the leader, and its followers
+			s.require(0, "gray", "set", shopFile, s.file(fmt.Sprint("value ", n)), "--address", apps[n].ip, "--wait")
+			apps[n].stop()
+			Pause(t, 50*time.Millisecond)
+			output, code := s.run(node, "gray", "promote", shopFile)
+			require.Equal(t, 1, code, output)
+			require.Contains(t, output, "has harmed a recipient")
+			s.require(0, "gray", "stop", shopFile)
+		}
+	})
+}
+
 // rolloutRuns returns the number of runs of a repeated test.
 func rolloutRuns(short, full int) int {
 	if testing.Short() {

@@ -52,7 +52,9 @@ type Runner struct {
 	from      Sources
 	log       *problem.Reporter
 	listeners fanout.Question[question, answer]
-	wakeCh    chan struct{} // of capacity 1
+	rounds    fanout.Question[struct{}, struct{}]
+	wakeCh    chan struct{}      // of capacity 1
+	roundCh   chan chan struct{} // Run closes each channel after its next round
 	stored    records
 
 	watches map[string]*watch // by the ID of a rollout, or by a version; only Run uses them
@@ -62,9 +64,10 @@ type Runner struct {
 func New(from Sources, nodes *fanout.Nodes, log *problem.Reporter) *Runner {
 	r := &Runner{
 		from: from, log: log.With("component", "rollouts"), wakeCh: make(chan struct{}, 1),
-		watches: make(map[string]*watch),
+		roundCh: make(chan chan struct{}), watches: make(map[string]*watch),
 	}
 	r.listeners = fanout.Register(nodes, "rollout.listeners", r.localListeners)
+	r.rounds = fanout.Register(nodes, "rollout.round", r.localRound)
 	r.log.Table.Watch(r.report)
 	return r
 }
@@ -82,6 +85,7 @@ func (r *Runner) Changed(c consistency.ServiceChanged) {
 
 // Run makes rounds while this node leads, until ctx ends.
 func (r *Runner) Run(ctx context.Context) {
+	var doneCh chan struct{} // nil: nobody waits for this round
 	for {
 		pause := idleInterval
 		if !r.from.Leads() {
@@ -89,13 +93,37 @@ func (r *Runner) Run(ctx context.Context) {
 		} else if r.round(ctx) {
 			pause = roundInterval
 		}
+		if doneCh != nil {
+			close(doneCh)
+			doneCh = nil
+		}
 		select {
+		case doneCh = <-r.roundCh:
 		case <-r.wakeCh:
 		case <-time.After(pause):
 		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+// AwaitRound has the leader look at all recipients now, and store what it finds. A promotion calls it, because a
+// recipient may have crashed since the last round. Without an answer, the stored evidence decides.
+func (r *Runner) AwaitRound(ctx context.Context) {
+	r.rounds.AskAll(ctx, 2*askTimeout, struct{}{}) // a round may be in progress
+}
+
+func (r *Runner) localRound(ctx context.Context, _ struct{}) (struct{}, error) {
+	doneCh := make(chan struct{})
+	select {
+	case r.roundCh <- doneCh:
+	case <-ctx.Done():
+	}
+	select {
+	case <-doneCh:
+	case <-ctx.Done():
+	}
+	return struct{}{}, ctx.Err()
 }
 
 // round looks once at each rollout and at each recent gray release. It reports whether there is one.

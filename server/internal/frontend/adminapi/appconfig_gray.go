@@ -283,6 +283,9 @@ func promoteRelease(q *request, asked api.ConfigReleaseEnd, _ none) (api.ConfigR
 	promote := func(ctx context.Context, k naming.ServiceKey, name string, w appconfig.Write) (appconfig.Result, error) {
 		w.Base = &appconfig.Base{Blind: !q.showsConfig(k)}
 		w.DespiteHarm = asked.Force
+		if !w.DespiteHarm {
+			q.Backend.Rollouts.AwaitRound(ctx)
+		}
 		return q.Backend.Configs.Promote(ctx, k, name, w)
 	}
 	out, err := q.endRelease(asked, q.withRollout(true, promote))

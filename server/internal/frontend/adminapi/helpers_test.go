@@ -36,6 +36,7 @@ import (
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/config/proposal"
+	"rollcall/server/internal/config/rollout"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/internal/monitor/callers"
 	"rollcall/server/internal/monitor/history"
@@ -172,6 +173,10 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	n.backend.Instances = instances.New(reg, router, tracker, checker, nil, fanout.New("n1", nil))
 	past := history.New("", router, nil, fanout.New("n1", nil), log)
 	n.backend.Overview = overview.New(overview.Sources{History: past}, fanout.New("n1", nil), log.Logger)
+	follows := func() bool { return false } // the tests of integration judge gray releases
+	rollouts := rollout.Sources{Records: router, Configs: configs, Transit: transit, Leads: follows}
+	n.backend.Rollouts = rollout.New(rollouts, fanout.New("n1", nil), log)
+	runtest.Start(t, n.backend.Rollouts.Run)
 	n.backend.Viewers = new(live.Hub)
 	reg.Listen(n.backend.Viewers.Changed)
 	n.backend.Subscriptions = callers.NewCounts(fanout.New("n1", nil), engine, reg.Search)
