@@ -48,6 +48,8 @@ func deployedKinds() []deployedKind {
 		{
 			client: "dubbo", providerVersion: "3.3.6", callerVersion: "3.3.6", service: "billing", target: "shop.Billing",
 			killed: true,
+			// Dubbo then registers 127.0.0.1. Nodes on loopback check no other address.
+			env: []string{"JAVA_TOOL_OPTIONS=-Ddubbo.network.interface.ignored=.*"},
 		},
 		{
 			client: "python", providerVersion: "0.1.17", callerVersion: "3.2.0", service: "stock", target: "stock",

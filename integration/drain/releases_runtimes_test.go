@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -125,7 +126,7 @@ func (r *releases) deploy(t *testing.T, f flaw, addresses []string) error {
 func (r *releases) launch(t *testing.T, port string, f flaw) *external.FleetMember {
 	t.Helper()
 	m := r.newProvider()
-	m.Env = []string{"PUBLIC_PORT=" + port, "DUBBO_PORT_TO_REGISTRY=" + port}
+	m.Env = slices.Concat(m.Env, []string{"PUBLIC_PORT=" + port, "DUBBO_PORT_TO_REGISTRY=" + port})
 	r.providers.Start(t, m, r.servers)
 	p := m.Process
 	entrance := &front{backend: "127.0.0.1:" + p.Port, broken: f.broken}
@@ -145,7 +146,7 @@ func (r *releases) launch(t *testing.T, port string, f flaw) *external.FleetMemb
 			time.AfterFunc(f.exitsAfter, func() { _ = p.Kill() })
 		}
 		<-time.After(f.opensAfter)
-		listener, err := new(net.ListenConfig).Listen(running, "tcp", ":"+port) // Dubbo chooses its own IP
+		listener, err := new(net.ListenConfig).Listen(running, "tcp", "127.0.0.1:"+port)
 		if err != nil {
 			t.Error(err)
 			return
