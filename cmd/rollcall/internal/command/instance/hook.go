@@ -83,8 +83,10 @@ func hookCommand(t *cli.Tool, s cli.Spec, run func(*pod) error) *cobra.Command {
 // explainTermination writes the termination message, because the event of a failed hook lacks its output. Outside a
 // container there is no such file.
 func explainTermination(text string) {
-	if file, err := os.OpenFile(terminationLog, os.O_WRONLY|os.O_TRUNC, 0); err == nil {
-		_, _ = file.WriteString("rollcall hook " + text + "\n") // the exit code is the result
+	// The kubelet runs pre-stop after a failed post-start, whose message is the cause and must stay.
+	if file, err := os.OpenFile(terminationLog, os.O_WRONLY|os.O_APPEND, 0); err == nil {
+		const page = "docs/operate/kubernetes.md#when-a-rollout-stalls"
+		_, _ = fmt.Fprintf(file, "rollcall hook %s (see %s)\n", text, page) // the exit code is the result
 		_ = file.Close()
 	}
 }
@@ -173,9 +175,6 @@ func (p *pod) registered(ctx context.Context) (*admin.Client, api.DrainTarget, e
 func isMistake(err error) bool {
 	if refusal, ok := errors.AsType[*api.Error](err); ok {
 		return refusal.Code != api.CodeUnavailable
-	}
-	if lookup, ok := errors.AsType[*net.DNSError](err); ok {
-		return lookup.IsNotFound // the name of a Service also exists while it has no pod
 	}
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) || admin.Lasting(err)
 }

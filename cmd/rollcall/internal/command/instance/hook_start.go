@@ -19,8 +19,14 @@ type postStart struct {
 	minHealthy   time.Duration
 	registration allowance
 	firstPass    allowance
+	firstContact allowance
+	reachedNode  bool
 	shown        string // the latest reason for waiting
 }
+
+// contactFactor times --register-within is the time in which a node must answer for the first time. An outage looks like
+// a wrong address, but a hook that waits for ever leaves a pod that cannot be deleted.
+const contactFactor = 3
 
 // allowance is the time that a process has for one step of its start.
 type allowance struct{ limit, used time.Duration }
@@ -40,7 +46,8 @@ func newPostStart(t *cli.Tool) *cobra.Command {
 "instance undrain --wait" does. Until then the pod is not ready, so Kubernetes ends no old pod.
 
 Kubernetes restarts the container if this fails. So it fails only if the process does not register in time, does not
-pass its check in time, or stops working during --min-healthy. It keeps waiting while nodes or callers do not answer.`,
+pass its check in time, or stops working during --min-healthy. It keeps waiting while nodes or callers do not answer,
+unless it has reached no node at all in three times --register-within.`,
 		Example: "  rollcall hook post-start\n  rollcall hook post-start --port 8080 --register-within 10m",
 		Check: func(*cobra.Command, []string) error {
 			if min(h.registration.limit, h.firstPass.limit) <= 0 {
@@ -53,6 +60,7 @@ pass its check in time, or stops working during --min-healthy. It keeps waiting 
 		},
 	}, func(p *pod) error {
 		h.pod = p
+		h.firstContact.limit = contactFactor * h.registration.limit
 		return h.run(p.command.Context())
 	})
 	f := c.Flags()
@@ -93,8 +101,9 @@ func (h *postStart) attempt(ctx context.Context) (r api.UndrainResult, _ error) 
 	if err != nil {
 		return r, err
 	}
+	h.reachedNode = true
 	if target.Address == "" {
-		return r, fmt.Errorf("%w (%s)", errUnregistered, h.target.Address)
+		return r, fmt.Errorf("%w (%s); see the log of the application", errUnregistered, h.target.Address)
 	}
 	q := api.UndrainQuery{DrainTarget: target, Wait: waitStep.String(), MinHealthy: h.minHealthy.String()}
 	return cl.UndrainInstances(ctx, q)
@@ -107,6 +116,10 @@ func (h *postStart) charge(r api.UndrainResult, err error, took time.Duration) e
 		if h.registration.spend(took) {
 			return fmt.Errorf("after %s: %w", cli.ShortDuration(h.registration.limit), err)
 		}
+	}
+	if !h.reachedNode && h.firstContact.spend(took) {
+		limit := cli.ShortDuration(h.firstContact.limit)
+		return fmt.Errorf("no node has answered in %s, so check ROLLCALL_SERVER: %w", limit, err)
 	}
 	if hasObstacle(r, api.ObstacleFailing) && h.firstPass.spend(took) {
 		return undrainOutcome(r, h.firstPass.limit)

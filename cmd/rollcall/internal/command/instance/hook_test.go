@@ -48,6 +48,12 @@ func TestHooks_FollowTheProcessOfThePod(t *testing.T) {
 	sh.Expect("instance list web", 0, "drained")
 }
 
+func TestPostStart_EndsIfNoNodeEverAnswers(t *testing.T) {
+	t.Parallel()
+	pod := clitest.New(t).With("ROLLCALL_SERVER", clitest.StoppedServer()).With("POD_IP", "127.0.0.1")
+	pod.Expect("hook post-start --register-within 100ms", 1, "no node has answered in 300ms, so check ROLLCALL_SERVER")
+}
+
 func TestHooks_RefuseAnAddressThatMayBeAnotherPods(t *testing.T) {
 	t.Parallel()
 	pod := clitest.New(t).With("ROLLCALL_SERVER", clitest.StoppedServer()).With("POD_IP", "127.0.0.1")
