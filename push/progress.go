@@ -169,7 +169,7 @@ func (in inspection) progress(x *subscription) Progress {
 	held, known := x.evidence.held(s.reports)
 	used := latest
 	if s.deferred {
-		used = x.evidence.usage.applied()
+		used = x.evidence.usage.appliedExactly()
 	}
 	s.mu.Unlock()
 	p.Lacks = !p.Current && in.count(used) < in.count(newest)

@@ -57,6 +57,14 @@ func (u *usage) applied() *content {
 	return nil
 }
 
+// appliedExactly is [usage.applied] without the older lists. An older one can have an instance that was drained since.
+func (u *usage) appliedExactly() *content {
+	if c := u.applied(); c != nil && c.ms() == u.program.appliedMs {
+		return c
+	}
+	return nil
+}
+
 // Defer makes [Progress].Current wait for the report that the client's program has applied the newest list. Call it
 // after [Subscriber.ExpectReports].
 func (s *Subscriber) Defer() {

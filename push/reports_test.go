@@ -43,3 +43,16 @@ func TestEvidence_KeepsAReportedListWhoseAcknowledgementWasLost(t *testing.T) {
 	require.Contains(t, held, lost)
 	require.NotContains(t, held, first)
 }
+
+// A report can overtake the acknowledgement of its list, so that the node has only an earlier list.
+func TestUsage_EarlierListIsNoEvidenceOfWhatTheProgramHas(t *testing.T) {
+	undrained := &content{changedMs: 1}
+	drained := &content{changedMs: 2}
+	u := &usage{program: new(program)}
+
+	u.program.follow(drained.ms(), undrained)
+	require.Nil(t, u.appliedExactly())
+
+	u.program.follow(drained.ms(), drained)
+	require.Same(t, drained, u.appliedExactly())
+}
