@@ -47,8 +47,8 @@ func persistentWrites() []persistentWrite {
 		{"POST " + V1Configs + "?group=DEFAULT_GROUP&dataId=a&content=3&tag=blue", 1, 0},
 		{"appconfig gray set a FILE --tag green", 1, 0},
 		{"appconfig gray stop a tag_blue", 1, 0},
-		{"appconfig gray promote a tag_green", 1, 0},
-		{"appconfig rollback a", 2, 0}, // it first reads the history
+		{"appconfig gray promote a tag_green --force", 1, 0}, // otherwise the nodes first look at the recipients
+		{"appconfig rollback a", 2, 0},                       // it first reads the history
 		{"appconfig set a FILE", 1, 0},
 		{"appconfig syntax warn", 1, 0},
 		{"DELETE " + V1Configs + "?group=DEFAULT_GROUP&dataId=a", 1, 0},

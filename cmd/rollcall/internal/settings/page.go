@@ -16,7 +16,7 @@ func settingsTopics() []settingsTopic {
 	return []settingsTopic{
 		{"Node", "node data-dir backup-dir await-restore shutdown-timeout"},
 		{"Addresses and ports", "bind advertise port *-port console context-path trusted-proxies client-address-header proxy-protocol"},
-		{"Cluster", "join bootstrap-expect cluster secret-file insecure-peers leave-on-stop move-rate"},
+		{"Cluster", "join bootstrap-expect replicas-file cluster secret-file insecure-peers leave-on-stop move-rate"},
 		{"Authentication and TLS", "auth anonymous* token-ttl providers-file tls*"},
 		{"Logs, webhooks and profiles", "log-* audit-log webhooks-file pprof"},
 		{"Health checks", "check-*"},

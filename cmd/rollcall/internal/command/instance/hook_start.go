@@ -24,8 +24,8 @@ type postStart struct {
 	shown        string // the latest reason for waiting
 }
 
-// contactFactor times --register-within is the time in which a node must answer for the first time. An outage looks like
-// a wrong address, but a hook that waits for ever leaves a pod that cannot be deleted.
+// contactFactor times --register-within is the time in which a node must answer for the first time. An outage looks
+// like a wrong address, but a hook that waits for ever leaves a pod that cannot be deleted.
 const contactFactor = 3
 
 // allowance is the time that a process has for one step of its start.
