@@ -86,11 +86,11 @@ spec:
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             - name: ROLLCALL_CLUSTER
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            - {name: ROLLCALL_REPLICAS_FILE, value: /replicas/bootstrap-expect}
             - {name: ROLLCALL_BIND, value: "0.0.0.0"}
             - {name: ROLLCALL_DATA_DIR, value: /data}
             - name: ROLLCALL_BOOTSTRAP_EXPECT
               valueFrom: {configMapKeyRef: {name: rollcall, key: bootstrap-expect}}
-            - {name: ROLLCALL_REPLICAS_FILE, value: /replicas/bootstrap-expect}
             - {name: ROLLCALL_JOIN, value: "rollcall-peers:7847"}
             - {name: ROLLCALL_SECRET_FILE, value: /secret/secret}
             - {name: ROLLCALL_SHUTDOWN_TIMEOUT, value: 25s}

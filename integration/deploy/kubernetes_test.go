@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -114,11 +115,15 @@ func TestKubernetes_ChartScalesWithoutASecondCluster(t *testing.T) {
 	c.AwaitVoters(t, "rollcall-0", "rollcall-1", "rollcall-2", "rollcall-3", "rollcall-4")
 
 	// The way back of docs/operate/kubernetes.md.
+	for _, node := range c.Nodes { // as the kubelet does when the ConfigMap changes
+		for _, variable := range node.Env {
+			if path, ok := strings.CutPrefix(variable, "ROLLCALL_REPLICAS_FILE="); ok {
+				require.NoError(t, os.WriteFile(path, []byte("3"), 0o600))
+			}
+		}
+	}
 	c.Nodes[4].Stop(t)
 	c.Nodes[3].Stop(t)
-	for _, name := range []string{"rollcall-4", "rollcall-3"} {
-		first.RequireTool(t, "node", "remove", name, "--yes")
-	}
 	c.AwaitVoters(t, "rollcall-0", "rollcall-1", "rollcall-2")
 	require.Contains(t, c.Nodes[2].RequireTool(t, "namespace", "list"), "before")
 }
