@@ -94,7 +94,7 @@ func TestOwnCertificates_NodesAreReachedWithoutIPAddresses(t *testing.T) {
 		require.NoError(t, err, "%s", out)
 		return string(out)
 	}
-	node("drain", first.Name)
+	node("drain", first.Name, "--wait=0")
 	redirect := func(conn *Conn) string {
 		for {
 			if m := conn.Next(t, time.Minute); m.Type == "ConnectResetRequest" {
@@ -104,7 +104,7 @@ func TestOwnCertificates_NodesAreReachedWithoutIPAddresses(t *testing.T) {
 	}
 	require.NotContains(t, redirect(encrypted), "serverIp", "both nodes have the same IP address")
 	node("undrain", first.Name)
-	node("drain", second.Name)
+	node("drain", second.Name, "--wait=0")
 	require.Equal(t, second.Name+" takes clients\n", node("undrain", second.Name))
 	require.Contains(t, node("leave", second.Name, "--wait", "1m"), "left the cluster")
 }

@@ -42,14 +42,15 @@ type deployedKind struct {
 	env                                    []string // of all its processes
 }
 
+// dubboOnLoopback makes Dubbo register 127.0.0.1. Nodes on loopback check no other address.
+const dubboOnLoopback = "JAVA_TOOL_OPTIONS=-Ddubbo.network.interface.ignored=.*"
+
 func deployedKinds() []deployedKind {
 	return []deployedKind{
 		{client: "spring", providerVersion: "2023.0.3.4", callerVersion: "2023.0.3.4", service: "orders", target: "orders"},
 		{
 			client: "dubbo", providerVersion: "3.3.6", callerVersion: "3.3.6", service: "billing", target: "shop.Billing",
-			killed: true,
-			// Dubbo then registers 127.0.0.1. Nodes on loopback check no other address.
-			env: []string{"JAVA_TOOL_OPTIONS=-Ddubbo.network.interface.ignored=.*"},
+			killed: true, env: []string{dubboOnLoopback},
 		},
 		{
 			client: "python", providerVersion: "0.1.17", callerVersion: "3.2.0", service: "stock", target: "stock",

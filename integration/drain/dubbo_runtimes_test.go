@@ -21,7 +21,8 @@ func TestRuntimes_DubboCallsOnlyTheInstancesInTraffic(t *testing.T) {
 			c := StartCluster(t, 1)
 			d := startDeployment(t, c, deployedKind{
 				client: "dubbo", providerVersion: "3.3.6", callerVersion: "3.3.6",
-				service: "billing", registeredAs: service, target: "shop.Billing", env: []string{"REGISTER_MODE=" + mode},
+				service: "billing", registeredAs: service, target: "shop.Billing",
+				env: []string{"REGISTER_MODE=" + mode, dubboOnLoopback},
 			})
 			n := c.Nodes[0]
 			svc := Service{Name: service}

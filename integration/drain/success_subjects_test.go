@@ -23,7 +23,7 @@ import (
 
 const (
 	claimClock = "15:04:05.000"
-	// claimedIP is the address of all instances. Claim number n of a service drains port n.
+	// claimedIP is the address of the instances of a scene.
 	claimedIP = "127.1.0.1"
 )
 
@@ -42,6 +42,7 @@ func drainable() int {
 type claimSubject struct {
 	command   string // drain, set, apply, gray or status
 	name      string
+	ip        string // of its instances, which no other service has. Claim number n drains port n.
 	dir       string // has the file of a configuration
 	witnesses []*witness
 	random    *rand.Rand
@@ -61,7 +62,7 @@ func (s *claimSubject) outdated(held []int) bool {
 }
 
 func (s *claimSubject) instance(port int) Params {
-	return Service{Name: s.name}.At(claimedIP, port).With(Params{"ephemeral": "false"})
+	return Service{Name: s.name}.At(s.ip, port).With(Params{"ephemeral": "false"})
 }
 
 func writeInstance(node *Node, method string, p Params) error {
@@ -77,6 +78,7 @@ func (c *claimChecker) addSubject(t *testing.T, command string) *claimSubject {
 	t.Helper()
 	c.subjects++
 	s := &claimSubject{command: command, name: fmt.Sprint(command, "-", c.subjects), dir: t.TempDir()}
+	s.ip = fmt.Sprint("127.1.0.", c.subjects)
 	s.random = rand.New(rand.NewPCG(c.random.Uint64(), 0))
 	want := []int{0}
 	if s.isConfig() {
@@ -175,7 +177,7 @@ func runClaim(t *testing.T, node *Node, args ...string) claim {
 // claimChange makes the present change of a subject with --wait, and verifies a success against its clients.
 func (c *claimChecker) claimChange(t *testing.T, s *claimSubject, wait time.Duration) claim {
 	t.Helper()
-	args := []string{"instance", "drain", s.name, claimedIP + ":" + strconv.Itoa(s.number), noCaches}
+	args := []string{"instance", "drain", s.name, s.ip + ":" + strconv.Itoa(s.number), noCaches}
 	switch s.command {
 	case "set":
 		args = []string{"appconfig", "set", s.name, s.writeFile(t)}

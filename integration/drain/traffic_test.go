@@ -83,7 +83,9 @@ func (b *drainBackend) serve(conn net.Conn) {
 // drain drains the backend through a node, as a preStop hook does, and requires a complete answer.
 func (b *drainBackend) drain(t *testing.T, n *Node) (result api.DrainResult) {
 	t.Helper()
-	answer := n.Query(t, "POST", instancesDrain, Params{"address": b.instance.Key().Address(), "wait": "25s"})
+	// The callers use their SDKs without a cache.
+	query := Params{"address": b.instance.Key().Address(), "wait": "25s", "settle": "1s"}
+	answer := n.Query(t, "POST", instancesDrain, query)
 	b.traffic.mu.Lock()
 	b.drained = time.Now()
 	b.traffic.mu.Unlock()
