@@ -119,7 +119,7 @@ func (s *scene) confirm(mustSucceed bool) (claims []claim) {
 	}
 	var both sync.WaitGroup
 	both.Go(func() { // without a pause for caches, which would hide a false acknowledgement
-		run(s.list, "instance", "drain", s.service, fmt.Sprint("127.0.0.1:", ports[1]), "--settle=0s")
+		run(s.list, "instance", "drain", s.service, fmt.Sprint(drainedIP, ":", ports[1]), "--settle=0s")
 	})
 	both.Go(func() { run(s.configs[0], "appconfig", "listeners", s.dataIDs[0]) })
 	both.Wait()
@@ -169,5 +169,10 @@ func (s *scene) check(after condition) {
 		return
 	}
 	allUp := after <= moved && len(s.cluster.Running()) == len(s.cluster.Nodes)
-	s.stayQuiet(after, s.confirm(allUp)...)
+	s.stayQuiet(after, s.confirm(allUp && !s.hasMixedVersions())...)
+}
+
+// hasMixedVersions reports whether an upgrade is under way. Nodes of 0.7.0 keep no receipts, so a wait fails then.
+func (s *scene) hasMixedVersions() bool {
+	return s.node.RequireTool(s.t, "node", "list", "--jq", "[.. | .version? // empty] | unique | length") != "1\n"
 }

@@ -56,6 +56,9 @@ func (w *writer) use(t *testing.T, n *integration.Node) {
 	w.node, w.conn = n, connect(t, n)
 }
 
+// drainedIP has the marker that is drained. At one address, the two markers would count as one process.
+const drainedIP = "127.0.0.2"
+
 // markers returns the writer's two ports. One changes with each round, and the other after it was drained.
 func (w *writer) markers() []int { return []int{firstMarker + w.round, 2*firstMarker + w.drains} }
 
@@ -76,7 +79,11 @@ func (w *writer) tryChange() error {
 func (w *writer) register(ports ...int) error {
 	instances := []any{}
 	for _, port := range ports {
-		instances = append(instances, integration.Instance("127.0.0.1", port))
+		ip := "127.0.0.1"
+		if port >= 2*firstMarker {
+			ip = drainedIP
+		}
+		instances = append(instances, integration.Instance(ip, port))
 	}
 	reply, err := w.conn.TryCall("BatchInstanceRequest", integration.Fields{
 		"namespace": "public", "groupName": "DEFAULT_GROUP", "serviceName": w.service, "type": "batchRegisterInstance",
