@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -244,7 +245,7 @@ func (j *judge) endOfGrace(g *gap) moment {
 	end := g.from + graceAfterClose
 	for _, f := range j.faults {
 		if f.kind == pause && f.nodes[0] == g.node && f.from <= g.from { // it sees the close when it resumes
-			end = max(end, f.to)
+			end = max(end, cmp.Or(f.woke, f.to))
 		}
 	}
 	return end
