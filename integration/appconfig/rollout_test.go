@@ -196,6 +196,15 @@ func TestGray_PromotionRightAfterACrashIsRefused(t *testing.T) {
 	})
 }
 
+func TestGray_PromotionProbesTheRecipients(t *testing.T) {
+	simulateRollouts(t, func(t *testing.T, s *rolloutScene) {
+		apps := s.deploy("shop", 3, shopFile)
+		s.N1.RequireTool(t, "checks", "set", "shop", "--interval", "10m")
+		s.require(0, "gray", "set", shopFile, s.file(sickValue), "--address", apps[0].ip, "--wait")
+		require.Regexp(t, `fails its health check .*500`, s.require(1, "gray", "promote", shopFile))
+	})
+}
+
 // rolloutRuns returns the number of runs of a repeated test.
 func rolloutRuns(short, full int) int {
 	if testing.Short() {

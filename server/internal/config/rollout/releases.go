@@ -35,7 +35,9 @@ func (r *Runner) recentReleases(ctx context.Context) iter.Seq2[naming.ServiceKey
 }
 
 // judgeRelease stores the evidence against a version, if there is some.
-func (r *Runner) judgeRelease(ctx context.Context, k naming.ServiceKey, v *appconfig.Version, w *watch) error {
+func (r *Runner) judgeRelease(
+	ctx context.Context, k naming.ServiceKey, v *appconfig.Version, w *watch, probe bool,
+) error {
 	before, _ := r.from.Configs.Revision(k)
 	c := r.count(ctx, &w.nodes, question{Keys: w.keys, Release: w.release})
 	if now, _ := r.from.Configs.Revision(k); now != before || now != w.revision {
@@ -44,7 +46,11 @@ func (r *Runner) judgeRelease(ctx context.Context, k naming.ServiceKey, v *appco
 		w.found = nil
 	}
 	w.addRecipients(&c, time.UnixMilli(v.ModifiedMs))
-	if s := w.judge(ctx, &c, w.found); s.harm != nil {
+	s := w.judge(ctx, &c, w.found)
+	if s.harm == nil && probe {
+		_, s.harm = w.examine(ctx, s.addresses[well])
+	}
+	if s.harm != nil {
 		return r.from.Configs.RecordHarm(ctx, appconfig.Harm{Key: k, Release: w.release, Number: v.Number, Evidence: s.harm})
 	}
 	return nil

@@ -90,7 +90,7 @@ func (r *Runner) Run(ctx context.Context) {
 		pause := idleInterval
 		if !r.from.Leads() {
 			clear(r.watches)
-		} else if r.round(ctx) {
+		} else if r.round(ctx, doneCh != nil) {
 			pause = roundInterval
 		}
 		if doneCh != nil {
@@ -108,7 +108,7 @@ func (r *Runner) Run(ctx context.Context) {
 }
 
 // AwaitRound has the leader look at all recipients now, and store what it finds. A promotion calls it, because a
-// recipient may have crashed since the last round. Without an answer, the stored evidence decides.
+// recipient may have crashed or failed since the last round. Without an answer, the stored evidence decides.
 func (r *Runner) AwaitRound(ctx context.Context) {
 	r.rounds.AskAll(ctx, 2*askTimeout, struct{}{}) // a round may be in progress
 }
@@ -126,8 +126,9 @@ func (r *Runner) localRound(ctx context.Context, _ struct{}) (struct{}, error) {
 	return struct{}{}, ctx.Err()
 }
 
-// round looks once at each rollout and at each recent gray release. It reports whether there is one.
-func (r *Runner) round(ctx context.Context) (busy bool) {
+// round looks once at each rollout and at each recent gray release. It reports whether there is one. With probe, it
+// also probes the recipients of the gray releases.
+func (r *Runner) round(ctx context.Context, probe bool) (busy bool) {
 	previous := maps.Clone(r.watches)
 	clear(r.watches)
 	work, _ := panics.NewGroup(ctx, concurrency)
@@ -152,7 +153,8 @@ func (r *Runner) round(ctx context.Context) (busy bool) {
 	}
 	for k, v := range r.recentReleases(ctx) {
 		id := fmt.Sprint(k, " ", v.Number, " ", v.ModifiedMs)
-		start(id, []naming.ServiceKey{k}, v.Rule.Name(), func(w *watch) error { return r.judgeRelease(ctx, k, v, w) })
+		judge := func(w *watch) error { return r.judgeRelease(ctx, k, v, w, probe) }
+		start(id, []naming.ServiceKey{k}, v.Rule.Name(), judge)
 	}
 	_ = work.Wait() // none returns an error
 	r.note(r.from.Configs.DropObsoleteHarm(ctx))
