@@ -140,7 +140,6 @@ func (i *injector) resume(node int) {
 // resumeInSlices lets a paused node run for moments, as one that returns from swap or is throttled.
 func (i *injector) resumeInSlices(node int) {
 	i.note("", "== resume %s slowly", nodeName(node))
-	i.wake(node)
 	for range 1 + i.IntN(10) {
 		i.nodes[node].Resume(i.t)
 		sleep(i.t.Context(), 2*time.Millisecond)

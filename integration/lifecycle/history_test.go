@@ -79,7 +79,6 @@ type fault struct {
 	kind     faultKind
 	nodes    []int
 	from, to moment
-	woke     moment // when a paused node first ran again, if that was before the end; otherwise 0
 }
 
 // list is the answer of a ready node for one service. It was computed between sent and done.
@@ -143,17 +142,6 @@ func (h *history) beginFault(k faultKind, nodes ...int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.faults = append(h.faults, &fault{kind: k, nodes: nodes, from: h.now(), to: never})
-}
-
-// wake records that a paused node begins to run in slices.
-func (h *history) wake(node int) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for _, f := range h.faults {
-		if f.to == never && f.kind == pause && f.nodes[0] == node {
-			f.woke = h.now()
-		}
-	}
 }
 
 // endFaults ends the faults of these kinds that concern a node.

@@ -1,7 +1,6 @@
 package lifecycle
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -245,7 +244,7 @@ func (j *judge) endOfGrace(g *gap) moment {
 	end := g.from + graceAfterClose
 	for _, f := range j.faults {
 		if f.kind == pause && f.nodes[0] == g.node && f.from <= g.from { // it sees the close when it resumes
-			end = max(end, cmp.Or(f.woke, f.to))
+			end = max(end, f.to)
 		}
 	}
 	return end
