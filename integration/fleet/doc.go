@@ -7,7 +7,7 @@
 //     the provider and the subscriber have had their time to recover.
 //  2. The last call of each listener is current within the bound of its SDK.
 //  3. When `instance drain` or `--wait` succeeds, every application prints that state within a second. While all
-//     nodes are up and of one release, these commands and `node drain --wait` must succeed.
+//     nodes are up, these commands and `node drain --wait` must succeed.
 //
 // Each event has a cluster and a fleet of its own, and hits the three nodes in turn. The list and the configurations
 // change during the event. A quiet period follows, because a later change would hide a lost one. Then the node

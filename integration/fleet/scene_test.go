@@ -169,10 +169,5 @@ func (s *scene) check(after condition) {
 		return
 	}
 	allUp := after <= moved && len(s.cluster.Running()) == len(s.cluster.Nodes)
-	s.stayQuiet(after, s.confirm(allUp && !s.hasMixedVersions())...)
-}
-
-// hasMixedVersions reports whether an upgrade is under way. Nodes of 0.7.0 keep no receipts, so a wait fails then.
-func (s *scene) hasMixedVersions() bool {
-	return s.node.RequireTool(s.t, "node", "list", "--jq", "[.. | .version? // empty] | unique | length") != "1\n"
+	s.stayQuiet(after, s.confirm(allUp)...)
 }
