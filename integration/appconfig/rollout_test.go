@@ -201,6 +201,12 @@ func TestGray_PromotionProbesTheRecipients(t *testing.T) {
 		apps := s.deploy("shop", 3, shopFile)
 		s.N1.RequireTool(t, "checks", "set", "shop", "--interval", "10m")
 		s.require(0, "gray", "set", shopFile, s.file(sickValue), "--address", apps[0].ip, "--wait")
+
+		s.require(0, "set", "other.txt", s.file("one"))
+		s.require(0, "gray", "set", "other.txt", s.file("two"), "--tag", "blue")
+		s.require(0, "gray", "promote", "other.txt")
+		require.NotContains(t, s.require(0, "gray", "list"), "has harmed", "it probes only its own recipients")
+
 		require.Regexp(t, `fails its health check .*500`, s.require(1, "gray", "promote", shopFile))
 	})
 }

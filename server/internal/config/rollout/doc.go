@@ -5,7 +5,7 @@
 // recipients have confirmed the content, and have stayed unharmed for a time. The first harm withdraws the rollout.
 //
 // A gray release that a person has made is judged by the same rules for ten minutes. The evidence is stored, and the
-// store of configurations then refuses the promotion.
+// store of configurations then refuses the promotion. A promotion first asks for a new round ([Runner.AwaitRound]).
 //
 // # Evidence
 //

@@ -52,19 +52,25 @@ type Runner struct {
 	from      Sources
 	log       *problem.Reporter
 	listeners fanout.Question[question, answer]
-	rounds    fanout.Question[struct{}, struct{}]
-	wakeCh    chan struct{}      // of capacity 1
-	roundCh   chan chan struct{} // Run closes each channel after its next round
+	rounds    fanout.Question[naming.ServiceKey, struct{}]
+	wakeCh    chan struct{} // of capacity 1
+	roundCh   chan promotion
 	stored    records
 
 	watches map[string]*watch // by the ID of a rollout, or by a version; only Run uses them
+}
+
+// promotion waits for the next round, which probes the recipients of its configuration. The zero value is none.
+type promotion struct {
+	key    naming.ServiceKey
+	doneCh chan struct{}
 }
 
 // New returns a runner that is not started. Register Changed with the records before they start.
 func New(from Sources, nodes *fanout.Nodes, log *problem.Reporter) *Runner {
 	r := &Runner{
 		from: from, log: log.With("component", "rollouts"), wakeCh: make(chan struct{}, 1),
-		roundCh: make(chan chan struct{}), watches: make(map[string]*watch),
+		roundCh: make(chan promotion), watches: make(map[string]*watch),
 	}
 	r.listeners = fanout.Register(nodes, "rollout.listeners", r.localListeners)
 	r.rounds = fanout.Register(nodes, "rollout.round", r.localRound)
@@ -85,20 +91,20 @@ func (r *Runner) Changed(c consistency.ServiceChanged) {
 
 // Run makes rounds while this node leads, until ctx ends.
 func (r *Runner) Run(ctx context.Context) {
-	var doneCh chan struct{} // nil: nobody waits for this round
+	var waiting promotion
 	for {
 		pause := idleInterval
 		if !r.from.Leads() {
 			clear(r.watches)
-		} else if r.round(ctx, doneCh != nil) {
+		} else if r.round(ctx, waiting.key) {
 			pause = roundInterval
 		}
-		if doneCh != nil {
-			close(doneCh)
-			doneCh = nil
+		if waiting.doneCh != nil {
+			close(waiting.doneCh)
+			waiting = promotion{}
 		}
 		select {
-		case doneCh = <-r.roundCh:
+		case waiting = <-r.roundCh:
 		case <-r.wakeCh:
 		case <-time.After(pause):
 		case <-ctx.Done():
@@ -109,14 +115,14 @@ func (r *Runner) Run(ctx context.Context) {
 
 // AwaitRound has the leader look at all recipients now, and store what it finds. A promotion calls it, because a
 // recipient may have crashed or failed since the last round. Without an answer, the stored evidence decides.
-func (r *Runner) AwaitRound(ctx context.Context) {
-	r.rounds.AskAll(ctx, 2*askTimeout, struct{}{}) // a round may be in progress
+func (r *Runner) AwaitRound(ctx context.Context, promoted naming.ServiceKey) {
+	r.rounds.AskAll(ctx, 2*askTimeout, promoted) // a round may be in progress
 }
 
-func (r *Runner) localRound(ctx context.Context, _ struct{}) (struct{}, error) {
+func (r *Runner) localRound(ctx context.Context, promoted naming.ServiceKey) (struct{}, error) {
 	doneCh := make(chan struct{})
 	select {
-	case r.roundCh <- doneCh:
+	case r.roundCh <- promotion{promoted, doneCh}:
 	case <-ctx.Done():
 	}
 	select {
@@ -126,9 +132,9 @@ func (r *Runner) localRound(ctx context.Context, _ struct{}) (struct{}, error) {
 	return struct{}{}, ctx.Err()
 }
 
-// round looks once at each rollout and at each recent gray release. It reports whether there is one. With probe, it
-// also probes the recipients of the gray releases.
-func (r *Runner) round(ctx context.Context, probe bool) (busy bool) {
+// round looks once at each rollout and at each recent gray release. It reports whether there is one. It also probes
+// the recipients of the gray releases of one configuration.
+func (r *Runner) round(ctx context.Context, probed naming.ServiceKey) (busy bool) {
 	previous := maps.Clone(r.watches)
 	clear(r.watches)
 	work, _ := panics.NewGroup(ctx, concurrency)
@@ -153,7 +159,7 @@ func (r *Runner) round(ctx context.Context, probe bool) (busy bool) {
 	}
 	for k, v := range r.recentReleases(ctx) {
 		id := fmt.Sprint(k, " ", v.Number, " ", v.ModifiedMs)
-		judge := func(w *watch) error { return r.judgeRelease(ctx, k, v, w, probe) }
+		judge := func(w *watch) error { return r.judgeRelease(ctx, k, v, w, k == probed) }
 		start(id, []naming.ServiceKey{k}, v.Rule.Name(), judge)
 	}
 	_ = work.Wait() // none returns an error

@@ -284,7 +284,7 @@ func promoteRelease(q *request, asked api.ConfigReleaseEnd, _ none) (api.ConfigR
 		w.Base = &appconfig.Base{Blind: !q.showsConfig(k)}
 		w.DespiteHarm = asked.Force
 		if !w.DespiteHarm {
-			q.Backend.Rollouts.AwaitRound(ctx)
+			q.Backend.Rollouts.AwaitRound(ctx, k)
 		}
 		return q.Backend.Configs.Promote(ctx, k, name, w)
 	}
