@@ -35,7 +35,8 @@
 //   - Attached: a living node has the client.
 //   - Orphan: the connection or its node is lost, and the grace period runs.
 //   - Leaving: a peer has removed the entry without a request, and no sync round has confirmed that yet.
-//   - Unconfirmed: the same, for an entry that this node did not list.
+//   - Unconfirmed: the same, for an entry that this node did not list. Also a registration whose node has heard the
+//     client after its own grace period, until that node is listed again.
 //   - Ended: the entry is deregistered or removed, or the grace period of its node is over.
 //
 // The first three are listable, even if they are covered. An entry is held if it is Attached, not adopted, and was not

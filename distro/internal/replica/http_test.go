@@ -408,3 +408,23 @@ func TestHTTP_ARunThatMembershipDoesNotKnowYetIsNoEarlierOne(t *testing.T) {
 	g.join("n2", "n3")
 	g.always(time.Second, 1, "n1", "n2", "n3")
 }
+
+// n1 gets the entry of the returning node from n3, while its log is still ended there.
+func TestHTTP_AClientThatMovesToANodeWhoseLogHasEndedStaysListed(t *testing.T) {
+	g := groupOf(t, asIs, "n1", "n2", "n3")
+	i := host(1)
+	g.http("n3", i)
+	g.pass(time.Second)
+	g.die("n2", Silent)
+	g.always(silentGrace+time.Minute, 1, "n1", "n3")
+	g.resume("n2")
+	g.join("n2", "n3")
+	g.drop = isolate("n1")
+	g.pass(time.Second)
+	g.drop = func(from, to string, m *Message) bool {
+		require.Equal(t, 1, g.shows("n1"), "before a message of %s", from)
+		return cut("n2", "n1")(from, to, m)
+	}
+	require.True(t, g.heartbeat("n2", i))
+	g.always(3*time.Second, 1, g.names...)
+}

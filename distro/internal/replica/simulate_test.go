@@ -240,6 +240,7 @@ func failed() []uint64 {
 		1299, // a node that this one had given up was reported as alive
 		5006, // the same
 		5295, // a silent node had returned and failed again while this one was paused
+		8882, // an entry of an ended log replaced a listed one before that log was listed again
 	}
 }
 

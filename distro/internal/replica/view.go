@@ -55,6 +55,9 @@ func (e *entry) liveness() lifecycle.Liveness {
 	switch {
 	case e.state == unseen || e.log.hearsay:
 		return lifecycle.Unconfirmed
+	case e.outlivesItsLog():
+		// As Ended, it would take the client's previous entry off the list before the log is listed again.
+		return lifecycle.Unconfirmed
 	case e.state == removed || e.log.ended != 0:
 		return lifecycle.Ended
 	case e.state == pending:
@@ -63,6 +66,11 @@ func (e *entry) liveness() lifecycle.Liveness {
 		return lifecycle.Attached
 	}
 	return lifecycle.Orphan
+}
+
+// outlivesItsLog reports whether the origin has heard the client of a registration after the end of its log.
+func (e *entry) outlivesItsLog() bool {
+	return e.log.ended != 0 && e.state == live && e.Heard > e.log.ended
 }
 
 // resolve decides which entries of an address are covered, and which ones are to be listed.
