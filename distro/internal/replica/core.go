@@ -137,10 +137,16 @@ func New(cfg Config, table *consistency.DataStore, now time.Time) *Core {
 // heartbeat timers are then out of date, so removals are suspended until the peers had time to report.
 func (c *Core) begin(now time.Time) {
 	c.now = now
-	if !c.ticked.IsZero() && now.Sub(c.ticked) > Tick+pause {
-		c.sureAt = c.sureAt.Add(now.Sub(c.ticked))
+	switch gap := now.Sub(c.ticked); {
+	case c.ticked.IsZero():
+	case gap > Tick+pause:
+		c.sureAt = c.sureAt.Add(gap)
 		c.ticked, c.pausedAt, c.resumeAt = now, now, now.Add(2*missed)
 		c.cancelHTTPWaits()
+	case gap > 2*Tick:
+		// A throttled process runs in slices, each too short to be a pause. Its clients leave it as they would a
+		// paused one, and may try it again before they reach another node.
+		c.resumeAt = later(c.resumeAt, now.Add(gap))
 	}
 }
 

@@ -106,3 +106,19 @@ func TestCore_AQuorumThatComesAndGoesSuspendsRemovalsForABoundedTime(t *testing.
 	}
 	require.Greater(t, g.now.Sub(lost), (isolationGraces-1)*DefaultGrace)
 }
+
+// The node runs for a moment every 300 ms. Its client gives up on it, and needs some attempts to reach another one.
+func TestCore_ANodeThatMissesTicksKeepsItsLostClients(t *testing.T) {
+	g := groupOf(t, asIs, "n1", "n2")
+	g.publish("n1", "c1", host(1))
+	g.pass(10 * time.Second)
+	g.lose("n1", "c1")
+	for range 10 {
+		g.stop("n1")
+		g.pass(3 * Tick)
+		g.resume("n1")
+		g.always(2*Tick, 1, "n1", "n2")
+	}
+	g.pass(time.Second)
+	require.Zero(t, g.shows("n2"), "the node runs steadily again")
+}

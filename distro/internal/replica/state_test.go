@@ -13,7 +13,7 @@ func (g *group) restart(name string, boot uint64) {
 	g.t.Helper()
 	saved := g.cores[name].save()
 	g.stop(name)
-	g.now = g.now.Add(time.Second)
+	g.pass(time.Second)
 	require.NoError(g.t, g.start(name, boot, asIs).Load(g.time(name), saved))
 }
 
