@@ -16,6 +16,8 @@ import (
 const (
 	// Timeout is the time limit of a probe, and the time between two probes of an unconfirmed instance.
 	Timeout = 2 * time.Second
+	// pollInterval is how soon the first probe follows the loss of a node.
+	pollInterval = Timeout / 8
 	// failuresToMark is the number of failures in a row that make an instance unhealthy.
 	failuresToMark = 3
 	// learningShare is the part of the rate, one in so many, that new instances may take.
@@ -67,10 +69,18 @@ func (b batch) add(t consistency.ProbeTarget) { b[addressOf(t)] = append(b[addre
 // check is the goroutine that probes unconfirmed instances.
 func (p *Prober) check(ctx context.Context) {
 	var failures map[netip.AddrPort]int
-	every(ctx, Timeout, func() {
+	var nextRound time.Time
+	every(ctx, pollInterval, func() {
+		if time.Now().Before(nextRound) {
+			return
+		}
 		targets, before := make(batch), failures
 		failures = make(map[netip.AddrPort]int)
-		for _, t := range p.store.Unconfirmed() {
+		unconfirmed := p.store.Unconfirmed()
+		if len(unconfirmed) > 0 {
+			nextRound = time.Now().Add(Timeout - pollInterval/2) // between two ticks, so that jitter skips none
+		}
+		for _, t := range unconfirmed {
 			if p.cfg.Enabled() {
 				targets.add(t)
 			} else {

@@ -97,8 +97,15 @@ func TestCheck_NeedsThreeFailuresInARow_AndIgnoresFaultsOfTheNode(t *testing.T) 
 	s := &script{unconfirmed: at(80), results: []probe.Class{
 		probe.Failed, probe.Failed, probe.Passed, probe.NoAnswer, probe.Inconclusive, probe.NoRoute, probe.Failed, probe.Failed,
 	}}
-	s.run(t, 8*Timeout+time.Second)
+	s.run(t, 7*Timeout+time.Second)
 	require.Equal(t, []bool{true, false}, s.verdicts)
+}
+
+func TestCheck_BeginsAtOnce_AndThenKeepsItsInterval(t *testing.T) {
+	s := &script{unconfirmed: at(80), results: []probe.Class{probe.Failed}}
+	s.run(t, 2*Timeout+time.Second)
+	require.Equal(t, []int{0, 2, 4}, s.probedAt)
+	require.Equal(t, []bool{false}, s.verdicts)
 }
 
 func TestProber_SwitchedOff_EndsMarksWithoutAConnection(t *testing.T) {
