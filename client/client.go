@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"rollcall/client/internal/work"
+	"rollcall/internal/protocol/applied"
 	"rollcall/internal/protocol/clienthook"
 	"rollcall/internal/protocol/httpcall"
 	"rollcall/naming"
@@ -68,7 +68,6 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 	log := cfg.logger()
 	cfg.Labels = maps.Clone(cfg.Labels)
 	c := &Client{cfg: cfg, log: log, metrics: newMetrics(), notifier: work.NewQueue(), copies: configCopies{cfg.CacheDir, log}}
-	c.identity = rand.Text()
 	c.auth = newAuth(c)
 	if cfg.TokenFile != "" {
 		c.auth.file, err = httpcall.OpenTokenFile(cfg.TokenFile)
@@ -78,6 +77,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 	}
 	hooks := clienthook.From(ctx)
 	c.hooks, hooks.Client = *hooks, hooked{c}
+	c.identity = applied.Self(hooks.Role)
 	c.closing, c.end = context.WithCancel(context.Background())
 	c.close = sync.OnceValue(c.shutdown)
 	c.http = newHTTPClient(c)

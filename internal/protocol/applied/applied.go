@@ -5,7 +5,9 @@
 package applied
 
 import (
+	"crypto/rand"
 	"encoding/json"
+	"strings"
 
 	"rollcall/naming"
 )
@@ -21,6 +23,15 @@ const Deferred = "rollcall.deferred"
 // SelfLabel is the label of a connection with the identity of its client, which stays the same after a reconnect. Waits
 // can then tell one client with two connections from two clients.
 const SelfLabel = "rollcall.client"
+
+// Self returns a new value of [SelfLabel]. In a wait, only a process with the same role can succeed the client.
+func Self(role string) string { return rand.Text() + " " + role }
+
+// RoleOf returns the role in a value of [SelfLabel].
+func RoleOf(self string) string {
+	_, role, _ := strings.Cut(self, " ")
+	return role
+}
 
 // Limits of a report.
 const (

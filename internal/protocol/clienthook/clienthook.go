@@ -27,6 +27,8 @@ type Hooks struct {
 	Admit func(abilities map[string]bool) error
 	// Address is what the client reports as its IP address over gRPC; empty: that of its socket.
 	Address string
+	// Role tells apart the programs at one address that have the same name. It stays the same after a restart.
+	Role string
 	// QuietTime is the time without a push after which the client asks for a list again.
 	QuietTime time.Duration
 	// GraceForUnseenOnly limits the grace period to the instances that the server has not listed since the reconnect.

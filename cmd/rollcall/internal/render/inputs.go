@@ -2,9 +2,11 @@ package render
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"sync"
 	"time"
@@ -133,6 +135,7 @@ func (in *inputs) connect(ctx context.Context) (err error) {
 	}
 	hooks := &clienthook.Hooks{
 		Abilities: map[string]bool{clienthook.RenderRequest: true}, Deferred: true, GraceForUnseenOnly: true, NewToken: in.newToken,
+		Role: roleOf(in.cfg.Target),
 	}
 	in.client, err = client.New(clienthook.With(context.WithoutCancel(ctx), hooks), cfg)
 	if err != nil {
@@ -140,6 +143,14 @@ func (in *inputs) connect(ctx context.Context) (err error) {
 	}
 	in.hooks = hooks.Client
 	return nil
+}
+
+// roleOf identifies a file. Its base name does not: the renderer of another proxy would count as the successor of one
+// that has stopped, and a drain would end while the first proxy still has the instance.
+func roleOf(target string) string {
+	host, _ := os.Hostname()        // containers can share an address and a path
+	path, _ := filepath.Abs(target) // the file has been opened
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(host+" "+path)))[:16]
 }
 
 // awaitToken calls [Config].Token until it succeeds: the nodes may start later than this process.

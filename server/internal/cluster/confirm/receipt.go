@@ -46,7 +46,7 @@ const (
 // Receipt describes the stay of a client at a node: one subscription or listener of one connection, or one long poll.
 // R describes the client to users.
 type Receipt[R any] struct {
-	// Kind is equal for clients that use the same subject from the same address, application and SDK.
+	// Kind is equal for clients that use the same subject from the same address, application, SDK and role.
 	Kind Identity `json:"k"`
 	// Self is equal for the receipts of one client, and of no other. It is 0 if the client does not identify itself.
 	Self Identity `json:"i,omitempty"`

@@ -49,6 +49,9 @@ func NewTransit(node Node) *Transit {
 	return &Transit{node: node, run: rand.Uint64() | 1, disconnects: make(map[disconnect]time.Time)}
 }
 
+// Grace returns the time for which a lost client is pending.
+func (t *Transit) Grace() time.Duration { return t.node.Grace }
+
 // Restarted records that a node has restarted, and has forgotten its clients. See [Reconnecting] for abrupt.
 func (t *Transit) Restarted(node string, abrupt bool) {
 	t.record(disconnect{node, "restarted", abrupt})

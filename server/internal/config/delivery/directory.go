@@ -37,7 +37,7 @@ type Directory struct {
 // New registers the questions of a directory.
 func New(nodes *fanout.Nodes, store *appconfig.Store, log Log, transit *confirm.Transit) *Directory {
 	d := &Directory{node: nodes.Self(), store: store, log: log, transit: transit}
-	d.listeners = fanout.Register(nodes, "config.receipts", d.local)
+	d.listeners = fanout.Register(nodes, "config.listeners", d.local)
 	d.listened = fanout.Register(nodes, "config.listened", d.localListened)
 	d.match = fanout.Register(nodes, "config.match", d.localMatch)
 	d.addresses = fanout.Register(nodes, "config.addresses", d.localAddresses)
@@ -112,7 +112,12 @@ func (d *Directory) Find(ctx context.Context, keys []naming.ServiceKey, sel Sele
 // find makes one round of a wait.
 func (d *Directory) find(ctx context.Context, w *Wait, q question) Found {
 	began := time.Now()
+	q.WantsReceipts = true
+	q.Since = d.transit.Grace()
 	answers, failures := d.listeners.Gather(ctx, askTimeout, q)
+	for n := range answers {
+		answers[n].Value.convertSpans(answers[n].Node, q.Since)
+	}
 	f := Found{Summaries: make(map[naming.ServiceKey]Summary), Missing: fanout.Names(failures)}
 	first := firstRows(q.Size)
 	statuses := make(map[string]confirm.Status)

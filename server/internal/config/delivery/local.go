@@ -19,6 +19,10 @@ type question struct {
 	Keys []naming.ServiceKey
 	Selection
 	Waits bool // the asking node remembers the listeners, in case this one restarts
+
+	// These are for upgrades; see upgrade.go.
+	WantsReceipts bool
+	Since         time.Duration // an older node reports the listeners that have left within this time
 }
 
 // share is the answer of one node for one configuration.
@@ -27,6 +31,7 @@ type share struct {
 	Uncertain bool
 	Counts    map[string]Count // of the present listeners, by release
 	Receipts  []receipt
+	spans
 }
 
 // answer has a share for each key of the question, and the first selected ones of the present listeners.

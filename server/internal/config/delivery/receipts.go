@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"rollcall/internal/protocol/applied"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/config/watch"
@@ -31,7 +32,7 @@ func (w *receiptWriter) add(s *share, k naming.ServiceKey, l *watch.Listener) {
 		return
 	}
 	isOld := l.Absence == nil && l.Since.Before(w.recent)
-	if isOld && !q.Waits { // a list has to match only the listeners that have left
+	if isOld && !q.Waits && q.WantsReceipts { // a list has to match only the listeners that have left
 		return
 	}
 	r := receipt{Kind: kindOf(l), Joined: confirm.MomentOf(l.Since)}
@@ -54,6 +55,10 @@ func (w *receiptWriter) add(s *share, k naming.ServiceKey, l *watch.Listener) {
 	if named {
 		r.Row = new(w.directory.rowOf(k, l))
 	}
+	if !q.WantsReceipts {
+		s.addSpan(l, r)
+		return
+	}
 	s.Receipts = append(s.Receipts, r)
 }
 
@@ -62,5 +67,5 @@ func kindOf(l *watch.Listener) confirm.Identity {
 	if len(l.Labels) > 0 {
 		labels = fmt.Sprint(l.Labels)
 	}
-	return confirm.Identify(l.Address, l.App, l.Agent, l.Tag, labels, strconv.FormatBool(l.Polls))
+	return confirm.Identify(l.Address, l.App, l.Agent, l.Tag, labels, strconv.FormatBool(l.Polls), applied.RoleOf(l.Self))
 }

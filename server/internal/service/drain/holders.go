@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/protocol/applied"
 	"rollcall/internal/protocol/copies"
 	"rollcall/internal/protocol/traffic"
 	"rollcall/naming"
@@ -44,7 +45,7 @@ type answer struct {
 }
 
 // answer answers for this node.
-func (wr *Waiter) answer(ctx context.Context, q question) (answer, error) {
+func (wr *Waiter) answer(ctx context.Context, q question) answer {
 	a := answer{Status: wr.transit.Status(confirm.Subscribers), PushOff: wr.engine.Paused()}
 	waiting, cancel := context.WithTimeout(ctx, q.Wait)
 	defer cancel()
@@ -57,7 +58,7 @@ func (wr *Waiter) answer(ctx context.Context, q question) (answer, error) {
 		for svc, ts := range services {
 			wr.addLacking(&a, svc, ts)
 		}
-		return a, nil
+		return a
 	}
 	for svc, ts := range services {
 		wr.awaitUnlisted(waiting, svc, ts)
@@ -66,7 +67,7 @@ func (wr *Waiter) answer(ctx context.Context, q question) (answer, error) {
 	for svc, ts := range services {
 		wr.addHolders(&a, svc, ts)
 	}
-	return a, nil
+	return a
 }
 
 // addHolders adds the clients of a service. Those that may have a target are unconfirmed.
@@ -128,8 +129,7 @@ func (wr *Waiter) addLacking(a *answer, svc naming.ServiceKey, ts targets) {
 }
 
 func (wr *Waiter) receiptOf(p push.Progress, state confirm.State) receipt {
-	subject := p.Service.String() + " " + p.Clusters
-	r := receipt{Kind: confirm.Identify(subject, p.IP, p.App, p.Agent), State: state, Joined: confirm.MomentOf(p.Joined)}
+	r := receipt{Kind: kindOf(p.Service, p.Clusters, p.Client), State: state, Joined: confirm.MomentOf(p.Joined)}
 	switch {
 	case p.Transport == api.TransportUDP: // its id is its address, and it subscribes at each node that it queries
 		r.Self = confirm.Identify(p.ID)
@@ -141,6 +141,10 @@ func (wr *Waiter) receiptOf(p push.Progress, state confirm.State) receipt {
 		r.Row = new(callers.SubscriberOf(wr.node, p))
 	}
 	return r
+}
+
+func kindOf(svc naming.ServiceKey, clusters string, c push.Client) confirm.Identity {
+	return confirm.Identify(svc.String(), clusters, c.IP, c.App, c.Agent, applied.RoleOf(c.Self))
 }
 
 func (wr *Waiter) addPollers(a *answer, svc naming.ServiceKey, polls []push.Poll) {
@@ -163,6 +167,12 @@ func appendHolders[T any](list []T, more ...T) []T {
 // lists reports whether this node gives one of the instances to clients.
 func (wr *Waiter) lists(svc naming.ServiceKey, ts targets) bool {
 	return slices.ContainsFunc(wr.registry.ServiceInfo(svc, naming.Filter{}).Hosts, ts.match)
+}
+
+// serves reports whether a group of callers has an instance in traffic.
+func (wr *Waiter) serves(g callerGroup) bool {
+	listed := wr.registry.ServiceInfo(g.Service, naming.Filter{Clusters: g.Clusters}).Hosts
+	return slices.ContainsFunc(listed, traffic.Receives)
 }
 
 func (wr *Waiter) awaitUnlisted(ctx context.Context, svc naming.ServiceKey, ts targets) {

@@ -37,19 +37,22 @@ type Waiter struct {
 	registry Lists
 	log      Log
 	transit  *confirm.Transit
-	ask      fanout.Question[question, answer]
+
+	askHolders fanout.Question[wireQuestion, wireHolders]
+	askTraffic fanout.Question[wireQuestion, wireTraffic]
 
 	mu      sync.RWMutex
 	waiting map[chan struct{}]naming.ServiceKey // for a change of the service; capacity 1
 }
 
-// NewWaiter registers the RPC with which other nodes wait for the subscribers of this one.
+// NewWaiter registers the RPCs with which other nodes wait for the subscribers of this one.
 func NewWaiter(nodes *fanout.Nodes, engine *push.Engine, registry Lists, log Log, transit *confirm.Transit) *Waiter {
 	wr := &Waiter{
 		node: nodes.Self(), engine: engine, registry: registry, log: log, transit: transit,
 		waiting: make(map[chan struct{}]naming.ServiceKey),
 	}
-	wr.ask = fanout.Register(nodes, "receipts", wr.answer)
+	wr.askHolders = fanout.Register(nodes, "holders", wr.answerHolders)
+	wr.askTraffic = fanout.Register(nodes, "traffic", wr.answerTraffic)
 	registry.Listen(wr.changed)
 	return wr
 }
@@ -96,7 +99,7 @@ func (wr *Waiter) await(ctx context.Context, w *Wait, s Scope, timeout time.Dura
 		}
 		first = false
 		began := time.Now()
-		answers, failures := wr.ask.Gather(ctx, q.Wait+fanout.Timeout, q)
+		answers, failures := wr.gather(ctx, q.Wait+fanout.Timeout, q)
 		if ctx.Err() != nil { // the failures are no fault of the nodes
 			last.UnknownNodes = append(last.UnknownNodes, confirm.Interrupted(wr.node))
 			return true
@@ -114,7 +117,7 @@ func (wr *Waiter) await(ctx context.Context, w *Wait, s Scope, timeout time.Dura
 func (wr *Waiter) askOnce(ctx context.Context, w *Wait, q question) round {
 	q.Index = wr.log.AppliedIndex()
 	began := time.Now()
-	answers, failures := wr.ask.Gather(ctx, fanout.Timeout, q)
+	answers, failures := wr.gather(ctx, fanout.Timeout, q)
 	return w.observe(began, answers, failures)
 }
 

@@ -210,6 +210,9 @@ func (o *command) compare(c *cobra.Command, configs linkconfig.Config, there *ad
 		return errors.New("the configurations of the two sides differ")
 	case r.Clients != nil && len(r.Clients.Items) > 0:
 		return errors.New("both sides are equal, but applications are still connected to Nacos: move them before you stop it")
+	case r.Clients != nil && len(r.Clients.Unknown) > 0:
+		return errors.New("both sides are equal, but applications may still be connected to Nacos: " +
+			"repeat this as one of its administrators, or look at its clients yourself before you stop it")
 	case r.Services == 0 && len(o.cfg.Services) > 0:
 		return errors.New("no service matches at either side: check --service and --namespace")
 	case r.Services == 0 && !o.all:

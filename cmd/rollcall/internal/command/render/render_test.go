@@ -143,6 +143,25 @@ func TestRender_DrainWaitsForTheReload(t *testing.T) {
 	require.Equal(t, "127.0.0.1:3 ", f.read("loaded"))
 }
 
+func TestRender_AFileOfTheSameNameDoesNotStandInForAKilledRenderer(t *testing.T) {
+	f := start(t)
+	f.registerProcesses(at(1), at(2))
+	template := f.write("template", addresses)
+	first := f.follow(template)
+	f.await("loaded", "127.0.0.1:1 127.0.0.1:2 ")
+	require.NoError(t, first.Stop().Err)
+	clitest.Eventually(t, func() bool { return len(f.subscribers()) == 0 })
+	f.OK("instance", "drain", "orders", "127.0.0.1:1", "--wait=0")
+
+	other := *f
+	other.dir = t.TempDir()
+	other.follow(template)
+	other.await("loaded", "127.0.0.1:2 ")
+	f.Expect("instance drain orders 127.0.0.1:1 --wait=3s --settle 0s", 1, "render:file")
+	f.follow(template)
+	f.Expect("instance drain orders 127.0.0.1:1 --wait --settle 0s", 0, "safe to stop")
+}
+
 func TestRender_DrainWaitsForARendererWhoseTemplateFailsEarlier(t *testing.T) {
 	f := start(t)
 	f.registerProcesses(at(1), at(2))
