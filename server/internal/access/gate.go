@@ -203,6 +203,9 @@ func (p *Pass[B]) Require(permission Permission, k naming.ServiceKey) error {
 	attempt := Attempt{Permission: permission, Service: k, From: p.request.Credentials.From, Agent: d.Agent, Request: d.Name, Parameters: d.About}
 	err := p.guard.Refuse(p.Caller(), attempt)
 	p.observed = err == nil
+	if why, _ := Refused(err); why == errRights {
+		return missingPermission(p.Caller(), attempt, d.Service)
+	}
 	return err
 }
 

@@ -30,13 +30,16 @@ type RefusedError struct {
 
 func (e *RefusedError) Error() string { return e.Text }
 
+// Is makes each refusal for a missing permission match errRights, whichever permission it names.
+func (e *RefusedError) Is(target error) bool { return e.Reason == ReasonRights && target == errRights }
+
 // The refusals.
 var (
 	errLogin     = &RefusedError{Reason: ReasonLogin, Text: "the credentials are missing, wrong or expired"}
 	errToken     = &RefusedError{Reason: ReasonToken, Text: "the token is not valid: log in again"}
 	errSignature = &RefusedError{Reason: ReasonSignature, Text: "the token has no signature of this cluster: log in again"}
 	errExpired   = &RefusedError{Reason: ReasonExpired, Text: "the token has expired: log in again"}
-	errRights    = &RefusedError{Reason: ReasonRights, Text: "no role of this user allows the request: ask an administrator, see `rollcall whoami`", Known: true}
+	errRights    = &RefusedError{Reason: ReasonRights, Text: "no role of this user allows the request", Known: true}
 	errBusy      = &RefusedError{Text: "too many passwords to check: try again", Busy: true}
 	errGuesses   = &RefusedError{Reason: ReasonAddress, Text: "Too many wrong passwords came from this address: try again in a minute"}
 	errLocal     = &RefusedError{Reason: ReasonAddress, Text: "Without credentials, this machine may only use services and read the state of nodes: run `rollcall` where it can read the data directory of the server (--data-dir), or log in"}

@@ -175,7 +175,7 @@ func classify(err error) (code api.Code, hint string) {
 		code, hint = api.CodeUnavailable, "try again, or ask another node; rollcall node list shows their state"
 	case refused && why.Known:
 		code = api.CodeForbidden
-		hint = "rollcall whoami and " + endpoint.GetSession.String() + " show your permissions"
+		hint = "rollcall whoami (" + endpoint.GetSession.String() + ") shows your permissions"
 	case refused && why.Limited():
 		code, hint = api.CodeUnauthenticated, hintLoginLimit
 	case refused:

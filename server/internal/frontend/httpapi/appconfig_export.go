@@ -57,7 +57,11 @@ func (q *request) configsByID(ids []uint64, namespace string, permission access.
 	maps.DeleteFunc(found, func(_ uint64, k naming.ServiceKey) bool { return namespace != "" && k.Namespace != namespace })
 	everywhere := naming.ServiceKey{Namespace: cmp.Or(namespace, "*"), Group: "*", Name: "*"}
 	for _, id := range ids {
-		if err := q.pass.Require(permission, cmp.Or(found[id], everywhere)); err != nil {
+		k, exists := found[id]
+		if !exists || !q.pass.Caller().May(permission, k) { // the refusal must not tell the two apart
+			k = everywhere
+		}
+		if err := q.pass.Require(permission, k); err != nil {
 			return nil, err
 		}
 	}
