@@ -51,7 +51,7 @@ func (t *Tool) explain(s *Spec, err error) error {
 		return fmt.Errorf("%w\nName a Rollcall node with --server HOST:PORT.%s", err, t.originNote())
 	}
 	if next := t.tokenAdvice(err); next != "" { // it replaces the general advice of the client and the server
-		return errors.New(next)
+		return Reword(err, errors.New(next))
 	}
 	if next := transportAdvice(s, err); next != "" {
 		if text, _, binary := strings.Cut(err.Error(), ` "\x00`); binary { // net/http quotes the frames of gRPC
@@ -169,5 +169,5 @@ func (t *Tool) explainSilence(s *Spec, err error) error {
 	default:
 		text += " Is the node up?" + t.originNote() + " Name other nodes with --server HOST:PORT,HOST:PORT"
 	}
-	return errors.New(text)
+	return Reword(&api.Error{Code: api.CodeUnavailable}, errors.New(text))
 }

@@ -49,19 +49,24 @@ func Execute(ctx context.Context, root *cobra.Command) error {
 			help(c, args)
 		}
 	})
-	err := root.ExecuteContext(ctx)
+	executed, err := root.ExecuteContextC(ctx)
 	if lost := context.Cause(ctx); errors.Is(lost, errOutput) {
-		return lost
+		return inFormatOf(executed, lost)
 	}
-	return cmp.Or(err, noTopic)
+	return inFormatOf(executed, cmp.Or(err, noTopic))
 }
 
 // ErrorPrefix begins the error of a command line. The demo reads it from the logs of its children.
 const ErrorPrefix = "rollcall: "
 
-// Report prints the error of a command line, and returns the exit code.
+// Report prints the error of a command line, and returns the exit code. With -o json, the error is one line of JSON.
 func (e *Env) Report(err error) int {
-	if err != nil && !errors.Is(err, context.Canceled) {
+	_, asJSON := errors.AsType[jsonError](err)
+	switch {
+	case err == nil, errors.Is(err, context.Canceled):
+	case asJSON:
+		_ = writeJSON(e.Err, failureOf(err), "")
+	default:
 		_, _ = fmt.Fprintf(printable.Writer(e.Err), "%s%v\n", ErrorPrefix, err)
 	}
 	return ExitCode(err)

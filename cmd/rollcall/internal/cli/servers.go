@@ -278,7 +278,8 @@ func (t *Tool) selectServer(ctx context.Context) error {
 		}
 		silent = append(silent, fmt.Sprintf("%s (%s)", order[n], admin.Silence(err)))
 	}
-	return fmt.Errorf("no answer from %s. Are the nodes up?%s", strings.Join(silent, ", "), t.originNote())
+	err := fmt.Errorf("no answer from %s. Are the nodes up?%s", strings.Join(silent, ", "), t.originNote())
+	return Reword(&api.Error{Code: api.CodeUnavailable}, err)
 }
 
 // IsTransportError reports whether a request got no HTTP response.

@@ -20,7 +20,7 @@ var ErrDifferent = errors.New("there are differences")
 // InvalidAsUsage makes a value that the server has refused a mistake in the command line.
 func InvalidAsUsage(err error) error {
 	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeInvalid {
-		return Usagef("%s", cell{e.Text})
+		return Reword(err, Usagef("%s", cell{e.Text}))
 	}
 	return err
 }

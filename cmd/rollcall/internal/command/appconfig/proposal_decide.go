@@ -64,7 +64,8 @@ func (a *approveCommand) run(c *cobra.Command, cl *admin.Client, args []string) 
 	case !refused || e.Code == api.CodeUnavailable:
 		return cli.WithNextStep(err, "Some changes may be published: "+hint.Proposal("get", id)+" shows them. Approving again writes the rest")
 	case e.Code == api.CodeForbidden && e.Field == "emergency":
-		return errors.New("you cannot approve your own proposal. Ask another approver, or add --emergency REASON")
+		const text = "you cannot approve your own proposal. Ask another approver, or add --emergency REASON"
+		return cli.Reword(err, errors.New(text))
 	default:
 		return err
 	}

@@ -54,7 +54,7 @@ func errNeedsApproval(c *cobra.Command, namespace string) error {
 	} else if hasWait(c) {
 		step += ", and leave out --wait"
 	}
-	return fmt.Errorf("%s. %s", approvalText(namespace), step)
+	return cli.Reword(&api.Error{Code: api.CodeApprovalRequired}, fmt.Errorf("%s. %s", approvalText(namespace), step))
 }
 
 func approvalText(namespace string) string {

@@ -90,7 +90,7 @@ func (u *undoCommand) run(c *cobra.Command, cl *admin.Client, args []string) err
 	result, err := cl.UndoBatch(c.Context(), q)
 	switch {
 	case isOutdatedPlan(result, err):
-		return errOutdatedPlan(plan, result)
+		return cli.Reword(err, errOutdatedPlan(plan, result))
 	case lacksApproval(result, err):
 		return errNeedsApproval(c, result.Namespace)
 	case err == nil && q.Propose:

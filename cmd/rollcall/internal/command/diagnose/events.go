@@ -185,8 +185,8 @@ func knownToEvents(c *cobra.Command, cl *admin.Client, q api.EventQuery) error {
 	if refusal, ok := errors.AsType[*api.Error](err); ok && refusal.Code == api.CodeNotFound {
 		config := api.EventQuery{ServiceName: api.ServiceName{Namespace: q.Namespace, Group: q.Group}, DataID: q.Service}
 		if all, _ := cl.AllEvents(c.Context(), config, 1); len(all.Items) > 0 { // without an answer there is no hint
-			return fmt.Errorf("%s is a configuration, not a service: use rollcall events --data-id %[1]s -n %s --group %s",
-				q.Service, q.Namespace, q.Group)
+			const text = "%s is a configuration, not a service: use rollcall events --data-id %[1]s -n %s --group %s"
+			return cli.Reword(err, fmt.Errorf(text, q.Service, q.Namespace, q.Group))
 		}
 		return err
 	}
