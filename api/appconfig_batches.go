@@ -13,15 +13,21 @@ const (
 // SourceManual is the [Batch.Source] of an import in the console or through the Nacos API. Other imports are applies.
 const SourceManual = "manual"
 
+// SourceFiles is the [Batch.Source] of an apply whose files name no source.
+const SourceFiles = "files"
+
 // Batch is a change of several configurations at once. Each version that it writes records it.
 type Batch struct {
-	ID     string `json:"id"`
-	Kind   string `json:"kind"`
-	Source string `json:"source,omitempty"` // the namespace that a clone has copied, the ID of the undone batch, or SourceManual
-	Size   int    `json:"size"`             // the number of configurations in its plan
+	ID   string `json:"id"`
+	Kind string `json:"kind"`
+	// Source is the namespace that a clone has copied, or the ID of the undone batch. For an import it is the ID that an
+	// export has given to the files, [SourceFiles] or [SourceManual]; it is empty for a seed and an apply of 0.7.0.
+	Source string `json:"source,omitempty"`
+	Size   int    `json:"size"` // the number of configurations in its plan
 }
 
-// IsApply reports whether the batch is an apply. A later apply replaces its versions without a [Conflict].
+// IsApply reports whether the batch is an apply. A later apply of the same source replaces its versions without a
+// [Conflict].
 func (b Batch) IsApply() bool { return b.Kind == BatchImport && b.Source != SourceManual }
 
 // BatchesQuery is the query of GET /rollcall/v1/configs/batches.

@@ -46,6 +46,10 @@ type ImportQuery struct {
 	Namespace string `query:"namespace"`
 	// Group limits the import and Prune to one group, and is the group of files that are in no folder.
 	Group string `query:"group"`
+	// DataID limits the import and Prune to a pattern, in which * stands for any text.
+	DataID string `query:"dataId"`
+	// FromNamespace allows files that were exported from other namespaces, which it names, separated by commas.
+	FromNamespace string `query:"fromNamespace"`
 	ImportOptions
 	RolloutOptions
 	Prune bool `query:"prune"` // remove the configurations that the zip lacks

@@ -102,6 +102,7 @@ const (
 type Bundle struct {
 	Format       Format
 	Dump         bool   // the source is a MySQL dump, so each file has a namespace
+	Source       string // the [Export.Source] of all files
 	Files        []File // at least one; in the order of the metadata, then in that of the source
 	Deleted      []File // exported files of which only the item is left; they have no Content
 	Unrecognized []Unrecognized

@@ -119,6 +119,7 @@ func read(entries []entry, root string, files, keep int, o Options) (*Bundle, er
 	if err := b.check(order, found, m, keep, o); err != nil {
 		return nil, err
 	}
+	b.setOrigin(m.origin())
 	return b, nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"rollcall/internal/text/printable"
+	"rollcall/naming"
 )
 
 // allNamespaces selects all of a dump.
@@ -42,6 +43,29 @@ func (b *Bundle) Narrow(namespace, group string) error {
 		b.Warnings = append(b.Warnings, fmt.Sprintf("files of other groups than %s are left out: %d", group, dropped))
 	}
 	return err
+}
+
+// KeepNames drops the files whose data IDs do not match a pattern, unless that is empty. It fails if no file is left.
+func (b *Bundle) KeepNames(pattern string) error {
+	if pattern == "" {
+		return nil
+	}
+	filled := make(map[string]bool)
+	for _, f := range b.Files {
+		filled[f.Group] = true
+	}
+	// Prune must not take a directory for empty because its files are not selected.
+	b.directories = slices.DeleteFunc(b.directories, func(group string) bool { return filled[group] })
+	all := len(b.Files)
+	isOther := func(f File) bool { return !naming.Matches(pattern, f.DataID) }
+	b.Files = slices.DeleteFunc(b.Files, isOther)
+	b.Deleted = slices.DeleteFunc(b.Deleted, isOther)
+	b.Skipped = slices.DeleteFunc(b.Skipped, func(n Name) bool { return !naming.Matches(pattern, n.DataID) })
+	if len(b.Files) == 0 {
+		const text = "none of its %d configurations has a data ID that matches %q. Check the pattern, which has no group"
+		return faultf(ErrEmpty, text, all, pattern)
+	}
+	return nil
 }
 
 // CheckPrune returns an error if it is only a guess that some configurations have no file in the source.

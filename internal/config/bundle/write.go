@@ -29,6 +29,7 @@ type Writer struct {
 	exported map[key]Exports    // of added and kept items
 	kept     map[key]Attributes // items of the folder that the output is merged into
 	paths    map[key]string     // files of that folder
+	source   *string            // of that folder; nil: it has no configuration yet
 	owners   map[string]string  // on disk: the group or data id that has a path, by the path in lower case
 }
 
@@ -114,8 +115,9 @@ func NewFolderWriter(folder *os.Root) *Writer {
 }
 
 // MergeInto prepares a writer from [NewFolderWriter] for output that is moved into an existing folder. A
-// configuration gets the path that it has there, and the metadata keeps the items that are not replaced. It
-// returns the name of the folder's metadata if the new file does not replace it: remove that one afterwards.
+// configuration gets the path that it has there, and the metadata keeps its source and the items that are not
+// replaced. It returns the name of the folder's metadata if the new file does not replace it: remove that one
+// afterwards.
 func (w *Writer) MergeInto(folder fs.FS) (obsolete string, err error) {
 	entries, err := list(nil, folder, ".")
 	if err != nil {
@@ -141,6 +143,12 @@ func (w *Writer) MergeInto(folder fs.FS) (obsolete string, err error) {
 		if m.lists(k) {
 			w.kept[k], _ = m.attributes(k)
 		}
+	}
+	inUse := slices.ContainsFunc(slices.Collect(maps.Values(w.paths)), func(p string) bool {
+		return strings.Contains(p, "/") || TypeOf(p) != "text" // a new repository has only files such as README.md
+	})
+	if inUse || len(m.order) > 0 {
+		w.source = new(m.origin().Source)
 	}
 	if m.name == newMetadata {
 		return "", nil
@@ -234,6 +242,9 @@ func (w *Writer) Close() (err error) {
 		if w.format == FormatOld {
 			metadata = append(metadata, oldLines(k, w.added[k])...)
 			continue
+		}
+		if w.source != nil {
+			w.exported[k] = w.exported[k].as(*w.source)
 		}
 		metadata, err = appendItem(metadata, k, w.added[k], w.exported[k])
 		if err != nil {

@@ -21,9 +21,11 @@ type Base struct {
 	Number *int64
 	// ModifiedMs is the time of that version, unless it is 0. Numbers repeat after the restore of a backup.
 	ModifiedMs int64
-	// Applied adds each version that an apply has written or found equal. Without such a version and without
-	// Number, the configuration was never kept in files, and the write replaces it.
-	Applied bool
+	// Source is set for an apply. It adds each version that an apply of that source has written or found equal, and
+	// those of a seed and of 0.7.0, which name none.
+	Source string
+	// Exported is set if the files of an apply are an export of this namespace. It has not seen what it lacks.
+	Exported bool
 	// Own adds the author's own changes.
 	Own bool
 	// Blind is set for an author who may not read the configuration. Each unseen version is a conflict then,
@@ -35,12 +37,21 @@ type Base struct {
 
 func (b *Base) includes(c *snapshot, v *Version) bool {
 	named := b.Number != nil && *b.Number == v.Number && (b.ModifiedMs == 0 || b.ModifiedMs == v.ModifiedMs)
-	applied := b.Applied && (v.isApplied() || v.Number == c.Applied)
+	applied := b.Source != "" && c.isApplied(v, b.Source)
 	return named || applied || slices.Contains(b.checksums, v.MD5())
 }
 
+// adopts reports whether an apply may write a configuration of which it has seen no version. It may create one, and
+// without an export it may take over one that no other source has applied.
+func (b *Base) adopts(c *snapshot, exists bool) bool {
+	if b.Source == "" || b.Number != nil || c.Applied != 0 || c.appliedBy(b.Source) != 0 {
+		return false
+	}
+	return !exists || (!b.Exported && len(c.Sources) == 0)
+}
+
 // ofFiles reports whether the content comes from files, which can be older than a removal.
-func (b *Base) ofFiles() bool { return b.Applied || b.ModifiedMs != 0 }
+func (b *Base) ofFiles() bool { return b.Source != "" || b.ModifiedMs != 0 }
 
 // ConflictError refuses a write that would discard changes which its author has not seen.
 type ConflictError struct {
@@ -105,7 +116,7 @@ func (d *draft) unseen(w Write) (unseen []*Version, _ error) {
 	line := slices.DeleteFunc(slices.Clone(history), func(v *Version) bool { return v.Rule.Name() != w.Rule.Name() })
 	if n := slices.IndexFunc(line, seen); n >= 0 {
 		line = line[:n]
-	} else if b.Applied && b.Number == nil && c.Applied == 0 {
+	} else if b.adopts(c, d.present != nil || endsReleases) {
 		return nil, nil
 	}
 	atRisk := d.partsAtRisk(b.Blind)

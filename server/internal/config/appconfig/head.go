@@ -18,7 +18,9 @@ type head struct {
 	ModifiedMs int64    `json:"modifiedMs"`
 	Live       gray.Set `json:"live,omitempty"`
 	Former     []former `json:"former,omitempty"` // in the order of their end
-	// Applied is the newest version that an apply has written or found equal. It outlasts that version.
+	// Sources has the newest version that each source has written or found equal. It outlasts that version.
+	Sources []sourceMark `json:"sources,omitempty"`
+	// Applied is the same for a seed and for the applies of 0.7.0, which count for all sources.
 	Applied int64 `json:"applied,omitempty"`
 
 	source []byte // the value that it was decoded from
@@ -126,8 +128,9 @@ func (h *head) isLive(number int64) bool {
 // with returns the head after a change, whose record has a size.
 func (h *head) with(v *Version, size int64) *head {
 	next := &head{Last: v.Number, ModifiedMs: v.ModifiedMs, Former: slices.Clone(h.Former), Applied: h.Applied}
-	if v.isApplied() {
-		next.Applied = v.Number
+	next.Sources = h.Sources
+	if v.Batch.IsApply() {
+		next.markApplied(v.Batch.Source, v.Number)
 	}
 	for _, l := range h.Live {
 		if v.Action == Removed || l.Rule.Name() == v.Rule.Name() || v.Action == Promoted && l.Number == v.Origin {

@@ -189,16 +189,20 @@ func (s *Store) writePlanned(ctx context.Context, tx *consistency.Tx, p planned,
 	return write(true)
 }
 
-// MarkApplied records that an apply has found the live versions of some items equal to its files; see [Base.Applied].
+// MarkApplied records that an apply has found the live versions of some items equal to its files; see [Base.Source].
 func (s *Store) MarkApplied(ctx context.Context, tx *consistency.Tx, items []Item, outcomes []Outcome) error {
 	ctx = ownWork(ctx)
 	return each(ctx, len(items), func(n int) error {
 		found := outcomes[n].Version
-		if outcomes[n].Effect != EffectUnchanged || found == nil || found.isApplied() {
+		if outcomes[n].Effect != EffectUnchanged || found == nil {
+			return nil
+		}
+		source := items[n].Base.Source
+		if found.Batch.IsApply() && found.Batch.Source == source {
 			return nil
 		}
 		return s.exclusively(ctx, tx, items[n].Key, func(tx *consistency.Tx, c *snapshot) error {
-			if c.Applied >= found.Number || c.Last < found.Number {
+			if c.isApplied(found, source) || c.appliedBy(source) > found.Number || c.Last < found.Number {
 				return nil
 			}
 			ring, err := s.makeKey(ctx, tx)
@@ -209,7 +213,7 @@ func (s *Store) MarkApplied(ctx context.Context, tx *consistency.Tx, items []Ite
 				return cmp.Or(s.convert(ctx, tx, c, ring), consistency.ErrConflict) // and start again
 			}
 			h := *c.head
-			h.Applied = found.Number
+			h.markApplied(source, found.Number)
 			u := ring.sealHead(c.record.RecordKey, &h)
 			u.With = []consistency.Update{ring.Unchanged()}
 			return s.update(ctx, tx, c, u)

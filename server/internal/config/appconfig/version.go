@@ -66,9 +66,6 @@ func (v *Version) MD5() string { return v.Checksum }
 // that a new gray release comes from; 0: there is none.
 func (v *Version) Previous() int64 { return cmp.Or(v.Replaces, *cmp.Or(v.Base, new(int64))) }
 
-// isApplied reports whether an apply has written the version.
-func (v *Version) isApplied() bool { return v.Batch.IsApply() }
-
 func (v *Version) author() string { return cmp.Or(v.User, v.From) }
 
 func (v *Version) isBy(w Write) bool { return v.author() == cmp.Or(w.User, w.From) }

@@ -13,7 +13,7 @@ func (s *Store) refuseWithdrawn(items []Item, plan []Outcome, w Write) error {
 	repeated := make(map[int][]*Version) // by item
 	revised := make(map[string]bool)     // by rollout
 	for n, item := range items {
-		if item.Base == nil || !item.Base.Applied || plan[n].Err != nil {
+		if item.Base == nil || item.Base.Source == "" || plan[n].Err != nil {
 			continue
 		}
 		stops, err := view(s, item.Key, (*snapshot).withdrawals)

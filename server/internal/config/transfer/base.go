@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/config/bundle"
+	"rollcall/internal/text/printable"
 	"rollcall/naming"
 	"rollcall/server/internal/config/appconfig"
 )
@@ -16,19 +18,54 @@ import (
 // maxUnseenDiffs is the number of changes of a conflict that have a diff.
 const maxUnseenDiffs = 5
 
+// sourceOf returns the [api.Batch.Source] of an import.
+func (c *Change) sourceOf(b *bundle.Bundle) string {
+	if c.Manual {
+		return api.SourceManual
+	}
+	return cmp.Or(b.Source, api.SourceFiles)
+}
+
+// checkOrigin refuses to apply files that were exported from a namespace which the query does not name. In the
+// console, a person has chosen both the zip and the namespace.
+func (c *Change) checkOrigin(b *bundle.Bundle, q api.ImportQuery) error {
+	named := append(strings.Split(q.FromNamespace, ","), q.Namespace)
+	for _, f := range b.Files {
+		origin := f.Exported.Newest().Namespace
+		if c.Manual || origin == "" || slices.Contains(named, origin) {
+			continue
+		}
+		const text = "nothing was written: the target is the namespace %s, but files such as %s belong to an export of %s"
+		const hint = "select that namespace (-n %s), or confirm the copy with fromNamespace=%s (--from-namespace %[2]s)"
+		origin = printable.Text(naming.Clip(origin))
+		all := strings.TrimPrefix(printable.Text(naming.Clip(q.FromNamespace))+","+origin, ",")
+		return &api.Error{
+			Code: api.CodeConflict, Reason: string(naming.RuleConflict), Field: "namespace", Value: q.Namespace,
+			Text: fmt.Sprintf(text, q.Namespace, printable.Text(f.Path), origin), Hint: fmt.Sprintf(hint, origin, all),
+		}
+	}
+	return nil
+}
+
 // setBases gives each item of an import the versions that its file has seen.
-func (c *Change) setBases(items []appconfig.Item, b *bundle.Bundle) {
-	exported := make(map[[2]string]bundle.Exports)
+func (c *Change) setBases(items []appconfig.Item, b *bundle.Bundle, namespace string) {
+	exported := make(map[[2]string]*bundle.Export)
+	isExport := false
 	for _, f := range slices.Concat(b.Files, b.Deleted) {
-		exported[[2]string{f.Group, f.DataID}] = f.Exported
+		e := f.Exported.From(namespace, c.Cluster)
+		exported[[2]string{f.Group, f.DataID}] = e
+		isExport = isExport || e != nil
 	}
 	for n, item := range items {
 		k := item.Key
-		base := &appconfig.Base{Applied: !c.Manual, Blind: !c.MayRead(k)}
-		if e := exported[[2]string{k.Group, k.Name}].From(k.Namespace, c.Cluster); e != nil {
+		base := &appconfig.Base{Exported: isExport, Blind: !c.MayRead(k)}
+		if !c.Manual {
+			base.Source = c.sourceOf(b)
+		}
+		if e := exported[[2]string{k.Group, k.Name}]; e != nil && e.Number != 0 {
 			base.Number, base.ModifiedMs = &e.Number, e.ModifiedMs
 		}
-		if base.Applied || base.Number != nil {
+		if !c.Manual || base.Number != nil {
 			items[n].Base = base
 		}
 	}

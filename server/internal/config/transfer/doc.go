@@ -13,8 +13,10 @@
 //   - An apply and an undo keep to their own plan, so a caller that shows no preview needs only one request.
 //   - No record lists a batch. Each version has its ID and its size, so an undo finds it in the history, lasts as long as
 //     that does, and knows when a part is missing. Older releases ignore the field.
-//   - An export records each version in the metadata, and the store remembers what an apply has written or found equal.
-//     So an apply need not change its files, which are often a checkout, and yet they have a base; see base.go.
+//   - An export records each version in the metadata, with a new source ID. The store remembers what the applies of
+//     each source have written or found equal. So an apply need not change its files, which are often a checkout, and
+//     yet they have a base; see base.go.
+//   - An export has not seen a configuration that it has no item for. So no clocks decide what was created after it.
 //   - A plan is no transaction. A write that comes in after the comparison stops the change at that configuration.
 //
 // # Goroutines

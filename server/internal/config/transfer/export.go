@@ -16,6 +16,7 @@ import (
 // With the ID of the cluster, the metadata records each version, and an import of the result clears the attributes that
 // are empty now. Without it the export is that of Nacos, which leaves them out, except for the application.
 func Export(ctx context.Context, store *appconfig.Store, keys []naming.ServiceKey, w *bundle.Writer, cluster string) error {
+	source := bundle.NewSource()
 	for _, k := range keys {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -36,7 +37,9 @@ func Export(ctx context.Context, store *appconfig.Store, keys []naming.ServiceKe
 		named.App = &v.App
 		named.DataKey = bundle.Named(v.DataKey) // older commands report every named key as an encrypted content
 		if cluster != "" {
-			w.SetExported(k.Group, k.Name, bundle.Export{Number: v.Number, ModifiedMs: v.ModifiedMs, Namespace: k.Namespace, Cluster: cluster})
+			w.SetExported(k.Group, k.Name, bundle.Export{
+				Number: v.Number, ModifiedMs: v.ModifiedMs, Namespace: k.Namespace, Cluster: cluster, Source: source,
+			})
 		}
 		if err := w.Add(k.Group, k.Name, v.Content, named); err != nil {
 			return err

@@ -18,7 +18,7 @@ import (
 	"rollcall/server/internal/config/appconfig"
 )
 
-// Open reads an upload, which is a zip or a dump, and narrows it to the namespace and the group of the query.
+// Open reads an upload, which is a zip or a dump, and narrows it to the namespace, group and names of the query.
 // It fails with [ErrBusy], or with a fault of the upload.
 func (c *Change) Open(ctx context.Context, upload *Upload, q api.ImportQuery) (*bundle.Bundle, error) {
 	isGroup := func(group string) bool {
@@ -31,7 +31,10 @@ func (c *Change) Open(ctx context.Context, upload *Upload, q api.ImportQuery) (*
 	if err != nil {
 		return nil, err
 	}
-	return b, b.Narrow(q.Namespace, q.Group)
+	if err := b.Narrow(q.Namespace, q.Group); err != nil {
+		return nil, err
+	}
+	return b, b.KeepNames(q.DataID)
 }
 
 // Import publishes the files that [Change.Open] has read, and prunes if the query says so. The caller has checked
@@ -39,6 +42,9 @@ func (c *Change) Open(ctx context.Context, upload *Upload, q api.ImportQuery) (*
 func (c *Change) Import(
 	ctx context.Context, tx *consistency.Tx, b *bundle.Bundle, q api.ImportQuery,
 ) (api.Imported, error) {
+	if err := c.checkOrigin(b, q); err != nil {
+		return api.Imported{}, err
+	}
 	result := api.Imported{Namespace: q.Namespace, Warnings: slices.Concat(b.Warnings, b.Guesses)}
 	if b.LoneFolder != "" {
 		result.Warnings = append(result.Warnings, b.Doubt()+"; name the group of its files with the parameter group")
@@ -87,14 +93,11 @@ func (c *Change) Import(
 		}
 		items = append(items, removals(surplus)...)
 	}
-	c.setBases(items, b)
+	c.setBases(items, b, q.Namespace)
 	if q.ForceConflicts {
 		c.Author.Discard = appconfig.DiscardAll
 	}
-	batch := NewBatch(api.BatchImport, "")
-	if c.Manual {
-		batch.Source = api.SourceManual
-	}
+	batch := NewBatch(api.BatchImport, c.sourceOf(b))
 	result, err := c.run(ctx, tx, result, items, batch, nil)
 	if result.Items != nil {
 		result.Items = append(result.Items, skipped...)
@@ -122,9 +125,12 @@ func visible(r rune) rune {
 	return r
 }
 
-// surplus returns the configurations of the namespace, or of the group, that have no file.
+// surplus returns the configurations that the query selects and that have no file.
 func (c *Change) surplus(ctx context.Context, b *bundle.Bundle, q api.ImportQuery, hasFile map[naming.ServiceKey]bool) ([]naming.ServiceKey, error) {
-	keys, err := c.stored(ctx, q.Namespace, func(k naming.ServiceKey) bool { return !hasFile[k] && (q.Group == "" || k.Group == q.Group) })
+	keys, err := c.stored(ctx, q.Namespace, func(k naming.ServiceKey) bool {
+		inGroup := q.Group == "" || k.Group == q.Group
+		return inGroup && !hasFile[k] && naming.Matches(cmp.Or(q.DataID, "*"), k.Name)
+	})
 	if err != nil {
 		return nil, err
 	}

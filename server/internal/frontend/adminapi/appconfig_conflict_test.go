@@ -1,6 +1,7 @@
 package adminapi
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -23,6 +24,7 @@ type editor struct {
 	draft api.ConfigState // the version that was read last, with the edits
 
 	file, exported string
+	source         string // of its files
 }
 
 // attempt is a write that can be repeated with a confirmation.
@@ -45,7 +47,7 @@ type contest struct {
 	live    map[string]api.ConfigState  // by the name of the release
 	changed map[string]map[string]int64 // by release and line: the version that has last added or removed the line
 	authors map[string]string           // by release: who has last changed its content
-	applied int64                       // the newest version that an apply has written or found equal
+	applied map[string]int64            // by user: the newest version that their apply has written or found equal
 	counts  map[string]int
 }
 
@@ -60,6 +62,7 @@ func TestConflicts_TwoUsersInAnyOrder_LoseNoChangeUnasked(t *testing.T) {
 			c := &contest{
 				Rand: rand.New(rand.NewPCG(seed, 0)), t: t, admin: admin, counts: counts,
 				open: map[string]attempt{}, changed: map[string]map[string]int64{}, authors: map[string]string{},
+				applied: map[string]int64{},
 			}
 			var users []*editor
 			for _, name := range []string{"anna", "ben"} {
@@ -88,6 +91,8 @@ func (e *editor) export() {
 	r := e.do(e.t, "GET "+prefix+"configs/export", e.login, nil)
 	b, err := bundle.ReadZip(strings.NewReader(r.body), int64(len(r.body)), bundle.Options{})
 	require.NoError(e.t, err)
+	e.source = cmp.Or(e.source, b.Source) // as in a directory
+	b.Files[0].Exported[0].Source = e.source
 	e.exported = b.Files[0].Exported.String()
 	e.file, err = b.Files[0].Content()
 	require.NoError(e.t, err)
@@ -237,10 +242,10 @@ func (c *contest) judge(a attempt, named []int64) {
 				continue
 			}
 			if reverted := c.changed[name][line]; reverted != 0 {
-				betweenApplies := a.kind == "apply" && reverted <= c.applied
+				ownApply := a.kind == "apply" && reverted <= c.applied[a.by.name]
 				// A release lasts for one rollout, so only its last author is asked.
 				ownRelease := name != "" && (c.authors[name] == a.by.name || slices.Contains(named, old.Number))
-				require.True(c.t, slices.Contains(named, reverted) || betweenApplies || ownRelease || a.kind == "rollback",
+				require.True(c.t, slices.Contains(named, reverted) || ownApply || ownRelease || a.kind == "rollback",
 					"the %s of %s reverts version %d in %q, and names only %v", a.kind, a.by.name, reverted, line, named)
 			}
 			c.changed[name][line] = now.Number
@@ -250,7 +255,7 @@ func (c *contest) judge(a attempt, named []int64) {
 		}
 	}
 	if a.kind == "apply" {
-		c.applied = c.live[""].Number
+		c.applied[a.by.name] = c.live[""].Number
 	}
 	c.counts[a.kind+map[bool]string{false: " written", true: " confirmed"}[a.confirmed != 0]]++
 }

@@ -61,7 +61,7 @@ func importConfigs(q *request, query api.ImportQuery, uploads *transfer.Uploads)
 	return result, stopped(result, err, query.Prune)
 }
 
-// checkImportScope checks the namespace and the group, and the permissions that prune needs for them.
+// checkImportScope checks the namespace, the group and the names, and the permissions that prune needs for them.
 func (q *request) checkImportScope(query api.ImportQuery) error {
 	namespace := query.Namespace
 	if namespace == api.AllNamespaces {
@@ -70,15 +70,16 @@ func (q *request) checkImportScope(query api.ImportQuery) error {
 		}
 		namespace = naming.DefaultNamespace
 	}
-	if err := checkScope(namespace, query.Group); err != nil || !query.Prune {
+	err := cmp.Or(checkScope(namespace, query.Group), naming.CheckPattern("dataId", query.DataID))
+	if err != nil || !query.Prune {
 		return err
 	}
-	if err := q.refuseEmpty("namespace", "group"); err != nil {
+	if err := q.refuseEmpty("namespace", "group", "dataId"); err != nil {
 		return err
 	}
-	scope := naming.ServiceKey{Namespace: namespace, Group: cmp.Or(query.Group, "*"), Name: "*"}
+	scope := naming.ServiceKey{Namespace: namespace, Group: cmp.Or(query.Group, "*"), Name: cmp.Or(query.DataID, "*")}
 	if err := q.Allow(scope); err != nil {
-		return withHint(err, "prune needs permission to write all configurations of the namespace, or of the group that you name")
+		return withHint(err, "prune needs permission to write all configurations of the namespace, or all that you select")
 	}
 	return q.Require(access.ReadConfig, scope) // the result names them
 }

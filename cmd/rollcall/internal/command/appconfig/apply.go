@@ -37,9 +37,10 @@ func newApply(t *cli.Tool) *cobra.Command {
 		Args:  []cli.Arg{cli.PathArg("DIR|FILE.zip|FILE.sql")},
 		Short: "Publish the configurations of a directory, a zip or a MySQL dump",
 		Long: `Publish the files GROUP/DATAID of a directory or a zip, such as an export of Rollcall or Nacos. Files that are
-in no directory belong to --group. With --group, the other groups are left out. If a zip has only one
+in no directory belong to --group. --group and --name leave the other files out. If a zip has only one
 directory, which is no group yet, and no metadata, --group names the group of its files.
 
+Files that were exported from another namespace are refused, unless --from-namespace names it.
 A MySQL dump of config_info names its own namespaces. -n selects one of them, and --prune needs that.
 
 The command makes a plan, and applies exactly that plan: it never overwrites or removes what has changed
@@ -49,12 +50,12 @@ All files are checked before the first one is written. Attributes that .metadata
 they are, and an unchanged configuration gets no new version. If the command lists an entry that is no
 configuration, it publishes the rest and exits with 1.
 
-The files have seen the version that export has recorded, and each one that an apply has written or found equal.
-If somebody has published, rolled back or removed a configuration since, and its file differs, the command shows that
-change, writes nothing and exits with 1. --force-conflicts discards the change.
+The files have seen the version that export has recorded, and each one that an apply of them or of a copy, such as
+another checkout, has written or found equal. If somebody has created, changed or removed a configuration since, and
+its file differs, the command shows that change, writes nothing and exits with 1. --force-conflicts discards it.
 
---prune also removes the configurations of the namespace, or of --group, that have no file. It shows the plan
-and asks first, and needs --yes in a script. It refuses to remove anything on a guess.
+--prune also removes the configurations of the namespace, or of --group and --name, that have no file. It shows
+the plan and asks first, and needs --yes in a script. It refuses to remove anything on a guess.
 
 --propose stores the plan as one proposal, with the removals of --prune by name, and does not ask.
 
@@ -71,6 +72,9 @@ and asks first, and needs --yes in a script. It refuses to remove anything on a 
 		}
 	}
 	f := c.Flags()
+	f.StringVar(&a.query.DataID, "name", "", "only the data ids that match a pattern, in which * stands for any text")
+	f.StringVar(&a.query.FromNamespace, "from-namespace", "", "accept files that were exported from this other namespace")
+	cli.CompleteFlag(c, "from-namespace", t.NamespaceArg().Complete)
 	f.BoolVar(&a.query.DryRun, "dry-run", false, "only print the plan")
 	f.BoolVar(&a.query.Prune, "prune", false, "remove the configurations that have no file")
 	f.BoolVar(&a.query.Force, "force", false, "publish files with syntax errors too")
@@ -84,6 +88,9 @@ and asks first, and needs --yes in a script. It refuses to remove anything on a 
 }
 
 func (a *applyCommand) check(c *cobra.Command, _ []string) error {
+	if c.Flags().Changed("name") && a.query.DataID == "" { // as from an unset variable
+		return cli.Usagef("--name is empty: give it a pattern such as 'orders*', or leave it out to apply all files")
+	}
 	if empty := a.emptyScope(c); a.query.Prune && empty != "" {
 		return fmt.Errorf("nothing was changed: %s is empty, so it is unclear what --prune should remove. Give it a value, or leave it out", empty)
 	}
@@ -101,6 +108,9 @@ func (a *applyCommand) run(c *cobra.Command, cl *admin.Client, args []string) (e
 		return err
 	}
 	defer func() { _ = a.files.Close() }() // it was only read
+	if err := a.files.KeepNames(a.query.DataID); err != nil {
+		return fmt.Errorf("%s: %w", a.source, err)
+	}
 	a.query.Namespace, a.query.Group = a.Namespace, namedGroup(a.Tool)
 	a.query.RolloutOptions = a.wait.rollout.options()
 	if a.files.Dump {
@@ -156,7 +166,7 @@ func (a *applyCommand) planAndApply() error {
 	result, err := a.send(q)
 	switch {
 	case isOutdatedPlan(result, err):
-		return errOutdatedPlan(plan, result)
+		return cli.Reword(err, errOutdatedPlan(plan, result))
 	case lacksApproval(result, err):
 		return errNeedsApproval(c, q.Namespace)
 	case err == nil && q.Propose:

@@ -81,12 +81,13 @@ func (a *applyCommand) explainConflicts(plan api.Imported, err error) error {
 		steps[n] = "\n  " + a.takeChange(itemName(plan, i).ConfigKey(), i.Conflict)
 	}
 	if !slices.ContainsFunc(refused, func(i api.ImportedConfig) bool { return !isWithdrawal(i.Conflict) }) {
-		return errors.New("nothing was written, because this content was withdrawn before.\n" +
-			"Correct the file that was the cause, and apply with --rollout; if none was, add --force-conflicts")
+		return cli.Reword(err, errors.New("nothing was written, because this content was withdrawn before.\n"+
+			"Correct the file that was the cause, and apply with --rollout; if none was, add --force-conflicts"))
 	}
-	return fmt.Errorf("nothing was written, because somebody has changed %s since the files were exported or applied.\n"+
-		"Take the change into the files, and repeat your own edits on top of it:%s\nTo discard it instead, add --force-conflicts",
-		countConfigs(len(refused)), strings.Join(steps, ""))
+	const text = "nothing was written, because somebody has changed %s since the files were exported or applied.\n" +
+		"Take the change into the files, and repeat your own edits on top of it:%s\n" +
+		"To discard it instead, add --force-conflicts"
+	return cli.Reword(err, fmt.Errorf(text, countConfigs(len(refused)), strings.Join(steps, "")))
 }
 
 // isWithdrawal reports whether a file has a content whose rollout was withdrawn.
@@ -106,6 +107,8 @@ func (a *applyCommand) takeChange(k naming.ServiceKey, conflict *api.Conflict) s
 		return "correct the file of " + name + ": its rollout was withdrawn"
 	case conflict.Changes[0].Release != "":
 		return "promote or stop the gray releases of " + name + ": see " + hint.Config("gray list", k)
+	case a.query.FromNamespace != "": // an export would mix the files of two namespaces
+		return "copy what must stay of " + name + " into its file, and then add --force-conflicts"
 	case a.files.Dump || isZipName(a.source):
 		return "export the namespace " + k.Namespace + " again, and edit " + name + " in that export"
 	}

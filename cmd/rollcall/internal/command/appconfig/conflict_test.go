@@ -38,7 +38,7 @@ func TestApply_KeepsAChangeSinceTheExport(t *testing.T) {
 	for _, target := range []clitest.Shell{sh.With("ROLLCALL_NAMESPACE", "stage"), other} {
 		outputOf(target, "password: theirs\n", "set db.yaml")
 		outputOf(target, "password: later\n", "set db.yaml")
-		exits(t, target, 0, "apply", dir)
+		exits(t, target, 0, "apply", dir, "--from-namespace", "public")
 	}
 
 	_, advice, _ := strings.Cut(refused.Err.Error(), "\n  rollcall appconfig ")
@@ -57,7 +57,8 @@ func TestApply_KeepsTheRecordsOfOtherNamespaces(t *testing.T) {
 		exits(t, sh, 0, "export", dir, "--force", "-n", namespace)
 	}
 	outputOf(sh, "hotfix", "set a -n stage")
-	exits(t, sh, 1, "apply", dir, "-n", "stage")
+	refused := exits(t, sh, 1, "apply", dir, "-n", "stage", "--from-namespace", "prod")
+	require.Contains(t, refused.Notes, "conflict: DEFAULT_GROUP/a version 2")
 }
 
 func TestApply_NeedsNoHistory_AndFollowsASeed(t *testing.T) {

@@ -45,7 +45,8 @@ The files appear only when the export is complete, and only you can read them. P
 releases are not exported. "rollcall appconfig apply" publishes the files again. The metadata records each version,
 so that apply does not overwrite a later one.
 
-With --force, an export into an existing directory keeps the other files and their attributes.`,
+With --force, an export into an existing directory keeps the other files and their attributes, and what
+apply has published from that directory still counts as seen.`,
 		Example: `  rollcall appconfig export ./configs
   rollcall appconfig export prod.zip -n prod --group SHOP`,
 		Options: cli.Output,

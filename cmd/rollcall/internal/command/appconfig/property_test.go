@@ -134,7 +134,7 @@ func (w *configWorld) exportThenApply() {
 	run("apply", target, "--prune", "--yes")
 	require.Equal(w, before, w.snapshot(w.namespace))
 
-	exits(w.T, w.shell, 0, "apply", target, "-n", w.namespace+"-copy", "--force")
+	exits(w.T, w.shell, 0, "apply", target, "-n", w.namespace+"-copy", "--force", "--from-namespace", w.namespace)
 	copies := w.snapshot(w.namespace + "-copy")
 	require.Len(w, copies, len(before))
 	for k, c := range copies {
