@@ -1,0 +1,23 @@
+# start_orders: starts an application that listens to orders.yaml in prod.
+start_orders() {
+  rollcall role allow orders r 'prod:*:config/*'
+  application orders -namespace prod -config orders.yaml -username orders -password "$(rollcall token add orders --role orders)"
+  await prints current rollcall appconfig listeners orders.yaml -n prod
+}
+
+# crash_orders_in_rollout: kills that application when it has got the next rollout.
+crash_orders_in_rollout() {
+  {
+    await has_rollout
+    kill -KILL "$(<orders.pid)"
+  } &
+}
+
+has_rollout() { rollcall appconfig listeners orders.yaml -n prod | grep -w current | grep -w beta; }
+
+# nacos_export: writes a zip without the records of a Rollcall export.
+nacos_export() {
+  rollcall appconfig set app.yaml <<<'greeting: hello'
+  curl -fsS -u "export:$(rollcall token add export --role reader)" -o nacos_config_export.zip \
+    '127.0.0.1:8848/nacos/v1/cs/configs?exportV2=true'
+}
