@@ -48,6 +48,9 @@ type ConfigState struct {
 	CreatedMs int64  `json:"createdMs,omitempty"`
 	Live      bool   `json:"live,omitempty"`   // clients get it
 	Broken    bool   `json:"broken,omitempty"` // it was published with a syntax error
+	// Secret keeps the content out of exports, diffs and searches. Beside a content, it is also set for the previous
+	// versions and the gray releases of a secret configuration.
+	Secret bool `json:"secret,omitempty"`
 	// GrayName is the name that a client of Nacos has given to a gray release for labels.
 	GrayName string `json:"grayName,omitempty"`
 	// Batch is the import, clone, bulk removal or undo that has written the version, if any.
@@ -179,6 +182,8 @@ type ConfigChange struct {
 	Use         *string `json:"use,omitempty"`
 	Effect      *string `json:"effect,omitempty"`
 	Schema      *string `json:"schema,omitempty"`
+	// Secret adds or removes the tag rollcall:secret; see [ConfigState]. Nothing else removes that tag.
+	Secret *bool `json:"secret,omitempty"`
 
 	ConfigWrite
 	RolloutOptions
@@ -237,6 +242,8 @@ type ConfigWarning struct {
 type ConfigSearch struct {
 	Text       string `json:"text"` // a part of one line
 	IgnoreCase bool   `json:"ignoreCase,omitempty"`
+	// ShowSecrets leaves passwords unmasked. Secret configurations are never searched.
+	ShowSecrets bool `json:"showSecrets,omitempty"`
 }
 
 // ConfigSearchQuery is the query of that route. The size of a page counts configurations.

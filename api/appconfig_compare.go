@@ -50,12 +50,15 @@ type KeyCounts struct {
 type KeyComparisonQuery struct {
 	ConfigName        // "here"
 	With       string `query:"with,required"` // the namespace "there"
+	// ShowSecrets leaves passwords unmasked. It does not reveal a secret configuration.
+	ShowSecrets bool `query:"showSecrets"`
 }
 
 // The reasons why a [KeyComparison] has no keys.
 const (
 	KeysOtherFormat = "format" // not YAML, properties or JSON
 	KeysEncrypted   = "encrypted"
+	KeysSecret      = "secret"
 	KeysUnparsable  = "unparsable"
 	KeysTooLarge    = "tooLarge"
 )
@@ -80,6 +83,6 @@ type ComparedKey struct {
 	State string `json:"state"` // as of a [ComparedConfig]
 	Here  string `json:"here"`
 	There string `json:"there"`
-	// Secret means that a value looks like a credential. The server does not mask it.
+	// Secret means that a value looks like a credential. Both values are then masked, unless the query asks for them.
 	Secret bool `json:"secret,omitempty"`
 }

@@ -36,6 +36,8 @@ type ImportOptions struct {
 	// fails with [CodeConflict] and the present plan.
 	Plan string `query:"plan"`
 	Diff bool   `query:"diff"` // fill [ImportedConfig.Diff] in a dry run
+	// ShowSecrets leaves the passwords in diffs unmasked. It does not reveal a secret configuration.
+	ShowSecrets bool `query:"showSecrets"`
 	// Propose stores the changes as one [Proposal], and publishes nothing. It needs Note, and a namespace with approval.
 	Propose bool `query:"propose"`
 }
@@ -148,6 +150,7 @@ type ConfigDiff struct {
 	Content    string            `json:"content,omitempty"` // a unified diff
 	Attributes []AttributeChange `json:"attributes,omitempty"`
 	Truncated  bool              `json:"truncated,omitempty"` // a size limit has cut off all or part of it
+	Secret     bool              `json:"secret,omitempty"`    // the content changes, and is left out because it is secret
 }
 
 // AttributeChange is a change of an attribute, which is named by its key in .metadata.yml.

@@ -72,6 +72,8 @@ type ProposalsQuery struct {
 type ProposalQuery struct {
 	ID       string `query:"id,required"`
 	Contents bool   `query:"contents"` // fill [ProposedChange.Content] and [ProposedChange.Previous]
+	// ShowSecrets leaves the diffs unmasked. That includes secret configurations, because an approver has to read them.
+	ShowSecrets bool `query:"showSecrets"`
 	Page
 }
 
@@ -105,6 +107,7 @@ type ProposedChange struct {
 	PreviousRule ConfigRule `json:"previousRule,omitzero"`
 	Broken       bool       `json:"broken,omitempty"`    // the content has a syntax error
 	Encrypted    bool       `json:"encrypted,omitempty"` // by a client, so that the diff shows nothing readable
+	Secret       bool       `json:"secret,omitempty"`    // see [ConfigState]
 	// Gray has the other gray releases that were live when the change was proposed; nil: there were none.
 	Gray *GrayReleases `json:"gray,omitempty"`
 	// Discarded has the changes of others that the author has chosen to discard; nil: there are none.

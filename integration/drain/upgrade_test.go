@@ -43,7 +43,7 @@ func (s *waitScene) confirmLate() {
 	// This outlasts the time in which the clients of the upgraded node may be reconnecting.
 	result := runClaim(t, s.N1, append(wait, "--wait=20s")...)
 	require.Equal(t, 1, result.code, result.text)
-	_, verdict, _ := strings.Cut(result.output, "\nrollcall: ")
+	_, verdict, _ := strings.Cut(result.output, "rollcall: ")
 	require.Regexp(t, "acknowledged|confirmed|pending", verdict, result.text)
 	require.NotRegexp(t, "reconnect|answer", verdict, "only the client is in the way")
 

@@ -102,8 +102,9 @@ const (
 type Bundle struct {
 	Format       Format
 	Dump         bool   // the source is a MySQL dump, so each file has a namespace
-	Files        []File // at least one; in the order of the metadata, then in that of the source
+	Files        []File // at least one, unless there are Secrets; in the order of the metadata, then in that of the source
 	Deleted      []File // exported files of which only the item is left; they have no Content
+	Secrets      []File // items of secret configurations, which have no Content either
 	Unrecognized []Unrecognized
 	Warnings     []string
 	Guesses      []string // a sentence for each place where the source has a second meaning
@@ -145,7 +146,10 @@ func (b *Bundle) KeepGroup(group string) (dropped int, err error) {
 	}
 	b.LoneFolder = ""
 	all := len(b.Files)
-	if b.Files = slices.DeleteFunc(b.Files, func(f File) bool { return f.Group != group }); len(b.Files) == 0 {
+	isOther := func(f File) bool { return f.Group != group }
+	b.Files = slices.DeleteFunc(b.Files, isOther)
+	b.Secrets = slices.DeleteFunc(b.Secrets, isOther)
+	if len(b.Files)+len(b.Secrets) == 0 {
 		return all, faultf(ErrEmpty, "it has no configuration in the group %q, but %d in other groups. Check the group", group, all)
 	}
 	return all - len(b.Files), nil

@@ -10,6 +10,7 @@ import (
 	"path"
 	"strings"
 
+	"rollcall/internal/config/attribute"
 	"rollcall/internal/text/printable"
 	"rollcall/internal/text/textfile"
 )
@@ -174,6 +175,8 @@ func (b *Bundle) match(entries []entry, root string, m *metadata, o Options) ([]
 	for _, k := range m.order {
 		if _, ok := found[k]; ok {
 			order = append(order, k)
+		} else if a := m.items[k]; a.Tags != nil && attribute.MarksSecret(*a.Tags) && !o.OnlyListed {
+			b.Secrets = append(b.Secrets, File{Group: k.group, DataID: k.dataID, Attributes: a})
 		} else {
 			b.Unrecognized = append(b.Unrecognized, Unrecognized{Path: k.String(), Reason: m.name + " has an item for it, but there is no such file", Missing: true})
 			if exported := m.exported[k]; exported != nil {
@@ -273,7 +276,7 @@ func (c *collector) end() error {
 	case len(c.faults) > 0 && (!c.skip || len(c.Files) == 0):
 		const more = "more faults may follow: names, blank files and syntax are checked once all files can be read"
 		return fmt.Errorf("%w\n%s", errors.Join(c.faults...), more)
-	case len(c.Files) == 0:
+	case len(c.Files)+len(c.Secrets) == 0:
 		return &EmptyError{c.Unrecognized}
 	}
 	return nil

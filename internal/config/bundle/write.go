@@ -156,6 +156,13 @@ func (w *Writer) Add(group, dataID, content string, a Attributes) error {
 	return w.add(key{group, dataID}, content, a)
 }
 
+// List writes the item of a configuration without its content.
+func (w *Writer) List(group, dataID string, a Attributes) {
+	k := key{group, dataID}
+	w.added[k] = a
+	w.order = append(w.order, k)
+}
+
 // SetExported adds to the [File.Exported] of a configuration.
 func (w *Writer) SetExported(group, dataID string, exports ...Export) {
 	k := key{group, dataID}
@@ -169,7 +176,7 @@ func (w *Writer) Copy(files []File) error {
 		k := key{f.Group, f.DataID}
 		w.SetExported(f.Group, f.DataID, f.Exported...)
 		if f.Content == nil {
-			w.added[k], w.order = f.Attributes, append(w.order, k)
+			w.List(f.Group, f.DataID, f.Attributes)
 			continue
 		}
 		content, err := f.Content()

@@ -60,6 +60,8 @@ type Receipt[R any] struct {
 	Left   Moment `json:"l,omitempty"`
 	Until  Moment `json:"u,omitempty"`
 	Closed bool   `json:"c,omitempty"`
+	// Once is set if the node does not repeat the receipt, as one of 0.7.0 does for a subscriber that has left.
+	Once bool `json:"-"`
 
 	Row *R `json:"r,omitempty"` // nil if no result has to name the client
 }

@@ -47,7 +47,11 @@ func (r *Roster[R]) Update(round Round, receipts map[string][]Receipt[R]) (outco
 	for node, list := range receipts {
 		for n := range list {
 			list[n].shift(round.offsets[node])
+			if list[n].Once {
+				r.Forgotten = append(r.Forgotten, list[n])
+			}
 		}
+		list = slices.DeleteFunc(list, func(receipt Receipt[R]) bool { return receipt.Once })
 		reports[node] = Report[R]{At: round.began, Receipts: list}
 	}
 

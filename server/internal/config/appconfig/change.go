@@ -95,6 +95,9 @@ func (s *Store) prepare(
 			d.next, err = next(c, d.present)
 		}
 		if err == nil {
+			err = d.keepSecret(w)
+		}
+		if err == nil {
 			d.discarded, err = d.checkBase(w)
 		}
 		if err != nil || d.next == nil {

@@ -124,7 +124,8 @@ func (c *Config) check() error {
 	if err := contents.CheckText(c.Content); err != nil {
 		return err
 	}
-	tags, described := strings.Count(c.Tags, ",")+1, utf8.RuneCountInString(c.Description)
+	tags := strings.Count(attribute.WithSecret(c.Tags, false), ",") + 1
+	described := utf8.RuneCountInString(c.Description)
 	switch {
 	case described > attribute.MaxDescription:
 		return tooMuch(naming.FaultValue, naming.RuleLength, "desc", fmt.Sprint(described, " characters"), attribute.MaxDescription)

@@ -33,6 +33,7 @@
 //   - A write with a [Base] discards no change that its author has not seen, unless it confirms that; see base.go.
 //   - A write with a [Rollout] publishes its content as a gray release, which only that rollout promotes; see
 //     staged.go.
+//   - A secret configuration stays secret until a write asks for the opposite; see secret.go.
 //   - A value that is stored already passes every limit; see [exemption].
 //
 // # Goroutines

@@ -44,6 +44,8 @@ type Write struct {
 	Rollout Rollout
 	// DespiteHarm promotes a gray release that has harmed its recipients; see [Harm].
 	DespiteHarm bool
+	// Unmark lets the write end the secrecy of a configuration.
+	Unmark bool
 
 	stage       *Stage
 	continues   bool // a rollout, whose start was authorized

@@ -113,10 +113,14 @@ func (d *Directory) Find(ctx context.Context, keys []naming.ServiceKey, sel Sele
 func (d *Directory) find(ctx context.Context, w *Wait, q question) Found {
 	began := time.Now()
 	q.WantsReceipts = true
+	q.Mixed = w.Mixed
 	q.Since = d.transit.Grace()
 	answers, failures := d.listeners.Gather(ctx, askTimeout, q)
 	for n := range answers {
-		answers[n].Value.convertSpans(answers[n].Node, q.Since)
+		if a := &answers[n]; a.Value.Now == 0 { // only an answer with receipts has a time
+			a.Value.convertSpans(a.Node, q.Since)
+			w.Mixed = true
+		}
 	}
 	f := Found{Summaries: make(map[naming.ServiceKey]Summary), Missing: fanout.Names(failures)}
 	first := firstRows(q.Size)

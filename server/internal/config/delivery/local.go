@@ -22,6 +22,7 @@ type question struct {
 
 	// These are for upgrades; see upgrade.go.
 	WantsReceipts bool
+	Mixed         bool          // identify the listeners as an older node does, so that they can move between both
 	Since         time.Duration // an older node reports the listeners that have left within this time
 }
 

@@ -36,6 +36,9 @@ func (w *receiptWriter) add(s *share, k naming.ServiceKey, l *watch.Listener) {
 		return
 	}
 	r := receipt{Kind: kindOf(l), Joined: confirm.MomentOf(l.Since)}
+	if q.Mixed {
+		r.Kind = spanOf(l).kind()
+	}
 	if l.Self != "" {
 		r.Self = confirm.Identify(l.Self)
 	}

@@ -28,10 +28,16 @@ type span struct {
 	Absent      *row   `json:",omitempty"` // nil: it is not expected back
 }
 
+func spanOf(l *watch.Listener) span {
+	who := fmt.Sprintf("%q %q %q %q", l.Address, l.Agent, l.Tag, l.Labels)
+	return span{Who: who, Since: l.Since.UnixNano(), Polls: l.Polls, Current: l.Current()}
+}
+
+func (s span) kind() confirm.Identity { return confirm.Identify(s.Who, strconv.FormatBool(s.Polls)) }
+
 // addSpan describes a listener that has a receipt.
 func (s *spans) addSpan(l *watch.Listener, r receipt) {
-	who := fmt.Sprintf("%q %q %q %q", l.Address, l.Agent, l.Tag, l.Labels)
-	one := span{Who: who, Since: l.Since.UnixNano(), Polls: l.Polls, Current: l.Current()}
+	one := spanOf(l)
 	if l.Absence != nil {
 		one.Left = l.Absence.Left.UnixNano()
 		one.Absent = r.Row
@@ -44,11 +50,8 @@ func (s *spans) addSpan(l *watch.Listener, r receipt) {
 	s.Spans = append(s.Spans, one)
 }
 
-// convertSpans gives the answer of an older node its receipts. Only an answer with receipts has a time.
+// convertSpans gives the answer of an older node its receipts.
 func (a *answer) convertSpans(node string, grace time.Duration) {
-	if a.Now != 0 {
-		return
-	}
 	a.Now = confirm.MomentOf(time.Now())
 	for n := range a.Shares {
 		s := &a.Shares[n]
@@ -64,10 +67,7 @@ func (a *answer) convertSpans(node string, grace time.Duration) {
 }
 
 func (s span) receipt(grace time.Duration) receipt {
-	r := receipt{
-		Kind: confirm.Identify(s.Who, strconv.FormatBool(s.Polls)), Joined: confirm.MomentOf(time.Unix(0, s.Since)),
-		State: confirm.Confirmed, Row: s.Absent,
-	}
+	r := receipt{Kind: s.kind(), Joined: confirm.MomentOf(time.Unix(0, s.Since)), State: confirm.Confirmed, Row: s.Absent}
 	if s.Left == 0 { // the counts say whether it is pending
 		return r
 	}

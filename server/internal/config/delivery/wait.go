@@ -18,6 +18,7 @@ const namedListeners = 20
 type Wait struct {
 	Nodes     confirm.Nodes
 	Listeners map[string]*confirm.Roster[row] // by configuration
+	Mixed     bool                            `json:",omitempty"` // a node of 0.7.0 has answered
 }
 
 func (w *Wait) rosterOf(k naming.ServiceKey) *confirm.Roster[row] {

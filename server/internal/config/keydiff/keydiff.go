@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"rollcall/api"
+	"rollcall/internal/config/passwords"
 	"rollcall/internal/config/syntax"
 	"rollcall/internal/text/printable"
 	"rollcall/naming"
@@ -20,7 +21,10 @@ const (
 	maxTextBytes = 500 // of a key or a value
 )
 
-var errEncrypted = errors.New("the content is encrypted")
+var (
+	errEncrypted = errors.New("the content is encrypted")
+	errSecret    = errors.New("the content is secret")
+)
 
 // Side is a configuration in one namespace. Version is nil if it does not exist there.
 type Side struct {
@@ -36,11 +40,16 @@ func New() *Differ { return &Differ{parsing.NewQueue()} }
 
 // Compare compares the sides "here" and "there". A content without readable keys is no error: the result has the
 // reason. It fails with [parsing.ErrBusy], or with the error of ctx.
-func (d *Differ) Compare(ctx context.Context, sides [2]Side) (api.KeyComparison, error) {
+func (d *Differ) Compare(ctx context.Context, sides [2]Side, showSecrets bool) (api.KeyComparison, error) {
 	out, err := d.compare(ctx, sides, maxItems)
 	for n := range out.Items {
 		item := &out.Items[n]
-		item.Secret = isSecret(item.Key, item.Here) || isSecret(item.Key, item.There)
+		item.Secret = passwords.IsSecret(item.Key, item.Here) || passwords.IsSecret(item.Key, item.There)
+		for _, value := range []*string{&item.Here, &item.There} {
+			if item.Secret && !showSecrets && *value != "" {
+				*value = passwords.Mask
+			}
+		}
 		for _, text := range []*string{&item.Key, &item.Here, &item.There} {
 			out.Truncated = out.Truncated || len(*text) > maxTextBytes
 			*text = printable.Clip(*text, maxTextBytes)
@@ -77,6 +86,8 @@ func (d *Differ) flatten(ctx context.Context, s Side) ([]syntax.Property, error)
 	switch {
 	case s.Version == nil:
 		return nil, nil
+	case s.Version.Marked():
+		return nil, errSecret
 	case s.Version.Encrypted(s.Key):
 		return nil, errEncrypted
 	}
@@ -88,6 +99,8 @@ func reasonOf(err error) string {
 	switch {
 	case errors.Is(err, errEncrypted):
 		return api.KeysEncrypted
+	case errors.Is(err, errSecret):
+		return api.KeysSecret
 	case errors.Is(err, syntax.ErrNoKeys):
 		return api.KeysOtherFormat
 	case errors.Is(err, syntax.ErrUnparsable):

@@ -142,7 +142,7 @@ func (s *Store) Review(ctx context.Context, c Caller, q api.ProposalQuery) (out 
 	for bytes := 0; next < min(from+size, len(p.Items)) && bytes < maxPageBytes; next++ {
 		change, proposed, err := s.change(c, p, now, next, true)
 		if err == nil && proposed != nil {
-			err = s.compare(ctx, &change, proposed, q.Contents)
+			err = s.compare(ctx, &change, proposed, q)
 		}
 		if err != nil {
 			return out, err
@@ -190,7 +190,9 @@ func (s *Store) change(c Caller, p *proposal, now standing, n int, content bool)
 }
 
 // compare adds the diff between a proposed version and the one that its author saw, and the changes that it discards.
-func (s *Store) compare(ctx context.Context, change *api.ProposedChange, proposed *appconfig.Proposed, contents bool) (err error) {
+func (s *Store) compare(
+	ctx context.Context, change *api.ProposedChange, proposed *appconfig.Proposed, q api.ProposalQuery,
+) (err error) {
 	k, v := change.ConfigKey(), proposed.Version
 	if len(proposed.Discards) > 0 {
 		history, err := s.configs.History(k)
@@ -198,7 +200,7 @@ func (s *Store) compare(ctx context.Context, change *api.ProposedChange, propose
 			return err
 		}
 		kept := func(v *appconfig.Version) bool { return !slices.Contains(proposed.Discards, v.Number) }
-		change.Discarded = transfer.Conflict(ctx, s.configs, k, slices.DeleteFunc(history, kept), true)
+		change.Discarded = transfer.Conflict(ctx, s.configs, k, slices.DeleteFunc(history, kept))
 	}
 	var before *appconfig.Version
 	if change.Seen != 0 {
@@ -206,9 +208,17 @@ func (s *Store) compare(ctx context.Context, change *api.ProposedChange, propose
 			return err
 		}
 	}
-	change.Diff = transfer.Diff(k, before, transfer.AsChangeOf(before, v), math.MaxInt)
+	change.Secret = v.Marked() || s.configs.IsSecret(k)
+	shown := transfer.Masked
+	switch {
+	case q.ShowSecrets:
+		shown = transfer.Plain
+	case change.Secret:
+		shown = transfer.Hidden
+	}
+	change.Diff = transfer.Diff(k, before, transfer.AsChangeOf(before, v), shown, math.MaxInt)
 	change.Diff.Truncated = before == nil && change.Seen != 0
-	if contents {
+	if q.Contents {
 		change.Content = v.Content
 		if before != nil {
 			change.Previous = before.Content

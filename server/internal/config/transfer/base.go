@@ -52,7 +52,8 @@ func (c *Change) addConflicts(ctx context.Context, result *api.Imported, items [
 		case refused:
 			item.Problem = "the files have not seen " + appconfig.Authors(unseen)
 		}
-		item.Conflict = Conflict(ctx, c.Store, k, unseen, size < maxDiffs)
+		diffs := size < maxDiffs
+		item.Conflict = conflict(ctx, c.Store, k, unseen, diffs, DisclosureOf(c.Store, k, c.Options.ShowSecrets))
 		for _, change := range item.Conflict.Changes {
 			if change.Diff != nil {
 				size += len(change.Diff.Content)
@@ -63,15 +64,22 @@ func (c *Change) addConflicts(ctx context.Context, result *api.Imported, items [
 
 // Conflict describes unseen versions for a reader; nil if there are none. A version gets no diff if it or its previous
 // version cannot be read any more.
-func Conflict(ctx context.Context, store *appconfig.Store, k naming.ServiceKey, unseen []*appconfig.Version, diffs bool) *api.Conflict {
+func Conflict(ctx context.Context, store *appconfig.Store, k naming.ServiceKey, unseen []*appconfig.Version) *api.Conflict {
 	if len(unseen) == 0 {
 		return nil
 	}
+	return conflict(ctx, store, k, unseen, true, DisclosureOf(store, k, false))
+}
+
+func conflict(
+	ctx context.Context, store *appconfig.Store, k naming.ServiceKey, unseen []*appconfig.Version, diffs bool,
+	shown Disclosure,
+) *api.Conflict {
 	out := new(api.Conflict)
 	for n, v := range unseen {
 		change := api.UnseenChange{ConfigState: State(k, v)}
 		if diffs && n < maxUnseenDiffs && v.Action != appconfig.Stopped {
-			change.Diff = diffOfVersion(ctx, store, k, v)
+			change.Diff = diffOfVersion(ctx, store, k, v, shown)
 		}
 		out.Changes = append(out.Changes, change)
 	}
@@ -79,7 +87,9 @@ func Conflict(ctx context.Context, store *appconfig.Store, k naming.ServiceKey, 
 }
 
 // diffOfVersion returns what a version has changed; nil if that is unknown.
-func diffOfVersion(ctx context.Context, store *appconfig.Store, k naming.ServiceKey, described *appconfig.Version) *api.ConfigDiff {
+func diffOfVersion(
+	ctx context.Context, store *appconfig.Store, k naming.ServiceKey, described *appconfig.Version, shown Disclosure,
+) *api.ConfigDiff {
 	v, _ := store.Version(ctx, k, described.Number)
 	var before *appconfig.Version
 	if described.Previous() != 0 {
@@ -88,7 +98,7 @@ func diffOfVersion(ctx context.Context, store *appconfig.Store, k naming.Service
 	if v == nil || before == nil && described.Previous() != 0 {
 		return nil
 	}
-	diff := Diff(k, before, AsChangeOf(before, v), maxDiff)
+	diff := Diff(k, before, AsChangeOf(before, v), shown, maxDiff)
 	name := "\n+++ " + k.Namespace + "/" + k.Group + "/" + k.Name
 	diff.Content = strings.Replace(diff.Content, name, fmt.Sprintf("%s (version %d)", name, v.Number), 1)
 	return diff

@@ -5,10 +5,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/aymanbagabas/go-udiff"
-
 	"rollcall/api"
 	"rollcall/internal/config/attribute"
+	"rollcall/internal/config/passwords"
 	"rollcall/naming"
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/delivery"
@@ -27,6 +26,7 @@ func State(k naming.ServiceKey, v *appconfig.Version) api.ConfigState {
 		ModifiedMs: v.ModifiedMs, User: v.User, From: v.From, Number: v.Number, Action: string(v.Action), Origin: v.Origin, Note: v.Note,
 		CreatedMs: v.CreatedMs, Live: v.Live, Broken: v.Broken, Release: v.Rule.Name(), Rule: api.ConfigRule(v.Rule),
 		Previous: v.Previous(), Batch: v.Batch, Approval: v.Approval, GrayName: v.OwnAlias(), Rollout: v.RolloutID(),
+		Secret: v.Marked(),
 	}
 	for _, a := range attribute.All() {
 		if a.Listed || v.Content != "" {
@@ -117,11 +117,17 @@ func (c *Change) diff(ctx context.Context, item appconfig.Item, seen int64) (*ap
 	} else if err := item.Edit(after); err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	return Diff(k, before, after, maxDiff), nil
+	shown := DisclosureOf(c.Store, k, c.Options.ShowSecrets)
+	if after != nil && after.Marked() {
+		shown = Hidden
+	}
+	return Diff(k, before, after, shown, maxDiff), nil
 }
 
 // Diff compares a version with what replaces it, and cuts the diff at a number of bytes. A side that does not exist is nil.
-func Diff(k naming.ServiceKey, version *appconfig.Version, next *appconfig.Config, limit int) *api.ConfigDiff {
+func Diff(
+	k naming.ServiceKey, version *appconfig.Version, next *appconfig.Config, shown Disclosure, limit int,
+) *api.ConfigDiff {
 	out, name := new(api.ConfigDiff), k.Namespace+"/"+k.Group+"/"+k.Name
 	from, to := "/dev/null", "/dev/null"
 	var before, after appconfig.Config
@@ -132,10 +138,14 @@ func Diff(k naming.ServiceKey, version *appconfig.Version, next *appconfig.Confi
 		to, after = name, *next
 		out.Attributes = changedAttributes(&before, &after)
 	}
+	if shown == Hidden {
+		out.Secret = before.Content != after.Content
+		return out
+	}
 	if before.Content == "" || after.Content == "" { // the diff is the content itself, and the rest would be truncated
 		before.Content, after.Content = before.Content[:min(limit, len(before.Content))], after.Content[:min(limit, len(after.Content))]
 	}
-	out.Content = udiff.Unified(from, to, before.Content, after.Content)
+	out.Content = passwords.Diff(from, to, before.Content, after.Content, shown == Plain)
 	if len(out.Content) > limit {
 		whole := out.Content[:strings.LastIndexByte(out.Content[:limit], '\n')+1]
 		out.Content, out.Truncated = strings.Clone(whole), true

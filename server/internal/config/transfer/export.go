@@ -10,7 +10,8 @@ import (
 )
 
 // Export writes the main contents of configurations with their attributes, one at a time, and closes the
-// writer. It leaves out those that do not exist. After an error the writer is not closed, and the caller
+// writer. It leaves out those that do not exist, and the contents of secret ones.
+// After an error the writer is not closed, and the caller
 // must break off its answer: Nacos imports the beginning of a zip.
 //
 // With the ID of the cluster, the metadata records each version, and an import of the result clears the attributes that
@@ -37,6 +38,10 @@ func Export(ctx context.Context, store *appconfig.Store, keys []naming.ServiceKe
 		named.DataKey = bundle.Named(v.DataKey) // older commands report every named key as an encrypted content
 		if cluster != "" {
 			w.SetExported(k.Group, k.Name, bundle.Export{Number: v.Number, ModifiedMs: v.ModifiedMs, Namespace: k.Namespace, Cluster: cluster})
+		}
+		if v.Marked() {
+			w.List(k.Group, k.Name, named)
+			continue
 		}
 		if err := w.Add(k.Group, k.Name, v.Content, named); err != nil {
 			return err

@@ -46,6 +46,9 @@ func (c *Change) Import(
 	for _, u := range b.Unrecognized {
 		result.Unrecognized = append(result.Unrecognized, api.UnrecognizedFile{Path: u.Path, Reason: u.Reason})
 	}
+	if err := c.requireSecrets(ctx, q.Namespace, b.Secrets); err != nil {
+		return api.Imported{}, err
+	}
 	var items []appconfig.Item
 	var skipped []api.ImportedConfig
 	hasFile := make(map[naming.ServiceKey]bool)
@@ -63,6 +66,9 @@ func (c *Change) Import(
 		item.Key.Namespace = cmp.Or(b.Files[n].Namespace, q.Namespace)
 		if b.Files[n].IfAbsent && q.Policy == api.PolicyOverwrite {
 			item.Edit = keepingContent(item.Edit)
+		}
+		if !c.Manual {
+			item.Edit = c.refusingSecret(item)
 		}
 		if q.SkipInvalid {
 			content, err := b.Files[n].Content()
@@ -128,6 +134,7 @@ func (c *Change) surplus(ctx context.Context, b *bundle.Bundle, q api.ImportQuer
 	if err != nil {
 		return nil, err
 	}
+	keys = slices.DeleteFunc(keys, c.Store.IsSecret) // no files can have them, also if they lack the metadata
 	names := make([]bundle.Name, len(keys))
 	for n, k := range keys {
 		names[n] = bundle.Name{Group: k.Group, DataID: k.Name}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"rollcall/internal/config/attribute"
 	"rollcall/internal/config/bundle"
 	"rollcall/naming"
 	"rollcall/server/internal/config/appconfig"
@@ -66,7 +67,7 @@ func Clones(ctx context.Context, store *appconfig.Store, copies []Copy) ([]appco
 			}
 			tags := target.Tags
 			if *target = v.Config; c.KeepTags {
-				target.Tags = tags
+				target.Tags = attribute.WithSecret(tags, v.Marked())
 			}
 			return nil
 		}})

@@ -209,6 +209,9 @@ func (s *Seed) read(store *appconfig.Store) (items []appconfig.Item, closeAll fu
 			}
 			faults = append(faults, fmt.Errorf("%s: %s is no configuration: %s", source.Path, u.Path, u.Reason))
 		}
+		for _, f := range b.Secrets {
+			b.Warnings = append(b.Warnings, f.Group+"/"+f.DataID+" is left out: it is secret, and so has no file")
+		}
 		if b.LoneFolder != "" {
 			b.Warnings = append(b.Warnings, b.Doubt()+". In that case, name the unpacked directory")
 		}

@@ -34,7 +34,7 @@ func publishConfig(q *request, name api.ConfigName, c api.ConfigChange) (out api
 	k, err := q.allowedConfig(name)
 	switch {
 	case err != nil:
-	case c.Content == nil && attribute.Given(&c) == attribute.Values{}:
+	case c.Content == nil && c.Secret == nil && attribute.Given(&c) == attribute.Values{}:
 		err = missingValue("body", "send content, or an attribute such as description", "the body changes nothing")
 	case c.Type != nil && c.Content == nil: // a syntax error may quote the stored content
 		err = q.Require(access.ReadConfig, k)
@@ -51,6 +51,7 @@ func publishConfig(q *request, name api.ConfigName, c api.ConfigChange) (out api
 	}
 	w := q.configWrite(c.ConfigWrite)
 	w.Rollout = steps.ForWrite()
+	w.Unmark = c.Secret != nil && !*c.Secret
 	switch {
 	case c.Force:
 		w.Syntax = appconfig.SyntaxWarn
@@ -83,6 +84,9 @@ func editConfig(k naming.ServiceKey, present *appconfig.Config, c api.ConfigChan
 	given := attribute.Given(&c)
 	given.Type = nil // decided above
 	given.Apply(present)
+	if c.Secret != nil {
+		present.Tags = attribute.WithSecret(present.Tags, *c.Secret)
+	}
 	present.Content = *cmp.Or(c.Content, &present.Content)
 	return nil
 }
@@ -148,7 +152,7 @@ func (q *request) configAfter(k naming.ServiceKey, w appconfig.Write, result app
 	case discards && q.showsConfig(k):
 		e := translate(conflict)
 		e.Text = fmt.Sprintf("%s has a change that this would discard: %s", k.Name, appconfig.Authors(conflict.Unseen))
-		e.Conflict = transfer.Conflict(q.Context(), q.Backend.Configs, k, conflict.Unseen, true)
+		e.Conflict = transfer.Conflict(q.Context(), q.Backend.Configs, k, conflict.Unseen)
 		return out, e
 	case errors.Is(err, appconfig.ErrChanged) && w.IfNumber != nil:
 		return out, q.configConflict(k, w)
@@ -165,7 +169,7 @@ func (q *request) configAfter(k naming.ServiceKey, w appconfig.Write, result app
 		}
 		out.Number = v.Number
 		if q.showsConfig(k) {
-			out.MD5, out.Discarded = v.MD5(), transfer.Conflict(q.Context(), q.Backend.Configs, k, result.Discarded, true)
+			out.MD5, out.Discarded = v.MD5(), transfer.Conflict(q.Context(), q.Backend.Configs, k, result.Discarded)
 		}
 	}
 	if result.NeedsApproval {

@@ -139,7 +139,7 @@ func (c configComparer) keys(q *request, asked api.KeyComparisonQuery, _ none) (
 	if sides[0].Version == nil && sides[1].Version == nil {
 		return out, noSuchConfig(sides[0].Key)
 	}
-	return c.differ.Compare(q.Context(), sides)
+	return c.differ.Compare(q.Context(), sides, asked.ShowSecrets)
 }
 
 // comparableConfigs selects the configurations of the first namespace whose names the caller may read in both: of any

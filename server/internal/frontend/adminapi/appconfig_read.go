@@ -77,6 +77,7 @@ func readConfig(q *request, asked api.ConfigQuery, _ none) (out api.Config, err 
 	}
 	out = api.Config{ConfigState: transfer.State(k, cmp.Or(v, new(appconfig.Version))), Releases: []api.ConfigState{}}
 	out.ReleaseCount = len(releases)
+	out.Secret = q.Backend.Configs.IsSecret(k)
 	for _, r := range releases {
 		out.Releases = append(out.Releases, transfer.State(k, r))
 	}

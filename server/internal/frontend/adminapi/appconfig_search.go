@@ -1,10 +1,12 @@
 package adminapi
 
 import (
+	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"rollcall/api"
+	"rollcall/internal/config/passwords"
 	"rollcall/naming"
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/request/paging"
@@ -25,6 +27,7 @@ const (
 type contentSearch struct {
 	text  string
 	fold  func(string) string // keeps the lines and the number of characters
+	plain bool                // passwords are not masked
 	spent int
 	found []api.ConfigMatch
 }
@@ -51,6 +54,7 @@ func searchConfigs(q *request, in api.ConfigSearchQuery, asked api.ConfigSearch)
 		s.fold = strings.ToLower
 	}
 	s.text = s.fold(asked.Text)
+	s.plain = asked.ShowSecrets
 	for {
 		if f.Released, f.Content = cursor.Releases, nil; !f.Released {
 			f.Content = func(string) bool { return true }
@@ -61,6 +65,7 @@ func searchConfigs(q *request, in api.ConfigSearchQuery, asked api.ConfigSearch)
 				return out, err
 			case len(s.found) >= size || s.spent >= searchBudget:
 				return api.ConfigMatches{Items: s.found, Next: paging.Cursor(cursor)}, nil
+			case !f.Released && c.Marked(), f.Released && q.Backend.Configs.IsSecret(c.ServiceKey):
 			case !f.Released:
 				s.read(c.ServiceKey, c.Version)
 			default:
@@ -98,16 +103,20 @@ func (s *contentSearch) read(k naming.ServiceKey, v *appconfig.Version) {
 		return
 	}
 	match := api.ConfigMatch{ConfigName: api.ConfigNameOf(k), Number: v.Number, Release: v.Rule.Name()}
-	for number, rest := 1, v.Content; rest != ""; number++ {
-		var line, foldedLine string
-		line, rest, _ = strings.Cut(rest, "\n")
+	shown := slices.Collect(strings.Lines(v.Content))
+	if !s.plain {
+		shown = passwords.Lines(v.Content)
+	}
+	for n, line := range shown {
+		var foldedLine string
 		foldedLine, folded, _ = strings.Cut(folded, "\n")
 		before, _, found := strings.Cut(foldedLine, s.text)
 		if !found {
 			continue
 		}
 		if match.Count++; len(match.Lines) < maxMatchingLines {
-			match.Lines = append(match.Lines, api.ConfigLine{Line: number, Excerpt: excerpt(strings.TrimSuffix(line, "\r"), utf8.RuneCountInString(before))})
+			text := excerpt(strings.TrimRight(line, "\r\n"), utf8.RuneCountInString(before))
+			match.Lines = append(match.Lines, api.ConfigLine{Line: n + 1, Excerpt: text})
 		}
 	}
 	s.found = append(s.found, match)

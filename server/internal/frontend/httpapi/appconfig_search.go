@@ -55,6 +55,8 @@ func (q *request) searchFilter(patterns bool, content string) (appconfig.Filter,
 	}
 	if strings.Trim(content, "*") != "" {
 		f.Content = func(text string) bool { return naming.Matches(content, text) }
+		selects := f.Version
+		f.Version = func(c *appconfig.Version) bool { return !c.Marked() && (selects == nil || selects(c)) }
 	}
 	return f, cmp.Or(typesErr, tagsErr, naming.CheckPattern("namespaceId/tenant", q.configNamespace()),
 		naming.CheckPattern("dataId", id), naming.CheckPattern("group", group), naming.CheckPattern("appName", app),

@@ -69,9 +69,10 @@ func (wr *Waiter) gather(
 		}
 		return answers, failures
 	}
+	began := time.Now()
 	all, failures := wr.askHolders.Gather(ctx, timeout, asked)
 	for _, a := range all {
-		converted := a.Value.withReceipts(a.Node, wr.transit.Grace())
+		converted := a.Value.withReceipts(began, wr.transit.Grace())
 		answers = append(answers, fanout.Answer[answer]{Node: a.Node, Value: converted})
 	}
 	return answers, failures
@@ -85,7 +86,7 @@ func (w *wireTraffic) withReceipts() answer {
 		Receipts: make([]receipt, w.Pending)}
 }
 
-func (w *wireHolders) withReceipts(node string, grace time.Duration) answer {
+func (w *wireHolders) withReceipts(began time.Time, grace time.Duration) answer {
 	a := w.answer
 	if a.Now != 0 {
 		return a
@@ -96,13 +97,13 @@ func (w *wireHolders) withReceipts(node string, grace time.Duration) answer {
 
 	confirmed := w.Acknowledged
 	for _, s := range slices.Concat(w.Pending, w.Arriving) {
-		if s.Disconnected { // the node reports that only once
-			a.Reconnecting = append(a.Reconnecting, confirm.Reconnecting{Node: node, Event: "lost a subscriber", Left: grace})
-			continue
+		r := receipt{Kind: kindOf(s.ServiceKey(), s.Clusters, push.Client{IP: s.IP, App: s.App, Agent: s.Agent}), Row: &s}
+		if s.Disconnected {
+			// It has left during this round, and may have reached another node already.
+			r.Leave(push.Absence{Heard: began, Left: began, Until: time.Now().Add(grace)})
+			r.Once = true
 		}
-		a.Receipts = append(a.Receipts, receipt{
-			Kind: kindOf(s.ServiceKey(), s.Clusters, push.Client{IP: s.IP, App: s.App, Agent: s.Agent}), Row: &s,
-		})
+		a.Receipts = append(a.Receipts, r)
 	}
 	for _, s := range w.Arriving {
 		if !s.Disconnected {

@@ -80,6 +80,7 @@ and asks first, and needs --yes in a script. It refuses to remove anything on a 
 	a.wait.addFlag(c)
 	proposeFlag(t, c, &a.query.Propose)
 	a.wait.addRolloutFlags(c)
+	showSecretsFlag(c, &a.query.ShowSecrets)
 	return c
 }
 
@@ -129,7 +130,7 @@ func (a *applyCommand) run(c *cobra.Command, cl *admin.Client, args []string) (e
 
 // packFiles returns a zip. It has a blank file for each skipped one, which the server skips too, and does not prune.
 func packFiles(b *bundle.Bundle) ([]byte, error) {
-	files := slices.Concat(b.Files, b.Deleted)
+	files := slices.Concat(b.Files, b.Deleted, b.Secrets)
 	for _, n := range b.Skipped {
 		files = append(files, bundle.File{Group: n.Group, DataID: n.DataID, Content: func() (string, error) { return "", nil }})
 	}

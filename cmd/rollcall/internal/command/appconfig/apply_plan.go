@@ -104,7 +104,7 @@ func writePlannedDiffs(t *cli.Tool, w io.Writer, terminal bool, plan api.Importe
 		if i.Diff == nil || i.Action != api.ImportChanged && !t.Wide() {
 			continue
 		}
-		writeDiff(w, terminal, importedName(i), i.Diff.Attributes, i.Diff.Content)
+		writeServerDiff(w, terminal, importedName(i), i.Diff)
 		if i.Diff.Truncated {
 			cli.Printf(w, "%s: the diff is truncated; rollcall appconfig diff prints all of it\n", importedName(i))
 		}

@@ -54,7 +54,7 @@ func writeConflict(w io.Writer, label string, conflict *api.Conflict) {
 			cli.Printf(w, "%s: for the clients with %s\n", name, ruleText(v.Rule))
 		}
 		if v.Diff != nil {
-			writeDiff(w, true, name, v.Diff.Attributes, v.Diff.Content)
+			writeServerDiff(w, true, name, v.Diff)
 		}
 	}
 }

@@ -9,13 +9,13 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/aymanbagabas/go-udiff"
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/admin"
 	"rollcall/internal/config/bundle"
+	"rollcall/internal/config/passwords"
 	"rollcall/internal/text/hint"
 	"rollcall/internal/text/printable"
 	"rollcall/naming"
@@ -27,6 +27,7 @@ type diffCommand struct {
 	fromNumber, toNumber int64
 	toNamespace          string
 	prune                bool
+	showSecrets          bool
 
 	command *cobra.Command
 	server  *admin.Client                         // its reads are consistent, because they decide the exit code
@@ -55,6 +56,7 @@ func newDiff(t *cli.Tool) *cobra.Command {
   DATAID --from-number N        a previous version with the live one, or with --to-number
   [DATAID] --to-namespace ID    the namespace, or one configuration, with another namespace
 
+Passwords are masked. Of a secret configuration, the diff says only that it differs.
 Gray releases are not compared; a warning names each configuration that has some.
 
 The exit code is 0 without differences, 3 with differences, and 1 if the comparison has failed.
@@ -72,6 +74,7 @@ The comparison includes every acknowledged write, so it fails if the cluster has
 	versionFlag(t, c, &d.toNumber, "to-number", "compare it with this version; default: the live one")
 	f.StringVar(&d.toNamespace, "to-namespace", "", "compare with this namespace")
 	f.BoolVar(&d.prune, "prune", false, "also show the configurations that have no file in the directory or zip")
+	showSecretsFlag(c, &d.showSecrets)
 	c.MarkFlagsMutuallyExclusive("from-number", "to-namespace", "prune")
 	cli.CompleteFlag(c, "to-namespace", t.NamespaceArg().Complete)
 	return c
@@ -124,6 +127,7 @@ type diffSide struct {
 	attributes bundle.Attributes
 	content    func() (string, error)
 	stored     *api.ConfigState // nil for a file
+	secret     bool
 }
 
 // diffPair is a configuration on both sides.
@@ -139,10 +143,11 @@ type diffItem struct {
 	Change     string                `json:"change"` // added, removed or changed
 	Attributes []api.AttributeChange `json:"attributes,omitempty"`
 	Diff       string                `json:"diff,omitempty"`
+	Secret     bool                  `json:"secret,omitempty"` // the contents differ, and Diff is left out
 }
 
 // compare returns the difference of a pair; nil if there is none. It reads no contents with equal checksums.
-func (p diffPair) compare() (*diffItem, error) {
+func (p diffPair) compare(showSecrets bool) (*diffItem, error) {
 	out := &diffItem{Group: p.group, DataID: p.dataID, Change: "changed"}
 	to := maps.Collect(p.to.attributes.All())
 	for name, from := range p.from.attributes.All() {
@@ -151,10 +156,14 @@ func (p diffPair) compare() (*diffItem, error) {
 		}
 	}
 	if p.from.md5 != p.to.md5 {
+		out.Secret = p.from.secret || p.to.secret
 		labels, contents := [2]string{"/dev/null", "/dev/null"}, [2]string{}
 		for n, side := range []diffSide{p.from, p.to} {
 			if side.content == nil {
 				out.Change = [...]string{"added", "removed"}[n]
+				continue
+			}
+			if out.Secret {
 				continue
 			}
 			content, err := side.content()
@@ -163,9 +172,9 @@ func (p diffPair) compare() (*diffItem, error) {
 			}
 			labels[n], contents[n] = printable.Text(side.label), content
 		}
-		out.Diff = udiff.Unified(labels[0], labels[1], contents[0], contents[1])
+		out.Diff = passwords.Diff(labels[0], labels[1], contents[0], contents[1], showSecrets)
 	}
-	if out.Diff == "" && out.Attributes == nil && out.Change == "changed" {
+	if out.Diff == "" && out.Attributes == nil && out.Change == "changed" && !out.Secret {
 		return nil, nil
 	}
 	return out, nil
@@ -179,7 +188,7 @@ func (d *diffCommand) show(pairs []diffPair) error {
 		if n%readAtOnce == 0 {
 			d.readAhead(unread(pairs[n:min(n+readAtOnce, len(pairs))]))
 		}
-		difference, err := p.compare()
+		difference, err := p.compare(d.showSecrets)
 		if err != nil {
 			return err
 		}
@@ -232,7 +241,9 @@ func (d *diffCommand) noteReleases(p diffPair) {
 
 func (d *diffCommand) write(difference *diffItem) {
 	w, name := d.command.OutOrStdout(), difference.Group+"/"+difference.DataID
-	if difference.Diff == "" && difference.Attributes == nil {
+	if difference.Secret {
+		writeSecretChange(w, name)
+	} else if difference.Diff == "" && difference.Attributes == nil {
 		cli.Printf(w, "%s: %s, but empty\n", name, difference.Change)
 	}
 	writeDiff(w, d.Terminals.Out, name, difference.Attributes, difference.Diff)

@@ -17,6 +17,7 @@ import (
 func (d *diffCommand) listedSide(s api.ConfigState) diffSide {
 	return diffSide{
 		label: s.Namespace + "/" + s.Group + "/" + s.DataID, md5: s.MD5, attributes: onlyListed(attribute.Of(&s)), stored: &s,
+		secret: s.Secret,
 		content: func() (string, error) {
 			c, err := d.readListed(&s)
 			return c.Content, err
@@ -118,11 +119,28 @@ func (d *diffCommand) files(source string) error {
 			return err
 		}
 	}
+	addSecrets(b, stored, files)
 	err = d.show(paired(stored, files, d.prune))
 	if len(b.Unrecognized) > 0 && (err == nil || errors.Is(err, cli.ErrDifferent)) {
 		return errUnrecognized(source)
 	}
 	return err
+}
+
+// addSecrets completes the side of the files. It agrees with each secret configuration, which apply neither writes nor
+// prunes. One that the files list and the server lacks is a difference.
+func addSecrets(b *bundle.Bundle, stored, files map[[2]string]diffSide) {
+	for _, f := range b.Secrets {
+		name := [2]string{f.Group, f.DataID}
+		if !stored[name].secret {
+			files[name] = diffSide{md5: "unknown", secret: true, content: func() (string, error) { return "", nil }}
+		}
+	}
+	for name, side := range stored {
+		if _, hasFile := files[name]; side.secret && !hasFile {
+			files[name] = side
+		}
+	}
 }
 
 // completeAttributes gives the sides of some listed configurations all their attributes.

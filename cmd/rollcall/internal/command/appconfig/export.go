@@ -10,6 +10,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -29,6 +30,9 @@ type exportResult struct {
 	Namespace      string `json:"namespace"`
 	Configurations int    `json:"configurations"`
 	Encrypted      int    `json:"encrypted"` // by their clients
+	Secret         int    `json:"secret"`    // further configurations, which it lists without their contents
+	// WithPasswords are the files that seem to have passwords.
+	WithPasswords []string `json:"withPasswords,omitempty"`
 }
 
 func newExport(t *cli.Tool) *cobra.Command {
@@ -43,7 +47,7 @@ func newExport(t *cli.Tool) *cobra.Command {
 
 The files appear only when the export is complete, and only you can read them. Previous versions and gray
 releases are not exported. "rollcall appconfig apply" publishes the files again. The metadata records each version,
-so that apply does not overwrite a later one.
+so that apply does not overwrite a later one. Secret configurations are only listed there, without their contents.
 
 With --force, an export into an existing directory keeps the other files and their attributes.`,
 		Example: `  rollcall appconfig export ./configs
@@ -53,11 +57,16 @@ With --force, an export into an existing directory keeps the other files and the
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			target := filepath.Clean(args[0])
 			selection.Namespace, selection.Group = t.Namespace, namedGroup(t)
-			files, err := saveExport(target, func(w io.Writer) error { return cl.ExportConfigs(c.Context(), selection, w) })
+			saved, err := saveExport(target, func(w io.Writer) error { return cl.ExportConfigs(c.Context(), selection, w) })
 			if err != nil {
 				return err
 			}
-			result := exportResult{File: target, Namespace: t.Namespace, Configurations: len(files)}
+			files := saved.files
+			result := exportResult{
+				File: target, Namespace: t.Namespace, Configurations: len(files),
+				Secret: saved.secrets, WithPasswords: saved.withPasswords,
+			}
+			warnOfPasswords(c, target, saved.withPasswords)
 			for _, f := range files {
 				if *f.DataKey != "" {
 					result.Encrypted++
@@ -72,6 +81,9 @@ With --force, an export into an existing directory keeps the other files and the
 			}
 			return t.Print(c.OutOrStdout(), result, func(w io.Writer) {
 				cli.Printf(w, "exported %s of namespace %s to %s\n", countConfigs(len(files)), t.Namespace, target)
+				if result.Secret > 0 {
+					cli.Printf(w, "listed %s without content\n", cli.Counted(result.Secret, "secret configuration"))
+				}
 			})
 		},
 	})
@@ -105,13 +117,19 @@ func checkExportTarget(target string, force bool) error {
 	return err
 }
 
-// saveExport fetches a zip into a private directory, verifies it, and moves it or its files to target. It
-// returns the files without their contents, and with all attributes named.
-func saveExport(target string, fetch func(io.Writer) error) (files []bundle.File, err error) {
+// savedExport describes what an export has written.
+type savedExport struct {
+	files         []bundle.File // without their contents, and with all attributes named
+	secrets       int
+	withPasswords []string
+}
+
+// saveExport fetches a zip into a private directory, verifies it, and moves it or its files to target.
+func saveExport(target string, fetch func(io.Writer) error) (saved savedExport, err error) {
 	asZip := isZipName(target) // the file behind a link may have any name
 	target, err = durable.FollowLink(target)
 	if err != nil {
-		return nil, err
+		return saved, err
 	}
 	parent := filepath.Dir(target)
 	info, err := os.Stat(target)
@@ -121,7 +139,7 @@ func saveExport(target string, fetch func(io.Writer) error) (files []bundle.File
 	}
 	work := filepath.Join(parent, "..export-"+rand.Text()) // apply ignores such a name
 	if err := os.Mkdir(work, 0o700); err != nil {
-		return nil, cli.NotCreated(filepath.Join(parent, filepath.Base(target)), err)
+		return saved, cli.NotCreated(filepath.Join(parent, filepath.Base(target)), err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(work)) }()
 
@@ -129,7 +147,11 @@ func saveExport(target string, fetch func(io.Writer) error) (files []bundle.File
 	b, err := fetchExport(filepath.Join(work, "fetched.zip"), fetch)
 	if err == nil {
 		defer func() { _ = b.Close() }() // it was only read
-		files = b.Files
+		saved = savedExport{files: b.Files, secrets: len(b.Secrets)}
+		saved.withPasswords, err = pathsWithPasswords(b.Files)
+	}
+	if err == nil {
+		files := slices.Concat(b.Files, b.Secrets)
 		if asZip {
 			err = writePrivate(complete, func(w io.Writer) error { return bundle.NewZipWriter(w, bundle.FormatNew).Copy(files) })
 		} else {
@@ -140,15 +162,15 @@ func saveExport(target string, fetch func(io.Writer) error) (files []bundle.File
 		err = checkMergeTargets(complete, target)
 	}
 	if err == nil && merge {
-		return files, moveInto(target, path.Join(filepath.Base(work), filepath.Base(complete)), obsolete)
+		return saved, moveInto(target, path.Join(filepath.Base(work), filepath.Base(complete)), obsolete)
 	}
 	if err == nil {
 		err = os.Rename(complete, target)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s was not written: %w", target, err)
+		return saved, fmt.Errorf("%s was not written: %w", target, err)
 	}
-	return files, durable.SyncDir(parent)
+	return saved, durable.SyncDir(parent)
 }
 
 func writePrivate(name string, write func(io.Writer) error) error {
@@ -259,7 +281,10 @@ func warnOfOtherFiles(c *cobra.Command, dir string, exported []bundle.File) {
 		fresh[[2]string{f.Group, f.DataID}] = true
 	}
 	for _, f := range b.Files {
-		if !fresh[[2]string{f.Group, f.DataID}] {
+		if f.Tags != nil && attribute.MarksSecret(*f.Tags) {
+			const text = "warning: %s is secret, and apply refuses its file: delete that, and change its passwords\n"
+			cli.Printf(c.ErrOrStderr(), text, filepath.Join(dir, f.Path))
+		} else if !fresh[[2]string{f.Group, f.DataID}] {
 			cli.Printf(c.ErrOrStderr(), "warning: %s is not from this export, and stays; apply would publish it\n", filepath.Join(dir, f.Path))
 		}
 	}

@@ -97,7 +97,8 @@ func proposalTable(t *cli.Tool) cli.Table[api.Proposal] {
 }
 
 func newProposalGet(t *cli.Tool) *cobra.Command {
-	return t.Command(cli.Spec{
+	var showSecrets bool
+	c := t.Command(cli.Spec{
 		Name:     "get",
 		Args:     proposalArg(t, ""),
 		Short:    "Show a proposal with its note, its whole diffs and its listeners",
@@ -106,15 +107,17 @@ func newProposalGet(t *cli.Tool) *cobra.Command {
 its ID publishes exactly what you have read.
 
 Characters that would be invisible or would control the terminal are shown as escapes, such as \r or \u200b.
--o json has the text as it is.`,
+-o json has the text as it is. Passwords are masked and secret contents left out, unless you add --show-secrets.`,
 		Example: `  rollcall proposal get k7m2qd4x
   rollcall proposal get k7m2qd4x --jq '.changes.items[].dataId'`,
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
-			r, err := cl.ReadProposal(c.Context(), api.ProposalQuery{ID: args[0]})
+			r, err := cl.ReadProposal(c.Context(), api.ProposalQuery{ID: args[0], ShowSecrets: showSecrets})
 			if err != nil {
 				return err
 			}
 			return printReview(t, c, r)
 		},
 	})
+	showSecretsFlag(c, &showSecrets)
+	return c
 }

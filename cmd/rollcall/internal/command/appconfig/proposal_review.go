@@ -109,7 +109,8 @@ func writeChange(w io.Writer, change api.ProposedChange) {
 		return
 	}
 	say(change.Diff.Truncated, fmt.Sprintf("the history no longer has version %d, so all lines are shown as new", change.Seen))
-	say(change.Diff.Content == "" && !change.Diff.Truncated, "the content stays the same")
+	say(change.Diff.Secret, "the content is secret: add --show-secrets to review it")
+	say(change.Diff.Content == "" && !change.Diff.Truncated && !change.Diff.Secret, "the content stays the same")
 	writeDiff(w, true, name, change.Diff.Attributes, change.Diff.Content)
 	writeConflict(w, "discards", change.Discarded)
 }

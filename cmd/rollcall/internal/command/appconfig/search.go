@@ -14,9 +14,10 @@ import (
 
 // searchCommand has the options of appconfig search.
 type searchCommand struct {
-	tool       *cli.Tool
-	pattern    string
-	ignoreCase bool
+	tool        *cli.Tool
+	pattern     string
+	ignoreCase  bool
+	showSecrets bool
 }
 
 func newSearch(t *cli.Tool) *cobra.Command {
@@ -27,7 +28,8 @@ func newSearch(t *cli.Tool) *cobra.Command {
 		Short: "Find the lines of configurations that have a text",
 		Reads: true,
 		Long: `Find the lines that have a text, in the live contents and gray releases that you may read. It searches all
-namespaces and groups, unless --namespace or --group names one. The text is no pattern.
+namespaces and groups, unless --namespace or --group names one. The text is no pattern. Secret configurations are
+not searched, and passwords in the result are masked.
 
 It exits with 0 if there is a match, and with 1 if there is none or the search fails. Only a complete search
 prints a result, so --jq length prints 0 if there is certainly no match.`,
@@ -39,6 +41,7 @@ prints a result, so --jq length prints 0 if there is certainly no match.`,
 	})
 	c.Flags().BoolVarP(&s.ignoreCase, "ignore-case", "i", false, "treat upper and lower case as equal")
 	c.Flags().StringVar(&s.pattern, "name", "", "only in those whose data id matches this pattern, in which * stands for any text")
+	showSecretsFlag(c, &s.showSecrets)
 	t.AllNamespacesFlag(c)
 	return c
 }
@@ -78,7 +81,8 @@ func (s *searchCommand) run(c *cobra.Command, cl *admin.Client, args []string) e
 
 func (s *searchCommand) fetch(c *cobra.Command, cl *admin.Client, in api.ConfigSearchQuery, text string) ([]api.ConfigMatch, error) {
 	found := []api.ConfigMatch{}
-	for match, err := range cl.SearchConfigs(c.Context(), in, api.ConfigSearch{Text: text, IgnoreCase: s.ignoreCase}) {
+	asked := api.ConfigSearch{Text: text, IgnoreCase: s.ignoreCase, ShowSecrets: s.showSecrets}
+	for match, err := range cl.SearchConfigs(c.Context(), in, asked) {
 		if err != nil {
 			return nil, err
 		}

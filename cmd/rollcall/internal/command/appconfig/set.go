@@ -22,6 +22,7 @@ type setCommand struct {
 	writeOptions
 	wait        *listenerWait
 	keepContent bool
+	secret      bool
 	change      api.ConfigChange
 }
 
@@ -68,6 +69,7 @@ as they are. Content with a syntax error is refused, unless you add --force.`,
 	}
 	completeType(c)
 	f.BoolVar(&p.change.Force, "force", false, forceUsage)
+	f.BoolVar(&p.secret, "secret", false, "keep the content out of exports, diffs and searches, until --secret=false")
 	f.BoolVar(&p.keepContent, "keep-content", false, "read no content, and change only attributes")
 	return c
 }
@@ -79,6 +81,8 @@ func (p *setCommand) check(c *cobra.Command, args []string) error {
 		*a.field = cli.ChangedFlag(c, a.name, c.Flag(a.name).Value.String())
 		flags = append(flags, "--"+a.name)
 	}
+	p.change.Secret = cli.ChangedFlag(c, "secret", p.secret)
+	flags = append(flags, "--secret")
 	word := c.Flag("type").Value.String()
 	kind := parseType(word)
 	if p.change.Type != nil || !p.keepContent {
@@ -92,7 +96,7 @@ func (p *setCommand) check(c *cobra.Command, args []string) error {
 		cli.Printf(c.ErrOrStderr(), "warning: %v; --type is ignored\n", unknownType(word))
 	case p.keepContent && len(args) > 1:
 		return cli.Usagef("--keep-content reads no file: leave out the flag or %s", args[1])
-	case p.keepContent && attribute.Given(&p.change) == attribute.Values{}:
+	case p.keepContent && p.change.Secret == nil && attribute.Given(&p.change) == attribute.Values{}:
 		return cli.Usagef("--keep-content alone changes nothing: add %s or %s", strings.Join(flags[:last], ", "), flags[last])
 	}
 	return nil

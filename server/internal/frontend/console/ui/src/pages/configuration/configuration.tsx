@@ -13,6 +13,7 @@ import { may } from '../../lib/session'
 import { ProblemCards } from '../overview/problems'
 import { Absent } from './absent'
 import { Actions } from './actions'
+import { Concealed } from './concealed'
 import { Content } from './content'
 import { Delivery, type Published, Reach, useDelivery } from './delivery'
 import { Rollout } from './lazyrollout'
@@ -164,6 +165,7 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
       {published && <Delivery number={published.number} of={delivery} onClose={() => setLast(undefined)} />}
       {!creating && known && !live.number && (releases ? <Notice tone="idle" title={t.onlyGray} /> : <Absent {...subject} />)}
       {/* The editor stays while another tab is shown, with its text and what can be undone. */}
+      <Concealed of={creating ? [] : [live]} quiet={tab === 'listeners'}>
       <Content
         {...subject}
         creating={creating}
@@ -171,7 +173,9 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
         settle={() => creating && settle(name)}
         onRead={(version) => setRead({ version, over: latest.current })}
       />
-      {View && known && <View {...subject} />}
+      {View && known && tab !== 'listeners' && <View {...subject} />}
+      </Concealed>
+      {known && tab === 'listeners' && <Listeners {...subject} />}
     </Page>
   )
 }

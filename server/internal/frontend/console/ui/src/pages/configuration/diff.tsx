@@ -4,6 +4,7 @@ import { atom, preference, useAtom } from '../../lib/atom'
 import { invisible } from '../../lib/escape'
 import { messages } from '../../lib/i18n'
 import { Source } from './code'
+import { Concealed } from './concealed'
 import { differing, formatOf, type Version, words } from './model'
 
 const t = messages({
@@ -70,7 +71,9 @@ export function Changes({ before, after, names }: { before: Version; after: Vers
   return (
     <>
       {changed.length > 0 && <Facts of={changed.map((f) => [words[f], <Change key={f} from={before[f]} to={after[f]} />])} />}
+      <Concealed of={[before, after]}>
       <Diff before={before.content ?? ''} after={after.content ?? ''} type={formatOf(after)} names={names} />
+      </Concealed>
     </>
   )
 }

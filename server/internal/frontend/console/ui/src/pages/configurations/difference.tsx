@@ -34,6 +34,7 @@ const t = messages({
     (id) => `${id} 中的内容不是 YAML、properties 或 JSON`,
   ],
   encrypted: [(id: string) => `The content in ${id} is encrypted`, (id) => `${id} 中的内容已加密`],
+  secret: [(id: string) => `The content in ${id} is secret`, (id) => `${id} 中的内容是机密`],
   unparsable: [(id: string) => `The content in ${id} cannot be parsed into keys`, (id) => `${id} 中的内容无法解析为配置项`],
   tooLarge: [
     (id: string) => `The content in ${id} is too large to compare by key`,
@@ -44,7 +45,7 @@ const t = messages({
   unmasked: ['It does not mask passwords.', '其中的密码不会被遮盖。'],
 })
 
-const reasons = ['format', 'encrypted', 'unparsable', 'tooLarge'] as const
+const reasons = ['format', 'encrypted', 'secret', 'unparsable', 'tooLarge'] as const
 
 type Names = [here: string, there: string]
 
@@ -71,8 +72,9 @@ export function Difference({ of, names }: { of: ComparedConfig; names: Names }) 
   const { group, dataId, here, there } = of
   const [wholeFile, setWholeFile] = useState(false)
   const sameContent = here?.md5 === there?.md5
+  // The table masks each password until its click.
   const compared = useLoad(sameContent ? '' : JSON.stringify([here, there]), (signal) =>
-    call('GET configs/compare/keys', { namespace: names[0], with: names[1], group, dataId }, undefined, signal),
+    call('GET configs/compare/keys', { namespace: names[0], with: names[1], group, dataId, showSecrets: true }, undefined, signal),
   )
   if (sameContent) return <FileDiff of={of} names={names} /> // it has only attributes
   return (

@@ -13,6 +13,7 @@ const t = messages({
     (n) => `${number(n)} 个监听者仍使用灰度内容`,
   ],
   noNewline: ['No newline at end of file', '文件末尾没有换行符'],
+  secret: ['The content changes. It is secret, and so not shown.', '内容有变更。该配置是机密配置，因此不予显示。'],
   truncated: ['The diff is too large to be shown in full.', '差异过大，未完整显示。'],
 })
 
@@ -28,7 +29,7 @@ const attributes = messages({
   schema: ['Schema', '约束'],
 })
 
-export const hasDiff = (of: ConfigDiff | undefined): of is ConfigDiff => !!(of?.content || of?.attributes || of?.truncated)
+export const hasDiff = (of: ConfigDiff | undefined): of is ConfigDiff => !!(of?.content || of?.attributes || of?.truncated || of?.secret)
 
 /** Names the change of one row of a plan, and shows or hides its diff. */
 export function PlannedSummary({ of, open, onToggle }: { of: Partial<ImportedConfig>; open: boolean; onToggle: () => void }) {
@@ -76,6 +77,7 @@ export function PlannedDiff({ of }: { of: ConfigDiff }) {
           })}
         </pre>
       )}
+      {of.secret && <p class="muted">{t.secret}</p>}
       {of.truncated && <p class="muted">{t.truncated}</p>}
     </div>
   )

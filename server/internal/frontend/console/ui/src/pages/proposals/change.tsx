@@ -1,3 +1,4 @@
+import { Concealed } from '../configuration/concealed'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { Button } from '../../kit/button'
 import { Badge, Facts, Text } from '../../kit/display'
@@ -93,8 +94,8 @@ export function Change({ proposal, of: c, justApproved }: Props) {
       {c.discarded && <ConflictNotice of={c.discarded} />}
       {c.diff?.truncated && <Notice tone="warn" title={configWords.dropped} />}
       {c.diff?.attributes && <PlannedDiff of={{ attributes: c.diff.attributes }} />}
-      {c.diff?.content && <ContentDiff of={c} />}
-      {!c.diff?.content && !c.encrypted && <p class="muted">{c.diff ? t.same : t.unreadable}</p>}
+      {(c.diff?.content || c.diff?.secret) && <Concealed of={[c]}><ContentDiff of={c} /></Concealed>}
+      {!c.diff?.content && !c.diff?.secret && !c.encrypted && <p class="muted">{c.diff ? t.same : t.unreadable}</p>}
     </Card>
   )
 }

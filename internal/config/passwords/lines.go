@@ -1,0 +1,121 @@
+package passwords
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Lines returns the lines of a content with their line ends, and with [Mask] in place of each credential.
+func Lines(content string) (lines []string) {
+	var s scanner
+	for line := range strings.Lines(content) {
+		text := strings.TrimRight(line, "\r\n")
+		lines = append(lines, s.mask(text)+line[len(text):])
+	}
+	return lines
+}
+
+// In reports whether a content seems to have a credential.
+func In(content string) bool { return strings.Join(Lines(content), "") != content }
+
+// scanner masks one line after another.
+type scanner struct {
+	blocks       []int  // the indentations of the suggestive keys that enclose the line
+	inSection    bool   // of TOML, with a suggestive name
+	continued    bool   // the previous line is a masked value that ends in a backslash
+	until        string // ends the masked value of several lines that has begun; empty: none has
+	followsEntry bool   // the previous line has a suggestive value, such as name: DB_PASSWORD
+}
+
+var (
+	// entry matches the beginning of a line with a key, also in a comment or a list.
+	entry = regexp.MustCompile(`^[\s#!/;-]*(?:export\s+)?("[^"]*"|'[^']*'|[^\s"'<{:=][^\s:=]*)` +
+		`(?:\s*=|\s*:(?:\s+|$|\b|["'\[{]))\s*`)
+	// spacedEntry matches the key of a property that only a space separates from its value.
+	spacedEntry = regexp.MustCompile(`^\s*([\w.-]+)\s+`)
+	section     = regexp.MustCompile(`^\[\[?[^\[\],]+\]\]?\s*$`)
+	element     = regexp.MustCompile(`^\s*<([\w.:-]+)[^<>/]*>\s*$`)
+	// structure matches a value or a line that only opens or closes a block.
+	structure = regexp.MustCompile(`^(?:[\s\[\]{},]*|---|[|>][+\d-]*|\s*</?[\w.:-]+>)\s*$`)
+)
+
+func (s *scanner) mask(line string) string {
+	body := strings.TrimLeft(line, " \t")
+	indent := line[:len(line)-len(body)]
+	if body == "" {
+		return line
+	}
+	if s.continued || s.until != "" {
+		s.continueValue(body)
+		return indent + Mask
+	}
+	depth := len(indent)
+	if strings.HasPrefix(body, "- ") { // YAML allows the items of a list at the depth of its key
+		depth++
+	}
+	if !strings.HasPrefix(body, "#") { // a comment can stand at any depth
+		s.blocks = slices.DeleteFunc(s.blocks, func(outer int) bool { return outer >= depth })
+	}
+	if section.MatchString(line) {
+		s.inSection = isSuggestive(line)
+		return line
+	}
+
+	key, value := split(line)
+	isValueOfEntry := s.followsEntry && strings.Trim(key, `"'`) == "value"
+	s.followsEntry = isSuggestive(value)
+	if isSuggestive(key) {
+		s.blocks = append(s.blocks, depth)
+	}
+	if structure.MatchString(value) {
+		return line
+	}
+	if strings.Contains(value, "BEGIN") && strings.Contains(value, "PRIVATE KEY") && !strings.Contains(value, "END") {
+		s.until = "END"
+	}
+	masked := maskValue(len(s.blocks) > 0 || s.inSection || isValueOfEntry, strings.Trim(key, `"'`), value)
+	if masked != value {
+		s.beginValue(value)
+	}
+	return line[:len(line)-len(value)] + masked
+}
+
+// split returns the key of a line, which may be empty, and the rest that may be secret.
+func split(line string) (key, value string) {
+	if m := element.FindStringSubmatch(line); m != nil {
+		return m[1], ""
+	}
+	if m := entry.FindStringSubmatchIndex(line); m != nil {
+		start := m[1]
+		if strings.ContainsRune(`"'[{`, rune(line[start-1])) { // it belongs to the value
+			start--
+		}
+		return line[m[2]:m[3]], line[start:]
+	}
+	if m := spacedEntry.FindStringSubmatch(line); m != nil && isSuggestive(m[1]) {
+		return m[1], line[len(m[0]):]
+	}
+	// A colon before another sign may separate a key too, or be part of a URL.
+	if key, rest, found := strings.Cut(line, ":"); found && isSuggestive(key) && !strings.ContainsAny(key, `<"'={`) {
+		return key, rest
+	}
+	return "", strings.TrimPrefix(strings.TrimLeft(line, " \t"), "- ")
+}
+
+// beginValue notes whether a masked value goes on in the next line.
+func (s *scanner) beginValue(value string) {
+	s.continued = strings.HasSuffix(value, `\`)
+	for _, quotes := range []string{`"""`, `'''`} {
+		if strings.Count(value, quotes) == 1 {
+			s.until = quotes
+		}
+	}
+}
+
+func (s *scanner) continueValue(line string) {
+	s.continued = strings.HasSuffix(line, `\`)
+	if strings.Contains(line, s.until) {
+		s.until = ""
+	}
+}

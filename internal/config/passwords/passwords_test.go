@@ -1,0 +1,92 @@
+package passwords
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/aymanbagabas/go-udiff"
+	"github.com/stretchr/testify/require"
+)
+
+func TestIsSecret_FindsCredentials(t *testing.T) {
+	for _, key := range []string{"spring.datasource.password", "api-keys[0]", "secrets.db", "(prod) DB_PWD", "a:b|accessToken", "中.secret"} {
+		require.True(t, IsSecret(key, "x"), key)
+		require.False(t, IsSecret(key, "true"), key)
+	}
+	for _, value := range []string{
+		"jdbc:mysql://db/a?user=b&password=x", "jdbc:sqlserver://db;Password=x", "redis://:x@cache", "amqp://a:b/c#@mq", "a:x@tcp(db)/a",
+		"jdbc:oracle:thin:a/x@db", "password=x", `Module required username="a" password="x";`, `{"a":1,"password":"x"}`, "${DB_PASSWORD:x}",
+		"Bearer x", "-----BEGIN PRIVATE KEY-----\nx", "a: 1\npassword: x", "https://a:" + strings.Repeat("x", 500) + "@db",
+	} {
+		require.True(t, IsSecret("url", value), value)
+	}
+	for _, value := range []string{"", "8080", "jdbc:mysql://db:3306/a?useSSL=false", "ops@example.com", "${PORT:80}", "two words"} {
+		require.False(t, IsSecret("server.a[0]", value), value)
+	}
+}
+
+func TestLines_MasksAPasswordInEveryNotation(t *testing.T) {
+	for _, content := range []string{
+		"db:\n  password: Kettle\n", "\ufeffpassword: 'Kettle' # of db\r\n", "# password: Kettle\n", "passwords:\n- Kettle\n",
+		"secrets:\n# the first\n  db: Kettle\n", "password: |\n  a: b\n\n  Kettle\n", "password: \"a\n  Kettle\"\n",
+		"db: {user: a, password: Kettle}\n", "- name: DB_PASSWORD\n  value: Kettle\n", "- password: Kettle\n",
+		"db.password=Kettle", "db.password Kettle\n", "db.password:Kettle\n", "db.password:$Kettle\n",
+		"db.password=a\\\nKettle\n", "a=1\rpwd=Kettle\r", "export DB_PASS=Kettle\n", "数据库.密码=Kettle\n",
+		`{"a":1,"password":"Kettle"}`, "{\n  \"apiKey\":\"Kettle\",\n}", `{"a": "{\"token\":\"Kettle\"}"}`,
+		"{\n \"tokens\": [\n  \"Kettle\"\n ]\n}", "[credentials]\ndb = \"Kettle\"\n", "key = \"\"\"\nKettle\n\"\"\"\n",
+		"<password>Kettle</password>", "<password>\n  Kettle\n</password>", `<db user="a" password="Kettle"/>`,
+		`<property name="password" value="Kettle"/>`, "url: redis://:Kettle@cache\n", "redis://a:Kettle@cache\n",
+		"url=jdbc:mysql://db/a?password=a&Kettle\n", "a: ${DB_PASSWORD:Kettle}\n", "header: Bearer Kettle\n",
+		"-----BEGIN RSA PRIVATE KEY-----\nKettle\n-----END RSA PRIVATE KEY-----\n",
+	} {
+		const after = "\n[server]\nport: 80\n"
+		masked := strings.Join(Lines(content+after), "")
+		require.NotContains(t, masked, "Kettle", "%q", content)
+		require.True(t, strings.HasSuffix(masked, after), "%q hides what follows: %q", content, masked)
+		require.True(t, In(content), content)
+	}
+}
+
+func TestLines_KeepsWhatIsNoPassword(t *testing.T) {
+	for _, content := range []string{
+		"password: ${db.password}\n", "password: \"${DB_PASSWORD}\"\n", "<password>${db.password}</password>\n",
+		"session:\n  timeout: 30m\nauth:\n  enabled: true\npool: 10\n", "author: anna\n", "mail: ops@example.com\n",
+		"url: jdbc:mysql://db:3306/a?useSSL=false\n", "{\n  \"auth\": {\n  },\n  \"pool\": 1\n}\n", "password:\n",
+	} {
+		require.Equal(t, content, strings.Join(Lines(content), ""))
+	}
+}
+
+func TestDiff_ShowsAChangedPasswordAsChanged(t *testing.T) {
+	const content = "user: shop\npassword: %s\npool: %d\n"
+	require.Equal(t, "--- a\n+++ b\n@@ -1,3 +1,3 @@\n user: shop\n password: ******\n-pool: 1\n+pool: 2\n",
+		Diff("a", "b", fmt.Sprintf(content, "x", 1), fmt.Sprintf(content, "x", 2), false))
+	require.Equal(t, "--- a\n+++ b\n@@ -1,3 +1,3 @@\n user: shop\n-password: ******\n+password: ****** (changed)\n pool: 1\n",
+		Diff("a", "b", fmt.Sprintf(content, "x", 1), fmt.Sprintf(content, "y", 1), false))
+}
+
+func TestDiff_DiffersFromThePlainOneOnlyInItsMasks(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	content := func() string {
+		var text strings.Builder
+		for n := range random.IntN(40) {
+			if random.IntN(12) > 0 {
+				fmt.Fprintf(&text, "%s%d: Kettle\n", [...]string{"a", "pwd"}[n%2], n)
+			}
+		}
+		return strings.TrimSuffix(text.String(), [...]string{"", "\n"}[random.IntN(2)])
+	}
+	for range 2000 {
+		before, after := content(), content()
+		want := strings.Split(udiff.Unified("a", "b", before, after), "\n")
+		for n, line := range want {
+			if strings.Contains(line, "pwd") {
+				want[n] = strings.Replace(line, "Kettle", Mask, 1)
+			}
+		}
+		got := strings.ReplaceAll(Diff("a", "b", before, after, false), changed, Mask)
+		require.Equal(t, strings.Join(want, "\n"), got)
+	}
+}
