@@ -13,6 +13,8 @@ type Restored struct {
 	// KeepsAccess is set if the snapshot is an earlier state of this cluster, whose users, roles, tokens and keys stay.
 	KeepsAccess bool `json:"keepsAccess"`
 	Foreign     bool `json:"foreign,omitempty"` // another cluster has saved the snapshot
+	// Drained are the persistent instances that a recovery drains, because the snapshot has their drains.
+	Drained []string `json:"drained,omitempty"`
 	// Previous is the backup of the replaced data; nil in a dry run, and if the cluster had no data or loses none.
 	Previous *SavedBackup `json:"previous,omitempty"`
 	// Lacking are the nodes that have not confirmed a restore which replaces users. They may still accept the previous ones.

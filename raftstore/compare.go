@@ -72,6 +72,9 @@ func instanceRecord(d consistency.Datum) (r consistency.Record) {
 	return r
 }
 
+// Compare counts the differences between the table and a file.
+func (s *Store) Compare(f *BackupFile) BackupChange { return s.compare(f.image) }
+
 // compare counts the differences between the table and an image.
 func (s *Store) compare(i *image) (c BackupChange) {
 	for before, after := range s.Differences(&BackupFile{image: i}) {

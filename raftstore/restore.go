@@ -36,6 +36,14 @@ var faultPoint = func(string) {} //nolint:gochecknoglobals // set only by an ove
 // applied to the restored state. After ErrUnknownOutcome the restore may have taken place, and
 // can be repeated; after other errors nothing has changed.
 func (s *Store) Restore(ctx context.Context, r io.Reader, keep ...string) (Backup, BackupChange, error) {
+	return s.RestoreRevised(ctx, r, keep, nil)
+}
+
+// RestoreRevised is [Store.Restore] of the backup as revise leaves it. The leader calls that function while other writes
+// wait, so it can combine the backup with the present data. It may be nil, and must not write.
+func (s *Store) RestoreRevised(
+	ctx context.Context, r io.Reader, keep []string, revise func(*BackupFile) error,
+) (Backup, BackupChange, error) {
 	i, size, err := readBackup(r)
 	if err != nil {
 		return Backup{}, BackupChange{}, err
@@ -53,6 +61,14 @@ func (s *Store) Restore(ctx context.Context, r io.Reader, keep ...string) (Backu
 		"index", b.Index, "services", b.Services, "instances", b.Instances)
 	faultPoint("verified")
 	err = s.batcher.alone(ctx, func() error {
+		if revise != nil {
+			if err := revise(&BackupFile{b, i}); err != nil {
+				return err
+			}
+			if err := s.checkRestore(i, i.measure()); err != nil {
+				return err
+			}
+		}
 		i.records = s.withClosedAccess(s.withPresent(withoutClusterRecords(i.records), keep))
 		return s.writeParts(ctx, i)
 	})
@@ -98,6 +114,15 @@ func (s *Store) checkRestore(i *image, size int64) error {
 			"and this restore needs %d: free some and repeat it", s.cfg.Dir, s.cfg.Node, free>>20, needed>>20)}
 	}
 	return nil
+}
+
+// measure updates the format of an image whose content has changed, and returns about its size in bytes.
+func (i *image) measure() (size int64) {
+	for _, r := range i.contentAndAudit() {
+		i.format = max(i.format, r.GetOperation().GetFormat())
+		size += int64(proto.Size(r))
+	}
+	return size
 }
 
 // writeParts commits an image, one part per log entry. Nothing else may be written meanwhile.

@@ -152,6 +152,13 @@ func TestRestore_VersionsAndReleases_NeedTheSecretOfTheBackup(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []string{"public/DEFAULT_GROUP/app.yaml"}, done.LeftOut.Configurations)
 	require.Equal(t, appconfig.SyntaxRefuse, target.configs.SyntaxMode("shop"))
+	publishVersions(t, target, "app.yaml", appconfig.Write{}, "anew")
+	require.Equal(t, []string{"5 created anew", "4 removed ", "3 created gray", "2 changed b", "1 created a"},
+		historyOf(t, target, "app.yaml"), "the cluster continues the other one, and can read its own history")
+
+	target = runNode(t, nodeConfig(t))
+	_, err = restore(api.RestoreOptions{WithoutSealed: true})
+	require.NoError(t, err)
 	require.Empty(t, target.persistent.Records(naming.ServiceKey{}, appconfig.CollectionVersions))
 	publishVersions(t, target, "app.yaml", appconfig.Write{}, "anew")
 	require.Equal(t, []string{"1 created anew"}, versionsOf(t, target, "app.yaml"))

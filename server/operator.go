@@ -48,13 +48,14 @@ func (n *Node) newOperator(u *useCases, clients *grpcapi.Server, levels *process
 		Registry: n.registry, Clients: clients, Checker: u.checker, Secrets: u.secrets.Status(n.guard, n.configs), Providers: u.providers,
 		Certificate: n.certificate,
 	}
+	persistent := backup.NewStore(n.persistent, u.network, n.guard)
 	var forPeers peers.Handlers
 	if u.service != nil {
 		balancer := peers.NewBalancer(clients, u.cluster, &n.drain, n.cfg.MoveRate)
 		balancer.Store = n.persistent
 		nodes.Balancer = balancer
 		forPeers = peers.Handlers{
-			Persistent: n.persistent, Registry: n.registry, Presence: n.presence, Ephemeral: u.ephemeral, Nodes: nodes,
+			Persistent: persistent, Registry: n.registry, Presence: n.presence, Ephemeral: u.ephemeral, Nodes: nodes,
 			Subscribers: u.push, Balancer: balancer, Checker: u.checker, Questions: u.fanout,
 		}
 		n.lifecycle = peers.NewLifecycle(u.cluster, u.members, n.persistent, u.ephemeral, &n.drain, balancer, n.cfg.ShutdownTimeout, n.log.Logger)
@@ -63,6 +64,6 @@ func (n *Node) newOperator(u *useCases, clients *grpcapi.Server, levels *process
 		changed := n.drain.Draining() != on
 		return changed, n.lifecycle.Drain(on)
 	})
-	saved := backup.NewData(n.cfg.Node, peers.NewBackups(n.persistent, u.cluster), n.persistent, u.network, n.guard)
+	saved := backup.NewData(n.cfg.Node, persistent, u.cluster)
 	return operator{nodes, saved, n.lifecycle, levels, clients, drains, forPeers}
 }

@@ -123,14 +123,18 @@ func TestRestore_OwnSnapshot_KeepsAccessAndKeys_AndCanBeUndone(t *testing.T) {
 	})
 }
 
-func TestRestore_ThatDropsOnlyHistory_CanBeUndone(t *testing.T) {
+func TestRestore_OfEqualContents_ChangesNothing(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nodeConfig(t))
 	const config = "/nacos/v1/cs/configs?group=DEFAULT_GROUP&content=1&dataId="
 	requireStatuses(t, n, 200, "POST "+config+"kept")
 	file := snapshotOf(t, n)
 	requireStatuses(t, n, 200, "POST "+config+"removed", "DELETE "+config+"removed")
-	require.NotNil(t, restoreInto(t, n, file, api.RestoreOptions{}).Previous)
+	done := restoreInto(t, n, file, api.RestoreOptions{})
+	require.Empty(t, done.Differences)
+	require.Nil(t, done.Previous)
+	require.Equal(t, []string{"1 created 1"}, historyOf(t, n, "kept"))
+	require.Equal(t, []string{"2 removed ", "1 created 1"}, historyOf(t, n, "removed"))
 }
 
 func TestRestore_OtherSnapshot_ReplacesAccess_AndSoDoesItsUndo(t *testing.T) {

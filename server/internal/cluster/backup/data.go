@@ -12,7 +12,6 @@ import (
 	"rollcall/consistency/peernet"
 	"rollcall/internal/problem"
 	"rollcall/naming"
-	"rollcall/raftstore"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/cluster/peers"
@@ -22,7 +21,7 @@ import (
 // Data saves and restores persistent data, and makes sure that the cluster can decrypt what it restores.
 type Data struct {
 	store      *peers.Backups
-	persistent *raftstore.Store
+	persistent *Store
 	network    *peernet.Network
 	guard      *access.Guard
 	node       string
@@ -30,8 +29,12 @@ type Data struct {
 }
 
 // NewData returns the Data of a node. Call [Data.Schedule] before the node starts.
-func NewData(node string, store *peers.Backups, persistent *raftstore.Store, network *peernet.Network, guard *access.Guard) *Data {
-	return &Data{store: store, persistent: persistent, network: network, guard: guard, node: node}
+// cluster is nil on a standalone node.
+func NewData(node string, persistent *Store, cluster *peers.Cluster) *Data {
+	return &Data{
+		store: peers.NewBackups(persistent, cluster), persistent: persistent,
+		network: persistent.network, guard: persistent.guard, node: node,
+	}
 }
 
 // Schedule returns the schedule that saves the data in a directory, also when any node asks for that before a restore.
@@ -83,10 +86,9 @@ func (b *Data) Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (
 	}
 	b.guard.KeepClosed(keys.BackupKeys)
 	file.SetContent(keys.Records)
-	if kept != nil {
-		if err := b.keepDrains(file); err != nil {
-			return api.Restored{}, err
-		}
+	drained, err := b.persistent.chooseDrains(file, kept == nil)
+	if err != nil {
+		return api.Restored{}, err
 	}
 	if author := consistency.AuthorOf(ctx); author.Auditor != nil {
 		file.Note(author, b.node, consistency.Note{
@@ -95,11 +97,12 @@ func (b *Data) Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (
 		})
 	}
 	restored := api.Restored{DryRun: o.DryRun, Snapshot: described, LeftOut: keys.Sealed, KeepsAccess: kept != nil}
+	restored.Drained = drained
 	restored.Foreign = file.Cluster != b.persistent.State().Cluster
 	if keys.Opened > 0 {
 		restored.Secret = b.network.Fingerprints()[0]
 	}
-	if restored.Differences, err = b.preview(ctx, file, keys, restored.KeepsAccess); err != nil {
+	if err := b.preview(ctx, &restored, file.Clone(), keys); err != nil {
 		return api.Restored{}, err
 	}
 	if !o.DryRun {
@@ -110,7 +113,6 @@ func (b *Data) Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (
 	encoded, write := io.Pipe()
 	defer func() { _ = encoded.Close() }()
 	go func() { _ = write.CloseWithError(file.Encode(write)) }() // ends when all is read, or with Close
-	done, err := b.store.Restore(ctx, encoded, o.DryRun, kept...)
-	restored.Change = done.Change
+	_, err = b.store.Restore(ctx, encoded, o.DryRun, kept...)
 	return restored, err
 }

@@ -11,7 +11,9 @@
 // after that, unless the directory is on the disk of Raft and that runs short of space.
 //
 // Before a restore that changes data, every node saves the present data. The restore goes on if one of them succeeds.
-// It keeps the present users and keys, and the present drains, if the users descend from those of the backup.
+// If the present users descend from those of the backup, the restore keeps them with their keys, and continues the
+// history of configurations. The leader adds that history while other writes wait ([Store.Restore]), so that no version
+// is lost in between. A leader of 0.7.0 replaces the history instead.
 //
 // # Goroutines
 //

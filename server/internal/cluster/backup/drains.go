@@ -9,19 +9,31 @@ import (
 	"rollcall/server/internal/service/registry"
 )
 
-// keepDrains gives a backup the present drains in place of its own. A drain is a step of a deployment: an old one would
-// take a running instance out of traffic, and without a present one, calls would reach a process that is stopping.
-func (b *Data) keepDrains(file *raftstore.BackupFile) error {
+// chooseDrains gives a backup the present drains in place of its own. A drain is a step of a deployment: an old one
+// would take a running instance out of traffic, and without a present one, calls would reach a process that is stopping.
+//
+// A recovery keeps the backup's drains of its persistent instances, and returns their names. Such an instance stays
+// registered while its process is down, and the cluster knows nothing newer about it.
+func (s *Store) chooseDrains(file *raftstore.BackupFile, recovery bool) (kept []string, err error) {
+	persistent := make(map[consistency.RecordKey]bool)
+	if recovery {
+		for service, instance := range file.PersistentInstances() {
+			persistent[consistency.OverrideKey(service, instance)] = true
+		}
+	}
 	changed := make(map[consistency.RecordKey]consistency.Record)
-	for present, saved := range b.persistent.Differences(file) {
+	for present, saved := range s.Differences(file) {
 		r := saved
 		r.RecordKey = cmp.Or(saved.RecordKey, present.RecordKey)
 		if r.Collection != consistency.CollectionOverrides {
 			continue
 		}
-		var err error
+		if persistent[r.RecordKey] && registry.HasDrain(saved.Value) {
+			kept = append(kept, differenceOf(present, saved).Name)
+			continue
+		}
 		if r.Value, err = registry.WithDrainOf(present.Value, saved.Value); err != nil {
-			return err
+			return nil, err
 		}
 		changed[r.RecordKey] = r
 	}
@@ -35,5 +47,6 @@ func (b *Data) keepDrains(file *raftstore.BackupFile) error {
 		}
 	}
 	file.SetContent(records)
-	return nil
+	slices.Sort(kept)
+	return kept, nil
 }

@@ -19,20 +19,35 @@ import (
 	"rollcall/server/internal/service/credentials"
 )
 
-// preview lists what the restore of a file would change.
-func (b *Data) preview(ctx context.Context, f *raftstore.BackupFile, keys openedBackup, keepsAccess bool) ([]api.BackupDifference, error) {
+// preview adds to a result what the restore of a file would change. It revises the file as the leader will.
+func (b *Data) preview(ctx context.Context, out *api.Restored, f *raftstore.BackupFile, keys openedBackup) (err error) {
+	savedKey := keys.DataKey()
+	if out.KeepsAccess {
+		if savedKey, err = b.persistent.continueHistory(f); err != nil {
+			return err
+		}
+	}
+	out.Change = api.BackupChange(b.persistent.Compare(f))
+	savedLegacyKey, _ := keys.Derive(appconfig.Collection)
+	out.Differences, err = b.differences(ctx, f, savedKey, savedLegacyKey, out.KeepsAccess)
+	return err
+}
+
+// differences lists the items that a file with some keys changes.
+func (b *Data) differences(
+	ctx context.Context, f *raftstore.BackupFile, savedKey, savedLegacyKey []byte, keepsAccess bool,
+) ([]api.BackupDifference, error) {
 	// A missing key makes the configurations that need it unreadable.
 	dataKey, _, _ := b.guard.DataKey()
 	legacyKey, _ := b.guard.Derive(appconfig.Collection)
-	savedLegacyKey, _ := keys.Derive(appconfig.Collection)
-	describeConfig := appconfig.RestoreDescriber(dataKey, legacyKey, keys.DataKey(), savedLegacyKey)
+	describeConfig := appconfig.RestoreDescriber(dataKey, legacyKey, savedKey, savedLegacyKey)
 
 	out := []api.BackupDifference{}
 	for before, after := range b.persistent.Differences(f) {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		before, after = credentials.Decrypted(before, dataKey), credentials.Decrypted(after, keys.DataKey())
+		before, after = credentials.Decrypted(before, dataKey), credentials.Decrypted(after, savedKey)
 		d, listed := differenceOf(before, after), false
 		switch cmp.Or(before.Collection, after.Collection) {
 		case consistency.CollectionClusters:

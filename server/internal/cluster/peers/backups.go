@@ -41,7 +41,7 @@ type Backups struct {
 }
 
 // NewBackups returns the backups of a store. cluster is nil on a standalone node.
-func NewBackups(store *raftstore.Store, cluster *Cluster) *Backups {
+func NewBackups(store archive, cluster *Cluster) *Backups {
 	b := &Backups{store: store}
 	if cluster != nil {
 		b.leaders = cluster.client

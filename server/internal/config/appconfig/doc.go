@@ -33,6 +33,7 @@
 //   - A write with a [Base] discards no change that its author has not seen, unless it confirms that; see base.go.
 //   - A write with a [Rollout] publishes its content as a gray release, which only that rollout promotes; see
 //     staged.go.
+//   - The restore of this cluster's backup adds versions, so a number never has two meanings; see [ContinueHistory].
 //   - A value that is stored already passes every limit; see [exemption].
 //
 // # Goroutines

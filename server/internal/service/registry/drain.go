@@ -148,6 +148,9 @@ func WithDrainOf(present, saved []byte) ([]byte, error) {
 	return u.Apply(value)
 }
 
+// HasDrain reports whether the value of an override's record has a drain.
+func HasDrain(override []byte) bool { return readOverride(override).Drain() != nil }
+
 // publishedAs returns an instance as each of its publishers has registered it.
 func (r *Registry) publishedAs(svc naming.ServiceKey, k naming.InstanceKey) (all []*naming.Instance) {
 	for _, ephemeral := range []bool{true, false} {

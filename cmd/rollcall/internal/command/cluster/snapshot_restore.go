@@ -30,7 +30,8 @@ func newSnapshotRestore(t *cli.Tool) *cobra.Command {
 and the snapshot may come from another cluster. Data that is not in the snapshot is
 deleted; --dry-run lists the changes first. The nodes save a backup before the restore, with
 which you can undo it. A snapshot of this cluster leaves users, roles, tokens and keys as
-they are; any other snapshot replaces them. Subscribers are notified of all changes.
+they are, and publishes its configurations as new versions. Any other snapshot replaces users,
+keys and the history. Subscribers are notified of all changes.
 The name - is standard input. The command returns when every live node has the data.
 
 A snapshot that is encrypted with another secret than that of the cluster is refused before any
@@ -67,10 +68,11 @@ change. --secret-file decrypts it, and the cluster encrypts the data with its ow
 				KeepsAccess bool                   `json:"keepsAccess"`
 				Previous    *api.SavedBackup       `json:"previous,omitempty"`
 				Differences []api.BackupDifference `json:"differences,omitzero"`
+				Drained     []string               `json:"drained,omitempty"`
 			}
 			out := restored{
 				backupOf(args[0], done.Snapshot), done.DryRun, done.Change, done.Secret, done.LeftOut,
-				done.KeepsAccess, done.Previous, done.Differences,
+				done.KeepsAccess, done.Previous, done.Differences, done.Drained,
 			}
 			err = t.Print(c.OutOrStdout(), out, func(w io.Writer) { restoredTable(w, t, args[0], done) })
 			if err == nil && len(done.Lacking) > 0 {
@@ -126,6 +128,9 @@ func restoredTable(w io.Writer, t *cli.Tool, path string, done api.Restored) {
 		line("access", "users, roles, tokens and keys come from the snapshot")
 	}
 	differencesTable(w, done, t.Wide())
+	for _, name := range done.Drained {
+		line("drained", "persistent instance %s, as in the snapshot: undrain it if it should get traffic", name)
+	}
 	changed, left, sealed := "changed", "left out", "now encrypted with"
 	if done.DryRun {
 		changed, left, sealed = "would change", "would leave out", "would encrypt with"
