@@ -34,6 +34,7 @@
 //   - A write with a [Rollout] publishes its content as a gray release, which only that rollout promotes; see
 //     staged.go.
 //   - A secret configuration stays secret until a write asks for the opposite; see secret.go.
+//   - The restore of this cluster's backup adds versions, so a number never has two meanings; see [ContinueHistory].
 //   - A value that is stored already passes every limit; see [exemption].
 //
 // # Goroutines
