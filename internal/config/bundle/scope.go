@@ -60,8 +60,9 @@ func (b *Bundle) KeepNames(pattern string) error {
 	isOther := func(f File) bool { return !naming.Matches(pattern, f.DataID) }
 	b.Files = slices.DeleteFunc(b.Files, isOther)
 	b.Deleted = slices.DeleteFunc(b.Deleted, isOther)
+	b.Secrets = slices.DeleteFunc(b.Secrets, isOther)
 	b.Skipped = slices.DeleteFunc(b.Skipped, func(n Name) bool { return !naming.Matches(pattern, n.DataID) })
-	if len(b.Files) == 0 {
+	if len(b.Files)+len(b.Secrets) == 0 {
 		const text = "none of its %d configurations has a data ID that matches %q. Check the pattern, which has no group"
 		return faultf(ErrEmpty, text, all, pattern)
 	}

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"net"
+	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -52,12 +53,37 @@ func failureOf(err error) api.Error {
 	return failure
 }
 
+// refusal is an answer without a code, as from a Nacos endpoint or a proxy.
+type refusal interface {
+	error
+	Refusal() (status, code int)
+}
+
+func codeOfStatus(status int) api.Code {
+	if status == http.StatusBadGateway || status == http.StatusGatewayTimeout {
+		return api.CodeUnavailable
+	}
+	for _, code := range []api.Code{
+		api.CodeInvalid, api.CodeUnauthenticated, api.CodeForbidden, api.CodeNotFound,
+		api.CodeConflict, api.CodeLimit, api.CodeInternal, api.CodeUnavailable,
+	} {
+		if code.Status() == status {
+			return code
+		}
+	}
+	return codeFailed
+}
+
 func classify(err error) api.Error {
 	if e, ok := errors.AsType[*api.Error](err); ok {
 		return *e
 	}
 	if e, ok := errors.AsType[rewordedError](err); ok {
 		return classify(e.cause)
+	}
+	if e, ok := errors.AsType[refusal](err); ok && !errors.Is(err, admin.ErrNotRollcall) {
+		status, _ := e.Refusal()
+		return api.Error{Code: codeOfStatus(status)}
 	}
 	_, silent := errors.AsType[*admin.SilenceError](err)
 	_, unreachable := errors.AsType[*net.OpError](err)

@@ -28,6 +28,7 @@ type diffCommand struct {
 	toNamespace          string
 	prune                bool
 	showSecrets          bool
+	keys                 bool
 
 	command *cobra.Command
 	server  *admin.Client                         // its reads are consistent, because they decide the exit code
@@ -64,7 +65,7 @@ The comparison includes every acknowledged write, so it fails if the cluster has
 		Example: `  rollcall appconfig diff ./configs
   rollcall appconfig diff shop.yaml ./shop.yaml
   rollcall appconfig diff shop.yaml --from-number 3 --to-number 5
-  rollcall appconfig diff -n test --to-namespace prod`,
+  rollcall appconfig diff -n test --to-namespace prod --keys`,
 		Options: cli.Output,
 		Check:   d.check,
 		Call:    d.run,
@@ -74,6 +75,7 @@ The comparison includes every acknowledged write, so it fails if the cluster has
 	versionFlag(t, c, &d.toNumber, "to-number", "compare it with this version; default: the live one")
 	f.StringVar(&d.toNamespace, "to-namespace", "", "compare with this namespace")
 	f.BoolVar(&d.prune, "prune", false, "also show the configurations that have no file in the directory or zip")
+	f.BoolVar(&d.keys, "keys", false, "compare YAML, properties and JSON by key, whatever their order, comments and formatting")
 	showSecretsFlag(c, &d.showSecrets)
 	c.MarkFlagsMutuallyExclusive("from-number", "to-namespace", "prune")
 	cli.CompleteFlag(c, "to-namespace", t.NamespaceArg().Complete)
@@ -188,7 +190,7 @@ func (d *diffCommand) show(pairs []diffPair) error {
 		if n%readAtOnce == 0 {
 			d.readAhead(unread(pairs[n:min(n+readAtOnce, len(pairs))]))
 		}
-		difference, err := p.compare(d.showSecrets)
+		difference, err := d.compare(p)
 		if err != nil {
 			return err
 		}

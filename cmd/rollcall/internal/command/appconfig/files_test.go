@@ -45,7 +45,7 @@ func TestAppConfigExport_ThenApply_ChangesNothingAndCopiesEverything(t *testing.
 
 		require.Equal(t, "namespace public: 3 unchanged\n", exits(t, sh, 0, "apply", target, "--prune").Out)
 		require.Empty(t, exits(t, sh, 0, "diff", target, "--prune").Out)
-		exits(t, sh, 0, "apply", target, "-n", namespace, "--force")
+		exits(t, sh, 0, "apply", target, "-n", namespace, "--force", "--from-namespace", "public")
 		for name, want := range all {
 			got, err := admintest.Read(t.Context(), node.Admin, naming.ServiceKey{Namespace: namespace, Group: name[0], Name: name[1]})
 			require.NoError(t, err)

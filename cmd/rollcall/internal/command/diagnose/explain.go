@@ -57,7 +57,8 @@ The exit code is 1 if the service or the address is unknown.`,
 				return err
 			}
 			if len(all.Items) == 1 && all.Items[0].Reason == api.ReasonNeverRegistered {
-				return fmt.Errorf("service %s has no instance %s", all.Items[0].Service, all.Items[0].Address)
+				text := fmt.Sprintf("service %s has no instance %s", all.Items[0].Service, all.Items[0].Address)
+				return &api.Error{Code: api.CodeNotFound, Text: text}
 			}
 			return nil
 		},

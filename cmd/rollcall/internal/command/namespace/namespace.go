@@ -215,7 +215,8 @@ func newRemove(t *cli.Tool) *cobra.Command {
 					return err
 				}
 				if !slices.ContainsFunc(list.Items, func(n api.Namespace) bool { return n.ID == args[0] }) {
-					return fmt.Errorf("there is no namespace %s; rollcall namespace list shows the ids", args[0])
+					const hint = "rollcall namespace list shows the ids"
+					return &api.Error{Code: api.CodeNotFound, Text: "there is no namespace " + args[0], Hint: hint}
 				}
 			}
 			if err := t.ConfirmFirst(c, "This deletes the namespace "+args[0]+" with its name, its description and its approvers"); err != nil {
