@@ -35,7 +35,7 @@ func TestAdmin_ExportsImportsAndClones(t *testing.T) {
 	var zip bytes.Buffer
 	all := api.ConfigSelection{Namespace: "public"}
 	require.NoError(t, a.ExportConfigs(t.Context(), all, &zip))
-	imported, err := a.ImportConfigs(t.Context(), api.ImportQuery{Namespace: "imported"}, &zip)
+	imported, err := a.ImportConfigs(t.Context(), api.ImportQuery{Namespace: "imported", FromNamespace: "public"}, &zip)
 	require.NoError(t, err)
 	cloned, err := a.CloneConfigs(t.Context(), api.CloneQuery{ConfigSelection: all, To: "cloned"})
 	require.NoError(t, err)

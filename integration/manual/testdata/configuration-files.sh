@@ -18,6 +18,6 @@ has_rollout() { rollcall appconfig listeners orders.yaml -n prod | grep -w curre
 # nacos_export: writes a zip without the records of a Rollcall export.
 nacos_export() {
   rollcall appconfig set app.yaml <<<'greeting: hello'
-  curl -fsS -u "export:$(rollcall token add export --role reader)" -o nacos_config_export.zip \
+  curl -fsS -H "Authorization: Bearer $(rollcall token add export --role reader)" -o nacos_config_export.zip \
     '127.0.0.1:8848/nacos/v1/cs/configs?exportV2=true'
 }
