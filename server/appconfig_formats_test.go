@@ -154,7 +154,7 @@ func TestRestore_VersionsAndReleases_NeedTheSecretOfTheBackup(t *testing.T) {
 	require.Equal(t, appconfig.SyntaxRefuse, target.configs.SyntaxMode("shop"))
 	publishVersions(t, target, "app.yaml", appconfig.Write{}, "anew")
 	require.Equal(t, []string{"5 created anew", "4 removed ", "3 created gray", "2 changed b", "1 created a"},
-		historyOf(t, target, "app.yaml"), "the cluster continues the other one, and can read its own history")
+		versionsOf(t, target, "app.yaml"), "the cluster continues the other one, and can read its own history")
 
 	target = runNode(t, nodeConfig(t))
 	_, err = restore(api.RestoreOptions{WithoutSealed: true})

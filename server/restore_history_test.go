@@ -24,26 +24,9 @@ import (
 	"rollcall/server/internal/config/gray"
 )
 
-func inPublic(name string) naming.ServiceKey {
-	return naming.ServiceKey{Namespace: naming.DefaultNamespace, Group: naming.DefaultGroup, Name: name}
-}
-
-// historyOf returns the number, the action and the content of each version, the newest first.
-func historyOf(t *testing.T, n *Node, dataID string) (out []string) {
-	t.Helper()
-	history, err := n.configs.History(inPublic(dataID))
-	require.NoError(t, err)
-	for _, listed := range history {
-		v, err := n.configs.Version(t.Context(), inPublic(dataID), listed.Number)
-		require.NoError(t, err)
-		out = append(out, fmt.Sprint(v.Number, " ", v.Action, " ", v.Content))
-	}
-	return out
-}
-
 func publishAs(t *testing.T, n *Node, dataID, content string, w appconfig.Write) error {
 	t.Helper()
-	_, err := n.configs.Edit(t.Context(), inPublic(dataID), w, func(c *appconfig.Config) error {
+	_, err := n.configs.Edit(t.Context(), publicConfig(dataID), w, func(c *appconfig.Config) error {
 		c.Content = content
 		return nil
 	})
@@ -69,13 +52,12 @@ func TestRestore_OwnSnapshot_WritesNewVersions(t *testing.T) {
 		require.Len(t, done.Differences, 4)
 		require.Empty(t, restoreInto(t, n, file, api.RestoreOptions{}).Differences, "a repeat adds no version")
 		for _, node := range nodes {
-			require.NoError(t, node.persistent.WaitConsistent(t.Context()))
-			require.Equal(t, []string{"3 restored a", "2 changed b", "1 created a"}, historyOf(t, node, "changed"))
-			require.Equal(t, []string{"3 restored a", "2 removed ", "1 created a"}, historyOf(t, node, "removed"))
-			require.Equal(t, []string{"2 removed ", "1 created b"}, historyOf(t, node, "added"))
-			require.Equal(t, []string{"1 created a"}, historyOf(t, node, "same"))
+			require.Equal(t, []string{"3 restored a", "2 changed b", "1 created a"}, versionsOf(t, node, "changed"))
+			require.Equal(t, []string{"3 restored a", "2 removed ", "1 created a"}, versionsOf(t, node, "removed"))
+			require.Equal(t, []string{"2 removed ", "1 created b"}, versionsOf(t, node, "added"))
+			require.Equal(t, []string{"1 created a"}, versionsOf(t, node, "same"))
 		}
-		v, err := n.configs.Get(t.Context(), inPublic("described"))
+		v, err := n.configs.Get(t.Context(), publicConfig("described"))
 		require.NoError(t, err)
 		require.Equal(t, "old", v.Description)
 		require.EqualValues(t, 1, v.Origin)
@@ -91,8 +73,8 @@ func TestRestore_OwnSnapshot_WritesNewVersions(t *testing.T) {
 		require.Equal(t, []string{"deleted added", "restored changed", "restored described", "restored removed"}, entries)
 
 		undo(t, n, done)
-		require.Equal(t, "4 restored b", historyOf(t, n, "changed")[0])
-		require.Equal(t, "3 restored b", historyOf(t, n, "added")[0])
+		require.Equal(t, "4 restored b", versionsOf(t, n, "changed")[0])
+		require.Equal(t, "3 restored b", versionsOf(t, n, "added")[0])
 	})
 }
 
@@ -115,11 +97,11 @@ func TestRestore_IsAConflictForTheNextApply(t *testing.T) {
 
 	restoreInto(t, n, good, api.RestoreOptions{})
 	require.ErrorContains(t, apply("bad"), "discard")
-	require.Equal(t, []string{"3 restored good", "2 changed bad", "1 created good"}, historyOf(t, n, "shop"))
+	require.Equal(t, []string{"3 restored good", "2 changed bad", "1 created good"}, versionsOf(t, n, "shop"))
 
 	restoreInto(t, n, empty, api.RestoreOptions{})
 	require.ErrorContains(t, apply("bad"), "discard")
-	require.Equal(t, "4 removed ", historyOf(t, n, "shop")[0])
+	require.Equal(t, "4 removed ", versionsOf(t, n, "shop")[0])
 }
 
 func TestRestore_OwnSnapshot_RestoresGrayReleases(t *testing.T) {
@@ -133,8 +115,8 @@ func TestRestore_OwnSnapshot_RestoresGrayReleases(t *testing.T) {
 	require.NoError(t, publishAs(t, n, "shop", "east", tag))
 
 	restoreInto(t, n, file, api.RestoreOptions{})
-	require.Equal(t, []string{"7 restored beta", "6 restored a", "5 stopped "}, historyOf(t, n, "shop")[:3])
-	release, err := n.configs.Version(t.Context(), inPublic("shop"), 7)
+	require.Equal(t, []string{"7 restored beta", "6 restored a", "5 stopped "}, versionsOf(t, n, "shop")[:3])
+	release, err := n.configs.Version(t.Context(), publicConfig("shop"), 7)
 	require.NoError(t, err)
 	require.True(t, release.Live)
 	require.EqualValues(t, 6, *release.Base, "a promotion discards nothing")
@@ -160,7 +142,7 @@ func TestRestore_KeepsEachVersionThatIsWrittenMeanwhile(t *testing.T) {
 	}
 	writer.Wait()
 	require.NoError(t, errors.Join(failures...))
-	history := historyOf(t, n, "shop")
+	history := versionsOf(t, n, "shop")
 	for k := range writes {
 		written := func(line string) bool { return strings.HasSuffix(line, fmt.Sprint(" write-", k)) }
 		require.True(t, slices.ContainsFunc(history, written), "write %d is not in %v", k, history)
@@ -180,7 +162,7 @@ func TestRecovery_KeepsAndListsOnlyTheDrainsOfPersistentInstances(t *testing.T) 
 
 	done := restoreInto(t, n, snapshotOf(t, lost), api.RestoreOptions{SecretFile: secret})
 	require.Equal(t, []string{"public/DEFAULT_GROUP/db 127.0.0.1:1 DEFAULT"}, done.Drained)
-	require.Len(t, n.persistent.Records(inPublic("db"), consistency.CollectionOverrides), 1)
-	require.Len(t, lost.persistent.Records(inPublic("orders"), consistency.CollectionOverrides), 1)
-	require.Empty(t, n.persistent.Records(inPublic("orders"), consistency.CollectionOverrides))
+	require.Len(t, n.persistent.Records(publicConfig("db"), consistency.CollectionOverrides), 1)
+	require.Len(t, lost.persistent.Records(publicConfig("orders"), consistency.CollectionOverrides), 1)
+	require.Empty(t, n.persistent.Records(publicConfig("orders"), consistency.CollectionOverrides))
 }

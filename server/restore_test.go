@@ -133,8 +133,8 @@ func TestRestore_OfEqualContents_ChangesNothing(t *testing.T) {
 	done := restoreInto(t, n, file, api.RestoreOptions{})
 	require.Empty(t, done.Differences)
 	require.Nil(t, done.Previous)
-	require.Equal(t, []string{"1 created 1"}, historyOf(t, n, "kept"))
-	require.Equal(t, []string{"2 removed ", "1 created 1"}, historyOf(t, n, "removed"))
+	require.Equal(t, []string{"1 created 1"}, versionsOf(t, n, "kept"))
+	require.Equal(t, []string{"2 removed ", "1 created 1"}, versionsOf(t, n, "removed"))
 }
 
 func TestRestore_OtherSnapshot_ReplacesAccess_AndSoDoesItsUndo(t *testing.T) {

@@ -117,7 +117,7 @@ func TestInstanceDrain_Selects(t *testing.T) {
 			"address=127.0.0.8,127.0.0.9":                  "no instance at the address 127.0.0.9",
 			"address=127.0.0.8:88&service=orders":          "the nearest is 127.0.0.8:80",
 			"address=127.0.0.8&service=order":              "did you mean orders",
-			"address=127.0.0.8&namespace=other":            "no instance at",
+			"address=127.0.0.8&namespace=other":            "there is no namespace other",
 			"address=x&reason=" + strings.Repeat("x", 201): "at most 200",
 		} {
 			answer := n.Raw(t, "POST", instancesDrain, query, "")

@@ -21,6 +21,19 @@ func breaks() map[string]string {
 	return map[string]string{}
 }
 
+// upgraded returns a command of the last release's manual as the changelog tells its users to change it. Unlike a
+// skipped one, it still prepares the later steps of its page. Empty the list after a release.
+func upgraded(command string) string {
+	for _, firstWrite := range []string{
+		"appconfig set app.yaml -n shop", "appconfig apply wrong -n drill", "appconfig apply nacos_config_export.zip -n stage",
+		"instance register orders 10.57.0.29:8080 -n tset",
+	} {
+		command = strings.Replace(command, firstWrite, firstWrite+" --create-namespace", 1)
+	}
+	const setting = "rollcall appconfig syntax refuse -n prod"
+	return strings.Replace(command, setting, "rollcall namespace add prod && "+setting, 1)
+}
+
 // TestLastRelease checks that a program which follows the user manual of the last release still works.
 func TestLastRelease(t *testing.T) {
 	t.Parallel()
@@ -66,6 +79,7 @@ func TestLastRelease(t *testing.T) {
 				for n, line := range s.output {
 					s.output[n] = reworded.Replace(line)
 				}
+				s.command = upgraded(s.command)
 				sh.do(t, s)
 			}
 		})

@@ -107,6 +107,9 @@ func (c *Client) stream(
 	if c.consistent && route.Method == http.MethodGet && !q.Has("consistent") { // the node would wait twice
 		r.Header.Set(endpoint.ConsistentHeader, "true")
 	}
+	if c.newNamespace != "" {
+		r.Header.Set(endpoint.NewNamespaceHeader, c.newNamespace)
+	}
 	httpcall.Authorize(r, c.currentToken())
 	if body != nil && r.Header.Get("Content-Type") == "" {
 		r.Header.Set("Content-Type", "application/octet-stream")

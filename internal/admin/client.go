@@ -19,16 +19,17 @@ import (
 
 // Client makes single calls to one server over HTTP. It is safe for concurrent use.
 type Client struct {
-	at         address.Server
-	base       *url.URL // scheme and host
-	http       *http.Client
-	tls        *tls.Config // nil: the defaults
-	agent      string
-	token      string
-	file       *httpcall.TokenFile // replaces token; nil: none
-	consistent bool                // see Consistent
-	forPeople  bool                // see ForPeople
-	confirmed  *atomic.Bool        // see confirmSuccess; shared by the copies of a client
+	at           address.Server
+	base         *url.URL // scheme and host
+	http         *http.Client
+	tls          *tls.Config // nil: the defaults
+	agent        string
+	token        string
+	file         *httpcall.TokenFile // replaces token; nil: none
+	consistent   bool                // see Consistent
+	newNamespace string              // see WithNewNamespace
+	forPeople    bool                // see ForPeople
+	confirmed    *atomic.Bool        // see confirmSuccess; shared by the copies of a client
 }
 
 // New returns a Client for a server, given as [scheme://]host[:port][/context]. For a URL without a port it
@@ -79,6 +80,14 @@ func dialServer(at address.Server, dial dialFunc) dialFunc {
 func (c *Client) Consistent() *Client {
 	other := *c
 	other.consistent = true
+	return &other
+}
+
+// WithNewNamespace returns a Client that may write to unknown namespaces. how is a value of
+// [endpoint.NewNamespaceHeader].
+func (c *Client) WithNewNamespace(how string) *Client {
+	other := *c
+	other.newNamespace = how
 	return &other
 }
 

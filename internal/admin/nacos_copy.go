@@ -49,7 +49,7 @@ func (c *Client) copyWithNote(ctx context.Context, k naming.ServiceKey, from Nac
 	for _, a := range attribute.All() {
 		*a.Optional(&change) = a.Text(&from)
 	}
-	_, err = c.ChangeConfig(ctx, k, change)
+	_, err = c.WithNewNamespace(endpoint.NamespaceImply).ChangeConfig(ctx, k, change)
 	return err
 }
 

@@ -12,6 +12,16 @@ const Prefix = "/rollcall/v1/"
 // applies to each GET of an [Endpoint]. A node of 0.7.0 ignores it, while it would refuse an unknown parameter.
 const ConsistentHeader = "Rollcall-Consistent"
 
+// NewNamespaceHeader lets a write go to a namespace that nobody has created or used. A node of 0.7.0 ignores it, and
+// accepts any namespace.
+const NewNamespaceHeader = "Rollcall-New-Namespace"
+
+// The values of [NewNamespaceHeader].
+const (
+	NamespaceCreate = "create" // the write also creates the namespace, if the caller is an administrator
+	NamespaceImply  = "imply"  // the namespace exists only by its use, as after the write of a Nacos client
+)
+
 // bulkTimeout limits a call that handles many instances or large contents, or waits for an identity provider.
 const bulkTimeout = time.Minute
 

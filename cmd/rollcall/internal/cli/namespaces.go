@@ -14,6 +14,13 @@ func (t *Tool) AllNamespacesFlag(c *cobra.Command) {
 	c.Flags().BoolVarP(&t.AllNamespaces, "all-namespaces", "A", false, "list what you may read in all namespaces")
 }
 
+// CreateNamespaceFlag adds --create-namespace to a command that can make the first write to a namespace, and returns
+// the command. The flag applies to all clients of the tool.
+func (t *Tool) CreateNamespaceFlag(c *cobra.Command) *cobra.Command {
+	c.Flags().BoolVar(&t.CreateNamespace, "create-namespace", false, "create the namespace if it does not exist")
+	return c
+}
+
 // ListedNamespace returns the namespace of the options, or with -A [api.AllNamespaces].
 func (t *Tool) ListedNamespace() string {
 	if t.AllNamespaces {

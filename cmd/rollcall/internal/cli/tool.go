@@ -12,6 +12,7 @@ import (
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/profile"
 	"rollcall/internal/admin"
+	"rollcall/internal/endpoint"
 	"rollcall/naming"
 	"rollcall/server"
 )
@@ -24,8 +25,9 @@ type Tool struct {
 
 	AsOperator bool // saved logins do not count
 	// Groups completes --group. It lists the groups of services, unless it is replaced before [Tool.Top].
-	Groups        ListNames
-	AllNamespaces bool // see AllNamespacesFlag
+	Groups          ListNames
+	AllNamespaces   bool // see AllNamespacesFlag
+	CreateNamespace bool // see CreateNamespaceFlag
 
 	command     *cobra.Command // that has the flags
 	Server      string         // after check: the one of servers that is called
@@ -142,6 +144,9 @@ func (t *Tool) Admin(address string) (*admin.Client, error) {
 	cl = cl.WithTLS(trusted).ForPeople()
 	if t.consistent {
 		cl = cl.Consistent()
+	}
+	if t.CreateNamespace {
+		cl = cl.WithNewNamespace(endpoint.NamespaceCreate)
 	}
 	return cl, nil
 }

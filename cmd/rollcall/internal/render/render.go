@@ -37,6 +37,8 @@ type Config struct {
 	// Token returns the caller's token, or the file that has it. It may call a server. It is called again after an
 	// error, and when a server refuses the token.
 	Token func(ctx context.Context) (token, file string, err error)
+	// CheckNamespace returns an error if nobody has created or used the namespace.
+	CheckNamespace func(ctx context.Context) error
 
 	Out, Err io.Writer
 }
@@ -48,6 +50,8 @@ type renderer struct {
 	inputs  *inputs
 	loaded  bool   // the last reload has succeeded
 	content []byte // of that reload
+
+	namespaceKnown bool
 }
 
 // Run keeps the file current until ctx ends, and then returns nil. It reports failed rounds and goes on, unless no
@@ -114,6 +118,9 @@ func (r *renderer) round(ctx context.Context) error {
 	}
 	v := r.inputs.view()
 	content, err := r.cfg.Template.execute(answered, v)
+	if err == nil {
+		err = r.checkNamespace(answered, v)
+	}
 	r.out.warnOfNew(v.warnings)
 	if err != nil {
 		v.discard()
@@ -147,6 +154,22 @@ func (r *renderer) round(ctx context.Context) error {
 	err = r.reload(ctx, v, unchanged)
 	r.loaded, r.content = err == nil, content
 	return err
+}
+
+// checkNamespace refuses a round that may have only empty lists because its namespace is mistyped. It asks no server
+// once an input or a previous file has shown that the namespace is in use.
+func (r *renderer) checkNamespace(ctx context.Context, v *view) error {
+	if r.namespaceKnown || len(v.lists) == 0 {
+		return nil
+	}
+	if !v.hasData() && !r.target.readSources().isOf(r.cfg.Client.Namespace) {
+		if err := r.cfg.CheckNamespace(ctx); err != nil {
+			v.warnings = nil // they describe its empty lists
+			return err
+		}
+	}
+	r.namespaceKnown = true
+	return nil
 }
 
 // adviceFor returns the next step after a refusal of the server, as a further line; otherwise nothing.

@@ -24,6 +24,12 @@ func (v *view) sources() sources {
 	}
 }
 
+// isOf reports whether a source is in a namespace.
+func (s sources) isOf(namespace string) bool {
+	inside := func(k naming.ServiceKey) bool { return k.Namespace == namespace }
+	return slices.ContainsFunc(s.Services, inside) || slices.ContainsFunc(s.Configs, inside)
+}
+
 // readSources returns the stored sources; none if a template has not made the file.
 func (t *target) readSources() (s sources) {
 	stored, _ := os.ReadFile(t.beside(sourcesSuffix))

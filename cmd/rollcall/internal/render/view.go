@@ -109,6 +109,16 @@ func (v *view) nameOf(key naming.ServiceKey) string {
 	return key.Grouped()
 }
 
+// hasData reports whether the round has read a configuration or an instance.
+func (v *view) hasData() bool {
+	for _, l := range v.lists {
+		if len(l.Instances) > 0 {
+			return true
+		}
+	}
+	return len(v.contents) > 0
+}
+
 // summary describes the first inputs.
 func (v *view) summary() string {
 	const most = 5

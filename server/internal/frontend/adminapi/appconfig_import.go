@@ -56,7 +56,20 @@ func importConfigs(q *request, query api.ImportQuery, uploads *transfer.Uploads)
 	if err != nil {
 		return api.Imported{}, refusedBody(err)
 	}
-	result, err := change.Import(q.Context(), tx, b, query)
+	target := query.Namespace
+	if b.Dump { // it names its own namespaces
+		target = ""
+	}
+	var result api.Imported
+	began := false
+	err = q.inKnownNamespace(target, access.WriteConfig, func() (err error) {
+		began = true
+		result, err = change.Import(q.Context(), tx, b, query)
+		return err
+	})
+	if !began {
+		return result, err
+	}
 	result.Rollout = steps.ID()
 	return result, stopped(result, err, query.Prune)
 }

@@ -31,7 +31,7 @@ func syntaxRoutes() []route {
 	}
 }
 
-// getSyntaxMode accepts a namespace that has nothing yet, as a publication does.
+// getSyntaxMode accepts a namespace that has nothing yet, as the publication of a Nacos client does.
 func getSyntaxMode(q *request, at api.SyntaxQuery, _ none) (api.SyntaxSetting, error) {
 	id := cmp.Or(at.Namespace, naming.DefaultNamespace)
 	if err := cmp.Or(naming.CheckNamespace(id), q.Require(access.ReadConfig, naming.ServiceKey{Namespace: id})); err != nil {

@@ -63,7 +63,11 @@ func call[Q, B, R any](
 				if err := q.awaitConsistent(); err != nil {
 					return err
 				}
-				result, err := handler(q, query, body)
+				var result R
+				err := q.inKnownNamespace(q.targetOf(&r), permission, func() (err error) {
+					result, err = handler(q, query, body)
+					return err
+				})
 				if err == nil {
 					q.restrict(&result)
 					err = jsonv2.MarshalWrite(encoded, result, json.DefaultOptionsV1())

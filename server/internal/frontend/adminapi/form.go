@@ -52,7 +52,10 @@ func formStyle[P, R any](
 				err = q.pass(g, &r, credentials(sent, q.ForLogin(r.Parameters), in != inForm), []option{anytime}, func() (err error) {
 					var parameters P
 					if err = q.readParameters(r.Parameters, reflect.ValueOf(&parameters).Elem()); err == nil {
-						result, err = handler(q, parameters)
+						err = q.inKnownNamespace(q.targetOf(&r), permission, func() (err error) {
+							result, err = handler(q, parameters)
+							return err
+						})
 					}
 					return asAnswered(err)
 				})

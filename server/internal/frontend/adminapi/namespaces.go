@@ -89,11 +89,9 @@ const maxNamedNamespaces = 10
 func (q *request) noSuchNamespace(id string) *api.Error {
 	e := &api.Error{Code: api.CodeNotFound, Text: "there is no namespace " + id, Hint: "register a service in it, or create it with rollcall namespace add"}
 	ids := q.namespaceIDs(q.Backend.Configs.Counts())
-	for _, other := range ids {
-		if n, _ := q.Backend.Registry.Namespace(other); strings.EqualFold(n.Name, id) { // an error leaves the name empty
-			e.Hint = "use the id " + other + " of the namespace with this name"
-			return e
-		}
+	if other := q.namespaceNamed(id, ids); other != "" {
+		e.Hint = "use the id " + other + " of the namespace with this name"
+		return e
 	}
 	nearest.Sort(id, ids)
 	if more := len(ids) - maxNamedNamespaces; more > 0 {
@@ -103,6 +101,16 @@ func (q *request) noSuchNamespace(id string) *api.Error {
 		e.Hint = "the namespaces are " + strings.Join(ids, ", ")
 	}
 	return e
+}
+
+// namespaceNamed returns the one of some namespaces that has a display name; empty: none has.
+func (q *request) namespaceNamed(name string, ids []string) string {
+	for _, id := range ids {
+		if n, _ := q.Backend.Registry.Namespace(id); strings.EqualFold(n.Name, name) { // an error leaves the name empty
+			return id
+		}
+	}
+	return ""
 }
 
 func createNamespace(q *request, at api.NamespaceQuery, c api.NamespaceChange) (api.Namespace, error) {

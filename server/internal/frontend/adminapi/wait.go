@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/base64"
+	"fmt"
 	"net/http"
 	"strings"
 	"time"
@@ -28,8 +29,33 @@ func waitForHolders(q *request, query api.HoldersQuery, body api.Wait) (p api.Ho
 	if err != nil {
 		return p, err
 	}
+	if p.UnknownAddress && body.Continue == "" {
+		if err := q.requireFormerAddress(query); err != nil {
+			return p, err
+		}
+	}
 	p.Continue, err = q.encodeWait(w, access.WriteService)
 	return p, err
+}
+
+// requireFormerAddress refuses addresses without a stored registration or removal. Nobody has a mistyped address in a list, so its wait
+// would succeed at once.
+func (q *request) requireFormerAddress(query api.HoldersQuery) error {
+	asked := api.EventQuery{ServiceName: query.ServiceName}
+	asked.Kind = fmt.Sprintf("%s,%s,%s,%s,%s,%s", api.EventRegistered, api.EventReplaced, api.EventDeregistered,
+		api.EventExpired, api.EventConnectionLost, api.EventOrphanRemoved)
+	for address := range strings.SplitSeq(query.Address, ",") {
+		asked.Address = strings.TrimSpace(address)
+		found, err := q.Backend.Events.Newest(q.Context(), asked, q.Visible(), 1)
+		if err != nil || len(found.Items) > 0 {
+			return err
+		}
+	}
+	return &api.Error{
+		Code: api.CodeNotFound, Field: "address",
+		Text: "no instance is or was recently registered at " + web.Printable(query.Address),
+		Hint: "check the address: rollcall instance list shows the instances, and rollcall events their removals",
+	}
 }
 
 func waitForListeners(q *request, _ none, body api.ConfigWait) (p api.ConfigProgress, err error) {

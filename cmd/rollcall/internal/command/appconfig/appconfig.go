@@ -27,9 +27,9 @@ settings of the server itself.)
   rollcall appconfig rollback shop.yaml`,
 		Options: cli.Scope,
 		Commands: []*cobra.Command{
-			newList(t), newGet(t), newSet(t), newEdit(t), newRemove(t), newSearch(t),
+			newList(t), newGet(t), t.CreateNamespaceFlag(newSet(t)), newEdit(t), newRemove(t), newSearch(t),
 			newHistory(t), newRollback(t), newGray(t), newListeners(t),
-			newExport(t), newApply(t), newUndo(t), newDiff(t), newImport(t),
+			newExport(t), t.CreateNamespaceFlag(newApply(t)), newUndo(t), newDiff(t), newImport(t),
 			newSyntax(t), newCheck(t), newRotateKey(t),
 		},
 	})

@@ -53,9 +53,13 @@ func givenScope(t *cli.Tool) (flags string) {
 // callFunc is the Call of a [cli.Spec].
 type callFunc = func(c *cobra.Command, cl *admin.Client, args []string) error
 
-// checkingNamespace returns a call that first applies [checkNamespaceID] to --namespace.
+// checkingNamespace returns a call that first applies [checkNamespaceID] to --namespace, unless the user asks for a
+// new namespace.
 func checkingNamespace(t *cli.Tool, write callFunc) callFunc {
 	return func(c *cobra.Command, cl *admin.Client, args []string) error {
+		if t.CreateNamespace {
+			return write(c, cl, args)
+		}
 		if err := checkNamespaceID(c, cl, t.Namespace); err != nil {
 			return err
 		}

@@ -68,6 +68,7 @@ A registration replaces all values; rollcall instance set changes single ones.`,
 		},
 	})
 	addressFlags(c, &i)
+	t.CreateNamespaceFlag(c)
 	f := c.Flags()
 	f.StringVar(&i.Cluster, "cluster", naming.DefaultCluster, "cluster of the instance")
 	f.BoolVar(&i.Ephemeral, "ephemeral", true, "the instance expires without heartbeats; false: it remains until it is deregistered")

@@ -9,10 +9,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/render"
 	"rollcall/cmd/rollcall/internal/settings"
+	"rollcall/internal/endpoint"
 	"rollcall/internal/text/address"
 	"rollcall/naming"
 )
@@ -27,7 +29,8 @@ these functions:
   json VALUE               the value as JSON
 
 After each change the command replaces the file and runs the reload command. If that fails, the previous file is put
-back. Drains and "appconfig set --wait" wait until the reload has succeeded. Without a server the file stays as it is.
+back. Drains and "appconfig set --wait" wait until the reload has succeeded. Without a server the file stays as it is,
+and so it does if nobody has created or used the namespace.
 
 An existing file keeps its mode and owner. A new one is readable only by the user of this command.`
 
@@ -128,7 +131,22 @@ func (o *command) run(c *cobra.Command, _ []string) error {
 	}
 	cfg.Client.Servers, cfg.Client.Namespace, cfg.Group = t.Servers, t.Namespace, t.Group
 	cfg.Token, cfg.Environment, cfg.Out, cfg.Err = o.token, o.environment(), t.Out, t.Err
+	cfg.CheckNamespace = o.checkNamespace
 	return render.Run(c.Context(), cfg)
+}
+
+// checkNamespace asks for the services of the namespace, which a node refuses if it is unknown.
+func (o *command) checkNamespace(ctx context.Context) error {
+	t := o.tool
+	if cmp.Or(t.Namespace, naming.DefaultNamespace) == naming.DefaultNamespace {
+		return nil
+	}
+	cl, err := t.Client()
+	if err != nil {
+		return err
+	}
+	_, err = cl.Call(ctx, endpoint.ListServices, api.ServicesQuery{Namespace: t.Namespace, Page: api.Page{Size: 1}}, nil)
+	return err
 }
 
 func (o *command) token(ctx context.Context) (token, file string, err error) {

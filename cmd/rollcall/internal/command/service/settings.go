@@ -76,6 +76,7 @@ func newSet(t *cli.Tool) *cobra.Command {
 			return printSettings(t, c, s)
 		},
 	})
+	t.CreateNamespaceFlag(c)
 	f := c.Flags()
 	cli.StringFlag(f, input.Word, &threshold, "protect-threshold", "",
 		"list all instances as healthy while at most this share is healthy: 0 to 1, or off")

@@ -105,7 +105,7 @@ func (r *run) importOverride(ctx context.Context, svc naming.ServiceKey, have se
 	case imported || unknownHere:
 		r.reconcile(s, valuesDifference(*applied(next, &plain), *applied(stored, &plain)), func() error {
 			o := api.AddressOverride{Address: address, Cluster: i.Cluster, Override: next}
-			return r.Rollcall.ReplaceOverride(ctx, api.ServiceNameOf(svc), o)
+			return r.Rollcall.WithNewNamespace(endpoint.NamespaceImply).ReplaceOverride(ctx, api.ServiceNameOf(svc), o)
 		})
 	case lacking != "":
 		r.find(s, ResultDifferent, "it has its own values in Rollcall, which stay: "+lacking,

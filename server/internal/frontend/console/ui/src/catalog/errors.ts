@@ -174,6 +174,10 @@ export const errors: Record<string, Wording> = {
     `${subject} must have no white space, Chinese characters or \`@@\`, and must not begin with \`@\`.`,
     `${subject}不能包含空白字符、汉字或 \`@@\`，也不能以 \`@\` 开头。`,
   ],
+  'unknown.namespace': [
+    'Nothing was changed, because the namespace does not exist. Check its ID, or create it first.',
+    '该命名空间不存在，未做任何更改。请检查命名空间 ID，或先创建它。',
+  ],
   'reserved.namespace': ['The default namespace exists already. Choose another ID.', '默认命名空间已存在，请换一个 ID。'],
   'DELETE namespaces conflict': [
     'The namespace is in use. Remove its services and configurations first.',

@@ -22,8 +22,8 @@ const t = messages({
   none: ['No namespace matches.', '没有匹配的命名空间。'],
   unknown: [(id: string) => `The namespace ${id} does not exist`, (id) => `命名空间 ${id} 不存在`],
   byId: [
-    'Links and clients use the ID of a namespace, not its name. Publishing or registering here would start a new namespace.',
-    '链接和客户端使用的是命名空间的 ID，而不是名称。在此发布配置或注册实例将产生一个新的命名空间。',
+    'Links and clients use the ID of a namespace, not its name. To publish or register here, create the namespace first.',
+    '链接和客户端使用的是命名空间的 ID，而不是名称。如需在此发布配置或注册实例，请先创建该命名空间。',
   ],
   goTo: [(label: string) => `Go to ${label}`, (label) => `前往 ${label}`],
   contents: [
