@@ -30,6 +30,12 @@ func upgraded(command string) string {
 	} {
 		command = strings.Replace(command, firstWrite, firstWrite+" --create-namespace", 1)
 	}
+	for apply, flag := range map[string]string{
+		"apply nacos_config_export.zip -n stage":        " --from-namespace public", // the page exports it from Rollcall
+		"apply ./configs --group DEFAULT_GROUP --prune": " --force-conflicts",       // old.yaml is newer than the export
+	} {
+		command = strings.Replace(command, apply, apply+flag, 1)
+	}
 	const setting = "rollcall appconfig syntax refuse -n prod"
 	return strings.Replace(command, setting, "rollcall namespace add prod && "+setting, 1)
 }
