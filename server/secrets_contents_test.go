@@ -61,5 +61,7 @@ func TestSecrets_InConfigurations_AreOnlyInTheResponsesThatReturnContents(t *tes
 	unmarked["secret content"] = "secretKettle42x"
 	require.Contains(t, m.must(t, "GET "+config, ""), "secretKettle42x")
 	require.NotContains(t, m.must(t, search, `{"text":"Kettle","showSecrets":true}`), "Kettle")
+	const nacosSearch = "GET /nacos/v2/cs/config/searchDetail?search=blur&pageNo=1&pageSize=9&tenant=shop&dataId=&group="
+	require.NotContains(t, m.must(t, nacosSearch+"&config_detail=*Kettle*", ""), "Kettle")
 	requireAbsent(unmarked, regexp.MustCompile(`contents=true`))
 }

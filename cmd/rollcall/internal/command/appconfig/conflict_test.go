@@ -21,30 +21,30 @@ func TestApply_KeepsAChangeSinceTheExport(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)
 	outputOf(sh, "pool: 10\n", "set shop.yaml")
-	outputOf(sh, "password: old\n", "set db.yaml")
+	outputOf(sh, "endpoint: old\n", "set db.yaml")
 	dir := filepath.Join(t.TempDir(), "configs")
 	exits(t, sh, 0, "export", dir)
-	outputOf(sh, "password: new\n", "set db.yaml --note rotated")
+	outputOf(sh, "endpoint: new\n", "set db.yaml --note rotated")
 	saveFile(t, dir, "shop.yaml", "pool: 20\n")
 
 	exits(t, sh, 1, "apply", dir, "--dry-run")
 	refused := exits(t, sh, 1, "apply", dir)
 	require.Regexp(t, `conflict: DEFAULT_GROUP/db.yaml version 2, changed by .*: rotated\n`, refused.Notes)
-	require.Contains(t, refused.Notes, "-password: old\n+password: new\n")
+	require.Contains(t, refused.Notes, "-endpoint: old\n+endpoint: new\n")
 	require.Equal(t, "pool: 10\n", outputOf(sh, "", "get shop.yaml"), "nothing is written")
 
 	// Neither another namespace nor another cluster has the exported version.
 	other, _ := clitest.Start(t)
 	for _, target := range []clitest.Shell{sh.With("ROLLCALL_NAMESPACE", "stage"), other} {
-		outputOf(target, "password: theirs\n", "set db.yaml")
-		outputOf(target, "password: later\n", "set db.yaml")
+		outputOf(target, "endpoint: theirs\n", "set db.yaml")
+		outputOf(target, "endpoint: later\n", "set db.yaml")
 		exits(t, target, 0, "apply", dir)
 	}
 
 	_, advice, _ := strings.Cut(refused.Err.Error(), "\n  rollcall appconfig ")
 	advice, _, _ = strings.Cut(advice, "\n")
 	outputOf(sh, "", advice)
-	saveFile(t, dir, "db.yaml", "password: new\nuser: shop\n")
+	saveFile(t, dir, "db.yaml", "endpoint: new\nuser: shop\n")
 	require.Contains(t, outputOf(sh, "", "apply "+dir), "2 changed")
 }
 
@@ -140,8 +140,8 @@ func TestGraySet_KeepsItsBase_AndTheReleaseOfAnother(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)
 	ben := sh.With("ROLLCALL_TOKEN", strings.TrimSpace(sh.OK("token", "add", "ben", "--role", "writer")))
-	outputOf(sh, "password: old\n", "set a")
-	const canary = "password: old\npool: 2\n"
+	outputOf(sh, "endpoint: old\n", "set a")
+	const canary = "endpoint: old\npool: 2\n"
 	outputOf(sh, canary, "gray set a --address 127.0.0.1")
 
 	refused := runLine(ben, "pool: 3\n", "gray set a --address 127.0.0.1 --if-number 2")
@@ -152,14 +152,14 @@ func TestGraySet_KeepsItsBase_AndTheReleaseOfAnother(t *testing.T) {
 	require.ErrorContains(t, runLine(ben, "pool: 3\n", "gray set a --address 127.0.0.1,127.0.0.2").Err, "add --discard 2")
 	require.ErrorContains(t, runLine(sh, "", "remove a --if-number 1").Err, "add --discard 3")
 
-	outputOf(ben, "password: new\n", "set a")
+	outputOf(ben, "endpoint: new\n", "set a")
 	outputOf(sh, "", "gray stop a")
 	outputOf(sh, canary, "gray set a --tag x") // for other clients
 	refused = runLine(sh, "", "gray promote a --if-number 4")
 	require.ErrorContains(t, refused.Err, "version 4 (changed by ben")
-	require.Contains(t, refused.Notes, "+password: new\n")
+	require.Contains(t, refused.Notes, "+endpoint: new\n")
 
-	outputOf(sh, "password: old\npool: 3\n", "gray set a --tag y") // edited, and for other clients
+	outputOf(sh, "endpoint: old\npool: 3\n", "gray set a --tag y") // edited, and for other clients
 	require.ErrorContains(t, runLine(sh, "", "gray promote a tag_y").Err, "copy what must stay into the gray release, and then add --discard 4")
 }
 

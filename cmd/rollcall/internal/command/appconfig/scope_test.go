@@ -89,7 +89,7 @@ func TestAppConfig_MistakesInWrites_CallNoServer(t *testing.T) {
 	t.Parallel()
 	sh := withoutServer(t)
 	for line, want := range map[string]string{
-		"set a --keep-content":                    "add --type, --description, --app, --tags or --data-key",
+		"set a --keep-content":                    "add --type, --description, --app, --tags, --data-key or --secret",
 		"set a file --keep-content --app shop":    "leave out the flag or file",
 		"import 127.0.0.1 --password-file secret": "needs --username",
 	} {

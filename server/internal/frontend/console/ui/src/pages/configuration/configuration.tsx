@@ -166,14 +166,14 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
       {!creating && known && !live.number && (releases ? <Notice tone="idle" title={t.onlyGray} /> : <Absent {...subject} />)}
       {/* The editor stays while another tab is shown, with its text and what can be undone. */}
       <Concealed of={creating ? [] : [live]} quiet={tab === 'listeners'}>
-      <Content
-        {...subject}
-        creating={creating}
-        hidden={!!tab || !(creating || known)}
-        settle={() => creating && settle(name)}
-        onRead={(version) => setRead({ version, over: latest.current })}
-      />
-      {View && known && tab !== 'listeners' && <View {...subject} />}
+        <Content
+          {...subject}
+          creating={creating}
+          hidden={!!tab || !(creating || known)}
+          settle={() => creating && settle(name)}
+          onRead={(version) => setRead({ version, over: latest.current })}
+        />
+        {View && known && tab !== 'listeners' && <View {...subject} />}
       </Concealed>
       {known && tab === 'listeners' && <Listeners {...subject} />}
     </Page>

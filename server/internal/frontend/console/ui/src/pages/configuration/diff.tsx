@@ -72,7 +72,7 @@ export function Changes({ before, after, names }: { before: Version; after: Vers
     <>
       {changed.length > 0 && <Facts of={changed.map((f) => [words[f], <Change key={f} from={before[f]} to={after[f]} />])} />}
       <Concealed of={[before, after]}>
-      <Diff before={before.content ?? ''} after={after.content ?? ''} type={formatOf(after)} names={names} />
+        <Diff before={before.content ?? ''} after={after.content ?? ''} type={formatOf(after)} names={names} />
       </Concealed>
     </>
   )

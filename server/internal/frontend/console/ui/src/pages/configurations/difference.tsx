@@ -74,7 +74,12 @@ export function Difference({ of, names }: { of: ComparedConfig; names: Names }) 
   const sameContent = here?.md5 === there?.md5
   // The table masks each password until its click.
   const compared = useLoad(sameContent ? '' : JSON.stringify([here, there]), (signal) =>
-    call('GET configs/compare/keys', { namespace: names[0], with: names[1], group, dataId, showSecrets: true }, undefined, signal),
+    call(
+      'GET configs/compare/keys',
+      { namespace: names[0], with: names[1], group, dataId, showSecrets: true },
+      undefined,
+      signal,
+    ),
   )
   if (sameContent) return <FileDiff of={of} names={names} /> // it has only attributes
   return (

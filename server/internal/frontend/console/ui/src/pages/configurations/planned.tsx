@@ -29,7 +29,8 @@ const attributes = messages({
   schema: ['Schema', '约束'],
 })
 
-export const hasDiff = (of: ConfigDiff | undefined): of is ConfigDiff => !!(of?.content || of?.attributes || of?.truncated || of?.secret)
+export const hasDiff = (of: ConfigDiff | undefined): of is ConfigDiff =>
+  !!(of?.content || of?.attributes || of?.truncated || of?.secret)
 
 /** Names the change of one row of a plan, and shows or hides its diff. */
 export function PlannedSummary({ of, open, onToggle }: { of: Partial<ImportedConfig>; open: boolean; onToggle: () => void }) {

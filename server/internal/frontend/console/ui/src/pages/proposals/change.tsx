@@ -1,4 +1,3 @@
-import { Concealed } from '../configuration/concealed'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { Button } from '../../kit/button'
 import { Badge, Facts, Text } from '../../kit/display'
@@ -9,6 +8,7 @@ import { number } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
 import { configLink } from '../../lib/links'
 import type { ConfigRule, Proposal, ProposedChange } from '../../lib/types.gen'
+import { Concealed } from '../configuration/concealed'
 import { Delivery, useDelivery } from '../configuration/delivery'
 import { Diff } from '../configuration/diff'
 import { words as configWords, formatOf } from '../configuration/model'
@@ -94,7 +94,11 @@ export function Change({ proposal, of: c, justApproved }: Props) {
       {c.discarded && <ConflictNotice of={c.discarded} />}
       {c.diff?.truncated && <Notice tone="warn" title={configWords.dropped} />}
       {c.diff?.attributes && <PlannedDiff of={{ attributes: c.diff.attributes }} />}
-      {(c.diff?.content || c.diff?.secret) && <Concealed of={[c]}><ContentDiff of={c} /></Concealed>}
+      {(c.diff?.content || c.diff?.secret) && (
+        <Concealed of={[c]}>
+          <ContentDiff of={c} />
+        </Concealed>
+      )}
       {!c.diff?.content && !c.diff?.secret && !c.encrypted && <p class="muted">{c.diff ? t.same : t.unreadable}</p>}
     </Card>
   )
