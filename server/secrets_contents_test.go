@@ -12,7 +12,7 @@ import (
 
 // returnsContent matches the requests whose job is to return a content.
 var returnsContent = regexp.MustCompile(`^GET /rollcall/v1/(config|config/release|configs/contents|appconfig/versions)\?|` +
-	`^GET /nacos/v\d/(admin/|client/|console/)?cs/(configs?|history)(/beta|/gray|/previous|/searchDetail)?\?`)
+	`^GET (/nacos)?/v\d/(admin/|client/|console/)?cs/(configs?|history)(/beta|/gray|/previous|/searchDetail)?\?`)
 
 // unzipped returns a response with the files of its zip, if it has one.
 func unzipped(t *testing.T, response string) string {
@@ -61,5 +61,7 @@ func TestSecrets_InConfigurations_AreOnlyInTheResponsesThatReturnContents(t *tes
 	unmarked["secret content"] = "secretKettle42x"
 	require.Contains(t, m.must(t, "GET "+config, ""), "secretKettle42x")
 	require.NotContains(t, m.must(t, search, `{"text":"Kettle","showSecrets":true}`), "Kettle")
+	const nacosSearch = "GET /nacos/v2/cs/config/searchDetail?search=blur&pageNo=1&pageSize=9&tenant=shop&dataId=&group="
+	require.NotContains(t, m.must(t, nacosSearch+"&config_detail=*Kettle*", ""), "Kettle")
 	requireAbsent(unmarked, regexp.MustCompile(`contents=true`))
 }
