@@ -38,7 +38,11 @@ type writers struct {
 func TestApply_TwoExportsWithPrunesAndRestores_LoseNoChangeUnasked(t *testing.T) {
 	t.Parallel()
 	counts := make(map[string]int)
-	for seed := range uint64(3) {
+	seeds := uint64(3)
+	if os.Getenv("ROLLCALL_LONG") != "" {
+		seeds = 30
+	}
+	for seed := range seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			w := &writers{T: t, Rand: rand.New(rand.NewPCG(seed, 0)), changes: map[string]int{}, counts: counts}
 			w.shell, w.node = clitest.Start(t)
