@@ -1,7 +1,8 @@
 # start_orders: starts an application that listens to orders.yaml in prod.
 start_orders() {
   rollcall role allow orders r 'prod:*:config/*'
-  application orders -namespace prod -config orders.yaml -username orders -password "$(rollcall token add orders --role orders)"
+  application orders -namespace prod -config orders.yaml \
+    -username orders -password "$(rollcall token add orders --role orders)"
   await prints current rollcall appconfig listeners orders.yaml -n prod
 }
 

@@ -118,6 +118,9 @@ func nothingThere(t *testing.T, c *cobra.Command, path []string, nacos string) [
 	if c.CommandPath() == "rollcall checks set" {
 		path = append(path, "--type", "mysql") // which has a password
 	}
+	if c.Name() == "apply" {
+		path = append(path, "--name", "*") // which selects files before any request
+	}
 	if c.Name() == "mute" {
 		path = append(path, "--for", "1h")
 	}

@@ -92,7 +92,7 @@ func (q *request) checkImportScope(query api.ImportQuery) error {
 	}
 	scope := naming.ServiceKey{Namespace: namespace, Group: cmp.Or(query.Group, "*"), Name: cmp.Or(query.DataID, "*")}
 	if err := q.Allow(scope); err != nil {
-		return withHint(err, "prune needs permission to write all configurations of the namespace, or all that you select")
+		return withHint(err, "prune needs permission to write the whole namespace, or all that you select")
 	}
 	return q.Require(access.ReadConfig, scope) // the result names them
 }

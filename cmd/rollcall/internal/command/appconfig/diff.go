@@ -75,7 +75,7 @@ The comparison includes every acknowledged write, so it fails if the cluster has
 	versionFlag(t, c, &d.toNumber, "to-number", "compare it with this version; default: the live one")
 	f.StringVar(&d.toNamespace, "to-namespace", "", "compare with this namespace")
 	f.BoolVar(&d.prune, "prune", false, "also show the configurations that have no file in the directory or zip")
-	f.BoolVar(&d.keys, "keys", false, "compare YAML, properties and JSON by key, whatever their order, comments and formatting")
+	f.BoolVar(&d.keys, "keys", false, "compare YAML, properties and JSON by key, ignoring order and formatting")
 	showSecretsFlag(c, &d.showSecrets)
 	c.MarkFlagsMutuallyExclusive("from-number", "to-namespace", "prune")
 	cli.CompleteFlag(c, "to-namespace", t.NamespaceArg().Complete)

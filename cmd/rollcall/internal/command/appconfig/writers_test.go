@@ -156,7 +156,7 @@ func (w *writers) apply(r *repository, prune bool) {
 
 	result := w.shell.Run("appconfig", "apply", checkout(w.T, r.dir), "--yes", fmt.Sprint("--prune=", prune))
 	changed := w.observe()
-	require.Equal(w, len(unseen) > 0, result.Err != nil, "unseen: %v\n%s%s%v", unseen, result.Out, result.Notes, result.Err)
+	require.Equal(w, len(unseen) > 0, result.Err != nil, "unseen: %v\n%+v", unseen, result)
 	if len(unseen) > 0 {
 		require.Empty(w, changed)
 		for _, name := range unseen {
