@@ -84,6 +84,14 @@ func (s Shell) OK(args ...string) string {
 	return r.Out
 }
 
+// AddNamespaces creates namespaces.
+func (s Shell) AddNamespaces(ids ...string) {
+	s.t.Helper()
+	for _, id := range ids {
+		s.OK("namespace", "add", id)
+	}
+}
+
 // Expect runs the words of a line, and requires an exit code and a text. It searches and returns all that a terminal
 // would show: standard output, then standard error.
 func (s Shell) Expect(line string, code int, want string) string {

@@ -16,6 +16,7 @@ import (
 func TestCommandTree_ListsCoverAllNamespacesThatTheCallerMayRead(t *testing.T) {
 	t.Parallel()
 	sh, n := clitest.Start(t)
+	sh.AddNamespaces("blue", "green", "hidden")
 	for _, namespace := range []string{"blue", "green", "hidden"} {
 		in := sh.With("ROLLCALL_NAMESPACE", namespace)
 		in.OK("instance", "register", "orders", "127.0.0.1:1", "--ephemeral=false")
@@ -73,6 +74,7 @@ func TestCommandTree_ListsCoverAllNamespacesThatTheCallerMayRead(t *testing.T) {
 func TestNamespaceVariable_LimitsADrainAlsoToTheDefaultNamespace(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)
+	sh.AddNamespaces("shop")
 	sh.OK("instance", "register", "orders", "127.0.0.1:1", "--ephemeral=false")
 	sh.OK("instance", "register", "billing", "127.0.0.1:1", "--ephemeral=false", "-n", "shop")
 	out := sh.With("ROLLCALL_NAMESPACE", "public").OK("instance", "drain", "127.0.0.1:1", "--dry-run")

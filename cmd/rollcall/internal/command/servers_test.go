@@ -105,6 +105,7 @@ func TestServers_MistypedDataDirectory_DoesNotLeadToTheContext(t *testing.T) {
 func TestNamespace_OfTheVariable_AppliesToServicesAndInstances(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)
+	sh.AddNamespaces("shop")
 	sh.Expect("instance register db 127.0.0.1:1 --metadata in=public", 0, "")
 	sh = sh.With("ROLLCALL_NAMESPACE", "shop")
 	sh.Expect("instance register db 127.0.0.1:1 --metadata in=shop", 0, "")

@@ -12,6 +12,7 @@ import (
 
 func TestCompare_FindsEachState(t *testing.T) {
 	c := startConfigs(t)
+	c.addNamespaces(t, "shop")
 	for name, sides := range map[string][2]string{
 		"a": {"", `"1"`}, "b": {`"1"`, `"2"`}, "c": {`"1"`, `"1"`}, "d": {`"1"`, `"1","schema":"s"`}, "e": {`"1"`, ""}, "f&group=H": {"", `"1"`},
 	} {
@@ -58,6 +59,7 @@ func TestCompare_FindsEachState(t *testing.T) {
 
 func TestCompareKeys_ListsMissingKeysFirst(t *testing.T) {
 	c := startConfigs(t)
+	c.addNamespaces(t, "shop")
 	c.patch("a", `{"type":"yaml","content":"db: {password: x, pool: 5}\nport: 80\nnew: 1"}`)
 	c.patch("a&namespace=shop", `{"type":"properties","content":"old=\nport=80\ndb.pool=9\ndb.password=y"}`)
 	c.patch("b.json", `{"content":"{\"a\":1}"}`)
@@ -86,6 +88,7 @@ func TestCompareKeys_ListsMissingKeysFirst(t *testing.T) {
 
 func TestCompareKeys_SaysWhatItLeavesOut(t *testing.T) {
 	c := startConfigs(t)
+	c.addNamespaces(t, "shop")
 	compare := func(name, content string) api.KeyComparison {
 		c.patch(name+"&namespace=shop", fmt.Sprintf(`{"content":%q}`, content))
 		return askConfigs[api.KeyComparison](c, "GET configs/compare/keys?with=shop&dataId="+name, "")

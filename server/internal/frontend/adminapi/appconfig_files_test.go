@@ -133,6 +133,7 @@ func TestImport_EncryptedContent_NeedsItsKey(t *testing.T) {
 
 func TestImport_Prune(t *testing.T) {
 	n := withFiles(start(t))
+	n.addNamespaces(t, "other")
 	for _, namespace := range []string{"public", "other"} {
 		require.Equal(t, 200, n.importFiles(t, "namespace="+namespace, nil, "G/a", "1", "G/b", "1", "H/c", "1").status)
 	}
@@ -175,6 +176,7 @@ func TestExport_Selects(t *testing.T) {
 
 func TestClone_CopiesAllAttributes(t *testing.T) {
 	n := withFiles(start(t))
+	n.addNamespaces(t, "test")
 	k := naming.ServiceKey{Namespace: "public", Group: "G", Name: "a"}
 	original := appconfig.Config{Content: "1", Type: "json", Description: "d", App: "shop", Tags: "x,y", DataKey: "k", Use: "u", Effect: "e", Schema: "s"}
 	_, err := n.backend.Configs.Set(t.Context(), k, original, appconfig.Write{})
@@ -193,6 +195,7 @@ func TestClone_CopiesAllAttributes(t *testing.T) {
 
 func TestConfigFiles_RightsCountForEachConfiguration(t *testing.T) {
 	n := withFiles(guarded(t))
+	n.addNamespaces(t, "shop")
 	require.NoError(t,
 		n.backend.Accounts.AddRule(t.Context(), n.backend.Router.Direct(), "team", "public:G:config/*", "rw"))
 	require.NoError(t, n.backend.Accounts.AddUser(t.Context(), "team", "", "team"))

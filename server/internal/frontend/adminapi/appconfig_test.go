@@ -187,6 +187,7 @@ func TestConfig_History_HasNumbersAndPositions(t *testing.T) {
 
 func TestConfigs_FiltersAndPages(t *testing.T) {
 	c := startConfigs(t)
+	c.addNamespaces(t, "shop")
 	c.patch("a.yaml", `{"content":"a: 1","app":"shop","tags":"x, y"}`)
 	c.patch("b.json", `{"content":"1","tags":"yy"}`)
 	c.patch("c.yaml&group=G", `{"content":"a: 1"}`)
@@ -232,6 +233,7 @@ func TestConfig_WriteOnlyUser_LearnsNothingOfTheContent(t *testing.T) {
 
 func TestConfig_Write_NamesLiveReleasesOnlyToAReader(t *testing.T) {
 	c := startConfigs(t)
+	c.addNamespaces(t, "shop")
 	c.patch("b", `{"content":"1"}`)
 	c.patch("b&namespace=shop", `{"content":"2"}`)
 	c.release("b", "canary")
@@ -246,6 +248,7 @@ func TestConfig_Write_NamesLiveReleasesOnlyToAReader(t *testing.T) {
 
 func TestConfigs_Search(t *testing.T) {
 	c := startConfigs(t)
+	c.addNamespaces(t, "shop")
 	c.patch("a", `{"content":"x\r\nİİ Host=db1\r\nhost=DB1"}`)
 	c.patch("b", `{"content":"`+strings.Repeat("中", 1000)+"db1"+strings.Repeat("文", 1000)+`"}`)
 	c.patch("c&namespace=shop", `{"content":"`+strings.Repeat(`db1\n`, 25)+`"}`)

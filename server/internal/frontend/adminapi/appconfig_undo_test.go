@@ -73,8 +73,10 @@ func (n *node) randomPlan(t *testing.T, random *rand.Rand, namespace string) str
 func TestUndo_OfAnyPlansInReverse_GivesTheEarlierStates(t *testing.T) {
 	t.Parallel()
 	n := withFiles(start(t))
+	n.addNamespaces(t, "source")
 	for seed := range uint64(25) {
 		random, namespace := rand.New(rand.NewPCG(seed, 0)), fmt.Sprint("seed", seed)
+		n.addNamespaces(t, namespace)
 		var batches []string
 		states := []map[string]map[string]string{n.stateOfAll(t, namespace)}
 		for len(batches) < 4 {

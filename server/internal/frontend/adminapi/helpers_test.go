@@ -126,6 +126,14 @@ func guarded(t *testing.T, more ...route) *node {
 	return n
 }
 
+// addNamespaces creates namespaces.
+func (n *node) addNamespaces(t *testing.T, ids ...string) {
+	t.Helper()
+	for _, id := range ids {
+		require.NoError(t, n.backend.Registry.CreateNamespace(t.Context(), n.backend.Router.Direct(), naming.Namespace{ID: id, Name: id}))
+	}
+}
+
 // login returns the header of a user.
 func (n *node) login(t *testing.T, name string) http.Header {
 	t.Helper()

@@ -19,6 +19,7 @@ type team struct{ *node }
 func newTeam(t *testing.T) team {
 	t.Helper()
 	n := team{guarded(t)}
+	n.addNamespaces(t, "shop")
 	require.NoError(t, n.backend.Accounts.AddRule(t.Context(), n.backend.Router.Direct(), "ops", "shop:*:*", "r"))
 	require.NoError(t, n.backend.Accounts.AddUser(t.Context(), "lead", "", "shop", "ops"))
 	n.as(t, "shop", "PATCH config?namespace=shop&dataId=a.yaml", `{"content":"a: 1\n","description":"first"}`)

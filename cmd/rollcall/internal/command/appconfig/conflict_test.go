@@ -20,6 +20,7 @@ func saveFile(t *testing.T, dir, name, content string) {
 func TestApply_KeepsAChangeSinceTheExport(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)
+	sh.AddNamespaces("stage")
 	outputOf(sh, "pool: 10\n", "set shop.yaml")
 	outputOf(sh, "password: old\n", "set db.yaml")
 	dir := filepath.Join(t.TempDir(), "configs")
@@ -51,6 +52,7 @@ func TestApply_KeepsAChangeSinceTheExport(t *testing.T) {
 func TestApply_KeepsTheRecordsOfOtherNamespaces(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)
+	sh.AddNamespaces("stage", "prod")
 	dir := filepath.Join(t.TempDir(), "configs")
 	for _, namespace := range []string{"stage", "prod"} {
 		outputOf(sh, namespace, "set a -n "+namespace)

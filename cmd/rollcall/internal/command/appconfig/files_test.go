@@ -18,6 +18,7 @@ import (
 func TestAppConfigExport_ThenApply_ChangesNothingAndCopiesEverything(t *testing.T) {
 	t.Parallel()
 	sh, node := clitest.Start(t)
+	sh.AddNamespaces("folder", "zip")
 	all := map[[2]string]admintest.ConfigDetails{
 		{"G", "app.yaml"}: {
 			Content: "\ufeffa: 1\r\n", Type: "yaml", Description: "说明: 1", App: "shop", Tags: "a,b", Use: "u", Effect: "e",
@@ -158,6 +159,7 @@ func TestAppConfigApply_UnrecognizedEntry_PublishesTheRestAndFails(t *testing.T)
 func TestAppConfigDiff(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)
+	sh.AddNamespaces("test")
 	exits(t, sh, 0, "apply", configDir(t, "a", "1\n", "gone", "g\n", "same", "s\n"))
 	dir := configDir(t, "a", "2\x1b[0m\r\n", "new", "n\n", "same", "s\n", ".metadata.yml",
 		"metadata: [{group: DEFAULT_GROUP, dataId: same, desc: d, use: u}]")

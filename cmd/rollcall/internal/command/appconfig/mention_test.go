@@ -2,6 +2,7 @@ package appconfig_test
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -91,16 +92,17 @@ func TestConfigWait_ClaimsWhatWasChecked(t *testing.T) {
 	require.Contains(t, notes("canary", "gray set a --label zone=a --wait"), "1 of 1 listeners; 1 listener stays on the main content\n")
 }
 
-func TestConfigWait_FailsIfARestoreReusesItsNumber(t *testing.T) {
+func TestConfigWait_FailsIfARestoreReplacesItsVersion(t *testing.T) {
 	t.Parallel()
 	sh, node := clitest.Start(t)
 	outputOf(sh, "1", "set a")
 	backup := filepath.Join(t.TempDir(), "backup")
 	sh.OK("snapshot", "save", backup)
-	for _, line := range []string{"set a --wait", "apply --wait " + configDir(t, "a", "applied")} {
+	for n, line := range []string{"set a --wait", "apply --wait " + configDir(t, "a", "applied")} {
+		mine := 2 + 4*n // a round writes four versions: mine, a restore, theirs and a restore
 		var restore sync.Once
 		server := through(t, node, func(_ http.ResponseWriter, body []byte) bool {
-			if bytes.Contains(body, []byte(`"number":2`)) {
+			if bytes.Contains(body, fmt.Appendf(nil, `"number":%d`, mine)) {
 				restore.Do(func() {
 					sh.Run("snapshot", "restore", backup, "--yes")
 					_, _ = node.Admin.ChangeConfig(t.Context(), configNamed("a"), api.ConfigChange{Content: new("theirs")}) // checked below
@@ -108,8 +110,8 @@ func TestConfigWait_FailsIfARestoreReusesItsNumber(t *testing.T) {
 			}
 			return false
 		})
-		require.ErrorContains(t, runLine(sh, "mine", line+server).Err, "a later change has replaced version 2 of a", line)
-		require.Equal(t, "2\n", outputOf(sh, "", "listeners a --jq .number"))
+		require.ErrorContains(t, runLine(sh, "mine", line+server).Err, fmt.Sprintf("a later change has replaced version %d of a", mine), line)
+		require.Equal(t, fmt.Sprintln(mine+2), outputOf(sh, "", "listeners a --jq .number"))
 		sh.OK("snapshot", "restore", backup, "--yes")
 	}
 }

@@ -35,6 +35,7 @@ func beforeApplying(t *testing.T, node *clitest.Node, fn func()) string {
 func TestAppConfigApply_Plan(t *testing.T) {
 	t.Parallel()
 	sh, node := clitest.Start(t)
+	sh.AddNamespaces("ask", "race", "skip", "dev", "named", "part", "bad", "api", "link")
 	stored := func(namespace string) string { return exits(t, sh, 0, "list", "-n", namespace, "-o", "name").Out }
 
 	t.Run("the question shows it", func(t *testing.T) {

@@ -33,6 +33,7 @@ func TestAppConfigFiles_Properties(t *testing.T) {
 	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w := &configWorld{T: t, Rand: rand.New(rand.NewPCG(seed, 0)), shell: sh.For(t), node: node, namespace: fmt.Sprint("p", seed)}
+			w.shell.AddNamespaces(w.namespace + "-copy")
 			for range 6 {
 				require.NoError(t, admintest.Publish(t.Context(), node.Admin, w.key(w.namespace), w.details()))
 			}

@@ -30,11 +30,12 @@ func startTeam(t *testing.T) team {
 	member := func(name, role string) clitest.Shell {
 		return sh.With("ROLLCALL_TOKEN", strings.TrimSpace(sh.OK("token", "add", name, "--role", role)))
 	}
+	sh.AddNamespaces("prod")
 	for _, content := range []string{"a: 1\n", "a: 2\n", "a: 3\n"} {
 		requireSet(t, sh, content, "a.yaml")
 	}
 	tm := team{sh, member("dev", "writer"), member("lead", "ops"), node}
-	sh.Expect("namespace add prod --approvers ops --approval-except FREE", 0, "by a member of ops (except for FREE)")
+	sh.Expect("namespace set prod --approvers ops --approval-except FREE", 0, "by a member of ops (except for FREE)")
 	return tm
 }
 

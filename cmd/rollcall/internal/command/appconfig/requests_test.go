@@ -19,6 +19,7 @@ import (
 func TestAppConfig_ManyConfigurations_NeedFewRequests(t *testing.T) {
 	t.Parallel()
 	sh, node := clitest.Start(t)
+	sh.AddNamespaces("other")
 	var requests, imports atomic.Int64
 	var lacksContents atomic.Bool
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: node.HTTPAddr()})

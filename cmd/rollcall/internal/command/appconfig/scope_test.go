@@ -12,6 +12,7 @@ import (
 func TestAppConfig_NamesItsScope(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)
+	sh.AddNamespaces("shop")
 	const where, flags = "in group G of namespace shop", " -n shop --group G"
 	for _, x := range []struct {
 		line string
@@ -76,7 +77,7 @@ func TestAppConfig_NameOfANamespace_IsNoNewID(t *testing.T) {
 	}
 	stranger, blind := token("stranger", "rw prod:*:*"), token("blind", "w prod:*:*", "r 8f2a:*:*")
 	sh = sh.With("ROLLCALL_TOKEN", stranger)
-	require.NotContains(t, requireSet(t, sh, "1", "a", "-n", "prod"), "8f2a")
+	require.NotContains(t, requireSet(t, sh, "1", "a", "-n", "prod", "--create-namespace"), "8f2a")
 	for _, caller := range []string{blind, node.Token} { // the id is in use now
 		sh = sh.With("ROLLCALL_TOKEN", caller)
 		require.Contains(t, requireSet(t, sh, "1", "a", "-n", "prod"), "warning: prod is the display name")

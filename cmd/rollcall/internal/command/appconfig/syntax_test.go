@@ -58,6 +58,7 @@ func TestAppConfigSyntax_DecidesAboutBrokenFiles(t *testing.T) {
 	require.Equal(t, 2, sh.Run("appconfig", "syntax", "strict").Code)
 
 	require.Regexp(t, `prod +warn`, exits(t, sh, 0, "syntax", "-n", "prod").Out, "before the first publication")
+	sh.AddNamespaces("prod")
 	require.Regexp(t, `prod +refuse`, exits(t, sh, 0, "syntax", "refuse", "-n", "prod").Out)
 	inProd := configNamed("shop.yaml")
 	inProd.Namespace = "prod"

@@ -59,6 +59,7 @@ func TestAppConfig_AttributesAndSyntax(t *testing.T) {
 func TestAppConfig_Search(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)
+	sh.AddNamespaces("test")
 	requireSet(t, sh, "x\nhost=db1\x1b[2J", "a")
 	requireSet(t, sh, strings.Repeat("DB1\n", 12), "b", "-n", "test", "--group", "G")
 	out := expect(sh, "appconfig search -i db1", 0, "and 2 more")

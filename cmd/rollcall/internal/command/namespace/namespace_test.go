@@ -13,7 +13,8 @@ import (
 func TestNamespaceCommands(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)
-	sh.OK("instance", "register", "cart", "127.0.0.2:80", "-n", "shop", "--ephemeral=false")
+	writer := sh.With("ROLLCALL_TOKEN", strings.TrimSpace(sh.OK("token", "add", "cart", "--role", "writer")))
+	writer.OK("instance", "register", "cart", "127.0.0.2:80", "-n", "shop", "--ephemeral=false", "--create-namespace")
 	sh.Expect("namespace add test --description nightly", 0, "created namespace test")
 	sh.Expect("namespace create test", 1, "exists")
 	sh.Expect("namespace create a.b", 2, "letters, digits")

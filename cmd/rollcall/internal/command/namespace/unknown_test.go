@@ -58,7 +58,7 @@ func TestCreateNamespace_CreatesItWithTheWrite(t *testing.T) {
 func TestCreateNamespace_WithoutAnAdministrator_StartsToUseIt(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)
-	token := sh.OK("token", "add", "pipeline", "--role", "writer", "--jq", ".token")
+	token := sh.OK("token", "add", "pipeline", "--role", "writer")
 	pipeline, set := sh.With("ROLLCALL_TOKEN", strings.TrimSpace(token)), firstWrites(t)[0]+" -n stage"
 	pipeline.Expect(set, 1, "there is no namespace stage")
 	pipeline.Expect(set+" --create-namespace", 0, "published")
