@@ -157,7 +157,7 @@ func TestImport_EndsAtAChangeThatNeedsApproval(t *testing.T) {
 	t.Parallel()
 	tm := startTeam(t)
 	from, source := startSource(t)
-	requireSet(t, from, "b: 1", "b.yaml", "-n", "prod")
+	requireSet(t, from, "b: 1", "b.yaml", "-n", "prod", "--create-namespace")
 	const refusal = "b.yaml in group DEFAULT_GROUP: refused, because changes in its namespace need approval: turn approval off"
 	for _, flag := range []string{"", "--dry-run", "--follow"} {
 		require.Contains(t, tm.admin.Expect("appconfig import "+source+" "+flag, 1, refusal), " 0 of 1 configurations")

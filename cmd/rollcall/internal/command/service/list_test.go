@@ -21,6 +21,7 @@ const lasting = " --metadata preserved.heart.beat.timeout=3600000,preserved.ip.d
 func startWithServices(t *testing.T) (clitest.Shell, *clitest.Node) {
 	t.Helper()
 	sh, n := clitest.Start(t, keepEmptyServices)
+	sh.AddNamespaces("shop")
 	for _, line := range []string{
 		"orders 127.0.0.1:80", "orders 127.0.0.2:80", "billing 127.0.0.1:80", "jobs@@mail 127.0.0.2:80", "cart -n shop 127.0.0.2:80",
 	} {
