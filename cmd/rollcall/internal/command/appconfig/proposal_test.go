@@ -30,11 +30,12 @@ func startTeam(t *testing.T) team {
 	member := func(name, role string) clitest.Shell {
 		return sh.With("ROLLCALL_TOKEN", strings.TrimSpace(sh.OK("token", "add", name, "--role", role)))
 	}
+	sh.AddNamespaces("prod")
 	for _, content := range []string{"a: 1\n", "a: 2\n", "a: 3\n"} {
 		requireSet(t, sh, content, "a.yaml")
 	}
 	tm := team{sh, member("dev", "writer"), member("lead", "ops"), node}
-	sh.Expect("namespace add prod --approvers ops --approval-except FREE", 0, "by a member of ops (except for FREE)")
+	sh.Expect("namespace set prod --approvers ops --approval-except FREE", 0, "by a member of ops (except for FREE)")
 	return tm
 }
 
@@ -156,7 +157,7 @@ func TestImport_EndsAtAChangeThatNeedsApproval(t *testing.T) {
 	t.Parallel()
 	tm := startTeam(t)
 	from, source := startSource(t)
-	requireSet(t, from, "b: 1", "b.yaml", "-n", "prod")
+	requireSet(t, from, "b: 1", "b.yaml", "-n", "prod", "--create-namespace")
 	const refusal = "b.yaml in group DEFAULT_GROUP: refused, because changes in its namespace need approval: turn approval off"
 	for _, flag := range []string{"", "--dry-run", "--follow"} {
 		require.Contains(t, tm.admin.Expect("appconfig import "+source+" "+flag, 1, refusal), " 0 of 1 configurations")
