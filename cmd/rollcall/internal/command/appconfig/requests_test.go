@@ -54,7 +54,7 @@ func TestAppConfig_ManyConfigurations_NeedFewRequests(t *testing.T) {
 	run(0, "export", export)
 	run(0, "apply", files("new"), "-n", "other")
 	run(0, "apply", files("new"))
-	run(0, "apply", export, "-n", "other", "--from-namespace", "public")
+	run(0, "apply", export, "-n", "other", "--from-namespace", "public", "--force-conflicts") // of another source
 
 	for _, args := range [][]string{{"diff", export}, {"diff", "-n", "other", "--to-namespace", "public"}} {
 		lacksContents.Store(false)
