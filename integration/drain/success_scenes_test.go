@@ -236,7 +236,7 @@ func (s *claimScene) onlyRead(t *testing.T) {
 	})
 }
 
-// reuseNumber restores a snapshot during a wait, and gives the number of its version to other content.
+// reuseNumber restores a snapshot during a wait, and publishes other content, which must not pass for the awaited one.
 func (s *claimScene) reuseNumber(t *testing.T) {
 	t.Helper()
 	c, backup := Connect(t, s.node.GRPCAddr()), filepath.Join(s.dir, "backup")

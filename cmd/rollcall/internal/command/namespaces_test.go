@@ -23,7 +23,7 @@ func TestCommandTree_ListsCoverAllNamespacesThatTheCallerMayRead(t *testing.T) {
 		in.OK("instance", "set", "orders", "127.0.0.1:1", "--weight", "2") // for the audit
 		in.Input("text").OK("appconfig", "set", "a")
 		in.Input("gray text").OK("appconfig", "gray", "set", "a", "--tag", "t")
-		in.OK("namespace", "add", namespace, "--approvers", "admin")
+		in.OK("namespace", "set", namespace, "--approvers", "admin")
 		in.OK("appconfig", "remove", "a", "--propose", "--note", "why")
 	}
 	clitest.Eventually(t, func() bool {
