@@ -20,8 +20,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/internal/system/socket"
 	"rollcall/internal/testing/simulation"
+	"rollcall/raftstore"
 )
 
 // fixtureInstances is what the fixtures since release 0.6.0 record about ephemeral instances and health checks.
@@ -73,6 +75,14 @@ func (f *fixture) startAlone(t *testing.T, member string) *Node {
 	_, err := ExportBackup(dir, false, &backup)
 	require.NoError(t, err)
 	restored := f.restoredNode(t, backup.Bytes(), f.secretFile(t, "cluster-secret"))
+	file, err := raftstore.ReadBackup(&backup)
+	require.NoError(t, err)
+	for _, r := range file.Content() { // a recovery leaves out the drains of ephemeral instances
+		if r.Collection == consistency.CollectionOverrides {
+			u := consistency.Update{RecordKey: r.RecordKey, Value: r.Value}
+			require.NoError(t, restored.router.Direct().Update(t.Context(), u))
+		}
+	}
 	require.NoError(t, restored.Close())
 	require.NoError(t, os.Rename(filepath.Join(dir, "instances"), filepath.Join(restored.cfg.DataDir, "instances")))
 	return runNode(t, restored.cfg)

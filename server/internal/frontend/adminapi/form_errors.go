@@ -74,6 +74,9 @@ func formErrorOf(err error, path string) *formError {
 	case errors.Is(err, access.ErrStarting):
 		return &formError{cause, http.StatusServiceUnavailable, "", []byte("server is STARTINGnow, please try again later!")}
 	}
+	if e, ok := errors.AsType[*api.Error](err); ok {
+		return errorLine(e, e.Code.Status(), e.Error())
+	}
 	r := nacos.Refusal(err)
 	return errorLine(cause, r.Status, r.Text)
 }

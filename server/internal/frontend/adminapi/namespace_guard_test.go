@@ -42,6 +42,7 @@ func TestTable_EveryWrite_RefusesAnUnknownNamespace(t *testing.T) {
 		}
 		answer := n.send(t, r.Method+" "+r.Path+"?"+strings.Join(query, "&"), nil, web.JSON, body)
 		require.Contains(t, answer.body, "nothing was changed: there is no namespace pubilc", r.Method+" "+r.Path)
+		require.Equal(t, http.StatusNotFound, answer.status, r.Method+" "+r.Path)
 		checked++
 	}
 	require.Greater(t, checked, 20)
