@@ -31,6 +31,12 @@ func TestAdmin_ExportsImportsAndClones(t *testing.T) {
 	t.Cleanup(func() { require.NoError(t, c.Close()) })
 	require.NoError(t, c.PublishConfig(t.Context(), client.AppConfig{Key: client.ConfigKey{DataID: "a"}, Content: "1"}))
 	a := newAdmin(t, cfg.Servers[0])
+	for _, cfg.Namespace = range []string{"imported", "cloned"} { // a target must be in use
+		other, err := client.New(t.Context(), cfg)
+		require.NoError(t, err)
+		require.NoError(t, other.PublishConfig(t.Context(), client.AppConfig{Key: client.ConfigKey{DataID: "b"}, Content: "1"}))
+		require.NoError(t, other.Close())
+	}
 
 	var zip bytes.Buffer
 	all := api.ConfigSelection{Namespace: "public"}
