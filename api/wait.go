@@ -45,7 +45,7 @@ type ConfigVersion struct {
 	ConfigName
 	Number int64 `json:"number,omitempty"` // 0: the present one
 	// MD5 is the checksum that the version must have, or empty if it must have no content; nil: any. Send it, because
-	// numbers are used again after the restore of a snapshot.
+	// numbers can be used again after a recovery from a snapshot.
 	MD5 *string `json:"md5,omitempty"`
 }
 
