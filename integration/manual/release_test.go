@@ -25,8 +25,8 @@ func breaks() map[string]string {
 // skipped one, it still prepares the later steps of its page. Empty the list after a release.
 func upgraded(command string) string {
 	for _, firstWrite := range []string{
-		"appconfig set app.yaml -n shop", "appconfig apply wrong -n drill", "appconfig apply nacos_config_export.zip -n stage",
-		"instance register orders 10.57.0.29:8080 -n tset",
+		"appconfig set app.yaml -n shop", "appconfig apply wrong -n drill",
+		"appconfig apply nacos_config_export.zip -n stage", "instance register orders 10.57.0.29:8080 -n tset",
 	} {
 		command = strings.Replace(command, firstWrite, firstWrite+" --create-namespace", 1)
 	}

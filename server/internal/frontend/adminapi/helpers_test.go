@@ -130,7 +130,8 @@ func guarded(t *testing.T, more ...route) *node {
 func (n *node) addNamespaces(t *testing.T, ids ...string) {
 	t.Helper()
 	for _, id := range ids {
-		require.NoError(t, n.backend.Registry.CreateNamespace(t.Context(), n.backend.Router.Direct(), naming.Namespace{ID: id, Name: id}))
+		created := naming.Namespace{ID: id, Name: id}
+		require.NoError(t, n.backend.Registry.CreateNamespace(t.Context(), n.backend.Router.Direct(), created))
 	}
 }
 

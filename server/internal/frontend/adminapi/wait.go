@@ -38,8 +38,8 @@ func waitForHolders(q *request, query api.HoldersQuery, body api.Wait) (p api.Ho
 	return p, err
 }
 
-// requireFormerAddress refuses addresses without a stored registration or removal. Nobody has a mistyped address in a list, so its wait
-// would succeed at once.
+// requireFormerAddress refuses addresses without a stored registration or removal. Nobody has a mistyped address in a
+// list, so its wait would succeed at once.
 func (q *request) requireFormerAddress(query api.HoldersQuery) error {
 	asked := api.EventQuery{ServiceName: query.ServiceName}
 	asked.Kind = fmt.Sprintf("%s,%s,%s,%s,%s,%s", api.EventRegistered, api.EventReplaced, api.EventDeregistered,

@@ -110,7 +110,8 @@ func TestConfigWait_FailsIfARestoreReplacesItsVersion(t *testing.T) {
 			}
 			return false
 		})
-		require.ErrorContains(t, runLine(sh, "mine", line+server).Err, fmt.Sprintf("a later change has replaced version %d of a", mine), line)
+		replaced := fmt.Sprintf("a later change has replaced version %d of a", mine)
+		require.ErrorContains(t, runLine(sh, "mine", line+server).Err, replaced, line)
 		require.Equal(t, fmt.Sprintln(mine+2), outputOf(sh, "", "listeners a --jq .number"))
 		sh.OK("snapshot", "restore", backup, "--yes")
 	}
