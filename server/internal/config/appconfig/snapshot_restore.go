@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"rollcall/consistency"
+	"rollcall/internal/config/attribute"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/datakey"
 	"rollcall/server/internal/config/gray"
@@ -120,6 +121,20 @@ func (a *archive) live(k naming.ServiceKey, h *head) (map[string]*Version, error
 	return out, nil
 }
 
+// isSecret reports whether the newest main content of a head has the mark. The head may be nil.
+func (a *archive) isSecret(k naming.ServiceKey, h *head) bool {
+	if h == nil {
+		return false
+	}
+	for _, number := range h.numbers() {
+		v, err := a.decoder.decodeVersion(a.versions[versionKey(k, number).Name], false)
+		if err == nil && v.HasContent() && v.Rule == (gray.Rule{}) {
+			return v.Marked()
+		}
+	}
+	return false
+}
+
 // restoration collects the result of [ContinueHistory].
 type restoration struct {
 	present, saved *archive
@@ -154,6 +169,7 @@ func (r *restoration) restore(k naming.ServiceKey) error {
 	}
 	history := r.present
 	c := &continuation{restoration: r, key: k, head: presentHead, live: live}
+	c.secret = r.present.isSecret(k, presentHead)
 	if presentHead == nil { // the cluster has forgotten its removal
 		history = r.saved
 		c.head = savedHead
@@ -223,9 +239,10 @@ func (r *restoration) put(k consistency.RecordKey, parts ...[]byte) {
 // continuation is one configuration while a restore adds versions to it.
 type continuation struct {
 	*restoration
-	key  naming.ServiceKey
-	head *head
-	live map[string]*Version // by the names of their rules
+	key    naming.ServiceKey
+	head   *head
+	live   map[string]*Version // by the names of their rules
+	secret bool                // before the restore
 }
 
 // reach adds the versions after which the wanted ones are live.
@@ -256,6 +273,9 @@ func (c *continuation) again(saved, savedMain *Version) *Version {
 		v.Action = Changed
 	}
 	if saved.Rule == (gray.Rule{}) {
+		if c.secret { // the backup may be older than the mark
+			v.Tags = attribute.WithSecret(v.Tags, true)
+		}
 		return v
 	}
 	v.Alias = saved.Alias

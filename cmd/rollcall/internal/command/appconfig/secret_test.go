@@ -103,6 +103,8 @@ func TestSecret_StaysUntilItIsUnmarked(t *testing.T) {
 	isSecret := func() bool { return !strings.Contains(everything(sh, "appconfig search harmless"), "Kettle") }
 	sh.Input("harmless: Kettle1\n").OK("appconfig", "set", "db.yaml", "--tags", "a,b,c,d,e")
 	require.False(t, isSecret())
+	backup := filepath.Join(t.TempDir(), "backup")
+	sh.OK("snapshot", "save", backup)
 	sh.OK("appconfig", "set", "db.yaml", "--keep-content", "--secret")
 	sh.Input("harmless: Kettle2\n").OK("appconfig", "set", "db.yaml", "--tags", "other")
 	require.True(t, isSecret(), "after other tags")
@@ -111,6 +113,8 @@ func TestSecret_StaysUntilItIsUnmarked(t *testing.T) {
 	sh.OK("appconfig", "remove", "db.yaml")
 	sh.Input("harmless: Kettle3\n").OK("appconfig", "set", "db.yaml")
 	require.True(t, isSecret(), "after a removal")
+	sh.OK("snapshot", "restore", backup, "--yes")
+	require.True(t, isSecret(), "after a restore")
 	sh.OK("appconfig", "set", "db.yaml", "--keep-content", "--secret=false")
 	require.False(t, isSecret())
 }
