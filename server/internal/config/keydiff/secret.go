@@ -3,8 +3,6 @@ package keydiff
 import (
 	"regexp"
 	"strings"
-
-	"rollcall/naming"
 )
 
 var (
@@ -15,7 +13,6 @@ var (
 )
 
 // isSecret reports whether the part of a value that an answer shows looks like a credential, by its key or by its text.
-// It applies the rule for the headers of health checks, so that the product has one list of names.
 func isSecret(key, value string) bool {
 	if value == "" || value == "true" || value == "false" {
 		return false
@@ -25,8 +22,7 @@ func isSecret(key, value string) bool {
 	}
 	key = key[max(0, len(key)-maxTextBytes):]
 	name := strings.Map(headerRune, key)
-	header := naming.Checker{Headers: "x" + name + ": , " + asPairs.Replace(value)}
-	return otherSecret.MatchString(value) || header.Masked().Headers != header.Headers
+	return otherSecret.MatchString(value) || namesSecret("x"+name+": , "+asPairs.Replace(value))
 }
 
 // headerRune replaces what the name of a header cannot contain.
