@@ -7,88 +7,81 @@ import (
 	"strings"
 )
 
-// secretName matches a part of the name of a header or parameter that holds a credential.
-const secretName = `auth|cookie|token|key|secret|pass|pwd|credential|session|sig|jwt|bearer`
-
-// Each pattern has two groups: the name of a credential, and its value.
-var (
-	secretHeader = regexp.MustCompile(`(?i)(?:^|\|)([^|:=]*(?:` + secretName + `)[^|:=]*)[:=]\s*([^|]+)`)
-	secretScheme = regexp.MustCompile(`(?i)(?:^|\|)([^|:]*):\s*((?:basic|bearer|digest)\s[^|]+|\*{6})`)
-	secretQuery  = regexp.MustCompile(`(?i)[?&;]([^?&;=|]*(?:` + secretName + `)[^?&;=|]*)=([^&|]+)`)
-	secretUser   = regexp.MustCompile(`(//)([^/?#|]+)@`)
-
-	// These find credentials within the value of another header.
-	innerHeader = regexp.MustCompile(`(?i)(?:[,;]|[^:|\s]\s)\s*([\w-]*(?:` + secretName + `)[\w-]*)\s*:\s*([^|]+)`)
-	innerPair   = regexp.MustCompile(`(?i)[:,\s]([\w-]*(?:` + secretName + `)[\w-]*)=([^|]+)`)
-	innerScheme = regexp.MustCompile(`(?i)\b(basic|bearer|digest)\s+([^|]+)`)
+// The names of the credentials of a checker, besides those of its headers.
+const (
+	credentialUser    = "the user of the URL"
+	credentialQuery   = "the query"
+	credentialUnnamed = "a header without a name"
 )
 
 var (
-	headerEntry = regexp.MustCompile(`()([^|\s][^|]*)`)
-	headerName  = regexp.MustCompile("^[\\w!#$%&'*+.^`~-]+\\s*:")
+	headerName = regexp.MustCompile("^\\s*([\\w!#$%&'*+.^`~-]+)\\s*:\\s*")
+	urlUser    = regexp.MustCompile(`^[^?#;&]*?//([^/?#]+)@`)
 )
 
-// malformedHeaders finds the entries that are not name:value. Any part of them may be a credential.
-func malformedHeaders(text string) [][]int {
-	return slices.DeleteFunc(headerEntry.FindAllStringSubmatchIndex(text, -1), func(m []int) bool {
-		return headerName.MatchString(text[m[0]:m[1]])
-	})
-}
+// replacer returns the text that takes the place of a credential, which is never empty.
+type replacer func(name, value string) string
 
-// matching returns a function that finds the matches of patterns.
-func matching(patterns ...*regexp.Regexp) func(string) [][]int {
-	return func(text string) (all [][]int) {
-		for _, p := range patterns {
-			all = append(all, p.FindAllStringSubmatchIndex(text, -1)...)
-		}
-		return all
+// replaceCredentials replaces the credentials in the path and the headers, from left to right. Their position decides
+// what is one, because any name can stand for a secret.
+func (c Checker) replaceCredentials(with replacer) Checker {
+	c.Path = replaceInPath(c.Path, with)
+	entries := strings.Split(c.Headers, "|")
+	for n, entry := range entries {
+		entries[n] = replaceInHeader(entry, with)
 	}
+	c.Headers = strings.Join(entries, "|")
+	return c
 }
 
-func headerSecrets(text string) [][]int {
-	return append(malformedHeaders(text), matching(secretHeader, secretScheme, secretQuery, secretUser, innerHeader, innerPair, innerScheme)(text)...)
-}
-
-// secretField is a field of a checker that can hold credentials.
-type secretField struct {
-	name string
-	text *string
-	find func(string) [][]int // the positions of each match, its name and its value
-}
-
-func (c *Checker) secretFields() [2]secretField {
-	return [...]secretField{
-		{"headers", &c.Headers, headerSecrets},
-		{"path", &c.Path, matching(secretQuery, secretUser)},
+// replaceInPath treats parameters of the path, such as ;jsessionid=1, as the beginning of the query.
+func replaceInPath(path string, with replacer) string {
+	var start string
+	if m := urlUser.FindStringSubmatchIndex(path); m != nil {
+		start = path[:m[2]] + with(credentialUser, path[m[2]:m[3]])
+		path = path[m[3]:]
 	}
+	query := strings.IndexAny(path, "?;&") + 1
+	if query == 0 || query == len(path) {
+		return start + path
+	}
+	return start + path[:query] + with(credentialQuery, path[query:])
 }
 
-// Masked returns the checker with [HiddenPassword] in place of each credential: the password, headers
-// and query parameters with names such as Authorization, Cookie or token, the user of a URL, and headers
-// that are not name:value. It has no ciphertext.
+// replaceInHeader replaces all of an entry that is not name:value.
+func replaceInHeader(entry string, with replacer) string {
+	name, value := credentialUnnamed, strings.TrimSpace(entry)
+	start := strings.Index(entry, value)
+	if m := headerName.FindStringSubmatch(entry); m != nil {
+		name = "the header " + strings.ToLower(m[1])
+		start = len(m[0])
+	}
+	if value == "" || start == len(entry) {
+		return entry
+	}
+	return entry[:start] + with(name, entry[start:])
+}
+
+// Masked returns the checker with [HiddenPassword] in place of each credential: the password, the value of every
+// header, the whole query, and the user of a URL. It has no ciphertext.
 func (c Checker) Masked() Checker {
 	c.Encrypted = ""
 	if c.Password != "" {
 		c.Password = HiddenPassword
 	}
-	for _, f := range c.secretFields() {
-		*f.text = f.replace(func(string, string) string { return HiddenPassword })
-	}
-	return c
+	return c.replaceCredentials(func(string, string) string { return HiddenPassword })
 }
 
 // HasCredentials reports whether the checker sends anything that [Checker.Masked] hides.
 func (c Checker) HasCredentials() bool { return c.Masked() != c }
 
-// HasMasks reports whether [HiddenPassword] stands in place of any credential.
+// HasMasks reports whether [HiddenPassword] stands in place of any credential, or of a part of one.
 func (c Checker) HasMasks() bool {
 	found := c.Password == HiddenPassword
-	for _, f := range c.secretFields() {
-		f.replace(func(_, value string) string {
-			found = found || strings.TrimSpace(value) == HiddenPassword
-			return value
-		})
-	}
+	c.replaceCredentials(func(_, value string) string {
+		found = found || strings.Contains(value, HiddenPassword)
+		return value
+	})
 	return found
 }
 
@@ -127,48 +120,72 @@ func (c Checker) Unmasked(stored Checker) (Checker, error) {
 	if c.Password == HiddenPassword {
 		c.Password = stored.Password
 	}
-	for n, f := range c.secretFields() {
-		values, missing := make(map[string][]string), ""
-		stored.secretFields()[n].replace(func(name, value string) string {
-			values[name] = append(values[name], value)
-			return value
-		})
-		*f.text = f.replace(func(name, value string) string {
-			old := ""
-			if len(values[name]) > 0 {
-				old, values[name] = values[name][0], values[name][1:]
-			}
-			if strings.TrimSpace(value) != HiddenPassword {
-				return value
-			}
-			if old == "" {
-				missing = cmp.Or(name, "a header without a name")
-			}
-			return old
-		})
-		if missing != "" {
-			text := f.name + " has " + HiddenPassword + " for '" + Clip(missing) + "', but this cluster has no such value to keep; send the real value"
-			return Checker{}, &InvalidError{Fault: FaultValue, Field: "healthChecker", Rule: RuleRequired, Text: text}
+	values := make(map[string][]string)
+	stored.replaceCredentials(func(name, value string) string {
+		values[name] = append(values[name], value)
+		return value
+	})
+	var missing string
+	c = c.replaceCredentials(func(name, value string) string {
+		var old string
+		if len(values[name]) > 0 {
+			old = values[name][0]
+			values[name] = values[name][1:]
 		}
+		switch {
+		case !strings.Contains(value, HiddenPassword):
+			return value
+		case old == "":
+		case name == credentialQuery:
+			if query, ok := unmaskParameters(value, old); ok {
+				return query
+			}
+		case MatchesMasked(old, strings.TrimSpace(value)):
+			return old
+		}
+		missing = name
+		return value
+	})
+	if missing != "" {
+		text := "the check has " + HiddenPassword + " for " + Clip(missing) +
+			", but this cluster has no such value to keep; send the real value"
+		return Checker{}, &InvalidError{Fault: FaultValue, Field: "healthChecker", Rule: RuleRequired, Text: text}
 	}
 	return c, nil
 }
 
-// replace returns the text of the field with each credential replaced, from left to right. The names
-// are in lower case.
-func (f secretField) replace(with func(name, value string) string) string {
-	text := *f.text
-	all := f.find(text)
-	slices.SortStableFunc(all, func(a, b []int) int { return cmp.Compare(a[4], b[4]) })
-	var out strings.Builder
-	done := 0
-	for _, m := range all {
-		if from, to := m[4], m[5]; from >= done { // otherwise it is part of another one
-			out.WriteString(text[done:from] + with(strings.ToLower(strings.TrimSpace(text[m[2]:m[3]])), text[from:to]))
-			done = to
+// unmaskParameters takes each parameter of the form name=****** from the stored query. A mask without a name stands for
+// all of that query.
+func unmaskParameters(query, stored string) (_ string, ok bool) {
+	parameters, unused := strings.Split(query, "&"), strings.Split(stored, "&")
+	for n, p := range parameters {
+		switch {
+		case p == HiddenPassword:
+			parameters[n] = stored
+		case strings.Contains(p, HiddenPassword):
+			at := slices.IndexFunc(unused, func(old string) bool { return MatchesMasked(old, p) })
+			if at < 0 {
+				return "", false
+			}
+			parameters[n] = unused[at]
+			unused = slices.Delete(unused, at, at+1)
 		}
 	}
-	return out.String() + text[done:]
+	return strings.Join(parameters, "&"), true
+}
+
+// MatchesMasked reports whether a text equals another, in which each [HiddenPassword] stands for any text.
+func MatchesMasked(text, masked string) bool {
+	parts := strings.Split(masked, HiddenPassword)
+	last := len(parts) - 1
+	if last == 0 {
+		return text == masked
+	}
+	text, ok := strings.CutPrefix(text, parts[0])
+	for n := 1; ok && n < last; n++ {
+		_, text, ok = strings.Cut(text, parts[n])
+	}
+	return ok && strings.HasSuffix(text, parts[last])
 }
 
 var urlPassword = regexp.MustCompile(`://[^/]*:[^/]*@`)

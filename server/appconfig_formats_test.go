@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/consistency/peernet"
 	"rollcall/internal/endpoint"
 	"rollcall/naming"
@@ -68,23 +69,33 @@ func readAll(t *testing.T, path string) []byte {
 	return b
 }
 
-// requireConversion checks the history of the fixture before and after the first publication.
-func requireConversion(t *testing.T, n *Node) {
+func requireHistoryOfFixture(t *testing.T, n *Node) {
 	t.Helper()
-	requireHistory := func() {
-		require.Equal(t, []string{"2 changed greeting: welcome", "1 created greeting: hello"}, versionsOf(t, n, "app.yaml"))
-		require.Equal(t, []string{"2 removed ", "1 created old"}, versionsOf(t, n, "gone"))
-	}
-	requireHistory()
-	_, described := backupOf(t, n)
-	require.Less(t, described.Format, 6, "reading converts nothing")
-	require.Zero(t, described.ConfigVersions)
+	require.Equal(t, []string{"2 changed greeting: welcome", "1 created greeting: hello"}, versionsOf(t, n, "app.yaml"))
+	require.Equal(t, []string{"2 removed ", "1 created old"}, versionsOf(t, n, "gone"))
+}
 
+// requireConversion checks the history of the fixture before and after the first publication.
+func requireConversion(t *testing.T, n *Node, format int) {
+	t.Helper()
+	requireHistoryOfFixture(t, n)
 	publishVersions(t, n, "first", appconfig.Write{}, "x")
 	wait(t, func() bool { return len(n.persistent.Records(naming.ServiceKey{}, appconfig.CollectionVersions)) == 6 })
-	requireHistory()
-	_, described = backupOf(t, n)
-	require.Equal(t, []int{6, 4, 6}, []int{described.Format, described.Configurations, described.ConfigVersions})
+	requireHistoryOfFixture(t, n)
+	_, described := backupOf(t, n)
+	require.Equal(t, []int{format, 4, 6}, []int{described.Format, described.Configurations, described.ConfigVersions})
+}
+
+// withoutChecks returns a backup without the settings of clusters. Their headers need a data key, which starts the conversion.
+func withoutChecks(t *testing.T, backup []byte) *bytes.Buffer {
+	t.Helper()
+	file, err := raftstore.ReadBackup(bytes.NewReader(backup))
+	require.NoError(t, err)
+	isCheck := func(r consistency.Record) bool { return r.Collection == consistency.CollectionClusters }
+	file.SetContent(slices.DeleteFunc(file.Content(), isCheck))
+	out := new(bytes.Buffer)
+	require.NoError(t, file.Encode(out))
+	return out
 }
 
 func TestFormats_ConfigurationsOfTheLastRelease_KeepTheirHistory(t *testing.T) {
@@ -93,7 +104,7 @@ func TestFormats_ConfigurationsOfTheLastRelease_KeepTheirHistory(t *testing.T) {
 	for _, part := range []string{"log", "snapshot"} {
 		cfg := folderConfig(t, f.unpack(t, part))
 		n := runNode(t, cfg)
-		requireConversion(t, n)
+		requireConversion(t, n, 8) // a check has a header
 		require.NoError(t, n.Close())
 		n = runNode(t, cfg)
 		require.NoError(t, n.persistent.WaitConsistent(t.Context()))
@@ -108,10 +119,14 @@ func TestRestore_BackupOfTheLastRelease_ReplacesNewerConfigurations(t *testing.T
 	f, n := readFixture(t, lastRelease), runNode(t, nodeConfig(t))
 	publishVersions(t, n, "app.yaml", appconfig.Write{}, "a", "b", "c")
 	options := api.RestoreOptions{SecretFile: readAll(t, f.unpack(t, "snapshot/secret"))}
-	done, err := adminOf(t, n).RestoreSnapshotWith(t.Context(), bytes.NewReader(readAll(t, f.unpack(t, "backup"))), options)
+	done, err := adminOf(t, n).RestoreSnapshotWith(t.Context(), withoutChecks(t, readAll(t, f.unpack(t, "backup"))), options)
 	require.NoError(t, err)
 	require.Zero(t, done.LeftOut)
-	requireConversion(t, n)
+	requireHistoryOfFixture(t, n)
+	_, described := backupOf(t, n)
+	require.Less(t, described.Format, 6, "reading converts nothing")
+	require.Zero(t, described.ConfigVersions)
+	requireConversion(t, n, 6)
 }
 
 func TestRestore_VersionsAndReleases_NeedTheSecretOfTheBackup(t *testing.T) {

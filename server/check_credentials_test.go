@@ -170,6 +170,22 @@ func TestCheckCredentials_OverTLS_GoOnlyToAVerifiedServer_UnlessTheOperatorSaysO
 	require.False(t, setWebCheck(t, n, api.CheckChange{TLS: new(false)}).Verify)
 }
 
+func TestCheckCredentials_AnyHeaderOrQuery_IsMaskedKeptAndVerified(t *testing.T) {
+	simulation.Run(t, func(t *testing.T) {
+		n := runNode(t, nodeConfig(t))
+		registerWeb(t, n, simulation.Serve(t, func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.RawQuery != "code=a&b" || r.Header.Get("X-Site") != "c" {
+				w.WriteHeader(http.StatusUnauthorized)
+			}
+		}))
+		shown := setWebCheck(t, n, api.CheckChange{Type: new("HTTP"), Path: new("/up?code=a&b"), Headers: new("X-Site:c")})
+		require.Equal(t, []string{"/up?******", "X-Site:******"}, []string{shown.Path, shown.Headers})
+		setWebCheck(t, n, api.CheckChange{Path: new("/ready?******"), Headers: new("Accept:*/*|" + shown.Headers)})
+		require.Contains(t, probeWeb(t, n), `"passed"`)
+		require.True(t, setWebCheck(t, n, api.CheckChange{TLS: new(true)}).Verify)
+	})
+}
+
 func TestFormats_ChecksOfFormat8_SendTheirCredentials(t *testing.T) {
 	simulation.Run(t, func(t *testing.T) {
 		f := readFixture(t, "8")

@@ -142,7 +142,7 @@ func (f *fixture) check(t *testing.T, n *Node, name string) {
 			}
 		}
 		if want.Body != nil {
-			model := stillPromised(target, f.compared(want.Body))
+			model := withPresentMasks(t, stillPromised(target, f.compared(want.Body)))
 			require.Equal(t, model, withFieldsOf(model, f.compared(got)), target)
 		}
 	}
@@ -176,6 +176,17 @@ func (f *fixture) compared(answer any) any {
 		}
 	}
 	return object
+}
+
+// withPresentMasks returns an answer of an older program with masks for all header values and queries of its checks.
+func withPresentMasks(t *testing.T, answer any) (masked any) {
+	t.Helper()
+	text, err := json.Marshal(answer)
+	require.NoError(t, err)
+	masks := strings.NewReplacer(`"headers":"a:b"`, `"headers":"a:******"`, "checker.headers=a:b", "checker.headers=a:******",
+		"/up?key=******", "/up?******")
+	require.NoError(t, json.Unmarshal([]byte(masks.Replace(string(text))), &masked))
+	return masked
 }
 
 // stillPromised returns an answer of an older program without the checksums and passwords that its audit and its events

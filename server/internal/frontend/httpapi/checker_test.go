@@ -47,7 +47,7 @@ func TestCluster_HidesAndKeepsCredentials(t *testing.T) {
 	n.putChecker(t, http.StatusOK, `{"type":"HTTP","path":"/?token=hidden-word","headers":"Authorization:Bearer hidden-word|X-Env:dev"}`)
 	for _, path := range []string{"v1/ns/service", "v2/ns/service", "v3/admin/ns/service", "v1/ns/catalog/service"} {
 		body := n.do(t, "GET /nacos/"+path+"?serviceName=s&groupName=g", nil, nil).body
-		require.Contains(t, body, "Authorization:******|X-Env:dev", path)
+		require.Contains(t, body, "Authorization:******|X-Env:******", path)
 		require.NotContains(t, body, "hidden-word", path)
 	}
 	shown := gjson.Get(n.do(t, "GET /nacos/v1/ns/service?serviceName=s&groupName=g", nil, nil).body, "clusters.0.healthChecker").Raw

@@ -207,6 +207,7 @@ func (s *search) readRound(ctx context.Context, before position, size int) (end 
 	}
 	for _, e := range events {
 		HideClient(&e, s.identified)
+		maskLegacyCheck(&e)
 		if s.identified.ShowsAll() || s.filter.matches(&e) { // a filter must not confirm a hidden value
 			s.result.Items = append(s.result.Items, e)
 		}

@@ -25,6 +25,17 @@ type secrets struct {
 
 func secretsOf(c naming.Checker) secrets { return secrets{c.Path, c.Headers, c.Password} }
 
+// exposed reports whether a stored checker has a credential as plain text. Release 0.7.0 masks only those with
+// certain names, so it can have a ciphertext too.
+func exposed(c naming.Checker) bool { return secretsOf(c) != secretsOf(c.Masked()) }
+
+// withMasks returns the stored form of a checker whose credentials are in a ciphertext.
+func withMasks(c naming.Checker, ciphertext string) naming.Checker {
+	c = c.Masked()
+	c.Encrypted = ciphertext
+	return c
+}
+
 func label(k consistency.RecordKey) []byte {
 	return fmt.Appendf(nil, "check %q %q %q %q", k.Service.Namespace, k.Service.Group, k.Service.Name, k.Name)
 }
@@ -32,9 +43,7 @@ func label(k consistency.RecordKey) []byte {
 // encrypt returns the stored form of a checker with credentials.
 func encrypt(ring *datakey.Ring, k consistency.RecordKey, c naming.Checker) naming.Checker {
 	plain, _ := json.Marshal(secretsOf(c)) // it has only texts
-	c = c.Masked()
-	c.Encrypted = base64.StdEncoding.EncodeToString(ring.Encrypt(nil, plain, label(k)))
-	return c
+	return withMasks(c, base64.StdEncoding.EncodeToString(ring.Encrypt(nil, plain, label(k))))
 }
 
 // decrypt reverses encrypt. stale is true if a previous key was needed. After an error, the checker is unchanged.

@@ -3,8 +3,8 @@
 // The record of a cluster has the masked checker, which is all that readers need, and the masked fields once more as
 // ciphertext in [naming.Checker.Encrypted]. Only probes and changes of the check decrypt them.
 //
-// Releases before 0.7.0 stored credentials as plain text. [Vault.Run] encrypts those that it finds in their data
-// directories and backups.
+// Releases before 0.7.0 stored credentials as plain text, and 0.7.0 those with ordinary names. [Vault.Run] encrypts
+// those that it finds in their data directories and backups, and [Vault.Save] keeps them out of new backups.
 //
 // # Goroutines
 //

@@ -30,6 +30,9 @@ func checks(records Records) iter.Seq2[consistency.Record, naming.Checker] {
 
 // Changed is a watcher of the persistent store.
 func (v *Vault) Changed(c consistency.Change) {
+	if c.Collection == consistency.CollectionClusters && exposed(checkerOf(consistency.Record{Value: c.New})) {
+		v.exposures.Add(1)
+	}
 	if c.Collection == consistency.CollectionClusters || c.Collection == consistency.CollectionDataKey {
 		v.Wake()
 	}
@@ -73,7 +76,7 @@ func (v *Vault) report() (plain bool) {
 	lost, unverified := make(map[problem.Subject]bool), make(map[problem.Subject]bool)
 	for r, c := range checks(v.records) {
 		about := problem.Subject{Key: r.Service, Name: r.Name}
-		plain = plain || c.Encrypted == ""
+		plain = plain || exposed(c)
 		_, err := v.decrypt(r.RecordKey, c)
 		current := v.records.Record(r.RecordKey).Version == r.Version // otherwise a rotation may have dropped its key
 		if errors.Is(err, errLost) && current {                       // a missing secret is the problem undecryptable
@@ -94,19 +97,26 @@ func (v *Vault) Migrate(ctx context.Context) error {
 	ctx = consistency.WithActor(ctx, "") // no entry in the audit
 	return v.records.UntilUnchanged(ctx, consistency.Everything, func(tx *consistency.Tx) error {
 		for r, c := range checks(v.records) {
-			if c.Encrypted != "" {
+			if !exposed(c) {
 				continue
 			}
-			ring, err := v.ringForWrite(ctx, tx)
-			if err != nil {
-				return err
-			}
-			if err := store(ctx, tx, ring, r, c); err != nil {
+			if err := v.migrate(ctx, tx, r, c); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
+}
+
+func (v *Vault) migrate(ctx context.Context, tx *consistency.Tx, r consistency.Record, c naming.Checker) error {
+	if c.Encrypted != "" { // it has the whole path and all headers already
+		return tx.Update(ctx, setChecker(r, withMasks(c, c.Encrypted)))
+	}
+	ring, err := v.ringForWrite(ctx, tx)
+	if err != nil {
+		return err
+	}
+	return store(ctx, tx, ring, r, c)
 }
 
 // Rotate encrypts the credentials that need a previous key of the ring with the newest one. After

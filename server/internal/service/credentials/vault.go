@@ -3,6 +3,7 @@ package credentials
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 
 	"rollcall/consistency"
 	"rollcall/internal/problem"
@@ -24,11 +25,13 @@ type Vault struct {
 	keys    datakey.Keys
 	log     *problem.Reporter
 	wakeCh  chan struct{} // of capacity 1
+
+	exposures atomic.Uint64 // writes of credentials as plain text that this node has applied
 }
 
 // New returns a vault that is not started.
 func New(records Records, keys datakey.Keys, log *problem.Reporter) *Vault {
-	return &Vault{records, keys, log.With("component", "checks"), make(chan struct{}, 1)}
+	return &Vault{records: records, keys: keys, log: log.With("component", "checks"), wakeCh: make(chan struct{}, 1)}
 }
 
 func (v *Vault) ring() (*datakey.Ring, error) {
@@ -80,9 +83,7 @@ func (v *Vault) Encrypt(
 	previous, unreadable := v.decrypt(k, stored)
 	switch {
 	case stored.Encrypted != "" && secretsOf(next) == secretsOf(previous): // also if they are unreadable
-		next = next.Masked()
-		next.Encrypted = stored.Encrypted
-		return next, nil, nil
+		return withMasks(next, stored.Encrypted), nil, nil
 	case unreadable != nil && next.HasMasks():
 		return next, nil, maskError(unreadable)
 	case !next.HasCredentials():

@@ -1,8 +1,10 @@
 package credentials
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
+	"io"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -17,12 +19,15 @@ import (
 // fixture keeps the data key as plain text.
 type fixture struct {
 	*consistency.Router
+	store *storetest.Fake
 	vault *Vault
 }
 
 func newFixture() *fixture {
-	f := &fixture{Router: consistency.NewRouter(storetest.NewFake(), storetest.NewFake())}
+	f := &fixture{store: storetest.NewFake()}
+	f.Router = consistency.NewRouter(storetest.NewFake(), f.store)
 	f.vault = New(f, f, problem.NewReporter(nil))
+	f.Watch(f.vault.Changed)
 	return f
 }
 
@@ -64,11 +69,72 @@ func (f *fixture) read(service string) naming.Checker {
 	return f.vault.Decrypt(k.Service, k.Name, checkerOf(f.Record(k)))
 }
 
+// plant stores a checker as it is, as an older release or a restore does.
+func (f *fixture) plant(t *testing.T, service string, c naming.Checker) {
+	t.Helper()
+	value, err := json.Marshal(naming.Cluster{CheckPort: 81, Checker: c})
+	require.NoError(t, err)
+	require.NoError(t, f.Direct().Update(t.Context(), consistency.Update{RecordKey: key(service), Value: value}))
+}
+
+func TestVault_ValuesThatRelease070LeftReadable_AreEncrypted(t *testing.T) {
+	f := newFixture()
+	plain := naming.Checker{Type: naming.CheckHTTP, TLS: true, Path: "/up?code=h1dden", Headers: "X-Code:h1dden"}
+	f.plant(t, "plain", plain)
+	mixed := plain
+	mixed.Headers += "|Cookie:c"
+	require.NoError(t, f.Direct().Update(t.Context(), f.write(t, "mixed", mixed)))
+	stored := checkerOf(f.Record(key("mixed")))
+	stored.Path, stored.Headers = plain.Path, plain.Headers+"|Cookie:******"
+	f.plant(t, "mixed", stored)
+
+	require.True(t, f.vault.report())
+	require.NoError(t, f.vault.Migrate(t.Context()))
+	require.False(t, f.vault.report())
+	for service, want := range map[string]naming.Checker{"plain": plain, "mixed": mixed} {
+		require.NotContains(t, string(f.Record(key(service)).Value), "h1dden")
+		require.Equal(t, want, f.read(service))
+	}
+}
+
+func TestVault_Save_WritesNoPlainText(t *testing.T) {
+	f := newFixture()
+	var backup bytes.Buffer
+	save := func(w io.Writer) error {
+		_, err := w.Write(f.Record(key("db")).Value)
+		return err
+	}
+	f.plant(t, "db", mysql())
+	f.store.Fail(consistency.ErrNoLeader)
+	require.ErrorIs(t, f.vault.Save(t.Context(), &backup, save), consistency.ErrNoLeader)
+	require.Zero(t, backup.Len())
+
+	f.store.Fail(nil)
+	restores := 1
+	afterRestore := func(w io.Writer) error {
+		if restores > 0 {
+			restores--
+			f.plant(t, "db", mysql())
+		}
+		return save(w)
+	}
+	require.NoError(t, f.vault.Save(t.Context(), &backup, afterRestore))
+	require.Contains(t, backup.String(), "probe")
+	require.NotContains(t, backup.String(), "h1dden")
+
+	f.store.Fail(consistency.ErrNoLeader)
+	require.NoError(t, f.vault.Save(t.Context(), io.Discard, save), "a stale backup needs no leader after the migration")
+
+	f.store.Fail(nil)
+	backup.Reset()
+	restores = saveAttempts
+	require.ErrorIs(t, f.vault.Save(t.Context(), &backup, afterRestore), errExposed)
+	require.Zero(t, backup.Len())
+}
+
 func TestVault_StoredPlainText_IsEncrypted(t *testing.T) {
 	f := newFixture()
-	plain, err := json.Marshal(naming.Cluster{CheckPort: 81, Checker: mysql()})
-	require.NoError(t, err)
-	require.NoError(t, f.Direct().Update(t.Context(), consistency.Update{RecordKey: key("db"), Value: plain}))
+	f.plant(t, "db", mysql())
 	require.Equal(t, mysql(), f.read("db"))
 
 	require.NoError(t, f.vault.Migrate(t.Context()))
@@ -79,7 +145,7 @@ func TestVault_StoredPlainText_IsEncrypted(t *testing.T) {
 
 func TestVault_CheckWithoutCredentials_NeedsNoKeyAndNoNewFormat(t *testing.T) {
 	f := newFixture()
-	u := f.write(t, "web", naming.Checker{Type: naming.CheckHTTP, Path: "/up?full=1", Headers: "Accept:text/plain"})
+	u := f.write(t, "web", naming.Checker{Type: naming.CheckHTTP, Path: "/up"})
 	require.False(t, u.EncryptsCredentials())
 	require.Zero(t, f.Record(consistency.DataKeyRecord()).Version)
 }

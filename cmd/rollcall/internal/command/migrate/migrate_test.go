@@ -159,7 +159,7 @@ func TestMigrate_SecretsOfChecks(t *testing.T) {
 	_, text := here.migrate(0, "--to", other.url, "--dry-run")
 	require.Contains(t, text, "notice: DEFAULT_GROUP@@db cluster DEFAULT: Rollcall does not give out the secrets")
 
-	here.write("PUT", "cluster", `healthChecker={"type":"HTTP","path":"/a?token=s3","headers":"X-Key:s3|A:c"}`)
+	here.write("PUT", "cluster", `healthChecker={"type":"HTTP","path":"/a?token=s3","headers":"X-Key:s3|B:c"}`)
 	_, text = here.migrate(1, "--from", other.url, "--dry-run")
 	require.Contains(t, text, "the field headers of the check differs")
 	require.NotContains(t, text, "s3")

@@ -51,7 +51,8 @@ func newChecksSet(t *cli.Tool) *cobra.Command {
 		Args:  []cli.Arg{t.ServiceArg()},
 		Short: "Change the check settings of a cluster",
 		Long: `Change the check settings of a cluster. Other settings stay, except those of a previous type.
-An empty value or 0 selects the default.
+An empty value or 0 selects the default. Header values, the query and the password are encrypted,
+and shown as ******. Send that mask to keep a value.
 
 The nodes try the new settings first, and refuse them if every instance in traffic fails.
 
@@ -93,7 +94,7 @@ check makes an instance unhealthy, and never removes it. If all fail, callers ke
 	f.Bool("strict", false, "an instance that was never reached becomes unhealthy too")
 	f.Bool("tls", false, "connect with TLS")
 	f.String("server-name", "", "host name for the TLS handshake, and for HTTP and gRPC requests")
-	f.Bool("verify", false, "verify the certificate; on by default if the check sends credentials")
+	f.Bool("verify", false, "verify the certificate; on by default with a header, a query or a password")
 	f.String("path", "", "http: path and query")
 	f.StringArray("header", nil, "http: name:value; can be repeated, and replaces all previous headers")
 	f.Int("expected-code", 0, "http: the status that passes")

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -80,7 +79,7 @@ func (c cluster) hasMask() bool { return strings.Contains(jsonText(c.Checker), n
 func (c cluster) difference(have cluster) string {
 	for _, key := range slices.Concat([]string{"type"}, slices.Sorted(maps.Keys(c.Checker)), slices.Sorted(maps.Keys(have.Checker))) {
 		a, b := fmt.Sprint(cmp.Or[any](c.Checker[key], "")), fmt.Sprint(cmp.Or[any](have.Checker[key], ""))
-		if !matchesMasked(a, b) && !matchesMasked(b, a) {
+		if !naming.MatchesMasked(a, b) && !naming.MatchesMasked(b, a) {
 			return "the field " + key + " of the check differs"
 		}
 	}
@@ -88,11 +87,4 @@ func (c cluster) difference(have cluster) string {
 		return differs("the port of the check", c.CheckPort, have.CheckPort)
 	}
 	return cmp.Or(differs("useInstancePort4Check", c.UseInstancePort, have.UseInstancePort), differs("metadata", c.Metadata, have.Metadata))
-}
-
-// matchesMasked reports whether a text equals another, in which each mask stands for any text.
-func matchesMasked(text, masked string) bool {
-	pattern := strings.ReplaceAll(regexp.QuoteMeta(masked), regexp.QuoteMeta(naming.HiddenPassword), ".*")
-	matches, _ := regexp.MatchString("(?s)^"+pattern+"$", text) // an oversized pattern matches nothing
-	return text == masked || matches
 }
