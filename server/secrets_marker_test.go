@@ -97,6 +97,7 @@ func startMarkedNode(t *testing.T) *markedNode {
 	m := &markedNode{secrets: markers{
 		"password of a user": "UserKettle42x", "password of a failed login": "WrongKettle42x", "LDAP password": "LdapKettle42x",
 		"MySQL password": "MysqlKettle42x", "header": "HeaderKettle42x", "query": "QueryKettle42x", "replaced header": "FormerKettle42x",
+		"header with a harmless name": "PlainKettle42x", "parameter with a harmless name": "CodeKettle42x",
 		"URL of a webhook": "HookKettle42x", "secret of a webhook": base64.StdEncoding.EncodeToString([]byte("SignKettle42x-SignKettle42x-Sign")),
 	}}
 	for _, kind := range []string{"previous", "live", "gray", "proposed"} {
@@ -178,6 +179,9 @@ func (m *markedNode) plant(t *testing.T, port int) {
 		m.must(t, "PATCH /rollcall/v1/checks/settings"+service+"&force=true",
 			fmt.Sprintf(`{"type":"HTTP","timeoutMs":100,"path":"/up?key=%s","headers":"Authorization:Bearer %s"}`, s["query"], s[header]))
 	}
+	m.must(t, "PATCH /rollcall/v1/checks/settings"+service+"&cluster=plain&force=true", fmt.Sprintf(
+		`{"type":"HTTP","path":"/up?code=%s","headers":"X-Site:%s"}`,
+		s["parameter with a harmless name"], s["header with a harmless name"]))
 	mysql := fmt.Sprintf(`{"type":"MYSQL","user":"probe","pwd":%q}`, s["MySQL password"])
 	m.must(t, "PUT /nacos/v1/ns/cluster?namespaceId=shop&serviceName=OPEN@@orders&clusterName=db&checkPort=80&useInstancePort4Check=true&"+
 		"healthChecker="+url.QueryEscape(mysql), "")
@@ -270,7 +274,6 @@ func TestSecrets_OfRelease060_AreAbsentFromABackupAfterTheMigration(t *testing.T
 				web := part.Probes["http"]
 				_, key, _ := strings.Cut(web.Path, "=")
 				secrets := markers{"query": key, "header": web.Authorization, "MySQL password": part.Probes["mysql"].Password}
-				wait(t, func() bool { return encryptedChecks(n, "guarded", "ledger") })
 				pool, err := operatorOf(t, n).ReadConfig(t.Context(), naming.ServiceKey{Name: "pool.yaml"})
 				require.NoError(t, err)
 				secrets["MD5"] = pool.MD5
@@ -279,6 +282,7 @@ func TestSecrets_OfRelease060_AreAbsentFromABackupAfterTheMigration(t *testing.T
 				var backup bytes.Buffer
 				require.NoError(t, operatorOf(t, n).SaveSnapshot(t.Context(), &backup, false))
 				secrets.absentFrom(t, "the backup", backup.String())
+				require.True(t, encryptedChecks(n, "guarded", "ledger"))
 				require.NotContains(t, backup.String(), `"md5"`)
 				for _, line := range n.persistent.Audit() {
 					require.NotContains(t, line.String(), passwordInURLs)

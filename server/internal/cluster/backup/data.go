@@ -17,6 +17,7 @@ import (
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/cluster/peers"
 	"rollcall/server/internal/config/appconfig"
+	"rollcall/server/internal/service/credentials"
 )
 
 // Data saves and restores persistent data, and makes sure that the cluster can decrypt what it restores.
@@ -25,13 +26,16 @@ type Data struct {
 	persistent *raftstore.Store
 	network    *peernet.Network
 	guard      *access.Guard
+	vault      *credentials.Vault
 	node       string
 	undo       fanout.Question[undoRequest, string]
 }
 
 // NewData returns the Data of a node. Call [Data.Schedule] before the node starts.
-func NewData(node string, store *peers.Backups, persistent *raftstore.Store, network *peernet.Network, guard *access.Guard) *Data {
-	return &Data{store: store, persistent: persistent, network: network, guard: guard, node: node}
+func NewData(node string, store *peers.Backups, persistent *raftstore.Store, network *peernet.Network, guard *access.Guard,
+	vault *credentials.Vault,
+) *Data {
+	return &Data{store: store, persistent: persistent, network: network, guard: guard, vault: vault, node: node}
 }
 
 // Schedule returns the schedule that saves the data in a directory, also when any node asks for that before a restore.
@@ -46,7 +50,7 @@ func (b *Data) Save(ctx context.Context, w io.Writer, stale bool) error {
 	if !stale {
 		b.guard.Reseal(ctx)
 	}
-	return b.store.Save(ctx, w, stale)
+	return b.vault.Save(ctx, w, func(w io.Writer) error { return b.store.Save(ctx, w, stale) })
 }
 
 // Restore is [peers.Backups.Restore] of the backup with its keys sealed for this cluster, after the nodes have saved the
