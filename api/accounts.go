@@ -52,6 +52,13 @@ type Secret struct {
 	ID   string    `json:"id"`
 	User string    `json:"user"`
 	Made time.Time `json:"made"`
+
+	Description string    `json:"description,omitempty"`
+	Expires     time.Time `json:"expires,omitzero"` // zero: never
+	// LastUsed is the time of the last request, login or open gRPC connection with the secret, even if that was refused.
+	// A use at another node can take five minutes to appear. Zero: no use is recorded.
+	LastUsed time.Time `json:"lastUsed,omitzero"`
+	LastFrom string    `json:"lastFrom,omitempty"` // IP address of that use
 }
 
 // Refused is a caller with requests that a node has refused, or would have if it did not only observe.

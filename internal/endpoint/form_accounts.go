@@ -1,7 +1,11 @@
 //nolint:gochecknoglobals // the declarations are immutable
 package endpoint
 
-import "rollcall/api"
+import (
+	"time"
+
+	"rollcall/api"
+)
 
 // Users and their secrets.
 var (
@@ -59,14 +63,18 @@ type GrantPath struct {
 	Role string `path:"role"`
 }
 
-// SecretOwner names the application that gets a secret.
+// SecretOwner names the application that gets a secret, and describes that secret.
 type SecretOwner struct {
-	User string `query:"username,required"`
+	User        string  `query:"username,required"`
+	Description string  `query:"description"`
+	TTL         *string `query:"ttl"` // such as 720h; nil: it never expires
 }
 
 // NewSecret is the result of [AddSecret].
 type NewSecret struct {
-	Secret string `json:"secret"`
+	Secret  string    `json:"secret"`
+	ID      string    `json:"id"`
+	Expires time.Time `json:"expires,omitzero"`
 }
 
 // SecretPath names a secret by the beginning of its id.
