@@ -62,6 +62,22 @@ var (
 	})
 )
 
+// The tokens of applications that are in use, and near or past their expiry.
+var (
+	TokenExpiring = define(Kind{
+		Name: "token-expiring", Code: "token-expiry", Log: "a token in use expires within a week",
+		Text: "the token {subject} of {user} is in use, and expires at {expires}",
+		Fix:  replaceToken, FixCode: "fix.condition.token-expiry",
+	})
+	TokenExpired = define(Kind{
+		Name: "token-expired", Code: "token-expiry", Log: "an expired token is still in use",
+		Text: "the token {subject} of {user} is still in use, but has been refused since {expires}",
+		Fix:  replaceToken, FixCode: "fix.condition.token-expiry",
+	})
+)
+
+const replaceToken = "deploy a new one from `rollcall token add {user}`, and then run `rollcall token remove {subject}`"
+
 const revokedFix = "restore its permission, restart it with valid credentials, or stop it; " +
 	"see docs/operate/security.md"
 

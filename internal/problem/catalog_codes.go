@@ -239,6 +239,11 @@ var codes = []Code{
 		"restore its permission, restart it with valid credentials and the current CA, or stop it",
 	},
 	{
+		"token-expiry", warning,
+		"a token that was used in the last week expires within a week, or an expired one was used in the last 15 minutes",
+		"[replace the token](../operate/security.md#replace-a-token)",
+	},
+	{
 		"render-failed", warning,
 		"a [renderer](../use/without-sdk.md) has been unable to write its file or to reload its program for a minute",
 		"find the cause in the output of `rollcall render` on the host that the problem names",

@@ -50,6 +50,9 @@ export const clients: Record<string, string> = {
   'fix.condition.checks-late': '调高 `--check-rate`，或增加节点',
   'condition.list-too-large': '实例列表有 {size}，订阅者[（{agent}）]默认最多接收 {limit}；超出后其连接会中断',
   'fix.condition.list-too-large': '缩短元数据、拆分服务，或调高 SDK 的上限；参见 `docs/reference/limits.md`',
+  'condition.token-expiring': '{user} 的令牌 {subject} 正在使用，将于 {expires} 过期',
+  'condition.token-expired': '{user} 的令牌 {subject} 仍在使用，但自 {expires} 起已被拒绝',
+  'fix.condition.token-expiry': '用 `rollcall token add {user}` 创建并部署新令牌，然后运行 `rollcall token remove {subject}`',
   'condition.check-unverified': '集群 {cluster} 的健康检查在未验证服务器证书的情况下发送凭据',
   'fix.condition.check-unverified':
     '运行 `rollcall checks set SERVICE --cluster {cluster} --verify`；参见 `docs/use/health-checks.md`',

@@ -61,6 +61,7 @@ export const titles = messages({
   'link-failing': ['A link is failing', '同步失败'],
   'link-incomplete': ['A link leaves something out', '同步不完整'],
   'registration-refused': ['Registrations are refused', '注册被拒绝'],
+  'token-expiry': ['A token in use expires', '使用中的令牌即将或已经过期'],
   'access-lost': ['A client has lost access', '客户端已失去访问权限'],
   'render-failed': ['A file cannot be rendered', '文件无法渲染'],
   'list-too-large': ['A list is too large for its subscribers', '实例列表对订阅者过大'],
