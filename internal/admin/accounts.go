@@ -2,11 +2,14 @@ package admin
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"net"
 	"slices"
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/account"
 	"rollcall/internal/endpoint"
 )
 
@@ -44,8 +47,26 @@ func (c *Client) RemoveRule(ctx context.Context, role string, r api.Rule) error 
 
 // AddSecret makes a secret with which an application logs in.
 func (c *Client) AddSecret(ctx context.Context, name string) (string, error) {
-	answer, err := c.CallForm(ctx, endpoint.AddSecret, endpoint.SecretOwner{User: name})
+	answer, err := c.AddSecretWith(ctx, endpoint.SecretOwner{User: name})
 	return answer.Secret, err
+}
+
+// AddSecretWith is [Client.AddSecret] with a description or a lifetime.
+func (c *Client) AddSecretWith(ctx context.Context, owner endpoint.SecretOwner) (endpoint.NewSecret, error) {
+	answer, err := c.CallForm(ctx, endpoint.AddSecret, owner)
+	if err != nil || answer.ID != "" {
+		return answer, err
+	}
+	// A node of 0.7.0 returns no ID, and ignores both parameters.
+	answer.ID = account.TokenID(answer.Secret)
+	if owner.Description == "" && owner.TTL == nil {
+		return answer, nil
+	}
+	const cause = "this node runs a release whose tokens have no description or lifetime"
+	if err := c.DoForm(ctx, endpoint.RemoveSecret, endpoint.SecretPath{ID: answer.ID}); err != nil {
+		return endpoint.NewSecret{}, fmt.Errorf("%s; remove the token %.12s that it has made: %w", cause, answer.ID, err)
+	}
+	return endpoint.NewSecret{}, errors.New("no token was made, because " + cause + ": upgrade it first")
 }
 
 // ConsoleLink returns a URL that logs one browser in to the web console as the operator. It needs the

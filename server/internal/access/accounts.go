@@ -6,14 +6,13 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"time"
+	"sync"
 
 	"rollcall/internal/account"
 
@@ -61,31 +60,12 @@ func splitRule(text string) (resource, action string) {
 	return resource, action
 }
 
-// secretRecord is a secret with which an application logs in, as its password or token.
-type secretRecord struct {
-	User   string `json:"user"`
-	MadeMs int64  `json:"madeMs"`
-}
-
-// secretPrefix begins the secret of each application, and no password.
-const secretPrefix = "rc_"
-
 func userKey(name string) consistency.RecordKey {
 	return consistency.RecordKey{Collection: collectionUsers, Name: name}
 }
 
 func roleKey(name string) consistency.RecordKey {
 	return consistency.RecordKey{Collection: collectionRoles, Name: name}
-}
-
-func secretKey(id string) consistency.RecordKey {
-	return consistency.RecordKey{Collection: collectionSecrets, Name: id}
-}
-
-// secretID returns the id of a secret. Secrets are random, so that a simple hash protects them.
-func secretID(secret string) string {
-	sum := sha256.Sum256([]byte(secret))
-	return hex.EncodeToString(sum[:])
 }
 
 // random returns a text of 256 random bits.
@@ -101,6 +81,7 @@ func random() string {
 type Accounts struct {
 	router    *consistency.Router
 	providers *provider.Set
+	uses      sync.Map // of useRecord, by the ID of a secret
 }
 
 func invalid(field, text string) error {
@@ -313,7 +294,7 @@ func (a *Accounts) DeleteUser(ctx context.Context, tx *consistency.Tx, name stri
 			if s.User != name {
 				continue
 			}
-			if err := a.writeSecret(ctx, tx, s.ID, s.User, nil, kept...); err != nil {
+			if err := deleteSecret(ctx, tx, s, kept); err != nil {
 				return err
 			}
 		}
@@ -398,65 +379,6 @@ func (a *Accounts) DeleteRole(ctx context.Context, tx *consistency.Tx, role stri
 	return tx.Update(ctx, consistency.Update{RecordKey: roleKey(role), Delete: true})
 }
 
-// AddSecret makes a secret for an application. It works as password and as token, until it is
-// removed, and is not shown again.
-func (a *Accounts) AddSecret(ctx context.Context, name string) (string, error) {
-	secret := secretPrefix + random()
-	err := a.router.Decide(ctx, consistency.Everything, func(tx *consistency.Tx) error {
-		r := a.router.Record(userKey(name))
-		switch u := decode[userRecord](r); {
-		case r.Version == 0:
-			return userUnknown(name)
-		case u.Password != "":
-			return nameError(naming.RuleReserved, "username", name,
-				"that user logs in with a password, and a token would outlast its reset. Give the application a name of its own")
-		case u.Disabled:
-			return nameError(naming.RuleReserved, "username", name,
-				"that application is disabled, so a token would not work. Enable it first with `rollcall user enable`")
-		}
-		return a.writeSecret(ctx, tx, secretID(secret), name, []consistency.Field{
-			field(name, "user"), field(time.Now().UnixMilli(), "madeMs"),
-		})
-	})
-	if err != nil {
-		return "", err
-	}
-	return secret, nil
-}
-
-// writeSecret sets the fields of a secret; without fields it deletes the secret. The id is a hash, so the
-// audit gets only the beginning that `rollcall token list` shows.
-func (a *Accounts) writeSecret(
-	ctx context.Context, tx *consistency.Tx, id, user string, set []consistency.Field, with ...consistency.Update,
-) error {
-	note := &consistency.Note{Key: secretKey(fmt.Sprintf("%.12s", id)), After: map[string]string{"user": user}}
-	if set == nil {
-		note.Before, note.After = note.After, nil
-	}
-	return tx.Update(ctx, consistency.Update{
-		RecordKey: secretKey(id), Set: set, Delete: set == nil, Note: note, With: with,
-	})
-}
-
-// RemoveSecret removes the secret with an id that begins with a text.
-func (a *Accounts) RemoveSecret(ctx context.Context, tx *consistency.Tx, id string) error {
-	return tx.UntilUnchanged(ctx, consistency.Everything, func(tx *consistency.Tx) error {
-		found := slices.DeleteFunc(a.Secrets(), func(s api.Secret) bool { return !strings.HasPrefix(s.ID, id) })
-		text := "id is '" + naming.Clip(id) + "': it must be the beginning of the id of one token, see `rollcall token list`"
-		switch {
-		case id == "" || len(found) > 1:
-			return invalid("id", text)
-		case len(found) == 0:
-			return absent("id", text)
-		}
-		kept, err := a.keepAdmin(ctx, "id", id, func(l adminLogin) bool { return l.secret == found[0].ID })
-		if err != nil {
-			return err
-		}
-		return a.writeSecret(ctx, tx, found[0].ID, found[0].User, nil, kept...)
-	})
-}
-
 func (a *Accounts) records(collection string) []consistency.Record {
 	return a.router.Records(naming.ServiceKey{}, collection)
 }
@@ -506,16 +428,6 @@ func (a *Accounts) Roles() []api.Role {
 		list := append([]api.Rule{}, rules[name]...)
 		slices.SortFunc(list, func(a, b api.Rule) int { return strings.Compare(a.Resource+a.Action, b.Resource+b.Action) })
 		out = append(out, api.Role{Name: name, Rules: list, BuiltIn: account.BuiltIn(name), Bindings: bindings[name]})
-	}
-	return out
-}
-
-// Secrets returns the secrets of all applications without their texts.
-func (a *Accounts) Secrets() []api.Secret {
-	out := []api.Secret{}
-	for _, r := range a.records(collectionSecrets) {
-		s := decode[secretRecord](r)
-		out = append(out, api.Secret{ID: r.Name, User: s.User, Made: time.UnixMilli(s.MadeMs)})
 	}
 	return out
 }

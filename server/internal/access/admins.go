@@ -28,7 +28,7 @@ func (a *Accounts) adminLogins() (all []adminLogin) {
 			all = append(all, adminLogin{user: r.Name, records: []consistency.Record{r}})
 		}
 		for _, s := range secrets {
-			if decode[secretRecord](s).User == r.Name {
+			if secret := decode[secretRecord](s); secret.User == r.Name && !secret.expired() {
 				all = append(all, adminLogin{user: r.Name, secret: s.Name, records: []consistency.Record{r, s}})
 			}
 		}

@@ -22,6 +22,7 @@ type Caller struct {
 	session string    // id of a login that is never renewed; see [Guard.BeginSession]
 	tokenID string    // by which [Guard.EndSession] ends its token; empty: no node has signed that
 	link    *digest   // of the session that a link has begun; see [Guard.BeginLinkSession]
+	secret  string    // ID of the secret on which the login rests; empty: none
 	changes *atomic.Uint64
 	find    func() rights // reads the present rights
 	known   atomic.Pointer[rights]
@@ -41,7 +42,7 @@ func (c *Caller) Expired() bool { return !c.expires.IsZero() && time.Now().After
 
 func (c *Caller) rights() *rights {
 	change := c.changes.Load() // before reading: a change meanwhile makes them outdated again
-	if r := c.known.Load(); r != nil && r.change == change {
+	if r := c.known.Load(); r != nil && r.change == change && !reached(r.until) {
 		return r
 	}
 	r := c.find()
@@ -64,16 +65,25 @@ func (g *Guard) refused(why *RefusedError) *Caller {
 
 // user returns a caller that has logged in.
 func (g *Guard) user(name, login string) *Caller {
-	return &Caller{Name: name, login: login, changes: &g.changes, find: func() rights {
+	var secretID string
+	if len(login) == secretIDLength { // its record may not have reached this node yet
+		secretID = login
+	}
+	return &Caller{Name: name, login: login, secret: secretID, changes: &g.changes, find: func() rights {
 		record := g.router.Record(userKey(name))
 		if record.Version == 0 {
 			return rights{why: errLogin}
 		}
 		u := decode[userRecord](record)
-		if u.Disabled || login != u.login() && decode[secretRecord](g.router.Record(secretKey(login))).User != name {
+		secret := decode[secretRecord](g.router.Record(secretKey(login)))
+		valid := login == u.login() || secret.owner() == name
+		switch {
+		case u.Disabled || !valid:
 			return rights{why: errToken}
+		case secret.expired():
+			return rights{why: errSecretExpired}
 		}
-		r := rights{why: errRights}
+		r := rights{why: errRights, until: secret.expires()}
 		for role := range u.Roles {
 			r.add(role, g.rules(role))
 		}

@@ -28,8 +28,8 @@ func DescribeRestore(d *api.BackupDifference, before, after consistency.Record) 
 			d.Grants = append(d.Grants, endedSessions)
 		}
 	case collectionSecrets:
-		user := cmp.Or(decode[secretRecord](after).User, decode[secretRecord](before).User)
-		d.Name = fmt.Sprintf("%s %.12s", user, key.Name) // the id as in the list of tokens
+		user := cmp.Or(decode[secretRecord](after).owner(), decode[secretRecord](before).owner())
+		d.Name = user + " " + shortID(key.Name)
 	case collectionKeys, consistency.CollectionDataKey:
 		d.Fields = nil
 		switch key {
@@ -61,7 +61,7 @@ func DescribeRestore(d *api.BackupDifference, before, after consistency.Record) 
 		if decode[identityLogoutRecord](after).AtMs < decode[identityLogoutRecord](before).AtMs {
 			d.Grants = []string{endedSessions}
 		}
-	case collectionLoginGroups, collectionIdentityNames:
+	case collectionLoginGroups, collectionIdentityNames, collectionSecretUses:
 		return false
 	}
 	return true
@@ -94,7 +94,9 @@ func granted(r consistency.Record) map[string]bool {
 		add("rule ", role.Rules)
 		add("binding ", role.Bindings)
 	case collectionSecrets:
-		out["login"] = true
+		if !decode[secretRecord](r).expired() {
+			out["login"] = true
+		}
 	}
 	return out
 }

@@ -25,6 +25,6 @@
 // The package also has what the front ends use against strangers: a limit of connections for
 // each address, and a log of refusals that nobody can fill.
 //
-// Goroutines: a started [Guard] has one that maintains the keys and drops expired logins from the cache, and one that
-// stores the names of identities.
+// Goroutines: a started [Guard] has one that maintains the keys and drops expired logins from the cache, one that
+// stores the names of identities, and one that stores the last uses of secrets and reports their expiry.
 package access

@@ -52,7 +52,10 @@ func (g *Guard) asClient(c *Caller) *Caller {
 	if !g.cfg.ObserveClients {
 		return c
 	}
-	return &Caller{Name: c.Name, id: c.id, expires: c.expires, changes: c.changes, find: func() rights { return *c.rights() }, observed: true}
+	return &Caller{
+		Name: c.Name, id: c.id, expires: c.expires, secret: c.secret, changes: c.changes, observed: true,
+		find: func() rights { return *c.rights() },
+	}
 }
 
 // observes reports whether the lack of a permission is only reported.

@@ -121,7 +121,7 @@ func New(cfg Config, router *consistency.Router, sealer Sealer, log *problem.Rep
 ) *Guard {
 	log = log.With("component", "access")
 	g := &Guard{
-		Accounts: &Accounts{router, cmp.Or(cfg.Providers, new(provider.Set))},
+		Accounts: &Accounts{router: router, providers: cmp.Or(cfg.Providers, new(provider.Set))},
 		cfg:      cfg, sealer: sealer, log: log, refusals: NewRefusals(log), auditLimit: newAuditLimit(),
 		denied: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "rollcall_auth_refused_total",
@@ -182,11 +182,12 @@ func New(cfg Config, router *consistency.Router, sealer Sealer, log *problem.Rep
 // it before the stores start. fn runs on the goroutine of the state machine, and must not block.
 func (g *Guard) ListenKeys(fn func()) { g.keyListeners = append(g.keyListeners, fn) }
 
-// Run maintains the keys, the cached logins and the names of identities until ctx ends.
+// Run maintains the keys, the cached logins, the secrets and the names of identities until ctx ends.
 func (g *Guard) Run(ctx context.Context) {
 	defer g.cancel()
 	var wg sync.WaitGroup
 	wg.Go(func() { g.maintainNames(ctx) })
+	wg.Go(func() { g.maintainSecrets(ctx) })
 	g.maintain(ctx)
 	wg.Wait()
 }
@@ -194,6 +195,12 @@ func (g *Guard) Run(ctx context.Context) {
 // identify returns the caller of a request. It blocks only to check a new password, or to fetch the keys of a provider.
 // A caller with a wrong login has no rights, even where one without a login has some.
 func (g *Guard) identify(ctx context.Context, c Credentials) *Caller {
+	caller := g.callerOf(ctx, c)
+	g.NoteUse(caller, c.From)
+	return caller
+}
+
+func (g *Guard) callerOf(ctx context.Context, c Credentials) *Caller {
 	var caller *Caller
 	if c.Token != "" {
 		caller = g.byToken(ctx, c.Token, c.From)

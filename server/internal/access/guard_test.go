@@ -244,7 +244,7 @@ func TestGuard_Applications(t *testing.T) {
 	require.Equal(t, errLogin.Text, g.with(t, Credentials{Username: "orders", Password: ""}))
 
 	require.ErrorContains(t, g.RemoveSecret(ctx, g.router.Direct(), ""), "beginning of the id")
-	require.NoError(t, g.RemoveSecret(ctx, g.router.Direct(), secretID(one)[:12]))
+	require.NoError(t, g.RemoveSecret(ctx, g.router.Direct(), account.TokenID(one)[:12]))
 	for _, c := range []Credentials{{Token: token.Text}, {Token: one}, {Username: "orders", Password: one}} {
 		require.NotEmpty(t, g.with(t, c))
 	}

@@ -63,6 +63,8 @@ var (
 
 	errWithdrawn = &RefusedError{Reason: ReasonToken, Text: "the token's key or issuer is withdrawn: get a new token"}
 
+	errSecretExpired = &RefusedError{Reason: ReasonExpired, Text: "the token of this application has expired: " +
+		"ask an administrator for a new one, see `rollcall token add`"}
 	errWorkloadExpired = &RefusedError{Reason: ReasonExpired, Text: "the token has expired: get a new one from its issuer"}
 	errProviderDown    = &RefusedError{Reason: ReasonProvider, Busy: true, Text: "the identity provider is unavailable: try again. The log of the node has the cause"}
 )

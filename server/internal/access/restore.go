@@ -18,9 +18,10 @@ func (g *Guard) KeepAccess(backup *BackupKeys) (kept []string, err error) {
 	}
 	keys, complete := g.keysAfterRestore(backup)
 	backup.Records = slices.DeleteFunc(backup.Records, func(r consistency.Record) bool {
-		return r.Collection == collectionKeys || slices.Contains(kept, r.Collection)
+		return r.Collection == collectionKeys || r.Collection == collectionSecretUses || slices.Contains(kept, r.Collection)
 	})
 	backup.Records = append(backup.Records, keys...)
+	backup.Records = append(backup.Records, g.records(collectionSecretUses)...) // a later use need not stop the restore
 	for _, collection := range kept {
 		backup.Records = append(backup.Records, g.records(collection)...)
 	}

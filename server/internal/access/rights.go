@@ -1,6 +1,8 @@
 package access
 
 import (
+	"time"
+
 	"slices"
 
 	"rollcall/internal/account"
@@ -10,7 +12,8 @@ import (
 
 // rights are what a caller may do at one time.
 type rights struct {
-	change               uint64 // see Guard.changes
+	change               uint64    // see Guard.changes
+	until                time.Time // when they must be read again without a change; zero: never
 	why                  *RefusedError
 	admin, operate, seen bool // seen: may read what operators read
 	unguarded            bool // the own machine before the first user: may read the state of the node

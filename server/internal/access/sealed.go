@@ -215,6 +215,7 @@ func Count(b *api.Backup, r consistency.Record) bool {
 		b.Roles++
 	case collectionSecrets:
 		b.Tokens++
+	case collectionSecretUses: // they are part of their tokens
 	case collectionKeys, consistency.CollectionDataKey:
 		b.Keys++
 	default:

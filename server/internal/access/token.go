@@ -13,6 +13,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 
 	"rollcall/api"
+	"rollcall/internal/account"
 	"rollcall/server/internal/access/provider"
 )
 
@@ -55,6 +56,7 @@ func (g *Guard) admit(ctx context.Context, c *Caller, name, from, id string) (To
 	if why := g.Unsure(); why != nil {
 		return Token{}, why
 	}
+	g.NoteUse(c, from)
 	r, name := c.rights(), cmp.Or(c.Name, name)
 	var about any
 	if c.identity != nil {
@@ -177,9 +179,9 @@ func unnamedTokenID(t *jwt.Token) string {
 
 // bySecret returns the application that has a secret.
 func (g *Guard) bySecret(secret string) *Caller {
-	id := secretID(secret)
-	if s := decode[secretRecord](g.router.Record(secretKey(id))); s.User != "" {
-		return g.user(s.User, id)
+	id := account.TokenID(secret)
+	if s := decode[secretRecord](g.router.Record(secretKey(id))); s.owner() != "" {
+		return g.user(s.owner(), id)
 	}
 	return g.refused(errToken)
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"rollcall/consistency"
+	"rollcall/internal/account"
 	"rollcall/naming"
 )
 
@@ -43,7 +44,7 @@ func AwaitRemoval(ctx context.Context, nodes Replicas, extra time.Duration) (lac
 // AwaitWithdrawal waits briefly until all nodes have a removal of access, whose result is err. Otherwise it returns a
 // [*PendingError]. A later call with the same subject then waits again, although its removal has found nothing.
 func (a *Accounts) AwaitWithdrawal(ctx context.Context, nodes Replicas, subject string, err error) error {
-	key := consistency.RecordKey{Collection: collectionWithdrawals, Name: secretID(subject)}
+	key := consistency.RecordKey{Collection: collectionWithdrawals, Name: account.TokenID(subject)}
 	pending := a.router.Record(key).Version != 0
 	invalid, ok := errors.AsType[*naming.InvalidError](err)
 	repeated := pending && ok && invalid.Rule == naming.RuleUnknown

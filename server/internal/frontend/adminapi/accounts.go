@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"rollcall/internal/account"
 
@@ -27,7 +28,8 @@ func accountRoutes() []route {
 		formStyle(inForm, endpoint.RevokeRole, access.Admin, "Take a role from a user", revokeRole),
 		formStyle(inForm, endpoint.ListSecrets, access.Admin,
 			"Secrets of applications, without their texts", accountList((*access.Guard).Secrets)),
-		formStyle(inForm, endpoint.AddSecret, access.Admin, "Make a secret with which an application logs in", addSecret),
+		formStyle(inForm, endpoint.AddSecret, access.Admin,
+			"Make a secret with which an application logs in; with a ttl such as 720h it expires", addSecret),
 		formStyle(inForm, endpoint.RemoveSecret, access.Admin, "Remove the secret of an application", removeSecret),
 		formStyle(inForm, endpoint.ListRoles, access.Admin, "All roles with their rules", listRoles),
 		formStyle(inForm, endpoint.AddRule, access.Admin, "Add a rule to a role", addRule),
@@ -177,8 +179,16 @@ func revokeRole(q *request, at endpoint.GrantPath) (plainText, error) {
 }
 
 func addSecret(q *request, owner endpoint.SecretOwner) (endpoint.NewSecret, error) {
-	secret, err := q.Backend.Accounts.AddSecret(q.Context(), owner.User)
-	return endpoint.NewSecret{Secret: secret}, err
+	terms := access.SecretTerms{Description: owner.Description}
+	if owner.TTL != nil {
+		ttl, err := account.ParseTTL(*owner.TTL)
+		if err != nil {
+			return endpoint.NewSecret{}, err
+		}
+		terms.Expires = time.Now().Add(ttl).Truncate(time.Millisecond)
+	}
+	secret, err := q.Backend.Accounts.AddSecretWith(q.Context(), owner.User, terms)
+	return endpoint.NewSecret{Secret: secret, ID: account.TokenID(secret), Expires: terms.Expires}, err
 }
 
 func removeSecret(q *request, at endpoint.SecretPath) (plainText, error) {

@@ -37,6 +37,10 @@ func (s *Server) reviewAccess() {
 		case <-time.After(reviewInterval):
 		}
 		conns := s.all()
+		for _, c := range conns { // an idle SDK makes no request, but depends on its token
+			s.guard.NoteUse(c.reader.Load(), c.from)
+			s.guard.NoteUse(c.publisher.Load(), c.from)
+		}
 		if s.guard.ObservesClients() {
 			continue
 		}

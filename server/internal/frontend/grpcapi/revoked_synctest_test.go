@@ -4,7 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/internal/account"
 	"rollcall/internal/problem"
+	"rollcall/internal/testing/runtest"
 
 	"github.com/stretchr/testify/require"
 
@@ -32,6 +34,23 @@ func (c *client) accepted(t *testing.T, token, typ, body string) {
 	t.Helper()
 	code, text := c.with(t, map[string]string{"accessToken": token}, typ, body)
 	require.Zero(t, code, text)
+}
+
+func TestAccess_IdleConnection_UsesItsToken_UntilThatExpires(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		t.Helper()
+		unused := n.secure(t)
+		require.NoError(t, n.guard.RemoveSecret(t.Context(), n.router.Direct(), account.TokenID(unused)))
+		runtest.Start(t, n.guard.Run)
+		secret, err := n.guard.AddSecretWith(t.Context(), "shop", access.SecretTerms{Expires: time.Now().Add(10 * time.Minute)})
+		require.NoError(t, err)
+		n.join(t).accepted(t, secret, wire.TypeSubscribeService, named("s")+`,"subscribe":true}`)
+		time.Sleep(9*time.Minute + 50*time.Second)
+		require.WithinDuration(t, time.Now(), n.guard.Secrets()[0].LastUsed, reviewInterval)
+		require.Equal(t, "10.0.0.7", n.guard.Secrets()[0].LastFrom)
+		require.Empty(t, problemtest.Find(n.status(), "access-lost"))
+		require.Contains(t, problemtest.Await(t, n.status, "access-lost").Text, "has expired")
+	})
 }
 
 func TestAccess_OutlastsARoutineRotation_AndReturnsWithAnyCall(t *testing.T) {

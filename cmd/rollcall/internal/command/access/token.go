@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/account"
 	"rollcall/internal/admin"
 	"rollcall/internal/endpoint"
 )
@@ -21,8 +23,8 @@ func Token(env *cli.Env) *cobra.Command {
 		Name:  "token",
 		Short: "Manage the tokens of applications",
 		Long: `Manage the tokens with which applications log in. Unmodified clients use the name of the
-application as user name, and the token as password. A token has no end: add another one, configure
-it everywhere, and then remove the old one.`,
+application as user name, and the token as password. To replace a token, add another one, configure
+it everywhere, and remove the old one when "rollcall token list" shows no further use.`,
 		Options:  cli.Output,
 		Commands: []*cobra.Command{newTokenList(t), newTokenAdd(t), newTokenRemove(t)},
 	})
@@ -32,6 +34,8 @@ func newTokenList(t *cli.Tool) *cobra.Command {
 	c := t.Command(cli.Spec{
 		Name:  "list",
 		Short: "List all tokens, without their texts",
+		Long: `List all tokens, without their texts. A request, a login and an open gRPC connection count as a
+use, even if they are refused. A use at another node can take five minutes to appear.`,
 		Example: `  rollcall token list
   rollcall token list -o json`,
 		Call: func(c *cobra.Command, cl *admin.Client, _ []string) error {
@@ -42,7 +46,11 @@ func newTokenList(t *cli.Tool) *cobra.Command {
 			return cli.Table[api.Secret]{
 				{Header: "ID", Cell: func(s api.Secret) any { return fmt.Sprintf("%.12s", s.ID) }},
 				{Header: "APPLICATION", Cell: func(s api.Secret) any { return s.User }},
-				{Header: "MADE", Cell: func(s api.Secret) any { return s.Made.Format(time.DateTime) }},
+				{Header: "MADE", Cell: func(s api.Secret) any { return s.Made.Local().Format(time.DateTime) }},
+				{Header: "EXPIRES", Cell: expiryCell},
+				{Header: "LAST USED", Cell: lastUseCell},
+				{Header: "FROM", Cell: func(s api.Secret) any { return cmp.Or(s.LastFrom, "-") }},
+				{Header: "DESCRIPTION", Cell: func(s api.Secret) any { return s.Description }},
 			}.Print(t, c, tokens, tokens, func(s api.Secret) string { return s.ID })
 		},
 	})
@@ -50,26 +58,67 @@ func newTokenList(t *cli.Tool) *cobra.Command {
 	return c
 }
 
+func expiryCell(s api.Secret) any {
+	switch {
+	case s.Expires.IsZero():
+		return "never"
+	case time.Now().After(s.Expires):
+		return "expired"
+	}
+	return s.Expires.Local().Format(time.DateTime)
+}
+
+func lastUseCell(s api.Secret) any {
+	if s.LastUsed.IsZero() {
+		return "-"
+	}
+	return s.LastUsed.Local().Format(time.DateTime)
+}
+
 func newTokenAdd(t *cli.Tool) *cobra.Command {
 	var flags accountFlags
+	var owner endpoint.SecretOwner
+	var ttl string
 	c := t.Command(cli.Spec{
 		Name:  "add",
 		Args:  []cli.Arg{{Name: "APPLICATION"}},
 		Short: "Print a new token, and create the application if needed",
-		Example: `  rollcall token add orders --role writer
+		Long: `Print a new token, and create the application if needed. Roles belong to the application, and apply
+to all its tokens.
+
+With --ttl, the token expires, and so do the logins and connections that were made with it. If it is
+in use, "rollcall status" warns a week before.`,
+		Example: `  rollcall token add orders --role shop --description 'pipeline of the shop' --ttl 2160h
   rollcall token add prometheus --role monitor > token`,
+		Check: func(c *cobra.Command, args []string) error { // a mistake must not leave a new application behind
+			owner.User, owner.TTL = args[0], cli.ChangedFlag(c, "ttl", ttl)
+			err := account.CheckDescription(owner.Description)
+			if err == nil && owner.TTL != nil {
+				_, err = account.ParseTTL(ttl)
+			}
+			if err != nil {
+				return cli.Usagef("%v", err)
+			}
+			return nil
+		},
 		Call: func(c *cobra.Command, cl *admin.Client, args []string) error {
 			if err := ensureApplication(c.Context(), cl, args[0], flags); err != nil {
 				return err
 			}
-			token, err := cl.AddSecret(c.Context(), args[0])
+			token, err := cl.AddSecretWith(c.Context(), owner)
 			if err != nil {
 				return err
 			}
-			return t.Confirm(c, token, map[string]string{"application": args[0], "token": token})
+			result := map[string]string{"application": args[0], "token": token.Secret, "id": token.ID}
+			if !token.Expires.IsZero() {
+				result["expires"] = token.Expires.Format(time.RFC3339)
+			}
+			return t.Confirm(c, token.Secret, result)
 		},
 	})
 	flags.addTo(t, c)
+	c.Flags().StringVar(&owner.Description, "description", "", "what the token is for, or where it is deployed")
+	c.Flags().StringVar(&ttl, "ttl", "", "lifetime, such as 2160h for 90 days; by default, the token never expires")
 	return c
 }
 
