@@ -189,7 +189,8 @@ func statusState(n api.NodeState, problems []api.Problem) string {
 		return "down"
 	}
 	for _, p := range problems {
-		if p.Node == n.Name && p.Code != api.ProblemDeadVoter && p.Code != api.ProblemLocalSwitch {
+		describesNode := p.Code != api.ProblemDeadVoter && p.Code != api.ProblemLocalSwitch && p.Code != "token-expiry"
+		if p.Node == n.Name && describesNode {
 			return strings.TrimPrefix(string(p.Code), "node-")
 		}
 	}
