@@ -33,6 +33,7 @@ const labels = messages({
 const t = messages({
   none: ['No checks', '不检查'],
   anyway: ['Save although every instance fails this check', '即使所有实例都未通过检查，也要保存'],
+  masked: ['Leave ****** to keep a stored value.', '保留 ****** 即沿用已保存的值。'],
   tryPort: [(port: string) => `The instances have management.port ${port}.`, (port) => `这些实例的 management.port 为 ${port}。`],
   notPassed: [(who: string) => `Has not passed the new check: ${who}`, (who) => `${who} 未通过新的检查`],
 })
@@ -101,7 +102,7 @@ export function CheckDialog({ service, of }: { service: ServiceName; of: CheckSe
               {labels[key]}
             </Checkbox>
           ) : (
-            <Field key={key} label={labels[key]}>
+            <Field key={key} label={labels[key]} hint={String(before[key]).includes('******') && t.masked}>
               <Input
                 type={numbers.includes(key) ? 'number' : key === 'password' ? key : 'text'}
                 value={String(form[key] ?? '')}

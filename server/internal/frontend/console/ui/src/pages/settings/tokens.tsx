@@ -3,8 +3,8 @@ import { RowMenu } from '../../kit/actions'
 import { Button } from '../../kit/button'
 import { Code } from '../../kit/commands'
 import { Dialog, FormDialog } from '../../kit/dialog'
-import { Facts, Text, Time } from '../../kit/display'
-import { Field, Input } from '../../kit/form'
+import { Badge, Facts, Text, Time, useNow } from '../../kit/display'
+import { Field, Input, Select } from '../../kit/form'
 import { Card } from '../../kit/layout'
 import { Await, Empty, Notice } from '../../kit/notice'
 import { Table } from '../../kit/table'
@@ -22,6 +22,17 @@ const t = messages({
   add: ['New token', '新建令牌'],
   none: ['No tokens yet', '还没有令牌'],
   made: ['Created', '创建时间'],
+  description: ['Description', '描述'],
+  expires: ['Expires', '过期时间'],
+  never: ['Never', '永不过期'],
+  expired: ['Expired', '已过期'],
+  inDays: [(days: number) => `In ${days} days`, (days) => `${days} 天后`],
+  lastUsed: ['Last used', '最近使用'],
+  lastFrom: ['From', '来源地址'],
+  older: [
+    'A node of an older release has made this token, so it has no description and never expires',
+    '该令牌由旧版本的节点创建，因此没有描述，且永不过期',
+  ],
   known: ['It exists already, and keeps its roles and its other tokens.', '该应用已存在，其角色和其他令牌保持不变。'],
   once: ['Copy the token now: it is not shown again', '请立即复制令牌，之后不会再显示'],
   done: ['Done', '完成'],
@@ -36,6 +47,28 @@ const shortID = (s: Secret) => s.id.slice(0, 12)
 interface Made {
   name: string
   secret: string
+  /** A node of 0.7.0 has ignored the description or the lifetime. */
+  older: boolean
+}
+
+const dayMs = 24 * 3600 * 1000
+
+function Expiry({ at }: { at: string | undefined }) {
+  const now = useNow()
+  if (!at) return <span class="muted">{t.never}</span>
+  const left = Date.parse(at) - now
+  if (left <= 0) return <Badge tone="bad">{t.expired}</Badge>
+  if (left > 7 * dayMs)
+    return (
+      <time dateTime={at} title={at}>
+        {t.inDays(Math.round(left / dayMs))}
+      </time>
+    )
+  return (
+    <Badge tone="warn">
+      <Time at={at} as="clock" />
+    </Badge>
+  )
 }
 
 export function Tokens() {
@@ -80,7 +113,11 @@ export function Tokens() {
                 { title: words.application, cell: (s) => <Text>{s.user}</Text> },
                 { title: words.roles, cell: (s) => <RoleNames of={users?.find((u) => u.name === s.user)?.roles} /> },
                 { title: 'ID', kind: 'fit', cell: (s) => <code>{shortID(s)}</code> },
+                { title: t.description, cell: (s) => <Text>{s.description}</Text> },
                 { title: t.made, kind: 'fit', cell: (s) => <Time at={s.made} /> },
+                { title: t.expires, kind: 'fit', cell: (s) => <Expiry at={s.expires} /> },
+                { title: t.lastUsed, kind: 'fit', cell: (s) => <Time at={s.lastUsed} /> },
+                { title: t.lastFrom, kind: 'fit', cell: (s) => <Text mono>{s.lastFrom}</Text> },
                 { title: common.actions, kind: 'actions', cell: actions },
               ]}
             />
@@ -92,6 +129,7 @@ export function Tokens() {
           <Dialog title={<Text>{`${t.add}: ${made.name}`}</Text>} onClose={forget}>
             <div class="stack">
               <Notice tone="warn" title={t.once} />
+              {made.older && <Notice tone="warn" title={t.older} />}
               <Code>{made.secret}</Code>
               <p class="muted">{t.about}</p>
               <div class="row end">
@@ -117,11 +155,15 @@ function Add({ onMade, onClose }: Closable & { onMade: (made: Made) => void }) {
   const [name, setName] = useState('')
   const [roles, setRoles] = useState<string[]>([])
   const [force, setForce] = useState(false)
+  const [description, setDescription] = useState('')
+  const [ttl, setTTL] = useState('')
+  const lifetimes = [30, 90, 365].map((days): [string, string] => [`${days * 24}h`, t.inDays(days)])
   const known = users?.find((u) => u.name === name)
   const submit = async () => {
     if (!known) await addUser(name, '', roles, force).catch(ofApplication)
-    const { secret } = await (await change('POST secrets', { username: name })).json()
-    onMade({ name, secret })
+    const terms = { description: description || undefined, ttl: ttl || undefined }
+    const { secret, id } = await (await change('POST secrets', { username: name, ...terms })).json()
+    onMade({ name, secret, older: !id && !!(description || ttl) })
   }
   return (
     <FormDialog title={t.add} action={words.create} disabled={!users} onSubmit={submit} onClose={onClose}>
@@ -133,6 +175,12 @@ function Add({ onMade, onClose }: Closable & { onMade: (made: Made) => void }) {
       ) : (
         <RolesField value={roles} onChange={setRoles} />
       )}
+      <Field label={t.description}>
+        <Input maxLength={200} value={description} onChange={setDescription} />
+      </Field>
+      <Field label={t.expires}>
+        <Select value={ttl} onChange={setTTL} options={[['', t.never], ...lifetimes]} />
+      </Field>
       {users?.length === 0 && <FirstUser value={force} onChange={setForce} />}
     </FormDialog>
   )
