@@ -153,7 +153,7 @@ func (r *renderer) round(ctx context.Context) error {
 func adviceFor(err error) string {
 	const forbidden = 403
 	if refusal, ok := errors.AsType[*client.ServerError](err); ok && refusal.Code == forbidden {
-		return "\nSet ROLLCALL_TOKEN to a token that may read it, such as one of `rollcall token add NAME --role reader`"
+		return "\nSet ROLLCALL_TOKEN to a token that may read it; see `rollcall role allow` and `rollcall token add`"
 	}
 	return ""
 }
