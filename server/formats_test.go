@@ -15,6 +15,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -183,9 +184,9 @@ func withPresentMasks(t *testing.T, answer any) (masked any) {
 	t.Helper()
 	text, err := json.Marshal(answer)
 	require.NoError(t, err)
-	masks := strings.NewReplacer(`"headers":"a:b"`, `"headers":"a:******"`, "checker.headers=a:b", "checker.headers=a:******",
-		"/up?key=******", "/up?******")
-	require.NoError(t, json.Unmarshal([]byte(masks.Replace(string(text))), &masked))
+	text = regexp.MustCompile(`("headers":"|checker\.headers=)(a|X-Access-Code):[\w-]+`).ReplaceAll(text, []byte("$1$2:******"))
+	text = regexp.MustCompile(`(/up|/health)\?\w+=[\w*-]+`).ReplaceAll(text, []byte("$1?******"))
+	require.NoError(t, json.Unmarshal(text, &masked))
 	return masked
 }
 

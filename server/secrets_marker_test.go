@@ -292,3 +292,18 @@ func TestSecrets_OfRelease060_AreAbsentFromABackupAfterTheMigration(t *testing.T
 		})
 	}
 }
+
+func TestSecrets_WithHarmlessNamesInRelease070_AreAbsentFromABackupAndTheEvents(t *testing.T) {
+	simulation.Run(t, func(t *testing.T) {
+		f := readRelease(t, "ac904b98")
+		secrets := markers{"header": "Lr3-dwyq-52Mc", "query": "Bn6-ufka-48Xs"}
+		require.Len(t, secrets.in(string(readAll(t, f.unpack(t, "backup")))), len(secrets), "the old backup has them all")
+		n := runNode(t, f.config(folderConfig(t, f.unpack(t, "standalone-15"))))
+		backup, _ := backupOf(t, n)
+		secrets.absentFrom(t, "the backup", string(backup))
+		token := "Bearer " + OperatorToken(n.cfg.DataDir, n.HTTPAddr())
+		_, _, events := auditCall(t, n, "GET /rollcall/v1/events?kind=service-changed&size=500", "", "Authorization", token)
+		require.Contains(t, events, "X-Access-Code:******")
+		secrets.absentFrom(t, "the events", events)
+	})
+}
