@@ -86,7 +86,8 @@ func requireConversion(t *testing.T, n *Node, format int) {
 	require.Equal(t, []int{format, 4, 6}, []int{described.Format, described.Configurations, described.ConfigVersions})
 }
 
-// withoutChecks returns a backup without the settings of clusters. Their headers need a data key, which starts the conversion.
+// withoutChecks returns a backup without the settings of clusters. Their headers need a data key, which
+// starts the conversion.
 func withoutChecks(t *testing.T, backup []byte) *bytes.Buffer {
 	t.Helper()
 	file, err := raftstore.ReadBackup(bytes.NewReader(backup))
@@ -119,7 +120,8 @@ func TestRestore_BackupOfTheLastRelease_ReplacesNewerConfigurations(t *testing.T
 	f, n := readFixture(t, lastRelease), runNode(t, nodeConfig(t))
 	publishVersions(t, n, "app.yaml", appconfig.Write{}, "a", "b", "c")
 	options := api.RestoreOptions{SecretFile: readAll(t, f.unpack(t, "snapshot/secret"))}
-	done, err := adminOf(t, n).RestoreSnapshotWith(t.Context(), withoutChecks(t, readAll(t, f.unpack(t, "backup"))), options)
+	backup := withoutChecks(t, readAll(t, f.unpack(t, "backup")))
+	done, err := adminOf(t, n).RestoreSnapshotWith(t.Context(), backup, options)
 	require.NoError(t, err)
 	require.Zero(t, done.LeftOut)
 	requireHistoryOfFixture(t, n)

@@ -184,7 +184,8 @@ func withPresentMasks(t *testing.T, answer any) (masked any) {
 	t.Helper()
 	text, err := json.Marshal(answer)
 	require.NoError(t, err)
-	text = regexp.MustCompile(`("headers":"|checker\.headers=)(a|X-Access-Code):[\w-]+`).ReplaceAll(text, []byte("$1$2:******"))
+	header := regexp.MustCompile(`("headers":"|checker\.headers=)(a|X-Access-Code):[\w-]+`)
+	text = header.ReplaceAll(text, []byte("$1$2:******"))
 	text = regexp.MustCompile(`(/up|/health)\?\w+=[\w*-]+`).ReplaceAll(text, []byte("$1?******"))
 	require.NoError(t, json.Unmarshal(text, &masked))
 	return masked

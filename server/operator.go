@@ -63,6 +63,7 @@ func (n *Node) newOperator(u *useCases, clients *grpcapi.Server, levels *process
 		changed := n.drain.Draining() != on
 		return changed, n.lifecycle.Drain(on)
 	})
-	saved := backup.NewData(n.cfg.Node, peers.NewBackups(n.persistent, u.cluster), n.persistent, u.network, n.guard, u.vault)
+	backups := peers.NewBackups(n.persistent, u.cluster)
+	saved := backup.NewData(n.cfg.Node, backups, n.persistent, u.network, n.guard, u.vault)
 	return operator{nodes, saved, n.lifecycle, levels, clients, drains, forPeers}
 }

@@ -158,5 +158,7 @@ func (a *Accounts) Secrets() []api.Secret {
 }
 
 func describeSecret(id string, s secretRecord) api.Secret {
-	return api.Secret{ID: id, User: s.owner(), Made: time.UnixMilli(s.MadeMs), Description: s.Description, Expires: s.expires()}
+	return api.Secret{
+		ID: id, User: s.owner(), Made: time.UnixMilli(s.MadeMs), Description: s.Description, Expires: s.expires(),
+	}
 }

@@ -32,8 +32,8 @@ type Data struct {
 }
 
 // NewData returns the Data of a node. Call [Data.Schedule] before the node starts.
-func NewData(node string, store *peers.Backups, persistent *raftstore.Store, network *peernet.Network, guard *access.Guard,
-	vault *credentials.Vault,
+func NewData(node string, store *peers.Backups, persistent *raftstore.Store, network *peernet.Network,
+	guard *access.Guard, vault *credentials.Vault,
 ) *Data {
 	return &Data{store: store, persistent: persistent, network: network, guard: guard, vault: vault, node: node}
 }

@@ -42,7 +42,8 @@ func TestAccess_IdleConnection_UsesItsToken_UntilThatExpires(t *testing.T) {
 		unused := n.secure(t)
 		require.NoError(t, n.guard.RemoveSecret(t.Context(), n.router.Direct(), account.TokenID(unused)))
 		runtest.Start(t, n.guard.Run)
-		secret, err := n.guard.AddSecretWith(t.Context(), "shop", access.SecretTerms{Expires: time.Now().Add(10 * time.Minute)})
+		terms := access.SecretTerms{Expires: time.Now().Add(10 * time.Minute)}
+		secret, err := n.guard.AddSecretWith(t.Context(), "shop", terms)
 		require.NoError(t, err)
 		n.join(t).accepted(t, secret, wire.TypeSubscribeService, named("s")+`,"subscribe":true}`)
 		time.Sleep(9*time.Minute + 50*time.Second)

@@ -23,7 +23,7 @@ func legacyMessage(e *api.Event) *api.Message {
 // clusterField matches the name of a field in a [difference] of the settings of a cluster.
 var clusterField = regexp.MustCompile(`(?:^| )(checker\.\w+|checkPort|ephemeral|metadata\.\S+?|useInstancePort)=`)
 
-// maskLegacyCheck hides the header values and queries that release 0.7.0 has recorded, because their names looked harmless.
+// maskLegacyCheck hides the header values and queries that release 0.7.0 has recorded under ordinary names.
 func maskLegacyCheck(e *api.Event) {
 	if e.Kind == api.EventServiceChanged && e.Cluster != "" {
 		e.Old, e.New = maskCheck(e.Old), maskCheck(e.New)

@@ -10,8 +10,8 @@ import (
 // saveAttempts bounds the repeats of [Vault.Save]. Only restores and nodes of 0.7.0 cause one.
 const saveAttempts = 3
 
-var errExposed = errors.New("no backup was written, because health checks with credentials as plain text keep arriving: " +
-	"try again after the restore or the upgrade")
+var errExposed = errors.New("no backup was written, because health checks with credentials as plain text " +
+	"keep arriving: try again after the restore or the upgrade")
 
 // Save lets save write a backup that has no credentials as plain text. It first completes their migration, and writes
 // nothing if that fails. save must fix its content before its first write, and may be called again until then.
