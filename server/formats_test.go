@@ -15,6 +15,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -142,7 +143,7 @@ func (f *fixture) check(t *testing.T, n *Node, name string) {
 			}
 		}
 		if want.Body != nil {
-			model := stillPromised(target, f.compared(want.Body))
+			model := withPresentMasks(t, stillPromised(target, f.compared(want.Body)))
 			require.Equal(t, model, withFieldsOf(model, f.compared(got)), target)
 		}
 	}
@@ -176,6 +177,18 @@ func (f *fixture) compared(answer any) any {
 		}
 	}
 	return object
+}
+
+// withPresentMasks returns an answer of an older program with masks for all header values and queries of its checks.
+func withPresentMasks(t *testing.T, answer any) (masked any) {
+	t.Helper()
+	text, err := json.Marshal(answer)
+	require.NoError(t, err)
+	header := regexp.MustCompile(`("headers":"|checker\.headers=)(a|X-Access-Code):[\w-]+`)
+	text = header.ReplaceAll(text, []byte("$1$2:******"))
+	text = regexp.MustCompile(`(/up|/health)\?\w+=[\w*-]+`).ReplaceAll(text, []byte("$1?******"))
+	require.NoError(t, json.Unmarshal(text, &masked))
+	return masked
 }
 
 // stillPromised returns an answer of an older program without the checksums and passwords that its audit and its events

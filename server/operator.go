@@ -64,6 +64,6 @@ func (n *Node) newOperator(u *useCases, clients *grpcapi.Server, levels *process
 		changed := n.drain.Draining() != on
 		return changed, n.lifecycle.Drain(on)
 	})
-	saved := backup.NewData(n.cfg.Node, persistent, u.cluster)
+	saved := backup.NewData(n.cfg.Node, persistent, u.cluster, u.vault)
 	return operator{nodes, saved, n.lifecycle, levels, clients, drains, forPeers}
 }

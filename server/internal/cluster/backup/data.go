@@ -16,6 +16,7 @@ import (
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/cluster/peers"
 	"rollcall/server/internal/config/appconfig"
+	"rollcall/server/internal/service/credentials"
 )
 
 // Data saves and restores persistent data, and makes sure that the cluster can decrypt what it restores.
@@ -24,16 +25,17 @@ type Data struct {
 	persistent *Store
 	network    *peernet.Network
 	guard      *access.Guard
+	vault      *credentials.Vault
 	node       string
 	undo       fanout.Question[undoRequest, string]
 }
 
 // NewData returns the Data of a node. Call [Data.Schedule] before the node starts.
 // cluster is nil on a standalone node.
-func NewData(node string, persistent *Store, cluster *peers.Cluster) *Data {
+func NewData(node string, persistent *Store, cluster *peers.Cluster, vault *credentials.Vault) *Data {
 	return &Data{
 		store: peers.NewBackups(persistent, cluster), persistent: persistent,
-		network: persistent.network, guard: persistent.guard, node: node,
+		network: persistent.network, guard: persistent.guard, vault: vault, node: node,
 	}
 }
 
@@ -49,7 +51,7 @@ func (b *Data) Save(ctx context.Context, w io.Writer, stale bool) error {
 	if !stale {
 		b.guard.Reseal(ctx)
 	}
-	return b.store.Save(ctx, w, stale)
+	return b.vault.Save(ctx, w, func(w io.Writer) error { return b.store.Save(ctx, w, stale) })
 }
 
 // Restore is [peers.Backups.Restore] of the backup with its keys sealed for this cluster, after the nodes have saved the
