@@ -43,7 +43,7 @@ export interface Routes {
   'GET configs': { query: { namespace?: string; group?: string; dataId?: string; app?: string; tag?: string; type?: string; gray?: boolean; q?: string; removed?: boolean; sort?: string; listeners?: boolean; size?: number; after?: string }; body: undefined; result: ListOfConfigState }
   'GET configs/batches': { query: { namespace?: string }; body: undefined; result: ListOfRecentBatch }
   'GET configs/compare': { query: { namespace?: string; with: string; q?: string; state?: string; keys?: boolean; size?: number; after?: string }; body: undefined; result: ConfigComparison }
-  'GET configs/compare/keys': { query: { namespace?: string; group?: string; dataId: string; with: string }; body: undefined; result: KeyComparison }
+  'GET configs/compare/keys': { query: { namespace?: string; group?: string; dataId: string; with: string; showSecrets?: boolean }; body: undefined; result: KeyComparison }
   'GET configs/contents': { query: { namespace?: string; configs: string }; body: undefined; result: ListOfConfigState }
   'GET configs/export': { query: { namespace?: string; group?: string; dataId?: string; q?: string; app?: string; tag?: string; type?: string; gray?: boolean; configs?: string; partial?: boolean }; body: undefined; result: Blob }
   'GET configs/listeners': { query: { address: string; namespace?: string; size?: number; after?: string }; body: undefined; result: ListOfConfigListener }
@@ -62,7 +62,7 @@ export interface Routes {
   'GET overview': { query: {  }; body: undefined; result: Overview }
   'GET problems': { query: {  }; body: undefined; result: ListOfProblem }
   'GET proof': { query: { nonce: string }; body: undefined; result: Proof }
-  'GET proposal': { query: { id: string; contents?: boolean; size?: number; after?: string }; body: undefined; result: ProposalReview }
+  'GET proposal': { query: { id: string; contents?: boolean; showSecrets?: boolean; size?: number; after?: string }; body: undefined; result: ProposalReview }
   'GET proposals': { query: { namespace?: string; state?: string; waiting?: boolean; dataId?: string; group?: string; size?: number; after?: string }; body: undefined; result: ListOfProposal }
   'GET providers': { query: {  }; body: undefined; result: ListOfProvider }
   'GET refusals': { query: {  }; body: undefined; result: ListOfRefusal }
@@ -93,8 +93,8 @@ export interface Routes {
   'POST checks/probe': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string }; body: undefined; result: ListOfProbe }
   'POST config/release/promote': { query: { namespace?: string; group?: string; dataId: string; release?: string; note?: string; ifNumber?: number; dryRun?: boolean; discard?: number; propose?: boolean; force?: boolean }; body: undefined; result: ConfigReleaseChanged }
   'POST config/restore': { query: { namespace?: string; group?: string; dataId: string }; body: Partial<ConfigRestore>; result: ConfigChanged }
-  'POST configs/clone': { query: { namespace?: string; group?: string; dataId?: string; q?: string; app?: string; tag?: string; type?: string; gray?: boolean; configs?: string; partial?: boolean; to: string; as?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; plan?: string; diff?: boolean; propose?: boolean }; body: undefined; result: Imported }
-  'POST configs/import': { query: { namespace?: string; group?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; plan?: string; diff?: boolean; propose?: boolean; rollout?: boolean; minHealthy?: string; prune?: boolean; maxRemoved?: number; skipInvalid?: boolean; forceConflicts?: boolean }; body: Blob; result: Imported }
+  'POST configs/clone': { query: { namespace?: string; group?: string; dataId?: string; q?: string; app?: string; tag?: string; type?: string; gray?: boolean; configs?: string; partial?: boolean; to: string; as?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; plan?: string; diff?: boolean; showSecrets?: boolean; propose?: boolean }; body: undefined; result: Imported }
+  'POST configs/import': { query: { namespace?: string; group?: string; dataId?: string; fromNamespace?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; plan?: string; diff?: boolean; showSecrets?: boolean; propose?: boolean; rollout?: boolean; minHealthy?: string; prune?: boolean; maxRemoved?: number; skipInvalid?: boolean; forceConflicts?: boolean }; body: Blob; result: Imported }
   'POST configs/key': { query: {  }; body: undefined; result: undefined }
   'POST configs/search': { query: { namespace?: string; group?: string; dataId?: string; size?: number; after?: string }; body: Partial<ConfigSearch>; result: ConfigMatches }
   'POST configs/undo': { query: { batch: string; partial?: boolean; dryRun?: boolean; note?: string; plan?: string; diff?: boolean; propose?: boolean }; body: undefined; result: Imported }
@@ -111,7 +111,7 @@ export interface Routes {
   'POST proposal/approve': { query: { id: string }; body: Partial<ProposalApproval>; result: ProposalReview }
   'POST proposal/reject': { query: { id: string }; body: Partial<ProposalRejection>; result: ProposalReview }
   'POST providers/test': { query: {  }; body: Partial<Login>; result: LoginTest }
-  'POST secrets': { query: { username: string }; body: undefined; result: NewSecret }
+  'POST secrets': { query: { username: string; description?: string; ttl?: string }; body: undefined; result: NewSecret }
   'POST service/dismiss': { query: { namespace?: string; group?: string; service?: string }; body: undefined; result: undefined }
   'POST session': { query: {  }; body: Partial<Login>; result: Session }
   'POST session/start': { query: {  }; body: Partial<LoginStart>; result: PendingLogin }
@@ -407,6 +407,7 @@ export interface Config {
   createdMs?: number
   live?: boolean
   broken?: boolean
+  secret?: boolean
   grayName?: string
   batch?: Batch
   approval?: Approval
@@ -435,6 +436,7 @@ export interface ConfigChange {
   use?: string
   effect?: string
   schema?: string
+  secret?: boolean
   note?: string
   ifNumber?: number
   dryRun?: boolean
@@ -493,6 +495,7 @@ export interface ConfigDiff {
   content?: string
   attributes?: Array<AttributeChange>
   truncated?: boolean
+  secret?: boolean
 }
 
 export interface ConfigLine {
@@ -593,6 +596,7 @@ export interface ConfigRelease {
   createdMs?: number
   live?: boolean
   broken?: boolean
+  secret?: boolean
   grayName?: string
   batch?: Batch
   approval?: Approval
@@ -668,6 +672,7 @@ export interface ConfigRuleMatch {
 export interface ConfigSearch {
   text: string
   ignoreCase?: boolean
+  showSecrets?: boolean
 }
 
 export interface ConfigState {
@@ -697,6 +702,7 @@ export interface ConfigState {
   createdMs?: number
   live?: boolean
   broken?: boolean
+  secret?: boolean
   grayName?: string
   batch?: Batch
   approval?: Approval
@@ -1409,6 +1415,8 @@ export interface Neighbor {
 
 export interface NewSecret {
   secret: string
+  id: string
+  expires?: string
 }
 
 export interface NodeState {
@@ -1661,6 +1669,7 @@ export interface ProposedChange {
   previousRule?: ConfigRule
   broken?: boolean
   encrypted?: boolean
+  secret?: boolean
   gray?: GrayReleases
   discarded?: Conflict
   listeners?: number
@@ -1760,6 +1769,7 @@ export interface Restored {
   leftOut?: Sealed
   keepsAccess: boolean
   foreign?: boolean
+  drained?: Array<string>
   previous?: SavedBackup
   lacking?: Array<string>
   differences?: Array<BackupDifference>
@@ -1835,6 +1845,10 @@ export interface Secret {
   id: string
   user: string
   made: string
+  description?: string
+  expires?: string
+  lastUsed?: string
+  lastFrom?: string
 }
 
 export interface Service {
@@ -2096,6 +2110,7 @@ export interface UnseenChange {
   createdMs?: number
   live?: boolean
   broken?: boolean
+  secret?: boolean
   grayName?: string
   batch?: Batch
   approval?: Approval

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-7E6M7QGL.js";import"./chunk-J6FPXFLR.js";import"./chunk-5IHSXCK3.js";import"./chunk-6FE6ER44.js";import"./chunk-CMWHCYPA.js";import"./chunk-WGEYAGBR.js";import"./chunk-WVHGLCAX.js";import"./chunk-UVZNZAYM.js";import"./chunk-QRYS6Z5D.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

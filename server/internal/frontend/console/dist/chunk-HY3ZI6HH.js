@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-CJUTAW7L.js";import"./chunk-MYI3XB5E.js";import"./chunk-MKBZMSI4.js";import"./chunk-4R2DUWEB.js";import"./chunk-7XNP65HI.js";import"./chunk-WGEYAGBR.js";import"./chunk-WVHGLCAX.js";import"./chunk-UVZNZAYM.js";import"./chunk-MKUGNESD.js";import"./chunk-QRYS6Z5D.js";import"./app.js";export{o as Replace};
