@@ -34,7 +34,8 @@ func TestAdmin_ExportsImportsAndClones(t *testing.T) {
 	for _, cfg.Namespace = range []string{"imported", "cloned"} { // a target must be in use
 		other, err := client.New(t.Context(), cfg)
 		require.NoError(t, err)
-		require.NoError(t, other.PublishConfig(t.Context(), client.AppConfig{Key: client.ConfigKey{DataID: "b"}, Content: "1"}))
+		config := client.AppConfig{Key: client.ConfigKey{DataID: "b"}, Content: "1"}
+		require.NoError(t, other.PublishConfig(t.Context(), config))
 		require.NoError(t, other.Close())
 	}
 

@@ -50,7 +50,8 @@ func replaceInPath(path string, with replacer) string {
 
 // replaceInHeader replaces all of an entry that is not name:value.
 func replaceInHeader(entry string, with replacer) string {
-	name, value := credentialUnnamed, strings.TrimSpace(entry)
+	name := credentialUnnamed
+	value := strings.TrimSpace(entry)
 	start := strings.Index(entry, value)
 	if m := headerName.FindStringSubmatch(entry); m != nil {
 		name = "the header " + strings.ToLower(m[1])
@@ -157,7 +158,8 @@ func (c Checker) Unmasked(stored Checker) (Checker, error) {
 // unmaskParameters takes each parameter of the form name=****** from the stored query. A mask without a name stands for
 // all of that query.
 func unmaskParameters(query, stored string) (_ string, ok bool) {
-	parameters, unused := strings.Split(query, "&"), strings.Split(stored, "&")
+	parameters := strings.Split(query, "&")
+	unused := strings.Split(stored, "&")
 	for n, p := range parameters {
 		switch {
 		case p == HiddenPassword:

@@ -65,7 +65,8 @@ func TestChecker_UnmasksPartsOfValues(t *testing.T) {
 
 func TestChecker_NewOverTLS_VerifiesIfItSendsAHeaderOrAQuery(t *testing.T) {
 	for c, want := range map[Checker]bool{{Headers: "A:b"}: true, {Path: "/up?a"}: true, {Path: "/up"}: false} {
-		c.Type, c.TLS = CheckHTTP, true
+		c.Type = CheckHTTP
+		c.TLS = true
 		require.Equal(t, want, c.WithVerify(nil, Checker{}).Verify, c)
 		require.False(t, c.WithVerify(nil, c).Verify, "a stored check keeps passing with its certificate")
 	}

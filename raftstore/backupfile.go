@@ -74,8 +74,8 @@ func (f *BackupFile) Restorer() (user, address string) {
 	return line.GetUser(), line.GetAddress()
 }
 
-// NoteEffects adds lines by the author of [BackupFile.Note], if there is one. They have the present time, and so precede
-// the line of the restore. Every release adds them to its audit as it does the other lines of a backup.
+// NoteEffects adds lines by the author of [BackupFile.Note], if there is one. They have the present time, and so
+// precede the line of the restore. Every release adds them to its audit as it does the other lines of a backup.
 func (f *BackupFile) NoteEffects(notes []consistency.Note) {
 	restore := f.restoreLine()
 	if restore == nil {

@@ -39,8 +39,8 @@ func (s *Store) Restore(ctx context.Context, r io.Reader, keep ...string) (Backu
 	return s.RestoreRevised(ctx, r, keep, nil)
 }
 
-// RestoreRevised is [Store.Restore] of the backup as revise leaves it. The leader calls that function while other writes
-// wait, so it can combine the backup with the present data. It may be nil, and must not write.
+// RestoreRevised is [Store.Restore] of the backup as revise leaves it. The leader calls that function while other
+// writes wait, so it can combine the backup with the present data. It may be nil, and must not write.
 func (s *Store) RestoreRevised(
 	ctx context.Context, r io.Reader, keep []string, revise func(*BackupFile) error,
 ) (Backup, BackupChange, error) {

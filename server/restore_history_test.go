@@ -24,9 +24,9 @@ import (
 	"rollcall/server/internal/config/gray"
 )
 
-func publishAs(t *testing.T, n *Node, dataID, content string, w appconfig.Write) error {
+func publishAs(t *testing.T, n *Node, content string, w appconfig.Write) error {
 	t.Helper()
-	_, err := n.configs.Edit(t.Context(), publicConfig(dataID), w, func(c *appconfig.Config) error {
+	_, err := n.configs.Edit(t.Context(), publicConfig("shop"), w, func(c *appconfig.Config) error {
 		c.Content = content
 		return nil
 	})
@@ -107,12 +107,13 @@ func TestRestore_IsAConflictForTheNextApply(t *testing.T) {
 func TestRestore_OwnSnapshot_RestoresGrayReleases(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nodeConfig(t))
-	beta, tag := appconfig.Write{Rule: gray.Rule{Addresses: "127.0.0.9"}}, appconfig.Write{Rule: gray.Rule{Tag: "east"}}
-	require.NoError(t, publishAs(t, n, "shop", "a", appconfig.Write{}))
-	require.NoError(t, publishAs(t, n, "shop", "beta", beta))
+	beta := appconfig.Write{Rule: gray.Rule{Addresses: "127.0.0.9"}}
+	tag := appconfig.Write{Rule: gray.Rule{Tag: "east"}}
+	require.NoError(t, publishAs(t, n, "a", appconfig.Write{}))
+	require.NoError(t, publishAs(t, n, "beta", beta))
 	file := snapshotOf(t, n)
-	require.NoError(t, publishAs(t, n, "shop", "b", appconfig.Write{}))
-	require.NoError(t, publishAs(t, n, "shop", "east", tag))
+	require.NoError(t, publishAs(t, n, "b", appconfig.Write{}))
+	require.NoError(t, publishAs(t, n, "east", tag))
 
 	restoreInto(t, n, file, api.RestoreOptions{})
 	require.Equal(t, []string{"7 restored beta", "6 restored a", "5 stopped "}, versionsOf(t, n, "shop")[:3])
@@ -126,7 +127,7 @@ func TestRestore_OwnSnapshot_RestoresGrayReleases(t *testing.T) {
 func TestRestore_KeepsEachVersionThatIsWrittenMeanwhile(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nodeConfig(t))
-	require.NoError(t, publishAs(t, n, "shop", "saved", appconfig.Write{}))
+	require.NoError(t, publishAs(t, n, "saved", appconfig.Write{}))
 	file := snapshotOf(t, n)
 
 	const writes = 60 // with those of the restores, fewer than the history keeps
@@ -134,7 +135,7 @@ func TestRestore_KeepsEachVersionThatIsWrittenMeanwhile(t *testing.T) {
 	failures := make([]error, writes)
 	writer.Go(func() {
 		for k := range writes {
-			failures[k] = publishAs(t, n, "shop", fmt.Sprint("write-", k), appconfig.Write{})
+			failures[k] = publishAs(t, n, fmt.Sprint("write-", k), appconfig.Write{})
 		}
 	})
 	for range 5 {
@@ -151,7 +152,8 @@ func TestRestore_KeepsEachVersionThatIsWrittenMeanwhile(t *testing.T) {
 
 func TestRecovery_KeepsAndListsOnlyTheDrainsOfPersistentInstances(t *testing.T) {
 	t.Parallel()
-	lost, n := runNode(t, lostConfig(t, access.AnonymousWrite)), runNode(t, lostConfig(t, access.AnonymousWrite))
+	lost := runNode(t, lostConfig(t, access.AnonymousWrite))
+	n := runNode(t, lostConfig(t, access.AnonymousWrite))
 	for _, service := range []string{"db&ephemeral=false", "orders"} {
 		const instance = "POST /nacos/v1/ns/instance?ip=127.0.0.1&serviceName="
 		requireStatuses(t, lost, 200, instance+service+"&port=1", instance+service+"&port=2")

@@ -36,6 +36,10 @@ func TestAppConfig_Upgrade(t *testing.T) {
 		require.NoError(t, n.Start())
 		shows("app.yaml", fmt.Sprint("a: ", k))
 		PublishConfig(t, n, "app.yaml", fmt.Sprint("a: ", k+1))
+		if k == 0 {
+			_, stderr, _ := n.Tool(t, "appconfig", "set", "app.yaml", "--keep-content", "--secret")
+			require.Contains(t, stderr, "would export the content")
+		}
 	}
 	shows("app.yaml", "a: 3")
 	for k, n := range c.Nodes {

@@ -25,7 +25,8 @@ func CheckDescription(text string) error {
 	err := &naming.InvalidError{Fault: naming.FaultAccount, Field: "description"}
 	switch length := utf8.RuneCountInString(text); {
 	case length > maxDescription:
-		err.Rule, err.Detail = naming.RuleLength, strconv.Itoa(maxDescription)
+		err.Rule = naming.RuleLength
+		err.Detail = strconv.Itoa(maxDescription)
 		err.Text = fmt.Sprintf("description has %d characters, the limit is %d: shorten it", length, maxDescription)
 	case !utf8.ValidString(text) || printable.Text(text) != text:
 		err.Rule = naming.RuleCharacters

@@ -65,7 +65,8 @@ func (m *metadata) origin() (most Export) {
 		if e.Namespace == "" {
 			continue
 		}
-		e.Number, e.ModifiedMs = 0, 0
+		e.Number = 0
+		e.ModifiedMs = 0
 		counts[e]++
 		if counts[e] > counts[most] {
 			most = e

@@ -3,6 +3,8 @@ package bundle
 import (
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -67,6 +69,20 @@ func (b *Bundle) KeepNames(pattern string) error {
 		return faultf(ErrEmpty, text, all, pattern)
 	}
 	return nil
+}
+
+// ExportAround returns the export of which a directory is one group; empty if there is none. Alone, the files of a group
+// do not show their namespace, their attributes or what they have seen.
+func ExportAround(dir string) string {
+	hasMetadata := func(dir string) bool {
+		_, err := os.Stat(filepath.Join(dir, newMetadata))
+		return err == nil
+	}
+	parent := filepath.Join(dir, "..")
+	if info, err := os.Stat(dir); err != nil || !info.IsDir() || hasMetadata(dir) || !hasMetadata(parent) {
+		return ""
+	}
+	return parent
 }
 
 // CheckPrune returns an error if it is only a guess that some configurations have no file in the source.

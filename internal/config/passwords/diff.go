@@ -17,7 +17,8 @@ func Diff(from, to, before, after string, unmasked bool) string {
 	if unmasked || len(diff.Hunks) == 0 {
 		return diff.String()
 	}
-	old, current := Lines(before), Lines(after)
+	old := Lines(before)
+	current := Lines(after)
 	shift := 0 // from the number of a line before the change to that after it
 	for _, hunk := range diff.Hunks {
 		removed := make(map[string]bool)

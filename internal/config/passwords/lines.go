@@ -8,7 +8,7 @@ import (
 
 // Lines returns the lines of a content with their line ends, and with [Mask] in place of each credential.
 func Lines(content string) (lines []string) {
-	var s scanner
+	s := scanner{anchors: secretAnchors(content)}
 	for line := range strings.Lines(content) {
 		text := strings.TrimRight(line, "\r\n")
 		lines = append(lines, s.mask(text)+line[len(text):])
@@ -19,9 +19,50 @@ func Lines(content string) (lines []string) {
 // In reports whether a content seems to have a credential.
 func In(content string) bool { return strings.Join(Lines(content), "") != content }
 
+// WithoutCredentialsOf returns a message about a line of a content, counted from 1, without the words that [Lines] hides
+// there.
+func WithoutCredentialsOf(content string, line int, message string) string {
+	plain := slices.Collect(strings.Lines(content))
+	if line < 1 || line > len(plain) {
+		return message
+	}
+	shown := word.FindAllString(Lines(content)[line-1], -1)
+	hidden := make(map[string]bool)
+	for _, w := range word.FindAllString(plain[line-1], -1) {
+		hidden[w] = true
+	}
+	for _, w := range shown {
+		delete(hidden, w)
+	}
+	return word.ReplaceAllStringFunc(message, func(w string) string {
+		if hidden[w] {
+			return Mask
+		}
+		return w
+	})
+}
+
+// secretAnchors returns the anchors of YAML to which a suggestive key refers.
+func secretAnchors(content string) map[string]bool {
+	anchors := make(map[string]bool)
+	if strings.Contains(content, ": *") {
+		for _, m := range alias.FindAllStringSubmatch(content, -1) {
+			anchors["&"+m[2]] = anchors["&"+m[2]] || isSuggestive(m[1])
+		}
+	}
+	return anchors
+}
+
+// block is a key that encloses the line, and decides whether its values are masked.
+type block struct {
+	depth  int
+	secret bool
+}
+
 // scanner masks one line after another.
 type scanner struct {
-	blocks       []int  // the indentations of the suggestive keys that enclose the line
+	anchors      map[string]bool // see secretAnchors
+	blocks       []block
 	inSection    bool   // of TOML, with a suggestive name
 	continued    bool   // the previous line is a masked value that ends in a backslash
 	until        string // ends the masked value of several lines that has begun; empty: none has
@@ -35,7 +76,9 @@ var (
 	// spacedEntry matches the key of a property that only a space separates from its value.
 	spacedEntry = regexp.MustCompile(`^\s*([\w.-]+)\s+`)
 	section     = regexp.MustCompile(`^\[\[?[^\[\],]+\]\]?\s*$`)
-	element     = regexp.MustCompile(`^\s*<([\w.:-]+)[^<>/]*>\s*$`)
+	element     = regexp.MustCompile(`^\s*<([\w.:-]+)(?:[^<>]*[^<>/])?>\s*$`)
+	alias       = regexp.MustCompile(`(\S+): \*(\S+)`)
+	word        = regexp.MustCompile(`[\pL\pN]+`)
 	// structure matches a value or a line that only opens or closes a block.
 	structure = regexp.MustCompile(`^(?:[\s\[\]{},]*|---|[|>][+\d-]*|\s*</?[\w.:-]+>)\s*$`)
 )
@@ -55,7 +98,7 @@ func (s *scanner) mask(line string) string {
 		depth++
 	}
 	if !strings.HasPrefix(body, "#") { // a comment can stand at any depth
-		s.blocks = slices.DeleteFunc(s.blocks, func(outer int) bool { return outer >= depth })
+		s.blocks = slices.DeleteFunc(s.blocks, func(outer block) bool { return outer.depth >= depth })
 	}
 	if section.MatchString(line) {
 		s.inSection = isSuggestive(line)
@@ -63,22 +106,41 @@ func (s *scanner) mask(line string) string {
 	}
 
 	key, value := split(line)
-	isValueOfEntry := s.followsEntry && strings.Trim(key, `"'`) == "value"
-	s.followsEntry = isSuggestive(value)
-	if isSuggestive(key) {
-		s.blocks = append(s.blocks, depth)
-	}
+	key = strings.Trim(key, `"'`)
+	secret := s.enter(depth, key, value, line)
 	if structure.MatchString(value) {
 		return line
 	}
 	if strings.Contains(value, "BEGIN") && strings.Contains(value, "PRIVATE KEY") && !strings.Contains(value, "END") {
 		s.until = "END"
 	}
-	masked := maskValue(len(s.blocks) > 0 || s.inSection || isValueOfEntry, strings.Trim(key, `"'`), value)
+	masked := maskValue(secret, key, value)
 	if masked != value {
 		s.beginValue(value)
 	}
 	return line[:len(line)-len(value)] + masked
+}
+
+// enter records the key of a line, and reports whether it makes the value a credential.
+func (s *scanner) enter(depth int, key, value, line string) (secret bool) {
+	secret = s.inSection
+	if len(s.blocks) > 0 {
+		secret = s.blocks[len(s.blocks)-1].secret
+	}
+	isValueOfEntry := s.followsEntry && (key == "value" || strings.HasSuffix(key, ".value"))
+	s.followsEntry = isSuggestive(value)
+	anchor, _, _ := strings.Cut(value, " ")
+	opensEntry := value == "" && strings.Contains(line, "<") && namesCredential(line)
+	switch {
+	case isValueOfEntry, opensEntry, s.anchors[anchor]:
+		secret = true
+	case !secret && !isSuggestive(key):
+		return false
+	default:
+		secret = !describing.MatchString(key)
+	}
+	s.blocks = append(s.blocks, block{depth, secret})
+	return secret
 }
 
 // split returns the key of a line, which may be empty, and the rest that may be secret.

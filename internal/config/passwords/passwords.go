@@ -8,23 +8,16 @@ package passwords
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 )
 
 // Mask stands for a hidden value.
 const Mask = "******"
 
-// words are the parts of a name that suggest a credential.
-const words = `auth|cookie|token|key|secret|pass|pwd|credential|session|sig|jwt|bearer|密码|密钥`
+// quoted matches a text in quotes, also as a string of JSON has it within another.
+const quoted = `\\".*?\\"|"(?:[^"\\]|\\.)*"|'(?:[^']|'')*'`
 
 var (
-	suggestive = strings.Split(words, "|") //nolint:gochecknoglobals // it is constant
-	// lookalikes removes the common words that only contain one of those.
-	lookalikes = strings.NewReplacer( //nolint:gochecknoglobals // it is constant
-		"authoriz", "auth", "author", "", "design", "", "assign", "", "signal", "", "keyword", "", "bypass", "",
-	)
-
 	// noValue matches a switch, an empty collection, and a placeholder without a default.
 	noValue = regexp.MustCompile(`^(?:|true|false|null|~|\[\]|\{\}|\$\{[\w.\[\]-]+:?\})$`)
 	// quantityName and quantity match a setting such as session.timeout=30m.
@@ -35,24 +28,24 @@ var (
 	userInfo = regexp.MustCompile(`:\S+@`)
 	// inner matches what precedes a credential within a value: a parameter, a member, an element, an attribute, the
 	// default of a placeholder, or the scheme of a header.
-	inner = regexp.MustCompile(`(?i)(?:` + words + `)[\w.-]*\\?["']?(?:\s+value)?\s*[:=>]\s*|` +
+	inner = regexp.MustCompile(`(?i)[\w.-]*(?:` + words + `|\bsk\b)[\w.-]*(?:\\?["']\s*[:=]|\s*[:=>])\s*|` +
 		`\b(?:basic|bearer|digest)\s+|PRIVATE KEY-*`)
+	// innerValue matches such a credential if its end is certain. Otherwise all that follows is hidden, because a
+	// password can contain any sign.
+	innerValue = regexp.MustCompile(`^(?:(` + quoted + `)(?:[\s,;}\]/>]|$)|([^"'\[{].*?)(?:[&;]\w+=|</))`)
+
+	// These match the parts of an entry such as <property name="password" value="x"/>.
+	nameField  = regexp.MustCompile(`\b(?:name|key)["']?\s*[:=]\s*["']?([\w.-]+)`)
+	entryName  = regexp.MustCompile(`^"[\w.-]*"\s+value=`)
+	valueField = regexp.MustCompile(`(\bvalue["']?\s*[:=]\s*|<value>)(` + quoted + `|[^<]+)`)
 )
 
 // IsSecret reports whether a value looks like a credential, by its text or by its key, which is the whole path.
-func IsSecret(key, value string) bool { return maskValue(isSuggestive(key), key, value) != value }
-
-func isSuggestive(text string) bool {
-	text = strings.ToLower(text)
-	isIn := func(word string) bool { return strings.Contains(text, word) }
-	if !slices.ContainsFunc(suggestive, isIn) {
-		return false
-	}
-	text = lookalikes.Replace(text)
-	return slices.ContainsFunc(suggestive, isIn)
+func IsSecret(key, value string) bool {
+	return maskValue(isSuggestive(key) && !describing.MatchString(key), key, value) != value
 }
 
-// maskValue hides the whole value of a suggestive key. Of another value it keeps what precedes the credential.
+// maskValue hides the whole value of a suggestive key, and the credentials within another value.
 func maskValue(suggestiveKey bool, key, value string) string {
 	bare := bareOf(value)
 	switch {
@@ -67,19 +60,59 @@ func maskValue(suggestiveKey bool, key, value string) string {
 		value = userInfo.ReplaceAllLiteralString(value, ":"+Mask+"@")
 	}
 	lower := strings.ToLower(value)
-	if !isSuggestive(lower) && !strings.Contains(lower, "basic") && !strings.Contains(lower, "digest") {
+	hasHint := func(word string) bool { return strings.Contains(lower, word) }
+	if !isSuggestive(lower) && !hasHint("basic") && !hasHint("digest") && !hasHint("sk") {
 		return value
 	}
-	for _, match := range inner.FindAllStringIndex(value, -1) {
-		// The rest is hidden too, because a password can contain any sign that would end it.
-		if rest := value[match[1]:]; !noValue.MatchString(bareOf(closingTag.ReplaceAllString(rest, ""))) {
-			return value[:match[1]] + Mask
-		}
+	if namesCredential(value) {
+		value = valueField.ReplaceAllStringFunc(value, maskValueField)
 	}
-	return value
+	return maskInner(value)
 }
 
-var closingTag = regexp.MustCompile(`(?:</[\w.:-]+|/)>\s*$`)
+// namesCredential reports whether a text has a field such as name="password".
+func namesCredential(text string) bool {
+	for _, m := range nameField.FindAllStringSubmatch(text, -1) {
+		if isSuggestive(m[1]) && !describing.MatchString(m[1]) {
+			return true
+		}
+	}
+	return false
+}
+
+func maskValueField(field string) string {
+	m := valueField.FindStringSubmatch(field)
+	return m[1] + maskValue(true, "", m[2])
+}
+
+// maskInner hides each credential that follows its name within a value.
+func maskInner(value string) string {
+	var out strings.Builder
+	for at := inner.FindStringIndex(value); at != nil; at = inner.FindStringIndex(value) {
+		intro := value[at[0]:at[1]]
+		isClosingTag := strings.HasSuffix(value[:at[0]], "</")
+		out.WriteString(value[:at[1]])
+		value = value[at[1]:]
+		name := strings.TrimRight(intro, `\"':=> `)
+		isScheme := !strings.ContainsAny(intro, ":=>")
+		isHarmless := isClosingTag || !isSuggestive(name) || describing.MatchString(name) || namesEntry(intro, value)
+		if !isScheme && isHarmless {
+			continue
+		}
+		end := len(value)
+		if m := innerValue.FindStringSubmatchIndex(value); m != nil {
+			end = max(m[3], m[5])
+		}
+		out.WriteString(maskValue(true, name, value[:end]))
+		value = value[end:]
+	}
+	return out.String() + value
+}
+
+// namesEntry reports whether a field is the name of an entry, as in <entry key="pool" value="1"/>.
+func namesEntry(intro, rest string) bool {
+	return intro == "key=" && entryName.MatchString(rest)
+}
 
 // bareOf returns a value without the signs around it.
 func bareOf(value string) string {

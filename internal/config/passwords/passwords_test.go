@@ -39,6 +39,11 @@ func TestLines_MasksAPasswordInEveryNotation(t *testing.T) {
 		"<password>Kettle</password>", "<password>\n  Kettle\n</password>", `<db user="a" password="Kettle"/>`,
 		`<property name="password" value="Kettle"/>`, "url: redis://:Kettle@cache\n", "redis://a:Kettle@cache\n",
 		"url=jdbc:mysql://db/a?password=a&Kettle\n", "a: ${DB_PASSWORD:Kettle}\n", "header: Bearer Kettle\n",
+		"<property name=\"password\">\n  <value>Kettle</value>\n</property>", `<property value="Kettle" name="password"/>`,
+		`<property name="password"><value>Kettle</value></property>`, `<entry key="db.pwd" value="Kettle"/>`,
+		`{"props":[{"name":"password","value":"Kettle"}]}`, "base: &a Kettle\ndb:\n  password: *a\n", "oss:\n  sk: Kettle\n",
+		"env[0].name: DB_PASSWORD\nenv[0].value: Kettle\n", `{"ak":"a","sk":"Kettle"}`, `{"pwd":"a\",Kettle","b":1}`,
+		`{"tokens":["a","Kettle"]}`, "auth:\n  url: https://a:Kettle@b\n", "auth:\n  url: a\n  db: Kettle\n",
 		"-----BEGIN RSA PRIVATE KEY-----\nKettle\n-----END RSA PRIVATE KEY-----\n",
 	} {
 		const after = "\n[server]\nport: 80\n"
@@ -54,16 +59,38 @@ func TestLines_KeepsWhatIsNoPassword(t *testing.T) {
 		"password: ${db.password}\n", "password: \"${DB_PASSWORD}\"\n", "<password>${db.password}</password>\n",
 		"session:\n  timeout: 30m\nauth:\n  enabled: true\npool: 10\n", "author: anna\n", "mail: ops@example.com\n",
 		"url: jdbc:mysql://db:3306/a?useSSL=false\n", "{\n  \"auth\": {\n  },\n  \"pool\": 1\n}\n", "password:\n",
+		"key-serializer: A\nrouting-key: a\nkeyspace: a\nmax-tokens: 10\nkey-prefix: a\ntask: a\n",
+		"auth:\n  whitelist:\n  - /admin\n  issuer-uri: https://a\n", "feign.auth-service.url=http://a\n",
+		`<entry key="pool" value="1"/>`, `<property name="password" value="${db.password}"/>`,
 	} {
 		require.Equal(t, content, strings.Join(Lines(content), ""))
 	}
+}
+
+func TestLines_KeepsWhatFollowsAPassword(t *testing.T) {
+	for _, line := range []string{
+		`{"password":%s,"host":"db"}`, "url: jdbc:mysql://db/a?password=%s&timeout=1", "<a><pwd>%s</pwd><host>db</host></a>",
+	} {
+		password := "Kettle"
+		if line[0] == '{' {
+			password = `"Kettle"`
+		}
+		require.Equal(t, []string{fmt.Sprintf(line, Mask)}, Lines(fmt.Sprintf(line, password)))
+	}
+}
+
+func TestWithoutCredentialsOf_HidesOnlyThoseOfTheLine(t *testing.T) {
+	const content = "pool: *Many\npassword: *Kettle9\n"
+	require.Equal(t, "unknown anchor '******'", WithoutCredentialsOf(content, 2, "unknown anchor 'Kettle9'"))
+	require.Equal(t, "unknown anchor 'Many'", WithoutCredentialsOf(content, 1, "unknown anchor 'Many'"))
 }
 
 func TestDiff_ShowsAChangedPasswordAsChanged(t *testing.T) {
 	const content = "user: shop\npassword: %s\npool: %d\n"
 	require.Equal(t, "--- a\n+++ b\n@@ -1,3 +1,3 @@\n user: shop\n password: ******\n-pool: 1\n+pool: 2\n",
 		Diff("a", "b", fmt.Sprintf(content, "x", 1), fmt.Sprintf(content, "x", 2), false))
-	require.Equal(t, "--- a\n+++ b\n@@ -1,3 +1,3 @@\n user: shop\n-password: ******\n+password: ****** (changed)\n pool: 1\n",
+	require.Equal(t,
+		"--- a\n+++ b\n@@ -1,3 +1,3 @@\n user: shop\n-password: ******\n+password: ****** (changed)\n pool: 1\n",
 		Diff("a", "b", fmt.Sprintf(content, "x", 1), fmt.Sprintf(content, "y", 1), false))
 }
 
@@ -79,7 +106,8 @@ func TestDiff_DiffersFromThePlainOneOnlyInItsMasks(t *testing.T) {
 		return strings.TrimSuffix(text.String(), [...]string{"", "\n"}[random.IntN(2)])
 	}
 	for range 2000 {
-		before, after := content(), content()
+		before := content()
+		after := content()
 		want := strings.Split(udiff.Unified("a", "b", before, after), "\n")
 		for n, line := range want {
 			if strings.Contains(line, "pwd") {

@@ -19,6 +19,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"rollcall/internal/config/passwords"
 	"rollcall/internal/text/printable"
 )
 
@@ -91,7 +92,8 @@ func CheckContext(ctx context.Context, format, content string) (*Error, error) {
 	if fault == nil || ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	fault.Format, fault.Message = format, shorten(fault.Message)
+	fault.Format = format
+	fault.Message = shorten(passwords.WithoutCredentialsOf(text, fault.Line, fault.Message)) // pipelines log it
 	return fault, nil
 }
 

@@ -24,9 +24,11 @@ func scopeText(c *Caller, a Attempt, asked naming.ServiceKey) string {
 	var read Permission
 	switch a.Permission {
 	case ReadService, WriteService, Publish:
-		kind, read = account.KindNaming, ReadService
+		kind = account.KindNaming
+		read = ReadService
 	case ReadConfig, WriteConfig:
-		kind, read = account.KindConfig, ReadConfig
+		kind = account.KindConfig
+		read = ReadConfig
 	default:
 		return ""
 	}

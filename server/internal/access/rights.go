@@ -1,9 +1,8 @@
 package access
 
 import (
-	"time"
-
 	"slices"
+	"time"
 
 	"rollcall/internal/account"
 

@@ -150,7 +150,8 @@ func (a *Accounts) Secrets() []api.Secret {
 	for _, r := range a.records(collectionSecrets) {
 		s := describeSecret(r.Name, decode[secretRecord](r))
 		if use := a.lastUse(s.ID); use.AtMs != 0 {
-			s.LastUsed, s.LastFrom = time.UnixMilli(use.AtMs), use.From
+			s.LastUsed = time.UnixMilli(use.AtMs)
+			s.LastFrom = use.From
 		}
 		out = append(out, s)
 	}

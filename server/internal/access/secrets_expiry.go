@@ -56,9 +56,11 @@ func (g *Guard) endExpired(ctx context.Context) {
 func (g *Guard) reportExpiries() {
 	found := make(map[problem.Subject]*problem.Kind)
 	for _, s := range g.Secrets() {
-		kind, inUseFor := problem.TokenExpiring, expiryNotice
+		kind := problem.TokenExpiring
+		inUseFor := expiryNotice
 		if reached(s.Expires) {
-			kind, inUseFor = problem.TokenExpired, refusedNotice
+			kind = problem.TokenExpired
+			inUseFor = refusedNotice
 		}
 		if s.Expires.IsZero() || time.Until(s.Expires) > expiryNotice || time.Since(s.LastUsed) > inUseFor {
 			continue

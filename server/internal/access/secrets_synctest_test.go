@@ -35,8 +35,10 @@ func (s *countingStore) Update(ctx context.Context, u consistency.Update) error 
 func twoNodes(t *testing.T) (a, b *Guard, store *countingStore) {
 	t.Helper()
 	store = &countingStore{Fake: storetest.NewFake()}
-	router, secret := consistency.NewRouter(storetest.NewFake(), store), peernet.NewSecret()
-	a, b = guardOf(t, router, network(t, secret)), guardOf(t, router, network(t, secret))
+	router := consistency.NewRouter(storetest.NewFake(), store)
+	secret := peernet.NewSecret()
+	a = guardOf(t, router, network(t, secret))
+	b = guardOf(t, router, network(t, secret))
 	runtest.Start(t, a.Run)
 	runtest.Start(t, b.Run)
 	require.NoError(t, a.AddUser(t.Context(), "shop", "", account.RoleWriter))
@@ -58,7 +60,8 @@ func TestSecret_LastUse_ReachesAllNodes_WithoutAWriteForEachRequest(t *testing.T
 			secrets = append(secrets, addSecret(t, a, 30*day))
 		}
 		require.Zero(t, b.Secrets()[0].LastUsed)
-		before, changes := store.writes.Load(), a.Changes()
+		before := store.writes.Load()
+		changes := a.Changes()
 		var last time.Time
 		for second := range 3600 {
 			time.Sleep(time.Second)

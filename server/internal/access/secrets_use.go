@@ -67,7 +67,8 @@ func (a *Accounts) storeUses(ctx context.Context) error {
 	periodMs := time.Now().Truncate(usePeriod).UnixMilli()
 	for _, secret := range a.records(collectionSecrets) {
 		r := a.router.Record(useKey(secret.Name))
-		stored, last := decode[useRecord](r), a.lastUse(secret.Name)
+		stored := decode[useRecord](r)
+		last := a.lastUse(secret.Name)
 		if stored.AtMs < periodMs && stored.AtMs < last.AtMs {
 			value, _ := json.Marshal(last) // it has only a text and an integer
 			due = append(due, consistency.Update{RecordKey: useKey(secret.Name), Value: value, IfVersion: &r.Version})
@@ -85,7 +86,8 @@ func (a *Accounts) storeUses(ctx context.Context) error {
 	}
 	for group := range slices.Chunk(due, maxUsesPerWrite) {
 		u := group[0]
-		u.With, u.Untracked = group[1:], true
+		u.With = group[1:]
+		u.Untracked = true
 		if err := a.router.Direct().Update(ctx, u); err != nil {
 			return err
 		}

@@ -61,11 +61,11 @@ const ErrorPrefix = "rollcall: "
 
 // Report prints the error of a command line, and returns the exit code. With -o json, the error is one line of JSON.
 func (e *Env) Report(err error) int {
-	_, asJSON := errors.AsType[jsonError](err)
+	failure, asJSON := errors.AsType[jsonError](err)
 	switch {
 	case err == nil, errors.Is(err, context.Canceled):
 	case asJSON:
-		_ = writeJSON(e.Err, failureOf(err), "")
+		_ = writeJSON(e.Err, failureOf(failure.error), "")
 	default:
 		_, _ = fmt.Fprintf(printable.Writer(e.Err), "%s%v\n", ErrorPrefix, err)
 	}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"net"
 	"net/http"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -46,8 +45,8 @@ func inFormatOf(c *cobra.Command, err error) error {
 // failureOf returns an error as the API would: with the fields that a server has sent, and the text of the command.
 func failureOf(err error) api.Error {
 	failure := classify(err)
-	failure.Text = strings.TrimSuffix(err.Error(), "; "+failure.Hint)
-	if failure.Text == err.Error() { // the command has its own next step
+	if _, unchanged := err.(*api.Error); !unchanged { //nolint:errorlint // a wrapper has its own text and next step
+		failure.Text = err.Error()
 		failure.Hint = ""
 	}
 	return failure

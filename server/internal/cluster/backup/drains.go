@@ -10,7 +10,7 @@ import (
 )
 
 // chooseDrains gives a backup the present drains in place of its own. A drain is a step of a deployment: an old one
-// would take a running instance out of traffic, and without a present one, calls would reach a process that is stopping.
+// would take a running instance out of traffic, and without a present one, calls would reach a stopping process.
 //
 // A recovery keeps the backup's drains of its persistent instances, and returns their names. Such an instance stays
 // registered while its process is down, and the cluster knows nothing newer about it.

@@ -47,7 +47,8 @@ func (b *Data) differences(
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		before, after = credentials.Decrypted(before, dataKey), credentials.Decrypted(after, savedKey)
+		before = credentials.Decrypted(before, dataKey)
+		after = credentials.Decrypted(after, savedKey)
 		d, listed := differenceOf(before, after), false
 		switch cmp.Or(before.Collection, after.Collection) {
 		case consistency.CollectionClusters:

@@ -153,7 +153,7 @@ func (r *restoration) restore(k naming.ServiceKey) error {
 	switch {
 	case err != nil, presentHead != nil && presentHead.legacy:
 		r.keep(r.saved, k, savedHead)
-		return nil
+		return nil //nolint:nilerr // the restore repairs it
 	case presentHead != nil && savedHead != nil && bytes.Equal(presentHead.source, savedHead.source):
 		r.keep(r.saved, k, savedHead)
 		return nil
@@ -289,7 +289,8 @@ func (c *continuation) again(saved, savedMain *Version) *Version {
 
 // servesAs reports whether two versions differ only in their numbers, authors and times.
 func (v *Version) servesAs(o *Version) bool {
-	a, b := v.Config, o.Config
+	a := v.Config
+	b := o.Config
 	b.CreatedMs = a.CreatedMs
 	b.ModifiedMs = a.ModifiedMs
 	b.User = a.User

@@ -101,7 +101,9 @@ func (c *Change) addConflicts(ctx context.Context, result *api.Imported, items [
 
 // Conflict describes unseen versions for a reader; nil if there are none. A version gets no diff if it or its previous
 // version cannot be read any more.
-func Conflict(ctx context.Context, store *appconfig.Store, k naming.ServiceKey, unseen []*appconfig.Version) *api.Conflict {
+func Conflict(
+	ctx context.Context, store *appconfig.Store, k naming.ServiceKey, unseen []*appconfig.Version,
+) *api.Conflict {
 	if len(unseen) == 0 {
 		return nil
 	}

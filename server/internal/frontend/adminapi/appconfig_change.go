@@ -42,6 +42,9 @@ func publishConfig(q *request, name api.ConfigName, c api.ConfigChange) (out api
 	if err == nil && c.Type != nil {
 		err = checkConfigType("body.type", *c.Type)
 	}
+	if err == nil && c.Secret != nil && *c.Secret {
+		err = q.requireSecrecy()
+	}
 	if err != nil {
 		return out, err
 	}
@@ -64,6 +67,20 @@ func publishConfig(q *request, name api.ConfigName, c api.ConfigChange) (out api
 	}
 	out.Rollout = steps.ID()
 	return out, err
+}
+
+// requireSecrecy refuses a mark that a node would ignore in its exports and searches.
+func (q *request) requireSecrecy() error {
+	for _, node := range q.Backend.Operator.Nodes() {
+		if strings.HasPrefix(node.Version, "0.7.") {
+			return &api.Error{
+				Code: api.CodeConflict, Reason: api.ReasonNodeOutdated, Field: "secret", Value: node.Name,
+				Hint: "upgrade all nodes first",
+				Text: "nothing was written: node " + node.Name + " runs an older release, which would export the content",
+			}
+		}
+	}
+	return nil
 }
 
 // editConfig sets the fields that a change names.
@@ -169,7 +186,8 @@ func (q *request) configAfter(k naming.ServiceKey, w appconfig.Write, result app
 		}
 		out.Number = v.Number
 		if q.showsConfig(k) {
-			out.MD5, out.Discarded = v.MD5(), transfer.Conflict(q.Context(), q.Backend.Configs, k, result.Discarded)
+			out.MD5 = v.MD5()
+			out.Discarded = transfer.Conflict(q.Context(), q.Backend.Configs, k, result.Discarded)
 		}
 	}
 	if result.NeedsApproval {

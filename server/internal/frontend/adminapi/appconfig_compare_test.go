@@ -73,8 +73,8 @@ func TestCompareKeys_ListsMissingKeysFirst(t *testing.T) {
 		{Key: "db.password", State: "different", Here: "x", There: "y", Secret: true},
 		{Key: "db.pool", State: "different", Here: "5", There: "9"},
 	}}, askConfigs[api.KeyComparison](c, route+"a&showSecrets=true", ""))
-	require.Equal(t, api.ComparedKey{Key: "db.password", State: "different", Here: "******", There: "******", Secret: true},
-		askConfigs[api.KeyComparison](c, route+"a", "").Items[2])
+	masked := api.ComparedKey{Key: "db.password", State: "different", Here: "******", There: "******", Secret: true}
+	require.Equal(t, masked, askConfigs[api.KeyComparison](c, route+"a", "").Items[2])
 	require.Equal(t, api.KeyCounts{OnlyHere: 1}, askConfigs[api.KeyComparison](c, route+"c.yaml", "").Counts)
 
 	rows := askConfigs[api.ConfigComparison](c, "GET configs/compare?with=shop&keys=true", "").Items

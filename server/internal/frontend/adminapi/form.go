@@ -1,6 +1,7 @@
 package adminapi
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -170,7 +171,8 @@ func serviceKeyOf(namespace, group, service string) naming.ServiceKey {
 
 // serviceKey returns the service that the parameters name, for the gate.
 func (q *request) serviceKey() naming.ServiceKey {
-	if name := q.Params["service"]; name != "" && q.Params["serviceName"] == "" {
+	name := cmp.Or(q.Params["service"], q.Params["dataId"])
+	if cmp.Or(name, q.Params["namespace"]) != "" && cmp.Or(q.Params["serviceName"], q.Params["namespaceId"]) == "" {
 		return serviceKeyOf(q.Params["namespace"], q.Params["group"], name)
 	}
 	return serviceKeyOf(q.Params["namespaceId"], q.Params["groupName"], q.Params["serviceName"])

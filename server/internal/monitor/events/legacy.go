@@ -26,7 +26,8 @@ var clusterField = regexp.MustCompile(`(?:^| )(checker\.\w+|checkPort|ephemeral|
 // maskLegacyCheck hides the header values and queries that release 0.7.0 has recorded under ordinary names.
 func maskLegacyCheck(e *api.Event) {
 	if e.Kind == api.EventServiceChanged && e.Cluster != "" {
-		e.Old, e.New = maskCheck(e.Old), maskCheck(e.New)
+		e.Old = maskCheck(e.Old)
+		e.New = maskCheck(e.New)
 	}
 }
 

@@ -10,8 +10,10 @@ import (
 )
 
 func TestQuery_ChangeOfACheckThatRelease070Recorded_ShowsNoHeaderValueOrQuery(t *testing.T) {
-	n, e := alone(t), event(api.EventServiceChanged, "web", 1)
-	e.Cluster, e.Old = "DEFAULT", "checker.headers=X-Site:a b=c|Cookie:******"
+	n := alone(t)
+	e := event(api.EventServiceChanged, "web", 1)
+	e.Cluster = "DEFAULT"
+	e.Old = "checker.headers=X-Site:a b=c|Cookie:******"
 	e.New = "checkPort=81 checker.headers=X-Site:d checker.path=/up?code=e f checker.type=HTTP metadata.a=b?c"
 	n.addAt(time.Now(), e)
 	shown := n.all(t, api.EventQuery{})[0]

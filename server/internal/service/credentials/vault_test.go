@@ -85,7 +85,8 @@ func TestVault_ValuesThatRelease070LeftReadable_AreEncrypted(t *testing.T) {
 	mixed.Headers += "|Cookie:c"
 	require.NoError(t, f.Direct().Update(t.Context(), f.write(t, "mixed", mixed)))
 	stored := checkerOf(f.Record(key("mixed")))
-	stored.Path, stored.Headers = plain.Path, plain.Headers+"|Cookie:******"
+	stored.Path = plain.Path
+	stored.Headers = plain.Headers+"|Cookie:******"
 	f.plant(t, "mixed", stored)
 
 	require.True(t, f.vault.report())

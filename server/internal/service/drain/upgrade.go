@@ -82,8 +82,8 @@ func (w *wireTraffic) withReceipts() answer {
 	if w.Now != 0 {
 		return w.answer
 	}
-	return answer{Status: confirm.Status{Now: confirm.MomentOf(time.Now())}, Lags: w.Lacking,
-		Receipts: make([]receipt, w.Pending)}
+	status := confirm.Status{Now: confirm.MomentOf(time.Now())}
+	return answer{Status: status, Lags: w.Lacking, Receipts: make([]receipt, w.Pending)}
 }
 
 func (w *wireHolders) withReceipts(began time.Time, grace time.Duration) answer {

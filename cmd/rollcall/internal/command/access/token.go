@@ -91,7 +91,8 @@ in use, "rollcall status" warns a week before.`,
 		Example: `  rollcall token add orders --role shop --description 'pipeline of the shop' --ttl 2160h
   rollcall token add prometheus --role monitor > token`,
 		Check: func(c *cobra.Command, args []string) error { // a mistake must not leave a new application behind
-			owner.User, owner.TTL = args[0], cli.ChangedFlag(c, "ttl", ttl)
+			owner.User = args[0]
+			owner.TTL = cli.ChangedFlag(c, "ttl", ttl)
 			err := account.CheckDescription(owner.Description)
 			if err == nil && owner.TTL != nil {
 				_, err = account.ParseTTL(ttl)

@@ -119,7 +119,7 @@ func (d *diffCommand) files(source string) error {
 			return err
 		}
 	}
-	addSecrets(b, stored, files)
+	d.addSecrets(b, stored, files)
 	err = d.show(paired(stored, files, d.prune))
 	if len(b.Unrecognized) > 0 && (err == nil || errors.Is(err, cli.ErrDifferent)) {
 		return errUnrecognized(source)
@@ -129,12 +129,20 @@ func (d *diffCommand) files(source string) error {
 
 // addSecrets completes the side of the files. It agrees with each secret configuration, which apply neither writes nor
 // prunes. One that the files list and the server lacks is a difference.
-func addSecrets(b *bundle.Bundle, stored, files map[[2]string]diffSide) {
+func (d *diffCommand) addSecrets(b *bundle.Bundle, stored, files map[[2]string]diffSide) {
 	for _, f := range b.Secrets {
 		name := [2]string{f.Group, f.DataID}
-		if !stored[name].secret {
-			files[name] = diffSide{md5: "unknown", secret: true, content: func() (string, error) { return "", nil }}
+		if stored[name].secret {
+			continue
 		}
+		// A list leaves out what the caller may not read, and the job of a pull request should not read secrets.
+		_, err := d.presentSide(naming.ServiceKey{Namespace: d.Namespace, Group: f.Group, Name: f.DataID})
+		if cli.HasCode(err, api.CodeForbidden) {
+			const note = "note: the secret %s/%s is not compared, because you may not read it\n"
+			cli.Printf(d.command.ErrOrStderr(), note, f.Group, f.DataID)
+			continue
+		}
+		files[name] = diffSide{md5: "unknown", secret: true, content: func() (string, error) { return "", nil }}
 	}
 	for name, side := range stored {
 		if _, hasFile := files[name]; side.secret && !hasFile {

@@ -22,6 +22,10 @@ import (
 // openFiles reads a directory, a zip or a dump, narrowed to --group and to a namespace of the dump, and warns of
 // skipped entries and guesses. Only entries that exist stay in Unrecognized. The caller closes the bundle.
 func openFiles(t *cli.Tool, c *cobra.Command, cl *admin.Client, source, ofDump string, skipInvalid bool) (*bundle.Bundle, error) {
+	if export := bundle.ExportAround(source); export != "" {
+		return nil, fmt.Errorf("%s is one group of an export: name %s instead, and select the group with --group",
+			source, export)
+	}
 	isGroup := func(group string) bool { return hasGroup(t, c, cl, group) }
 	b, err := bundle.Open(source, bundle.Options{DefaultGroup: cmp.Or(t.Group, naming.DefaultGroup), IsGroup: isGroup, SkipInvalid: skipInvalid})
 	if errors.Is(err, bundle.ErrUnreadable) && !isZipName(source) && bundle.TypeOf(source) != "text" {

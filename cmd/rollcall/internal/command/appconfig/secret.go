@@ -3,7 +3,6 @@ package appconfig
 import (
 	"io"
 	"path/filepath"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -54,9 +53,7 @@ func warnOfPasswords(c *cobra.Command, target string, paths []string) {
 	for _, path := range paths {
 		cli.Printf(w, "  %s\n", filepath.FromSlash(path))
 	}
-	cli.Printf(w, "%s\n", strings.Join([]string{
-		"Before you commit them, move each password into a secret configuration, which no export has:",
-		"  rollcall appconfig set secrets.yaml FILE --secret",
-		"Let the application load that too, and refer to its keys, such as ${db.password}. Then export again.",
-	}, "\n"))
+	cli.Printf(w, "Before you commit them, move each password into a secret configuration, which no export has:\n"+
+		"  rollcall appconfig set secrets.yaml FILE --secret\n"+
+		"Let the application load that too, and refer to its keys, such as ${db.password}. Then export again.\n")
 }

@@ -45,7 +45,8 @@ func TestPasswords_AreMaskedUnlessTheFlagShowsThem(t *testing.T) {
 	notes := everything(sh, "appconfig export "+dir)
 	require.Contains(t, notes, "shop.yaml")
 	require.NotContains(t, notes, "plain.yaml")
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "DEFAULT_GROUP", "shop.yaml"), []byte(database("Kettle1", 20)), 0o600))
+	file := filepath.Join(dir, "DEFAULT_GROUP", "shop.yaml")
+	require.NoError(t, os.WriteFile(file, []byte(database("Kettle1", 20)), 0o600))
 	sh.Expect("appconfig apply --dry-run "+dir, 0, "+  pool: 20")
 
 	sh.Input(database("Kettle2", 10)).OK("appconfig", "set", "shop.yaml")
@@ -95,6 +96,20 @@ func TestSecret_IsInNoOutputButItsOwn(t *testing.T) {
 	sh.OK("appconfig", "remove", "db.yaml")
 	sh.Expect("appconfig apply "+dir, 1, "does not have it")
 	sh.Expect("appconfig diff "+dir, 3, "db.yaml")
+}
+
+func TestSecret_ThatAJobMayNotRead_IsNoDifference(t *testing.T) {
+	t.Parallel()
+	sh, _ := clitest.Start(t)
+	dir := filepath.Join(t.TempDir(), "prod")
+	sh.Input("a: 1\n").OK("appconfig", "set", "shop.yaml", "-n", "prod", "--create-namespace")
+	sh.Input("a: 1\n").OK("appconfig", "set", "db.yaml", "-n", "prod", "--group", "SECRETS", "--secret")
+	sh.OK("appconfig", "export", dir, "-n", "prod")
+	sh.OK("role", "allow", "plan", "r", "prod:DEFAULT_GROUP:config/*")
+	job := sh.With("ROLLCALL_TOKEN", strings.TrimSpace(sh.OK("token", "add", "plan", "--role", "plan")))
+	job.Expect("appconfig diff -n prod "+dir, 0, "SECRETS/db.yaml is not compared")
+	job.Expect("appconfig apply -n prod "+dir, 1, `"configuration write" in the namespace prod`)
+	job.Expect("appconfig history db.yaml -n prod --group SECRETS", 1, "on prod:SECRETS:config/db.yaml")
 }
 
 func TestSecret_StaysUntilItIsUnmarked(t *testing.T) {

@@ -38,10 +38,13 @@ func TestApply_RefusesTheExportOfAnotherNamespace(t *testing.T) {
 	zip := filepath.Join(t.TempDir(), "prod.zip")
 	exits(t, sh, 0, "export", zip, "-n", "prod")
 
-	for _, args := range []string{dir, zip, dir + " --dry-run", dir + " --name new.yaml", dir + " --force-conflicts",
-		dir + " --from-namespace dev"} {
+	for _, args := range []string{
+		dir, zip, dir + " --dry-run", dir + " --name new.yaml", dir + " --force-conflicts",
+		dir + " --from-namespace dev",
+	} {
 		sh.Expect("appconfig apply "+args, 1, "the target is the namespace public, but files such as DEFAULT_GROUP/")
 	}
+	sh.Expect("appconfig apply "+filepath.Join(dir, "DEFAULT_GROUP"), 1, "is one group of an export")
 	require.Empty(t, outputOf(sh, "", "list -o name"))
 	sh.Expect("appconfig apply "+dir, 1, "(--from-namespace prod)")
 	sh.Expect("appconfig apply "+dir+" --from-namespace prod", 0, "2 created")
@@ -54,7 +57,8 @@ func TestApply_HasNotSeenTheRunsOfAnotherSource(t *testing.T) {
 	sh, _ := clitest.Start(t)
 	outputOf(sh, "password: old\n", "set db.yaml")
 	outputOf(sh, "pool: 10\n", "set shop.yaml")
-	first, second := exportDir(t, sh), exportDir(t, sh)
+	first := exportDir(t, sh)
+	second := exportDir(t, sh)
 	saveFile(t, first, "db.yaml", "password: new\n")
 	exits(t, sh, 0, "apply", first)
 	saveFile(t, second, "shop.yaml", "pool: 20\n")
