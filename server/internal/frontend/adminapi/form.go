@@ -171,9 +171,10 @@ func serviceKeyOf(namespace, group, service string) naming.ServiceKey {
 
 // serviceKey returns the service that the parameters name, for the gate.
 func (q *request) serviceKey() naming.ServiceKey {
-	name := cmp.Or(q.Params["service"], q.Params["dataId"])
-	if cmp.Or(name, q.Params["namespace"]) != "" && cmp.Or(q.Params["serviceName"], q.Params["namespaceId"]) == "" {
-		return serviceKeyOf(q.Params["namespace"], q.Params["group"], name)
+	if q.Params["serviceName"] == "" && q.Params["namespaceId"] == "" {
+		query := q.URL.Query() // the gate asks before the parameters are read
+		get := func(name string) string { return cmp.Or(q.Params[name], query.Get(name)) }
+		return serviceKeyOf(get("namespace"), get("group"), cmp.Or(get("service"), get("dataId")))
 	}
 	return serviceKeyOf(q.Params["namespaceId"], q.Params["groupName"], q.Params["serviceName"])
 }

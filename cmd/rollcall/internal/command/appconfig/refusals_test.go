@@ -31,7 +31,7 @@ func TestAppConfig_SyntaxErrors_ReachTheAuditFileWithoutContents(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "audit.log")
 	sh, _ := clitest.Start(t, func(c *server.Config) { c.AuditLog = file })
 	exits(t, sh, 0, "syntax", "refuse")
-	dir := configDir(t, "a.yaml", "password: *Hunter1", "a.xml", "<a>x&Hunter4;</a>")
+	dir := configDir(t, "a.yaml", "greeting: *Hunter1", "a.xml", "<a>x&Hunter4;</a>")
 	for _, name := range []string{"a.yaml", "a.xml"} {
 		require.ErrorContains(t, exits(t, sh, 1, "set", name, filepath.Join(dir, name)).Err, "Hunter")
 		require.ErrorContains(t, exits(t, sh, 1, "gray", "set", name, filepath.Join(dir, name), "--tag", "blue").Err, "Hunter")
