@@ -78,6 +78,9 @@ func ExportAround(dir string) string {
 		_, err := os.Stat(filepath.Join(dir, newMetadata))
 		return err == nil
 	}
+	if resolved, err := filepath.EvalSymlinks(dir); err == nil { // Open reports a missing one
+		dir = resolved
+	}
 	parent := filepath.Join(dir, "..")
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() || hasMetadata(dir) || !hasMetadata(parent) {
 		return ""

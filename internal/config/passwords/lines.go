@@ -127,12 +127,14 @@ func (s *scanner) enter(depth int, key, value, line string) (secret bool) {
 	if len(s.blocks) > 0 {
 		secret = s.blocks[len(s.blocks)-1].secret
 	}
-	isValueOfEntry := s.followsEntry && (key == "value" || strings.HasSuffix(key, ".value"))
+	isValue := key == "value" || strings.HasSuffix(key, ".value") || strings.HasPrefix(value, "<value>")
+	isValueOfEntry := s.followsEntry && isValue
+	isGatewayFilter := strings.Contains(key, "Request") && isSuggestive(value) // AddRequestHeader=X-Token, VALUE
 	s.followsEntry = isSuggestive(value)
 	anchor, _, _ := strings.Cut(value, " ")
 	opensEntry := value == "" && strings.Contains(line, "<") && namesCredential(line)
 	switch {
-	case isValueOfEntry, opensEntry, s.anchors[anchor]:
+	case isValueOfEntry, isGatewayFilter, opensEntry, s.anchors[anchor]:
 		secret = true
 	case !secret && !isSuggestive(key):
 		return false

@@ -7,7 +7,7 @@ import (
 )
 
 // words are the parts of a name that suggest a credential.
-const words = `auth|cookie|token|key|secret|pass|pwd|credential|session|sig|jwt|bearer|密码|密钥`
+const words = `auth|cookie|token|key|secret|pass|pwd|credential|session|sig|jwt|bearer|salt|密码|密钥`
 
 var (
 	suggestive = strings.Split(words, "|") //nolint:gochecknoglobals // it is constant
@@ -18,8 +18,8 @@ var (
 	shortName = regexp.MustCompile(`(?:^|[\W_])sk$`)
 	// describing matches the end of a name whose value is about a credential, such as token-uri. Such a value is judged
 	// by its text alone.
-	describing = regexp.MustCompile(`(?i)(?:serializer|prefix|suffix|uri|urls?|type|path|location|algorithm|class|` +
-		`(?:white|allow|black|deny).?list)(?:\[\d+\])?$`)
+	describing = regexp.MustCompile(`(?i)(?:serializer|prefix|suffix|uri|urls?|type|paths?|location|algorithm|class|` +
+		`resolver|scope|client.?id|(?:white|allow|black|deny).?list)(?:\[\d+\])?$`)
 )
 
 // isSuggestive reports whether a text has a word that suggests a credential.

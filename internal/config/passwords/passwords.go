@@ -8,6 +8,7 @@ package passwords
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -18,8 +19,8 @@ const Mask = "******"
 const quoted = `\\".*?\\"|"(?:[^"\\]|\\.)*"|'(?:[^']|'')*'`
 
 var (
-	// noValue matches a switch, an empty collection, and a placeholder without a default.
-	noValue = regexp.MustCompile(`^(?:|true|false|null|~|\[\]|\{\}|\$\{[\w.\[\]-]+:?\})$`)
+	// noValue matches a switch, a log level, an empty collection, and a placeholder without a default.
+	noValue = regexp.MustCompile(`^(?:|true|false|DEBUG|INFO|WARN|ERROR|null|~|\[\]|\{\}|\$\{[\w.\[\]-]+:?\})$`)
 	// quantityName and quantity match a setting such as session.timeout=30m.
 	quantityName = regexp.MustCompile(`(?i)(?:timeout|ttl|size|count|length|interval|expir[a-z-]*|seconds|ms|age)$`)
 	quantity     = regexp.MustCompile(`^\d+ ?[a-zA-Z]{0,2}$`)
@@ -27,17 +28,17 @@ var (
 	// userInfo matches user:password@ also without a scheme, or with a slash in the password.
 	userInfo = regexp.MustCompile(`:\S+@`)
 	// inner matches what precedes a credential within a value: a parameter, a member, an element, an attribute, the
-	// default of a placeholder, or the scheme of a header.
+	// default of a placeholder, a flag, the scheme of a header, or the address of a chat's webhook.
 	inner = regexp.MustCompile(`(?i)[\w.-]*(?:` + words + `|\bsk\b)[\w.-]*(?:\\?["']\s*[:=]|\s*[:=>])\s*|` +
-		`\b(?:basic|bearer|digest)\s+|PRIVATE KEY-*`)
+		`--[\w-]*(?:` + words + `)\s+|\b(?:basic|bearer|digest)\s+|PRIVATE KEY-*|hooks\.slack\.com/|/bot/v2/hook/`)
 	// innerValue matches such a credential if its end is certain. Otherwise all that follows is hidden, because a
 	// password can contain any sign.
 	innerValue = regexp.MustCompile(`^(?:(` + quoted + `)(?:[\s,;}\]/>]|$)|([^"'\[{].*?)(?:[&;]\w+=|</))`)
 
 	// These match the parts of an entry such as <property name="password" value="x"/>.
-	nameField  = regexp.MustCompile(`\b(?:name|key)["']?\s*[:=]\s*["']?([\w.-]+)`)
-	entryName  = regexp.MustCompile(`^"[\w.-]*"\s+value=`)
-	valueField = regexp.MustCompile(`(\bvalue["']?\s*[:=]\s*|<value>)(` + quoted + `|[^<]+)`)
+	nameField  = regexp.MustCompile(`\b(?:name|key|source)["']?\s*[:=]\s*["']?([\w.-]+)`)
+	entryName  = regexp.MustCompile(`^"[\w.-]*"(?:\s+value=|\s*>)`)
+	valueField = regexp.MustCompile(`((?:\bv|V)alue["']?\s*[:=]\s*|<value>|"\s*>)(` + quoted + `|[^<]+)`)
 )
 
 // IsSecret reports whether a value looks like a credential, by its text or by its key, which is the whole path.
@@ -60,8 +61,8 @@ func maskValue(suggestiveKey bool, key, value string) string {
 		value = userInfo.ReplaceAllLiteralString(value, ":"+Mask+"@")
 	}
 	lower := strings.ToLower(value)
-	hasHint := func(word string) bool { return strings.Contains(lower, word) }
-	if !isSuggestive(lower) && !hasHint("basic") && !hasHint("digest") && !hasHint("sk") {
+	isIn := func(word string) bool { return strings.Contains(lower, word) }
+	if !isSuggestive(lower) && !slices.ContainsFunc([]string{"basic", "digest", "sk", "hook"}, isIn) { // saves time
 		return value
 	}
 	if namesCredential(value) {

@@ -44,6 +44,10 @@ func TestLines_MasksAPasswordInEveryNotation(t *testing.T) {
 		`{"props":[{"name":"password","value":"Kettle"}]}`, "base: &a Kettle\ndb:\n  password: *a\n", "oss:\n  sk: Kettle\n",
 		"env[0].name: DB_PASSWORD\nenv[0].value: Kettle\n", `{"ak":"a","sk":"Kettle"}`, `{"pwd":"a\",Kettle","b":1}`,
 		`{"tokens":["a","Kettle"]}`, "auth:\n  url: https://a:Kettle@b\n", "auth:\n  url: a\n  db: Kettle\n",
+		`<prop key="db.password">Kettle</prop>`, `<property name="password">Kettle</property>`, "salt: Kettle\n",
+		"<p>\n <name>db.Password</name>\n <value>Kettle</value>\n</p>", "- AddRequestHeader=X-Api-Key, Kettle\n",
+		`<springProperty source="db.password" defaultValue="Kettle"/>`, "cmd=mysql --password Kettle\n",
+		"url: https://hooks.slack.com/services/T0/B0/Kettle\n",
 		"-----BEGIN RSA PRIVATE KEY-----\nKettle\n-----END RSA PRIVATE KEY-----\n",
 	} {
 		const after = "\n[server]\nport: 80\n"
@@ -61,6 +65,7 @@ func TestLines_KeepsWhatIsNoPassword(t *testing.T) {
 		"url: jdbc:mysql://db:3306/a?useSSL=false\n", "{\n  \"auth\": {\n  },\n  \"pool\": 1\n}\n", "password:\n",
 		"key-serializer: A\nrouting-key: a\nkeyspace: a\nmax-tokens: 10\nkey-prefix: a\ntask: a\n",
 		"auth:\n  whitelist:\n  - /admin\n  issuer-uri: https://a\n", "feign.auth-service.url=http://a\n",
+		"com.shop.auth: DEBUG\nauth.exclude-paths: /a\noauth.client-id: a\n", `<entry key="timeout">1</entry>`,
 		`<entry key="pool" value="1"/>`, `<property name="password" value="${db.password}"/>`,
 	} {
 		require.Equal(t, content, strings.Join(Lines(content), ""))

@@ -42,7 +42,8 @@ func publishConfig(q *request, name api.ConfigName, c api.ConfigChange) (out api
 	if err == nil && c.Type != nil {
 		err = checkConfigType("body.type", *c.Type)
 	}
-	if err == nil && c.Secret != nil && *c.Secret {
+	marks := *cmp.Or(c.Secret, new(false)) || attribute.MarksSecret(*cmp.Or(c.Tags, new("")))
+	if err == nil && marks {
 		err = q.requireSecrecy()
 	}
 	if err != nil {

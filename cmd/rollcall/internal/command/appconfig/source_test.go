@@ -44,7 +44,12 @@ func TestApply_RefusesTheExportOfAnotherNamespace(t *testing.T) {
 	} {
 		sh.Expect("appconfig apply "+args, 1, "the target is the namespace public, but files such as DEFAULT_GROUP/")
 	}
-	sh.Expect("appconfig apply "+filepath.Join(dir, "DEFAULT_GROUP"), 1, "is one group of an export")
+	group := filepath.Join(dir, "DEFAULT_GROUP")
+	link := filepath.Join(t.TempDir(), "link")
+	require.NoError(t, os.Symlink(group, link))
+	for _, source := range []string{group, link} {
+		sh.Expect("appconfig apply "+source, 1, "is one group of an export")
+	}
 	require.Empty(t, outputOf(sh, "", "list -o name"))
 	sh.Expect("appconfig apply "+dir, 1, "(--from-namespace prod)")
 	sh.Expect("appconfig apply "+dir+" --from-namespace prod", 0, "2 created")
