@@ -9,6 +9,7 @@
 //   - The file is written only when a server has answered for every input. There is no other cache.
 //   - A reader of the file sees one whole version. A version whose reload has not succeeded is replaced by the previous
 //     one, at the next start if the process is killed.
+//   - A round is confirmed only if the file has its content under each name, and in a mount of it; see inode.go.
 //   - The nodes know every instance that the program may have, so a drain waits for the reload. Until the first
 //     reload, the program may have any.
 //   - The client listens with the checksum of the content that the program has accepted, and with none while new

@@ -35,18 +35,28 @@ type Instance struct {
 	Weight  int    `json:"weight"` // from 1 to 256
 	Cluster string `json:"cluster"`
 
-	meta func(key string) string // a function, so that no verb of printf shows the raw metadata
+	weight float64                 // as registered
+	meta   func(key string) string // a function, so that no verb of printf shows the raw metadata
 }
 
 // Meta returns a value of the metadata; empty if there is none, or if it has unsafe characters.
 func (i Instance) Meta(key string) string { return i.meta(key) }
+
+// Name returns a name that is valid in HAProxy, and stays the same while other instances come and go.
+func (i Instance) Name() string {
+	name := i.IP + ":" + strconv.Itoa(i.Port)
+	if i.Cluster == naming.DefaultCluster { // an address can be in several clusters
+		return name
+	}
+	return strings.ReplaceAll(i.Cluster, "/", "_") + "_" + name
+}
 
 // String returns the address.
 func (i Instance) String() string { return i.Address }
 
 // describe converts instances with valid addresses, and keeps their order.
 func describe(instances []*naming.Instance, warn func(string)) []Instance {
-	out, scale := make([]Instance, len(instances)), scaleOf(instances)
+	out := make([]Instance, len(instances))
 	for n, i := range instances {
 		host := naming.WithoutBrackets(i.IP)
 		address := net.JoinHostPort(host, strconv.Itoa(i.Port))
@@ -59,18 +69,25 @@ func describe(instances []*naming.Instance, warn func(string)) []Instance {
 		}
 		out[n] = Instance{
 			Address: address, IP: host, Port: i.Port, Cluster: plain("cluster", i.Cluster),
-			Weight: max(1, int(math.Round(i.Weight*scale))),
+			weight: i.Weight,
 			meta:   func(key string) string { return plain("metadata "+key, i.Metadata[key]) },
 		}
 	}
 	return out
 }
 
-// scaleOf returns the factor for the weights of a list: 1 if proxies accept all of them as they are.
-func scaleOf(instances []*naming.Instance) float64 {
+func setWeights(instances []Instance, scale float64) {
+	for n, i := range instances {
+		instances[n].Weight = max(1, int(math.Round(i.weight*scale)))
+	}
+}
+
+// scaleOf returns the factor for some weights: 1 if proxies accept all of them as they are.
+func scaleOf(instances []Instance) float64 {
 	largest, whole := 0.0, true
 	for _, i := range instances {
-		largest, whole = max(largest, i.Weight), whole && i.Weight == math.Trunc(i.Weight)
+		largest = max(largest, i.weight)
+		whole = whole && i.weight == math.Trunc(i.weight)
 	}
 	if whole && largest <= maxWeight {
 		return 1

@@ -1,10 +1,14 @@
 package render
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -40,6 +44,9 @@ type Config struct {
 	// CheckNamespace returns an error if nobody has created or used the namespace.
 	CheckNamespace func(ctx context.Context) error
 
+	// Reread delivers the requests to read the template again.
+	Reread <-chan os.Signal
+
 	Out, Err io.Writer
 }
 
@@ -63,7 +70,7 @@ func Run(ctx context.Context, cfg Config) error {
 	if err != nil {
 		return err
 	}
-	defer r.target.close()
+	defer func() { r.target.close() }()
 	restored, err := r.target.restore()
 	if err != nil {
 		return err
@@ -84,8 +91,12 @@ func Run(ctx context.Context, cfg Config) error {
 // follow makes a round after each change.
 func (r *renderer) follow(ctx context.Context) error {
 	for {
-		due := time.After(roundInterval)
+		// Renderers in several directories of one program would otherwise repeat a collision.
+		due := time.After(roundInterval - rand.N(roundInterval/5))
 		err := r.round(ctx)
+		if errors.Is(err, errStillOpen) { // the program may have closed it in its reload
+			err = r.round(ctx)
+		}
 		if _, hopeless := errors.AsType[permanentError](err); hopeless {
 			return err
 		}
@@ -95,6 +106,8 @@ func (r *renderer) follow(ctx context.Context) error {
 		r.inputs.report(ctx, err != nil)
 		select {
 		case <-r.inputs.changed:
+		case <-r.cfg.Reread:
+			r.reread()
 		case <-due:
 		case <-ctx.Done():
 		}
@@ -102,6 +115,36 @@ func (r *renderer) follow(ctx context.Context) error {
 			return nil //nolint:nilerr // a signal is the regular end
 		}
 	}
+}
+
+// reread replaces the template, unless its file has become invalid.
+func (r *renderer) reread() {
+	if r.cfg.Template.isCopy() {
+		return
+	}
+	template, err := Parse(r.cfg.Template.path)
+	if err != nil {
+		r.out.fail(fmt.Errorf("the previous template stays: %w", err))
+		return
+	}
+	r.cfg.Template = template
+	r.out.print("read " + template.path + " again")
+}
+
+// followName moves to the file that the name of the target leads to, because a link can change or be replaced.
+func (r *renderer) followName() error {
+	path, err := resolve(r.cfg.Target)
+	if err != nil || path == r.target.path {
+		return err
+	}
+	moved, err := openTarget(r.cfg.Target)
+	if err != nil {
+		return err
+	}
+	r.target.close()
+	r.target = moved
+	r.loaded = false
+	return nil
 }
 
 // permanentError is the failure of a round that no later round can avoid.
@@ -126,7 +169,10 @@ func (r *renderer) round(ctx context.Context) error {
 		v.discard()
 		return fmt.Errorf("%s was not written: %w%s", r.name(), err, adviceFor(err))
 	}
-	previous, err := r.target.read()
+	var previous version
+	if err = r.followName(); err == nil {
+		previous, err = r.target.read()
+	}
 	if err != nil {
 		v.discard()
 		return err
@@ -144,6 +190,11 @@ func (r *renderer) round(ctx context.Context) error {
 		return r.confirm(v)
 	}
 	v.announce()
+	endTurn := func() {}
+	if r.cfg.Reload != "" {
+		endTurn = r.target.awaitTurn(ctx)
+	}
+	defer endTurn()
 	if !unchanged {
 		err = r.target.replace(previous, content, r.cfg.Reload != "")
 	}
@@ -151,8 +202,9 @@ func (r *renderer) round(ctx context.Context) error {
 		v.discard()
 		return err
 	}
-	err = r.reload(ctx, v, unchanged)
-	r.loaded, r.content = err == nil, content
+	r.content = content
+	err = r.reload(ctx, v, unchanged, endTurn)
+	r.loaded = err == nil
 	return err
 }
 
@@ -182,17 +234,20 @@ func adviceFor(err error) string {
 }
 
 // reload makes the program read the file. It returns when the next reload may begin.
-func (r *renderer) reload(ctx context.Context, v *view, unchanged bool) error {
+func (r *renderer) reload(ctx context.Context, v *view, unchanged bool, endTurn func()) error {
 	result := fmt.Sprintf("wrote %s (%s)", r.name(), v.summary())
 	if unchanged {
 		result = fmt.Sprintf("%s is current (%s)", r.name(), v.summary())
 	}
+	// The reload runs in any case: it reaches the readers by name, and can make the program close the file.
+	unreached := r.target.restoreInode()
 	if r.cfg.Reload == "" {
 		r.out.print(result)
-		return r.confirm(v)
+		return r.confirmUnless(v, unreached)
 	}
 	if err := runCommand(ctx, r.cfg.Reload, r.cfg.Environment); err != nil {
 		restored, restoreErr := r.target.restore()
+		endTurn()
 		v.refuse()
 		r.settle(ctx)
 		if restored {
@@ -203,9 +258,27 @@ func (r *renderer) reload(ctx context.Context, v *view, unchanged bool) error {
 	if err := r.target.commit(); err != nil {
 		return err
 	}
+	endTurn()
+	unreached = cmp.Or(unreached, r.readBack())
 	r.out.print(result + "; reloaded")
 	if !r.settle(ctx) {
-		return r.storeSources(v)
+		return errors.Join(unreached, r.storeSources(v))
+	}
+	return r.confirmUnless(v, unreached)
+}
+
+// readBack fails unless the name of the target still leads to the content.
+func (r *renderer) readBack() error {
+	if content, _ := os.ReadFile(r.cfg.Target); !bytes.Equal(content, r.content) {
+		return fmt.Errorf("something else has changed %s during its reload", r.name())
+	}
+	return nil
+}
+
+// confirmUnless confirms a round, unless the program may have read another content.
+func (r *renderer) confirmUnless(v *view, unreached error) error {
+	if unreached != nil {
+		return unreached
 	}
 	return r.confirm(v)
 }

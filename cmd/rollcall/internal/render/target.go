@@ -2,12 +2,14 @@ package render
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"syscall"
+	"time"
 
 	"github.com/gofrs/flock"
 
@@ -20,6 +22,7 @@ const (
 	stagedSuffix   = ".staged"   // a version that is being written
 	previousSuffix = ".previous" // the version to put back if the reload does not succeed
 	createdSuffix  = ".created"  // takes the place of that version if there was none
+	inodeSuffix    = ".inode"    // the inode that the target gets back; see inode.go
 	sourcesSuffix  = ".sources"  // see [sources]; the only one that outlasts the process
 )
 
@@ -44,16 +47,11 @@ type version struct {
 func (v version) has(content []byte) bool { return v.exists && bytes.Equal(v.content, content) }
 
 func openTarget(path string) (*target, error) {
-	t := &target{path: path}
-	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s is not a regular file: name the file that the program reads", path)
+	resolved, err := resolve(path)
+	if err != nil {
+		return nil, err
 	}
-	if _, err := os.Readlink(path); err == nil {
-		t.path, err = filepath.EvalSymlinks(path)
-		if err != nil {
-			return nil, fmt.Errorf("%s is a link to a file that does not exist: name that file instead", path)
-		}
-	}
+	t := &target{path: resolved}
 	t.lock = flock.New(t.beside(lockSuffix))
 	locked, err := t.lock.TryLock()
 	switch {
@@ -64,6 +62,32 @@ func openTarget(path string) (*target, error) {
 	}
 	_ = os.Remove(t.beside(stagedSuffix)) // left by a killed process; the next write reports a lasting error
 	return t, nil
+}
+
+// resolve returns the file that a path names now.
+func resolve(path string) (string, error) {
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+		return "", fmt.Errorf("%s is not a regular file: name the file that the program reads", path)
+	}
+	if _, noLink := os.Readlink(path); noLink != nil {
+		return path, nil //nolint:nilerr // it is a file, or will be one
+	}
+	resolved, err := filepath.EvalSymlinks(path)
+	if err != nil {
+		return "", fmt.Errorf("%s is a link to a file that does not exist: name that file instead", path)
+	}
+	return resolved, nil
+}
+
+// awaitTurn waits until no other renderer of the directory has an unchecked file, and returns the end of its own turn.
+// A reload command checks all files of its program, so it would refuse this one for the mistake in another.
+func (t *target) awaitTurn(ctx context.Context) (end func()) {
+	const retry = 20 * time.Millisecond
+	lock := flock.New(filepath.Dir(t.path), flock.SetFlag(os.O_RDONLY))
+	ctx, cancel := context.WithTimeout(ctx, 2*reloadTimeout)
+	defer cancel()
+	_, _ = lock.TryLockContext(ctx, retry) // without a turn, a refusal is only repeated
+	return func() { _ = lock.Close() }
 }
 
 func (t *target) close() {
@@ -98,12 +122,13 @@ func (t *target) replace(previous version, content []byte, tentative bool) (err 
 		err = t.write(t.beside(previousSuffix), previous)
 	}
 	if err == nil {
+		t.keepInode()
 		err = t.write(t.path, version{content: content, permissions: t.permissions})
 	}
 	if err == nil {
 		return nil
 	}
-	_ = t.commit() // the target is unchanged
+	_ = errors.Join(t.commit(), t.restoreInode()) // the target is unchanged
 	if errors.Is(err, syscall.EBUSY) {
 		return permanentError{fmt.Errorf("%s is a mount point, so it cannot be replaced: mount its directory instead", t.path)}
 	}
@@ -139,6 +164,8 @@ func (t *target) commit() error {
 
 // restore undoes a tentative write, and reports whether there was one. It needs no free space.
 func (t *target) restore() (restored bool, err error) {
+	t.keepInode()
+	defer func() { _ = t.restoreInode() }() // the next round repeats that
 	if _, missing := os.Stat(t.beside(createdSuffix)); missing == nil {
 		err = removeIfExists(t.path)
 	} else {

@@ -16,6 +16,7 @@ import (
 // Template makes the content of the file.
 type Template struct {
 	parsed *template.Template // nil for a copy
+	path   string
 	dataID string
 }
 
@@ -32,7 +33,7 @@ func Parse(path string) (*Template, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w\nA template has the syntax of Go's text/template, and the functions instances, config and json", err)
 	}
-	return &Template{parsed: parsed}, nil
+	return &Template{parsed: parsed, path: path}, nil
 }
 
 func (t *Template) isCopy() bool { return t.parsed == nil }
@@ -46,6 +47,10 @@ func (t *Template) execute(ctx context.Context, v *view) ([]byte, error) {
 	}
 	var content bytes.Buffer
 	err := t.parsed.Funcs(f.table()).Execute(&content, struct{}{})
+	for err == nil && v.rescale() { // only the whole template shows which weights it compares
+		content.Reset()
+		err = t.parsed.Execute(&content, struct{}{})
+	}
 	if err := cmp.Or(f.failure, err); err != nil {
 		return nil, err
 	}

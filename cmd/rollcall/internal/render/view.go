@@ -20,6 +20,7 @@ type view struct {
 	contents map[naming.ServiceKey]client.AppConfig
 	used     []string // describes each input, in the order of the template
 	warnings []string
+	scale    float64 // the factor for all weights
 }
 
 // list is the list of a service in one round.
@@ -32,7 +33,28 @@ type list struct {
 
 // view begins a round.
 func (in *inputs) view() *view {
-	return &view{inputs: in, lists: make(map[naming.ServiceKey]*list), contents: make(map[naming.ServiceKey]client.AppConfig)}
+	return &view{
+		inputs: in, lists: make(map[naming.ServiceKey]*list), contents: make(map[naming.ServiceKey]client.AppConfig),
+		scale: 1,
+	}
+}
+
+// rescale gives the weights of all lists the scale that they need together, and reports whether that is a new one.
+// A template can put several services into one upstream.
+func (v *view) rescale() bool {
+	var all []Instance
+	for _, l := range v.lists {
+		all = append(all, l.shown...)
+	}
+	scale := scaleOf(all)
+	if scale == v.scale {
+		return false
+	}
+	v.scale = scale
+	for _, l := range v.lists {
+		setWeights(l.shown, scale)
+	}
+	return true
 }
 
 // instances returns the instances in traffic. From now on, the nodes count them as held by the program.
@@ -55,6 +77,7 @@ func (v *view) instances(ctx context.Context, key naming.ServiceKey) ([]Instance
 	name := v.nameOf(key)
 	warn := func(text string) { v.warnings = append(v.warnings, name+": "+text) }
 	l.shown = describe(withoutUnknownHosts(ctx, withValidAddress(l.inTraffic, warn), warn), warn)
+	setWeights(l.shown, v.scale)
 	switch len(l.shown) {
 	case 0:
 		warn("no instance is in traffic in the namespace " + key.Namespace)

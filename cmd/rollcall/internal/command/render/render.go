@@ -5,7 +5,9 @@ import (
 	"cmp"
 	"context"
 	"os"
+	"os/signal"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -24,7 +26,7 @@ const help = `Keep a file current for a program without an SDK, such as nginx, H
 The file is made from a Go template, or with --data-id it is an exact copy of one configuration. A template has
 these functions:
 
-  instances NAME [GROUP]   the instances in traffic, with .Address, .IP, .Port, .Weight, .Cluster and .Meta KEY
+  instances NAME [GROUP]   the instances in traffic, with .Address, .Name, .IP, .Port, .Weight, .Cluster and .Meta KEY
   config DATAID [GROUP]    the content of a configuration
   json VALUE               the value as JSON
 
@@ -32,7 +34,8 @@ After each change the command replaces the file and runs the reload command. If 
 back. Drains and "appconfig set --wait" wait until the reload has succeeded. Without a server the file stays as it is,
 and so it does if nobody has created or used the namespace.
 
-An existing file keeps its mode and owner. A new one is readable only by the user of this command.`
+An existing file keeps its mode and owner. A new one is readable only by the user of this command.
+SIGHUP reads the template again.`
 
 const example = `  rollcall render orders.tmpl /etc/nginx/conf.d/orders.conf --reload 'nginx -s reload'
   rollcall render --data-id shop.yaml /etc/shop/shop.yaml --once`
@@ -132,6 +135,12 @@ func (o *command) run(c *cobra.Command, _ []string) error {
 	cfg.Client.Servers, cfg.Client.Namespace, cfg.Group = t.Servers, t.Namespace, t.Group
 	cfg.Token, cfg.Environment, cfg.Out, cfg.Err = o.token, o.environment(), t.Out, t.Err
 	cfg.CheckNamespace = o.checkNamespace
+	if !cfg.Once {
+		hangups := make(chan os.Signal, 1)
+		signal.Notify(hangups, syscall.SIGHUP)
+		defer signal.Stop(hangups)
+		cfg.Reread = hangups
+	}
 	return render.Run(c.Context(), cfg)
 }
 
