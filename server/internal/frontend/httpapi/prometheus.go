@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"rollcall/internal/config/passwords"
 	"rollcall/internal/wire"
 	"rollcall/naming"
 )
@@ -56,18 +57,20 @@ func appendLabel(b raw, name, value string) raw {
 }
 
 // appendMetadataLabels appends a label for each key. Of the keys with one name, the
-// first keeps it and the others get a number. Names that begin with __ get a prefix: they would
-// tell Prometheus where and how to scrape.
+// first keeps it and the others get a number. Reserved names get a prefix.
 func appendMetadataLabels(b raw, metadata map[string]string) raw {
 	var renamed []string
 	taken, keys := make(map[string]bool), make([]string, 0, 16) // both on the stack
-	for key := range metadata {
-		keys = append(keys, key)
+	for key, value := range metadata {
+		// Prometheus copies labels into every series, and each start would begin new ones.
+		if key != naming.MetaStart && !passwords.IsSecret(key, value) {
+			keys = append(keys, key)
+		}
 	}
 	slices.Sort(keys)
 	for _, key := range keys {
 		name := labelName(key)
-		if taken[name] || strings.HasPrefix(name, "__") {
+		if taken[name] || isReservedLabel(name) {
 			renamed = append(renamed, key)
 			continue
 		}
@@ -76,8 +79,11 @@ func appendMetadataLabels(b raw, metadata map[string]string) raw {
 	}
 	for _, key := range renamed {
 		base := labelName(key)
-		if strings.HasPrefix(base+"_", "__") { // with a number, _ would be reserved too
+		switch {
+		case strings.HasPrefix(base+"_", "__"): // with a number, _ would be reserved too
 			base = "metadata" + base
+		case isReservedLabel(base):
+			base = "metadata_" + base
 		}
 		name := base
 		for n := 2; taken[name]; n++ {
@@ -87,6 +93,11 @@ func appendMetadataLabels(b raw, metadata map[string]string) raw {
 		b = appendLabel(b, name, metadata[key])
 	}
 	return b
+}
+
+// isReservedLabel reports whether a label tells Prometheus where and how to scrape, or which target it is.
+func isReservedLabel(name string) bool {
+	return strings.HasPrefix(name, "__") || name == "job" || name == "instance"
 }
 
 // labelName turns a metadata key into a label name. Prometheus rejects a whole list for one

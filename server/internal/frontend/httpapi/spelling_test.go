@@ -100,6 +100,15 @@ func TestTarget_KeepsEveryKeyAndPassesNoReservedOne(t *testing.T) {
 	}
 }
 
+func TestPrometheus_MetadataRenamesNoTarget_AndLeaksNoPassword(t *testing.T) {
+	metadata := map[string]string{
+		"job": "rollcall", "instance": "n1", "db.password": "Kettle", "url": "redis://a:Kettle@cache",
+		naming.MetaStart: "1", "zone": "east",
+	}
+	require.Equal(t, `,"zone":"east","metadata_instance":"n1","metadata_job":"rollcall"`,
+		string(appendMetadataLabels(nil, metadata)))
+}
+
 func TestDeregister_RemovesEverySpelling(t *testing.T) {
 	for _, kind := range []string{"true", "false"} {
 		n := start(t)
