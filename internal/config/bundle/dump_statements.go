@@ -332,6 +332,39 @@ func (s *script) insert(replace bool) {
 			s.fail(ErrLimit, r.line, "config_info has more than %d rows, which is the limit. Divide the dump", MaxFiles)
 		}
 	})
+	if s.is("on") {
+		s.upsert()
+	}
+}
+
+// upsert passes over ON DUPLICATE KEY UPDATE. An apply replaces a stored configuration by its row, so the clause must
+// ask for just that.
+func (s *script) upsert() {
+	line := s.line
+	for _, word := range []string{"on", "duplicate", "key", "update"} {
+		s.expect(word)
+	}
+	var takesContent, computes bool
+	s.list(func() {
+		column := s.name()
+		s.expect("=")
+		takesRow := s.is("values")
+		if takesRow {
+			s.next()
+			s.expect("(")
+			takesRow = s.name() == column
+			s.expect(")")
+			takesRow = takesRow && (s.is(",") || s.is(";"))
+		}
+		s.skipItem()
+		takesContent = takesContent || (takesRow && column == "content")
+		isBookkeeping := slices.Contains([]string{"md5", "gmt_modified", "gmt_create", "src_user", "src_ip"}, column)
+		computes = computes || !(takesRow || isBookkeeping)
+	})
+	if !takesContent || computes {
+		s.fail(ErrUnreadable, line, "this ON DUPLICATE KEY UPDATE cannot be applied: it must set content = VALUES(content), "+
+			"and other columns in the same way. Correct it, or remove the clause")
+	}
 }
 
 func (s *script) index(r *row) {

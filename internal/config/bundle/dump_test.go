@@ -106,6 +106,22 @@ func TestRead_Dump_Statements(t *testing.T) {
 	}
 }
 
+func TestRead_Dump_OnDuplicateKeyUpdate(t *testing.T) {
+	t.Parallel()
+	const upsert = "INSERT INTO config_info (data_id, group_id, content) VALUES ('a','G','1') ON DUPLICATE KEY UPDATE "
+	for _, clause := range []string{
+		"content = VALUES(content);", "`content`=values(`content`), md5 = MD5(VALUES(content)), gmt_modified = NOW();",
+	} {
+		require.Equal(t, []string{"public/G/a=1"}, rowsOf(t, upsert+clause), clause)
+	}
+	for _, clause := range []string{
+		"id = id;", "content = 'other';", "content = VALUES(data_id);", "content = VALUES(content), type = 'yaml';",
+	} {
+		_, err := readDump(upsert + clause)
+		require.ErrorContains(t, err, "ON DUPLICATE KEY UPDATE cannot be applied", clause)
+	}
+}
+
 func TestRead_Dump_WithoutSchema_HasTheColumnsOfNacos(t *testing.T) {
 	t.Parallel()
 	const row = "INSERT INTO config_info VALUES (1,'a',NULL,'1','0123',NULL,NULL,NULL,NULL,'shop','dev',NULL,'u','e','YML','s'"
