@@ -137,15 +137,7 @@ func (w *fuzzyWatches) begin(x *fuzzyWatch) {
 		if x.initial {
 			kind = wire.FuzzyInit
 		}
-		var changes []push.Change
-		for _, c := range x.Next() {
-			// The Java SDK ignores the removal of a service in a batch.
-			if !c.Exists && x.id.permission == access.ReadService {
-				w.queue = append(w.queue, &notice{watch: x, changes: []push.Change{c}})
-			} else {
-				changes = append(changes, c)
-			}
-		}
+		changes := x.Next()
 		x.begun, x.batches = true, (len(changes)+fuzzyBatch-1)/fuzzyBatch
 		current := 0
 		for batch := range slices.Chunk(changes, fuzzyBatch) {

@@ -170,7 +170,7 @@ func TestFuzzy_ReconnectedClientGetsTheDifference(t *testing.T) {
 		c := n.join(t)
 		c.fuzzy(t, "WATCH", "public>>g>>*", `,"initializing":false,"receivedGroupKeys":["public@@g@@a","public@@g@@gone","other@@g@@x","nonsense"]`)
 		pass(first)
-		require.Equal(t, []string{"public@@g@@gone-", "diff 1/1 public@@g@@b+"}, words(c.notices(t, true)))
+		require.Equal(t, []string{"diff 1/1 public@@g@@b+ public@@g@@gone-"}, words(c.notices(t, true)))
 		n.change(t, false, service("a"))
 		require.Equal(t, []string{"public@@g@@a-"}, words(c.notices(t, true)), "what it had counts as told")
 		pass(time.Minute)
@@ -184,7 +184,7 @@ func TestFuzzy_InterruptedFirstRoundEndsWithoutWhatHasGone(t *testing.T) {
 		c := n.join(t)
 		c.fuzzy(t, "WATCH", "public>>g>>*", `,"initializing":true,"receivedGroupKeys":["public@@g@@a","public@@g@@gone"]`)
 		pass(first)
-		require.Equal(t, []string{"public@@g@@gone-", "init 1/1 public@@g@@b+"}, words(c.notices(t, true)))
+		require.Equal(t, []string{"init 1/1 public@@g@@b+ public@@g@@gone-"}, words(c.notices(t, true)))
 		require.Equal(t, []string{"finish 1/1"}, words(c.notices(t, true)))
 	}, limits(20, 500))
 }
