@@ -98,11 +98,6 @@ func (s *Store) tick() {
 	if s.timeUnsaved() {
 		problem.ClockUnsaved.Set(s.log, problem.Self(), s.saveTime())
 	}
-	if !s.loaded.Load() && time.Since(s.begin) > loadTimeout {
-		s.loaded.Store(true)
-		problem.Passing(s.log, "data of the other nodes did not arrive in time; this node serves what it has",
-			"timeout", loadTimeout)
-	}
 }
 
 // observe takes a change of membership.

@@ -105,6 +105,7 @@ type Store struct {
 	core    *replica.Core
 	senders map[string]*sender
 	waiters []waiter
+	loading loading
 }
 
 const (
@@ -261,12 +262,7 @@ func (s *Store) do(call func(now time.Time)) {
 	if len(s.waiters) > 0 {
 		s.releaseLocked()
 	}
-	if s.core.Loaded() && !s.loaded.Load() {
-		s.loaded.Store(true)
-		if services, instances := s.data.Counts(); s.cfg.Members != nil {
-			s.log.Info("data of the other nodes is complete", "peers", len(s.senders), "services", services, "instances", instances)
-		}
-	}
+	s.updateLoadedLocked()
 	questions := s.core.Questions()
 	s.mu.Unlock()
 	for _, q := range questions {

@@ -149,7 +149,7 @@ func volatile() *regexp.Regexp {
 	return regexp.MustCompile(strings.Join([]string{
 		`(\d{4}-\d\d-\d\d[T ])?\d\d:\d\d:\d\d[\d.]*`, `\b1\d{12}\b`, `\b\d[\dm.]*s\b`, `"tookMs":\d+`,
 		`\b\d{13}_[\d.]+_\d+`, `"id":"[\da-f]+","time"`, `"next":"\d+-[\da-f]+"`, `"continue":"[^"]+"`, `\b\d{8}-\d{6}-\w{6}\b`,
-		`(127\.0\.0\.1:|port:|"server_port":")\d{4,5}`, `(?m) of [\da-f-]{36}$`,
+		`(127\.0\.0\.1:|port:|"server_port":")\d{4,5}`, `(?m) of [\da-f-]{36} as export-\w{12}$`,
 	}, "|"))
 }
 

@@ -13,7 +13,7 @@ import (
 // returnsContent matches the requests whose job is to return a content.
 var returnsContent = regexp.MustCompile(
 	`^GET /rollcall/v1/(config|config/release|configs/contents|appconfig/versions)\?|` +
-	`^GET (/nacos)?/v\d/(admin/|client/|console/)?cs/(configs?|history)(/beta|/gray|/previous|/searchDetail)?\?`)
+		`^GET (/nacos)?/v\d/(admin/|client/|console/)?cs/(configs?|history)(/beta|/gray|/previous|/searchDetail)?\?`)
 
 // unzipped returns a response with the files of its zip, if it has one.
 func unzipped(t *testing.T, response string) string {

@@ -166,6 +166,21 @@ func (c *Core) flush() {
 // Loaded reports whether this node has what its peers had when it started.
 func (c *Core) Loaded() bool { return c.loaded }
 
+// SyncWithPeers reports whether this node has what each living peer had at its start, and otherwise asks them.
+// Unlike [Core.Loaded], the result changes back when a peer appears.
+func (c *Core) SyncWithPeers() bool {
+	isBehind := func(p *peer) bool { return p.synced.Before(c.begun) }
+	if !slices.ContainsFunc(c.alive, isBehind) {
+		return true
+	}
+	c.want = later(c.want, c.begun)
+	c.ask()
+	return false
+}
+
+// Serving reports whether this node has had contact to a Raft leader since it has loaded.
+func (c *Core) Serving() bool { return c.serving }
+
 // Tick runs the periodic work, for a limited number of entries. If it returns true, there is more to do: call
 // it again soon, otherwise after a Tick.
 func (c *Core) Tick(now time.Time) (more bool) {

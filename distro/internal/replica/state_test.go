@@ -138,3 +138,22 @@ func (c *Core) save() []byte {
 	}
 	return out
 }
+
+func TestCore_ANodeThatStartsAloneSyncsWithThePeersThatAppear(t *testing.T) {
+	g := groupOf(t, asIs, "n2", "n3")
+	g.fill("n3", 0, 5)
+	n1 := g.start("n1", 11, asIs)
+	g.pass(time.Second)
+	require.True(t, n1.Loaded())
+	require.True(t, n1.SyncWithPeers())
+
+	g.drop = isolate("n1")
+	g.join(g.names...)
+	g.pass(time.Second)
+	require.False(t, n1.SyncWithPeers())
+	g.drop = nil
+	for begin := g.now; !n1.SyncWithPeers(); g.pass(10 * time.Millisecond) {
+		require.Less(t, g.now.Sub(begin), grace)
+	}
+	require.Equal(t, 5, g.shows("n1"))
+}

@@ -359,7 +359,7 @@ func (s *script) upsert() {
 		s.skipItem()
 		takesContent = takesContent || (takesRow && column == "content")
 		isBookkeeping := slices.Contains([]string{"md5", "gmt_modified", "gmt_create", "src_user", "src_ip"}, column)
-		computes = computes || !(takesRow || isBookkeeping)
+		computes = computes || (!takesRow && !isBookkeeping)
 	})
 	if !takesContent || computes {
 		s.fail(ErrUnreadable, line, "this ON DUPLICATE KEY UPDATE cannot be applied: it must set content = VALUES(content), "+

@@ -71,8 +71,8 @@ func (b *Bundle) KeepNames(pattern string) error {
 	return nil
 }
 
-// ExportAround returns the export of which a directory is one group; empty if there is none. Alone, the files of a group
-// do not show their namespace, their attributes or what they have seen.
+// ExportAround returns the export of which a directory is one group; empty if there is none. Alone, the files of a
+// group do not show their namespace, their attributes or what they have seen.
 func ExportAround(dir string) string {
 	hasMetadata := func(dir string) bool {
 		_, err := os.Stat(filepath.Join(dir, newMetadata))

@@ -19,8 +19,8 @@ func Lines(content string) (lines []string) {
 // In reports whether a content seems to have a credential.
 func In(content string) bool { return strings.Join(Lines(content), "") != content }
 
-// WithoutCredentialsOf returns a message about a line of a content, counted from 1, without the words that [Lines] hides
-// there.
+// WithoutCredentialsOf returns a message about a line of a content, counted from 1, without the words that [Lines]
+// hides there.
 func WithoutCredentialsOf(content string, line int, message string) string {
 	plain := slices.Collect(strings.Lines(content))
 	if line < 1 || line > len(plain) {

@@ -254,7 +254,7 @@ func TestConfigPublish_SyntaxError_IsQuotedToTheAuthorOnly(t *testing.T) {
 		n := start(t)
 		n.useGuard(access.New(access.Config{Observe: true, Audit: slog.New(slog.NewTextHandler(&audit, nil))}, n.router, peernet.New("", problem.NewReporter(nil)), n.log, nil))
 		require.NoError(t, n.configs.SetSyntaxMode(t.Context(), n.router.Direct(), "public", appconfig.SyntaxRefuse))
-		_, text := n.join(t).with(t, nil, wire.TypeConfigPublish, publication("password: *Hunter1", ""))
+		_, text := n.join(t).with(t, nil, wire.TypeConfigPublish, publication("greeting: *Hunter1", ""))
 		synctest.Wait()
 		require.Contains(t, text, "Hunter1")
 		require.Contains(t, audit.String(), "yaml, line 1, column 11")

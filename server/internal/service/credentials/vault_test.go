@@ -86,7 +86,7 @@ func TestVault_ValuesThatRelease070LeftReadable_AreEncrypted(t *testing.T) {
 	require.NoError(t, f.Direct().Update(t.Context(), f.write(t, "mixed", mixed)))
 	stored := checkerOf(f.Record(key("mixed")))
 	stored.Path = plain.Path
-	stored.Headers = plain.Headers+"|Cookie:******"
+	stored.Headers = plain.Headers + "|Cookie:******"
 	f.plant(t, "mixed", stored)
 
 	require.True(t, f.vault.report())

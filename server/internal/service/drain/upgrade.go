@@ -98,6 +98,10 @@ func (w *wireHolders) withReceipts(began time.Time, grace time.Duration) answer 
 	confirmed := w.Acknowledged
 	for _, s := range slices.Concat(w.Pending, w.Arriving) {
 		r := receipt{Kind: kindOf(s.ServiceKey(), s.Clusters, push.Client{IP: s.IP, App: s.App, Agent: s.Agent}), Row: &s}
+		if s.Transport == api.TransportUDP { // as in [Waiter.receiptOf]
+			r.Self = confirm.Identify(s.Client)
+			r.Roams = true
+		}
 		if s.Disconnected {
 			// It has left during this round, and may have reached another node already.
 			r.Leave(push.Absence{Heard: began, Left: began, Until: time.Now().Add(grace)})

@@ -60,7 +60,7 @@ func TestCreateNamespace_WithoutAnAdministrator_StartsToUseIt(t *testing.T) {
 	sh, _ := clitest.Start(t)
 	token := sh.OK("token", "add", "pipeline", "--role", "writer")
 	pipeline := sh.With("ROLLCALL_TOKEN", strings.TrimSpace(token))
-	set := firstWrites(t)[0]+" -n stage"
+	set := firstWrites(t)[0] + " -n stage"
 	pipeline.Expect(set, 1, "there is no namespace stage")
 	pipeline.Expect(set+" --create-namespace", 0, "published")
 	require.Equal(t, []string{"public=true", "stage=false"}, listed(sh))

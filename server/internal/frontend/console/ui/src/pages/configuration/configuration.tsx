@@ -1,3 +1,4 @@
+import { Fragment } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { cli, curl } from '../../kit/commands'
 import { Text, Time } from '../../kit/display'
@@ -13,7 +14,6 @@ import { may } from '../../lib/session'
 import { ProblemCards } from '../overview/problems'
 import { Absent } from './absent'
 import { Actions } from './actions'
-import { Concealed } from './concealed'
 import { Content } from './content'
 import { Delivery, type Published, Reach, useDelivery } from './delivery'
 import { Rollout } from './lazyrollout'
@@ -31,6 +31,7 @@ const t = messages({
   onlyGray: ['This configuration has only gray releases', '该配置只有灰度内容'],
 })
 
+const Concealed = lazy(() => import('./concealed').then((m) => m.Concealed))
 const Compare = lazy(() => import('./compare').then((m) => m.Compare))
 const Gray = lazy(() => import('./gray').then((m) => m.Gray))
 const History = lazy(() => import('./history').then((m) => m.History))
@@ -93,6 +94,7 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
     },
   }
   const tab = (['history', 'listeners', 'gray', 'compare'] as const).find((view) => !creating && view === params.get('tab'))
+  const Guard = live.secret && !creating ? Concealed : Fragment
   const View = tab && views[tab]
   const link = (tab?: string) => href('configuration', { group: params.get('group') ?? '', id: name.dataId, tab })
   const releases = live.releases?.length ?? 0
@@ -165,7 +167,7 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
       {published && <Delivery number={published.number} of={delivery} onClose={() => setLast(undefined)} />}
       {!creating && known && !live.number && (releases ? <Notice tone="idle" title={t.onlyGray} /> : <Absent {...subject} />)}
       {/* The editor stays while another tab is shown, with its text and what can be undone. */}
-      <Concealed of={creating ? [] : [live]} quiet={tab === 'listeners'}>
+      <Guard of={[live]} quiet={tab === 'listeners'}>
         <Content
           {...subject}
           creating={creating}
@@ -174,7 +176,7 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
           onRead={(version) => setRead({ version, over: latest.current })}
         />
         {View && known && tab !== 'listeners' && <View {...subject} />}
-      </Concealed>
+      </Guard>
       {known && tab === 'listeners' && <Listeners {...subject} />}
     </Page>
   )

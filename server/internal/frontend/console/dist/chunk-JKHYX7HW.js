@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-ZLHX563S.js";import"./chunk-4EP2RPYM.js";import"./chunk-OWUMSJ6G.js";import"./chunk-KZMG7NNT.js";import"./chunk-3CJD3ETH.js";import"./chunk-UNFHZ327.js";import"./chunk-TRBDIBAK.js";import"./chunk-BV334N5M.js";import"./chunk-MQDE6IEI.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-ZADHBULY.js";import"./chunk-PAXN35OW.js";import"./chunk-7KYO22LA.js";import"./chunk-E5T2NKZK.js";import"./chunk-6LWG65HF.js";import"./chunk-UNFHZ327.js";import"./chunk-TRBDIBAK.js";import"./chunk-BV334N5M.js";import"./chunk-D7H5APYJ.js";import"./chunk-MQDE6IEI.js";import"./app.js";export{o as Replace};
