@@ -1,6 +1,7 @@
 package drain
 
 import (
+	"os/exec"
 	"strings"
 	"testing"
 
@@ -55,7 +56,24 @@ func (s *waitScene) confirmLate() {
 	result = runClaim(t, s.N1, append(wait, "--wait=20s")...)
 	require.Zero(t, result.code, result.text)
 	if !s.listens {
-		result = runClaim(t, s.N1, "instance", "undrain", s.Service.Name, stageAddress(1), "--wait=30s")
-		require.Zero(t, result.code, result.text)
+		s.undrainAtAnyRelease()
 	}
+}
+
+// undrainAtAnyRelease ends the drain. A node of the last release cannot verify a process, so only its own command line may succeed.
+func (s *waitScene) undrainAtAnyRelease() {
+	t := s.t
+	undrain := []string{"instance", "undrain", s.Service.Name, stageAddress(1), "--wait=30s"}
+	result := runClaim(t, s.N1, undrain...)
+	if s.N1.Program == "" {
+		require.Zero(t, result.code, result.text)
+		return
+	}
+	require.Equal(t, 1, result.code, result.text)
+	require.Contains(t, result.output, "older release, which cannot verify a process")
+
+	previous := exec.CommandContext(t.Context(), s.N1.Program, append(undrain, "--server", s.N1.Addr())...)
+	previous.Env = append(CleanEnv(), "ROLLCALL_TOKEN="+s.N1.OperatorToken())
+	output, err := previous.CombinedOutput()
+	require.NoError(t, err, "%s", output)
 }

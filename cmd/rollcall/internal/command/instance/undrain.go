@@ -53,6 +53,11 @@ again.`,
 			} else {
 				r, err = newWaiter(t, c, cl).undrain(target, minHealthy)
 			}
+			// A node of 0.7 does not know the parameter. A wait without it would succeed for a process that then fails.
+			if e, ok := errors.AsType[*api.Error](err); ok && e.Reason == api.ReasonUnexpected && e.Field == "minHealthy" {
+				return errors.New("the node runs an older release, which cannot verify a process: " +
+					"upgrade it, or name an upgraded node with --server")
+			}
 			if err != nil {
 				return drainError(c, args, err)
 			}
