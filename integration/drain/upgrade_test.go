@@ -60,7 +60,8 @@ func (s *waitScene) confirmLate() {
 	}
 }
 
-// undrainAtAnyRelease ends the drain. A node of the last release cannot verify a process, so only its own command line may succeed.
+// undrainAtAnyRelease ends the drain. A node of the last release cannot verify a process, so only the command line of
+// that release may succeed there.
 func (s *waitScene) undrainAtAnyRelease() {
 	t := s.t
 	undrain := []string{"instance", "undrain", s.Service.Name, stageAddress(1), "--wait=30s"}
