@@ -14,10 +14,10 @@ import { may } from '../../lib/session'
 import { ProblemCards } from '../overview/problems'
 import { Absent } from './absent'
 import { Actions } from './actions'
+import { Concealed } from './concealed'
 import { Content } from './content'
 import { Delivery, type Published, Reach, useDelivery } from './delivery'
 import { Rollout } from './lazyrollout'
-import { Listeners } from './listeners'
 import { author, changesOf, type Name, readLive, type Subject, type Version, words } from './model'
 import { NameFields, validName } from './name'
 import { Proposed } from './proposed'
@@ -31,10 +31,10 @@ const t = messages({
   onlyGray: ['This configuration has only gray releases', '该配置只有灰度内容'],
 })
 
-const Concealed = lazy(() => import('./concealed').then((m) => m.Concealed))
 const Compare = lazy(() => import('./compare').then((m) => m.Compare))
 const Gray = lazy(() => import('./gray').then((m) => m.Gray))
 const History = lazy(() => import('./history').then((m) => m.History))
+const Listeners = lazy(() => import('./listenerstab').then((m) => m.Listeners))
 
 const views = { history: History, listeners: Listeners, gray: Gray, compare: Compare }
 const routes = { history: 'config/history', listeners: 'config/listeners', gray: 'configs/releases', compare: 'config' }

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-UX36L7YQ.js";import"./chunk-XXB4IVK6.js";import"./chunk-J7PZBD5X.js";import"./chunk-4B4H457B.js";import"./chunk-UB66WIN5.js";import"./chunk-GUWTQGRE.js";import"./chunk-E3IOUV6Y.js";import"./chunk-C5MAZ3DU.js";import"./chunk-NQB3SOMO.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

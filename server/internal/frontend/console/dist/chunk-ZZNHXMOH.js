@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-EY4MR4EO.js";import"./chunk-BNY346XE.js";import"./chunk-5MRGEINK.js";import"./chunk-REIB6OAN.js";import"./chunk-XZMAJJD6.js";import"./chunk-GUWTQGRE.js";import"./chunk-E3IOUV6Y.js";import"./chunk-C5MAZ3DU.js";import"./chunk-HG2O2BWN.js";import"./chunk-KCF3HMCC.js";import"./chunk-NQB3SOMO.js";import"./app.js";export{o as Replace};
