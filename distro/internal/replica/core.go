@@ -81,6 +81,8 @@ type Core struct {
 	sureAt    time.Time // it last knew who is alive; its own pauses are added
 	clock     clock
 
+	lostPeerAlone bool // a peer has stopped answering since the last contact to a Raft leader ended
+
 	overloaded   bool      // this node makes clients wait
 	overloadedAt time.Time // any node last did
 	restartedAt  time.Time // a peer last joined after a quick restart
@@ -267,6 +269,7 @@ func (c *Core) Observe(now time.Time, n Node) {
 	case !n.Alive && p.alive:
 		p.alive, p.lostAt, p.flight, p.asked = false, now, 0, time.Time{}
 		p.synced = time.Time{} // when it returns, it may have got heartbeats meanwhile
+		c.noteLostPeer(n.Death)
 		c.alive = slices.DeleteFunc(c.alive, func(o *peer) bool { return o == p })
 		c.died(n.Origin, n.Death)
 	case !n.Alive:

@@ -76,7 +76,8 @@
 //   - A node that may not know who is alive removes nothing: for 6 s after a pause or a time
 //     without a Raft leader, and while it has no contact to one, for 20 grace periods in a row at most.
 //     So a minority keeps the majority's instances. It shows those of connections that it lost as
-//     unhealthy. After a pause of under a second, a node waits for as long as that pause took.
+//     unhealthy. After a pause of under a second, a node waits for as long as that pause took. A time without a leader
+//     counts after 3 s, or as soon as a peer stops answering in it.
 //
 // The log of a dead origin ends as a whole after its grace period (45 s on a default node; 3 min if the node only does
 // not answer), unless a peer reports that it runs. Each node does this by itself, and tells its peers, which counts for

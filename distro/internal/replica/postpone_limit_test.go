@@ -122,3 +122,32 @@ func TestCore_ANodeThatMissesTicksKeepsItsLostClients(t *testing.T) {
 	g.pass(time.Second)
 	require.Zero(t, g.shows("n2"), "the node runs steadily again")
 }
+
+// The partition is long enough for n1 to declare n2 dead. Its leader is back before its membership list is.
+func TestCore_AShortPartitionKeepsAClientThatHasMoved(t *testing.T) {
+	g := groupOf(t, asIs, "n1", "n2")
+	contact := true
+	g.cores["n1"].cfg.Contact = func() bool { return contact }
+	g.publish("n1", "c1", host(1))
+	g.pass(10 * time.Second)
+
+	g.drop = isolate("n1")
+	g.pass(time.Second)
+	contact = false
+	g.pass(2 * time.Second)
+	g.observe("n1", "n2", false, Silent)
+	g.observe("n2", "n1", false, Silent)
+	g.publish("n2", "c2", host(1))
+	g.pass(Tick)
+	g.lose("n1", "c1")
+	g.always(7*Tick, 1, "n1")
+	contact = true
+	g.always(2*time.Second, 1, "n1")
+
+	g.drop = nil
+	g.join("n1", "n2")
+	g.always(10*time.Second, 1, "n1", "n2")
+	g.lose("n2", "c2")
+	g.pass(time.Second)
+	require.Zero(t, g.shows("n1"), "removals are no longer suspended")
+}

@@ -185,10 +185,22 @@ func (c *Core) mayRemove() bool { return !c.isSuspendedUntil(c.unsureUntil()) }
 // partitioned. That safeguard ends after isolationGraces, or a cluster that has lost its quorum would list dead
 // instances for ever.
 func (c *Core) unsureUntil() time.Time {
-	if c.now.Sub(c.contactAt) < missed {
+	if !c.mayBePartitioned() {
 		return c.resumeAt
 	}
 	return later(c.resumeAt, c.contactAt.Add(isolationGraces*c.cfg.Grace))
+}
+
+// mayBePartitioned reports whether this node has lacked contact to a Raft leader for long enough to distrust its
+// membership list.
+func (c *Core) mayBePartitioned() bool { return c.lostPeerAlone || c.now.Sub(c.contactAt) >= missed }
+
+// noteLostPeer records the death of a peer. If this node has no leader either, the fault may be its own. The peer then
+// stays dead here for some seconds after the partition, while it takes this node's clients.
+func (c *Core) noteLostPeer(why Death) {
+	if hasNoLeader := c.contactAt.Before(c.ticked); hasNoLeader && why <= Silent {
+		c.lostPeerAlone = true
+	}
 }
 
 // isSuspendedUntil reports whether removals still wait for a time. A quorum that comes and goes, or one pause after
@@ -207,7 +219,8 @@ func (c *Core) noteContact() {
 	if !c.cfg.Contact() {
 		return
 	}
-	if c.now.Sub(c.contactAt) >= missed {
+	if c.mayBePartitioned() {
+		c.lostPeerAlone = false
 		c.resumeAt = c.now.Add(2 * missed)
 		for _, l := range c.ordered {
 			if l.restored { // a starting node admits no clients without a leader
