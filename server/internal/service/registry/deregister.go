@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"rollcall/consistency"
+	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/server/internal/service/presence"
 )
@@ -93,7 +94,10 @@ func (r *Registry) deregister(ctx context.Context, p consistency.Publication, k 
 		return err
 	}
 	r.clients.Deregistered(p.Service, p.Publisher)
-	r.dropOverrides(ctx, r.router.Direct(), p, true, p.Gone)
+	// An ephemeral instance must be able to leave without a quorum.
+	if err := r.dropOverrides(ctx, r.router.Direct(), p, true, p.Gone); err != nil {
+		problem.Passing(r.log, "override stays until it expires", "service", p.Service.String(), "err", err)
+	}
 	return nil
 }
 
@@ -110,14 +114,18 @@ func (r *Registry) deregisterPersistent(
 		p := consistency.Publication{Service: svc, Publisher: k.Address(), Cause: cause, Actor: consistency.ActorOf(ctx)}
 		gone := selectedBy(k, r.router.Store(false).Published(svc, p.Publisher)) // there are no persistent batches
 		if len(gone) == 0 {
-			r.logNoEffect(svc, k)
-			continue
-		}
-		if err := r.publishPersistent(ctx, tx, p); err != nil {
+			if r.logNoEffect(svc, k) {
+				continue
+			}
+			// An earlier attempt may have removed the instance, and failed before its records.
+			gone = []*naming.Instance{r.presumedInstance(svc, k)}
+		} else if err := r.publishPersistent(ctx, tx, p); err != nil {
 			return err
 		}
 		r.dropVerdicts(ctx, tx, svc, gone)
-		r.dropOverrides(ctx, tx, p, false, gone)
+		if err := r.dropOverrides(ctx, tx, p, false, gone); err != nil {
+			return err
+		}
 	}
 	return nil
 }

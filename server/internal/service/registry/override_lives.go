@@ -2,10 +2,10 @@ package registry
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"rollcall/consistency"
-	"rollcall/internal/problem"
 	"rollcall/naming"
 )
 
@@ -67,13 +67,12 @@ func (r *Registry) currentOverride(s subject) (*naming.Override, consistency.Upd
 }
 
 // dropOverrides deletes the overrides of deregistered instances that no stamp can end: a new process on the old
-// address must not inherit them. If that cannot be written now, they expire. So does the override of a copy, whose
-// instance may be moving here.
+// address must not inherit them. The override of a copy expires instead, because its instance may be moving here.
 func (r *Registry) dropOverrides(
 	ctx context.Context, tx *consistency.Tx, p consistency.Publication, ephemeral bool, gone []*naming.Instance,
-) {
+) error {
 	if st, _ := r.router.Stat(p.Service); st.Overrides == 0 || r.cfg.KeepOverrides {
-		return
+		return nil
 	}
 	for _, i := range gone {
 		s := subject{p.Service, i.Key()}
@@ -86,8 +85,8 @@ func (r *Registry) dropOverrides(
 		}
 		u := consistency.Update{RecordKey: consistency.OverrideKey(s.service, s.instance), Delete: true, Cause: p.Cause}
 		if err := tx.Update(ctx, u); err != nil {
-			problem.Passing(r.log, "override stays until it expires",
-				"service", s.service.String(), "instance", s.instance.Address(), "err", err)
+			return fmt.Errorf("delete the override of %s: %w", s.instance.Address(), err)
 		}
 	}
+	return nil
 }

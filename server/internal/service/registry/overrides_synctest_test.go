@@ -208,6 +208,24 @@ func TestOverride_ThatCannotBeDroppedExpires(t *testing.T) {
 	})
 }
 
+// The leader is lost between the removal of a persistent instance and that of its override.
+func TestOverride_EndsWithARepeatedDeregistration(t *testing.T) {
+	bubble(t, func(t *testing.T, f *fixture) {
+		instance := host("10.0.0.1").With(persistent)
+		f.register(t, service("a"), instance)
+		f.override(t, service("a"), "10.0.0.1", 5)
+		f.persistent.Interrupt(func() { f.persistent.Fail(consistency.ErrNoLeader) })
+		err := f.DeregisterAddress(t.Context(), service("a"), false, instance.Key())
+		require.ErrorIs(t, err, consistency.ErrNoLeader)
+		require.Empty(t, f.overridden(service("a")))
+
+		f.persistent.Fail(nil)
+		require.NoError(t, f.DeregisterAddress(t.Context(), service("a"), false, instance.Key()))
+		f.register(t, service("a"), instance)
+		require.Equal(t, map[string]float64{"10.0.0.1": 1}, f.overridden(service("a")))
+	})
+}
+
 func TestOverride_KeptAsNacosDoes(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fixture) {
 		f.register(t, service("a"), host("10.0.0.1"))
