@@ -35,6 +35,8 @@ type Subscriber struct {
 	LostMs       int64 `json:"lostMs,omitempty"`
 	// Denied is set if the client may no longer read the service, so that its node withholds the newest list.
 	Denied bool `json:"denied,omitempty"`
+	// Failing is set if the client is a renderer whose last attempt to write its file or reload its program has failed.
+	Failing bool `json:"failing,omitempty"`
 }
 
 // Poller is a client that queries a service and has no subscription to it.

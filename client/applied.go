@@ -12,15 +12,17 @@ type usage struct {
 	listed    *Service             // the newest list as the server sent it; nil: none, or the application may get any instance
 	kept      []naming.InstanceKey // sorted
 	appliedMs int64                // see applied.Report
+
+	selections []applied.Selection
 }
 
 // usageLocked finds the instances that the application can still get although the server's list lacks them. It
 // compares the lists themselves, so it covers every reason for which an instance is kept.
 func (e *entry) usageLocked() usage {
 	if e.listed == nil || e.cache.deferred && e.applied == nil {
-		return usage{}
+		return usage{selections: e.selections}
 	}
-	u := usage{listed: e.listed, appliedMs: e.appliedMsLocked()}
+	u := usage{listed: e.listed, appliedMs: e.appliedMsLocked(), selections: e.selections}
 	add := func(list []*naming.Instance) {
 		for _, i := range missingIn(e.listed.Instances, list) {
 			u.kept = append(u.kept, i.Key())
@@ -60,7 +62,7 @@ func missingIn(list, some []*naming.Instance) []*naming.Instance {
 func (e *entry) report(session uint64, maxBytes int) []byte {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	r := applied.Report{Service: e.key}
+	r := applied.Report{Service: e.key, Selections: e.selections}
 	if u := e.usageLocked(); u.listed != nil && e.session == session {
 		e.reported = u
 		r.ListMs, r.Kept, r.AppliedMs = u.listed.LastRefTimeMs, u.kept, u.appliedMs
@@ -85,7 +87,8 @@ func (r *redoService) sendReport(e *entry) {
 	last, now := e.reported, e.usageLocked()
 	e.mu.Unlock()
 	sameKept := slices.Equal(last.kept, now.kept)
-	unchanged := sameKept && last.listed == now.listed && last.appliedMs == now.appliedMs
+	sameSelections := slices.EqualFunc(last.selections, now.selections, applied.Selection.Equal)
+	unchanged := sameKept && sameSelections && last.listed == now.listed && last.appliedMs == now.appliedMs
 	if unchanged || r.cache.find(e.key) != e {
 		return
 	}

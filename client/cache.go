@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"rollcall/client/internal/work"
+	"rollcall/internal/protocol/applied"
 	"rollcall/naming"
 )
 
@@ -63,6 +64,8 @@ type entry struct {
 	passedOn []*naming.Instance // see clienthook.Client.PassedOn
 	applied  *Service           // see clienthook.Client.Applied; nil: none
 	reported usage
+
+	selections []applied.Selection // see clienthook.Client.Selected
 
 	// During the grace period after a reconnect, live also has the instances that are
 	// missing at the server.

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"time"
 
+	"rollcall/internal/protocol/applied"
 	"rollcall/naming"
 )
 
@@ -133,6 +134,18 @@ func (h hooked) PassedOn(svc naming.ServiceKey, list []*naming.Instance) {
 func (h hooked) Applied(svc naming.ServiceKey, list []*naming.Instance, listMs int64) {
 	if e := h.client.cache.find(svc); e != nil {
 		e.use(func() { e.applied = &Service{Instances: list, LastRefTimeMs: listMs} })
+	}
+}
+
+func (h hooked) Unapplied(svc naming.ServiceKey) {
+	if e := h.client.cache.find(svc); e != nil {
+		e.use(func() { e.applied = nil })
+	}
+}
+
+func (h hooked) Selected(svc naming.ServiceKey, selections []applied.Selection) {
+	if e := h.client.cache.find(svc); e != nil {
+		e.use(func() { e.selections = selections })
 	}
 }
 

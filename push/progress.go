@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"rollcall/internal/protocol/applied"
 	"rollcall/naming"
 )
 
@@ -32,6 +33,10 @@ type Progress struct {
 	Dropped bool
 	// Denied is set while pushes are withheld; see [Subscriber.Deny].
 	Denied bool
+	// Failing is that of [Subscriber.SetFailing].
+	Failing bool
+	// Selections are those of the client's last report. Do not change them.
+	Selections []applied.Selection
 }
 
 // Progress returns the subscriptions to a service on this node, in no particular order. match selects
@@ -150,6 +155,7 @@ func (in inspection) progress(x *subscription) Progress {
 		Since: s.created, Joined: in.engine.started.Add(s.joined),
 		LastAck: s.lastAck, Refusals: s.refusals, Current: latest.ms() >= newest.ms(),
 		Arriving: x.evidence.arriving(), Dropped: x.delivery.state == dropped, Denied: x.delivery.denied,
+		Failing: s.failing, Selections: x.evidence.usage.selections(),
 	}
 	if latest != nil {
 		p.Updated = in.engine.started.Add(x.evidence.updated)

@@ -22,6 +22,8 @@ type usage struct {
 type program struct {
 	appliedMs int64
 	lists     []*content // the applied list or an older one, and some of its successors; at most maxUnconfirmed
+
+	selections []applied.Selection
 }
 
 // follow records a report. latest is the newest list of the client, or nil.
@@ -65,6 +67,21 @@ func (u *usage) appliedExactly() *content {
 	return nil
 }
 
+// selections returns the parts of the list that the program depends on.
+func (u *usage) selections() []applied.Selection {
+	if u == nil || u.program == nil {
+		return nil
+	}
+	return u.program.selections
+}
+
+// SetFailing records whether a deferred client fails to pass its lists on to its program.
+func (s *Subscriber) SetFailing(failing bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.failing = failing
+}
+
 // Defer makes [Progress].Current wait for the report that the client's program has applied the newest list. Call it
 // after [Subscriber.ExpectReports].
 func (s *Subscriber) Defer() {
@@ -106,6 +123,7 @@ func (s *Subscriber) Report(encoded []byte) {
 	if s.deferred {
 		u.program = cmp.Or(u.program, new(program))
 		u.program.follow(r.AppliedMs, x.evidence.latest())
+		u.program.selections = r.Selections
 	}
 	v.topic.signalProgress()
 }

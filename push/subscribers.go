@@ -68,6 +68,7 @@ type Subscriber struct {
 	refusals      int
 	reports       bool // see ExpectReports
 	deferred      bool // see Defer
+	failing       bool // see SetFailing
 	reachable     bool // it has acknowledged a push, and none has been given up since
 	closed        bool
 }

@@ -11,10 +11,19 @@ import (
 	"rollcall/integration/internal/external"
 )
 
-// reloadNginx waits for the seconds in the file delay, and fails if the file fail exists. Both apply once.
-const reloadNginx = `test ! -e delay || { sleep "$(cat delay)"; rm delay; }
+// A reload waits for the seconds in the file delay, and fails if the file fail exists. Both apply once.
+const (
+	reloadNginx = reloadFaults +
+		`nginx -e stderr -c "$PWD/nginx.conf" -s reload && cp conf.d/orders.conf loaded.new && mv loaded.new loaded`
+	// On a busy machine, HAProxy needs seconds for its new worker. The port without retries would show that delay.
+	reloadHAProxy = reloadFaults + `master=$(cat pid); worker=$(pgrep -nP "$master")
+haproxy -c -q -f haproxy.cfg && kill -USR2 "$master" || exit
+while test "$(pgrep -nP "$master")" = "$worker"; do sleep 0.05; done
+cp haproxy.cfg loaded.new && mv loaded.new loaded`
+	reloadFaults = `test ! -e delay || { sleep "$(cat delay)"; rm delay; }
 test ! -e fail || { rm fail; exit 1; }
-nginx -e stderr -c "$PWD/nginx.conf" -s reload && cp conf.d/orders.conf loaded.new && mv loaded.new loaded`
+`
+)
 
 const upstreams = "conf.d/orders.conf"
 

@@ -16,6 +16,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -41,33 +42,68 @@ func ordersProvider(tb testing.TB, nodes []*Node, instances ...naming.Instance) 
 	return c
 }
 
-// callSteadily sends requests to a proxy until the test ends, and fails it for each that is not served.
-func callSteadily(t *testing.T, address string) {
+// callSteadily sends requests to a proxy until the test ends, and fails it for each that is not served. One caller makes a
+// connection for each request, and one keeps its connection. The others open theirs long before they use them, as
+// browsers and pools do. Those reach a worker from before the reload, and need the retries of the recipe.
+func callSteadily(t *testing.T, e *external.Edge) {
 	t.Helper()
-	caller := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: external.RenderWait}
-	request, err := http.NewRequestWithContext(context.Background(), http.MethodGet, "http://"+address, nil)
-	require.NoError(t, err)
-	var wg sync.WaitGroup
-	t.Cleanup(wg.Wait)
-	wg.Go(func() {
-		calls := 0
-		for tick := time.Tick(5 * time.Millisecond); t.Context().Err() == nil; <-tick {
-			response, err := caller.Do(request)
-			if err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK {
-				calls++
-			} else if t.Context().Err() == nil {
-				t.Errorf("request %d has failed: %v %v", calls, response, err)
-				return
-			}
-		}
-		t.Log(calls, "requests, none failed")
-	})
+	dialEarly := func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := new(net.Dialer).DialContext(ctx, network, address)
+		<-time.After(2500 * time.Millisecond) // longer than a drain takes after the reload
+		return conn, err
+	}
+	var callers sync.WaitGroup
+	t.Cleanup(callers.Wait)
+	start := func(transport *http.Transport, address string) {
+		callers.Go(func() { call(t, &http.Client{Transport: transport, Timeout: external.RenderWait}, address) })
+	}
+	start(&http.Transport{DisableKeepAlives: true}, e.Address)
+	start(new(http.Transport), e.RecipeAddress)
+	for range 5 {
+		start(&http.Transport{DisableKeepAlives: true, DialContext: dialEarly}, e.RecipeAddress)
+	}
 }
 
-// Requests flow through nginx while its instances are drained and stopped. Each drain meets one fault.
+func call(t *testing.T, caller *http.Client, address string) {
+	t.Helper()
+	defer caller.CloseIdleConnections()
+	request, _ := http.NewRequestWithContext(context.Background(), http.MethodGet, "http://"+address, nil) // it is valid
+	calls := 0
+	for tick := time.Tick(5 * time.Millisecond); t.Context().Err() == nil; <-tick {
+		response, err := caller.Do(request)
+		if err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK {
+			calls++
+		} else if t.Context().Err() == nil {
+			t.Errorf("request %d has failed: %v %v", calls, response, err)
+			return
+		}
+	}
+	t.Log(calls, "requests, none failed")
+}
+
+// proxy is a program that reads a rendered file.
+type proxy struct {
+	template, file, reload string
+	start                  func(*external.Edge)
+}
+
+// Requests flow through a proxy while its instances are drained and stopped. Each drain meets one fault.
 func TestRender_NoRequestFailsInDrains(t *testing.T) {
 	Long(t)
 	t.Parallel()
+	for name, p := range map[string]proxy{
+		"nginx":   {"orders.tmpl", upstreams, reloadNginx, (*external.Edge).StartNginx},
+		"HAProxy": {"haproxy.tmpl", "haproxy.cfg", reloadHAProxy, (*external.Edge).StartHAProxy},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			drainUnderLoad(t, p)
+		})
+	}
+}
+
+func drainUnderLoad(t *testing.T, p proxy) {
+	t.Helper()
 	c := StartCluster(t, 3)
 	e := external.NewEdge(t)
 	random := rand.New(rand.NewPCG(TestSeed(t), 0))
@@ -82,13 +118,13 @@ func TestRender_NoRequestFailsInDrains(t *testing.T) {
 		return backend{s, ordersProvider(t, c.Nodes, naming.NewInstance("127.0.0.1", s.Listener.Addr().(*net.TCPAddr).Port))}
 	}
 	backends := []backend{start(), start(), start(), start(), start()}
-	require.NoError(t, e.Render(c.Nodes[0], "orders.tmpl", upstreams, "--once").Wait())
-	e.StartNginx()
+	require.NoError(t, e.Render(c.Nodes[0], p.template, p.file, "--once").Wait())
+	p.start(e)
 	follow := func() *external.Background {
-		return e.Render(balancer.Front, "orders.tmpl", upstreams, "--reload", reloadNginx)
+		return e.Render(balancer.Front, p.template, p.file, "--reload", p.reload)
 	}
 	renderer := follow()
-	callSteadily(t, e.Address)
+	callSteadily(t, e)
 
 	// A fault begins before the wait, and may return a part that happens during it.
 	faults := []func(n, other *Node, address string) (during func()){
@@ -121,10 +157,11 @@ func TestRender_NoRequestFailsInDrains(t *testing.T) {
 		drain.Go(func() {
 			out, notes, code := n.Tool(t, "instance", "drain", "orders", address, "--wait")
 			if code != 0 || strings.Contains(e.Read("loaded"), address+" ") {
-				t.Errorf("drain %d of %s has exited with %d:\n%s%s\nnginx has:\n%s", round, address, code, out, notes,
+				t.Errorf("drain %d of %s has exited with %d:\n%s%s\nthe proxy has:\n%s", round, address, code, out, notes,
 					e.Read("loaded"))
 			}
 			old.Close()
+			t.Logf("drain %d: %s", round, out)
 		})
 		if during != nil {
 			Pause(t, 200*time.Millisecond+time.Duration(random.Int64N(int64(time.Second))))
@@ -224,9 +261,8 @@ func TestRender_ProxiesAcceptAnyRegistration(t *testing.T) {
 	t.Parallel()
 	n := StartNode(t)
 	e := external.NewEdge(t)
-	const zone = `{{with $i.Meta "zone"}} # {{.}}{{end}}`
-	e.Write("orders.tmpl", strings.NewReplacer("range ", "range $i := ", ".Weight}};",
-		".Weight}};"+zone).Replace(external.Recipe(t, "orders.tmpl")))
+	const zone = `{{with .Meta "zone"}} # {{.}}{{end}}`
+	e.Write("orders.tmpl", strings.Replace(external.Recipe(t, "orders.tmpl"), ".Weight}};", ".Weight}};"+zone, 1))
 	e.Write("haproxy.tmpl", strings.Replace(external.Recipe(t, "haproxy.tmpl"), ".Weight}}", ".Weight}}"+zone, 1))
 	with := func(ip string, port int, weight float64, zone string) naming.Instance {
 		i := naming.NewInstance(ip, port)
@@ -234,6 +270,7 @@ func TestRender_ProxiesAcceptAnyRegistration(t *testing.T) {
 		return i
 	}
 	provider := ordersProvider(t, []*Node{n})
+	n.RequireTool(t, "service", "set", "orders", "--create")
 	for _, instances := range [][]naming.Instance{
 		nil,
 		{with("127.0.0.1", 1, 0, "east")},
@@ -248,6 +285,43 @@ func TestRender_ProxiesAcceptAnyRegistration(t *testing.T) {
 	}
 	require.Contains(t, e.Read("haproxy.cfg"), "[::1]:1 weight 256\n")
 	require.Contains(t, e.Read(upstreams), "localhost:1 weight=1; # east\n")
+}
+
+func TestRender_HangupReadsTheTemplate_AndItsMistakesReachTheStatus(t *testing.T) {
+	Long(t)
+	t.Parallel()
+	n := StartNode(t)
+	e := external.NewEdge(t)
+	ordersProvider(t, []*Node{n}, naming.NewInstance("127.0.0.1", 8080))
+	const orders = `{{instances "orders"}}`
+	e.Write("template", orders)
+	renderer := e.Render(n, "template", "file")
+	e.Await("file", "[127.0.0.1:8080]")
+	change := func(template string) {
+		e.Write("template", template)
+		require.NoError(t, renderer.Process.Signal(syscall.SIGHUP))
+	}
+	change(orders + `{{instances "ordres"}}`)
+	e.Await("file", "[127.0.0.1:8080][]")
+	change("{{")
+	renderer.AwaitOutput(t, "the previous template stays")
+	e.Write("mistaken", "{{.Mistake}}"+orders)
+	e.Render(n, "mistaken", "other")
+
+	awaitStatus := func(present bool, texts ...string) {
+		Eventually(t, 3*time.Minute, func() error {
+			out, _, _ := n.Tool(t, "status")
+			if slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(out, text) != present }) {
+				return errors.New(out)
+			}
+			return nil
+		})
+	}
+	const unknown, invalid = "do not exist: ordres", "cannot read its changed template"
+	awaitStatus(true, unknown, invalid, "render:other at 127.0.0.1 keeps failing")
+	change(orders + "!")
+	e.Await("file", "[127.0.0.1:8080]!")
+	awaitStatus(false, unknown, invalid)
 }
 
 // BenchmarkRender_Instances measures the time from a registration until the file has it, and the renderer's peak memory.

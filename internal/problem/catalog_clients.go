@@ -89,6 +89,18 @@ var (
 		Text: "{subject} keeps failing, so its program uses an outdated file, and drains wait for it",
 		Fix:  "find the cause in the output of `rollcall render` on that host",
 	})
+	RenderUnknownService = define(Kind{
+		Name: "render-unknown-service", Code: "render-template", Delay: time.Minute, // the service may be about to start
+		Log:  "a template names a service that does not exist",
+		Text: "{subject} renders empty lists for services that do not exist: {services}",
+		Fix:  "correct the names in its template, or create the services with `rollcall service set NAME --create`",
+	})
+	RenderInvalidTemplate = define(Kind{
+		Name: "render-invalid-template", Code: "render-template", Delay: time.Minute, // somebody may be correcting it
+		Log:  "a renderer cannot read its template",
+		Text: "{subject} cannot read its changed template; it uses the previous one, and would not start again",
+		Fix:  "find the cause in the output of `rollcall render` on that host, correct the template, and send SIGHUP",
+	})
 	TimeIgnored = define(Kind{
 		Name: "time-ignored", Code: "client-mistake", Log: "a time in the metadata is ignored",
 		Text: "a time in the metadata of {instance} is ignored[: {detail}]",

@@ -249,6 +249,12 @@ var codes = []Code{
 		"find the cause in the output of `rollcall render` on the host that the problem names",
 	},
 	{
+		"render-template", warning,
+		"for a minute, the [template](../use/without-sdk.md#templates) of a renderer has named a service that does " +
+			"not exist, or has been invalid since a SIGHUP",
+		"correct the template and send SIGHUP, or create the service with `rollcall service set NAME --create`",
+	},
+	{
 		"incomplete", warning,
 		"a node sent no report; its subscribers, health checks or Raft connections are unknown",
 		"run `status` again; then check the load, the peer port and the version of that node",

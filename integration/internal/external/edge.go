@@ -35,26 +35,45 @@ func Recipe(tb testing.TB, name string) string {
 type Edge struct {
 	tb      testing.TB
 	dir     string
-	Address string // of the proxy
+	// Address is a port of the proxy without retries, so that they cannot hide a request to a stopped instance.
+	Address string
+	// RecipeAddress is one that is set up as in the manual.
+	RecipeAddress string
 }
 
-// nginxConfig has no retries, so that they cannot hide a request to a stopped instance.
-const nginxConfig = `pid DIR/pid; events {}
+const nginxConfig = `pid DIR/pid; events {} worker_shutdown_timeout 30s;
 http {
   access_log off;
   client_body_temp_path DIR; proxy_temp_path DIR; fastcgi_temp_path DIR; uwsgi_temp_path DIR; scgi_temp_path DIR;
   include DIR/conf.d/*;
   server { listen ADDRESS; location / { proxy_pass http://orders; proxy_next_upstream off; } }
+  server { listen RECIPE; location / { proxy_pass http://orders; } }
 }`
 
-// NewEdge returns an edge in a new directory, with a free port.
+// withoutRetries follows the recipe for HAProxy.
+const withoutRetries = `
+listen strict
+  bind ADDRESS
+  retries 0
+{{- range instances "orders"}}
+  server {{.Name}} {{.Address}}
+{{- end}}
+`
+
+// NewEdge returns an edge in a new directory, with free ports.
 func NewEdge(tb testing.TB) *Edge {
 	tb.Helper()
-	port, err := integration.FreePort()
-	require.NoError(tb, err)
-	e := &Edge{tb, tb.TempDir(), fmt.Sprint("127.0.0.1:", port)}
+	freeAddress := func() string {
+		port, err := integration.FreePort()
+		require.NoError(tb, err)
+		return fmt.Sprint("127.0.0.1:", port)
+	}
+	e := &Edge{tb, tb.TempDir(), freeAddress(), freeAddress()}
 	require.NoError(tb, os.Mkdir(e.Path("conf.d"), 0o700))
-	e.Write("nginx.conf", strings.NewReplacer("DIR", e.dir, "ADDRESS", e.Address).Replace(nginxConfig))
+	place := strings.NewReplacer(
+		"DIR", e.dir, "ADDRESS", e.Address, "RECIPE", e.RecipeAddress, "127.0.0.1:8001", e.RecipeAddress)
+	e.Write("nginx.conf", place.Replace(nginxConfig))
+	e.Write("haproxy.tmpl", place.Replace(Recipe(tb, "haproxy.tmpl")+withoutRetries))
 	e.Write("orders.tmpl", Recipe(tb, "orders.tmpl"))
 	return e
 }
@@ -137,6 +156,18 @@ func (e *Edge) Require(program string, args ...string) {
 func (e *Edge) StartNginx() {
 	e.tb.Helper()
 	e.Start("nginx", "-e", "stderr", "-c", e.Path("nginx.conf"), "-g", "daemon off;")
+	e.awaitProxy()
+}
+
+// StartHAProxy starts HAProxy with the directory's haproxy.cfg, in the mode of Debian's unit.
+func (e *Edge) StartHAProxy() {
+	e.tb.Helper()
+	e.Start("haproxy", "-W", "-db", "-f", e.Path("haproxy.cfg"), "-p", e.Path("pid"))
+	e.awaitProxy()
+}
+
+func (e *Edge) awaitProxy() {
+	e.tb.Helper()
 	e.Await("pid", "\n")
 	integration.Eventually(e.tb, RenderWait, func() error {
 		c, err := new(net.Dialer).DialContext(e.tb.Context(), "tcp", e.Address)

@@ -39,6 +39,7 @@ var catalog = map[string]string{
 	"stop.disconnected": "subscribers lost their connection before they acknowledged[ ({count})], " +
 		"and may return for another {duration}",
 	"stop.denied":  "subscribers may not read the service, so they get no new list ({count})",
+	"stop.failing": "renderers cannot keep their files current ({count})",
 	"stop.link":    "the link at {addresses} may still have a copy at its other registry",
 	"stop.pending": "subscribers have not acknowledged[ ({count})]",
 	"stop.settle":  "the settle time lasts for another {duration}",

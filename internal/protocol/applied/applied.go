@@ -37,7 +37,7 @@ func RoleOf(self string) string {
 const (
 	StreamBytes = 64 << 10
 	URLBytes    = 2000 // fits into a datagram, and into a URL that Nacos accepts
-	maxKept     = 1000 // a node stores them for each subscription
+	MaxKept     = 1000 // a node stores them for each subscription
 )
 
 // Report says that an application gets no instances of a service but those of one list, and the kept ones.
@@ -47,14 +47,16 @@ type Report struct {
 	Kept    []naming.InstanceKey `json:",omitempty"`
 	// AppliedMs is the lastRefTime of the list that the program of a [Deferred] client uses; 0: none.
 	AppliedMs int64 `json:",omitempty"`
+	// Selections are the parts of the list that the program depends on.
+	Selections []Selection `json:",omitempty"`
 }
 
 // Encode returns the report as JSON. With too many kept instances, it says that the application may get any.
 func (r Report) Encode(maxBytes int) []byte {
 	b, _ := json.Marshal(r) // strings and integers have no error
-	tooLarge := len(r.Kept) > maxKept || len(b) > maxBytes
+	tooLarge := len(r.Kept) > MaxKept || len(b) > maxBytes
 	if tooLarge && len(r.Kept) > 0 {
-		return Report{Service: r.Service, AppliedMs: r.AppliedMs}.Encode(maxBytes)
+		return Report{Service: r.Service, AppliedMs: r.AppliedMs, Selections: r.Selections}.Encode(maxBytes)
 	}
 	return b
 }
@@ -66,5 +68,5 @@ func Decode(b []byte) (Report, bool) {
 	}
 	var r Report
 	err := json.Unmarshal(b, &r)
-	return r, err == nil && len(r.Kept) <= maxKept
+	return r, err == nil && len(r.Kept) <= MaxKept && len(r.Selections) <= MaxSelections+1
 }

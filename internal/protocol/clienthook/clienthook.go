@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"time"
 
+	"rollcall/internal/protocol/applied"
 	"rollcall/naming"
 )
 
@@ -70,6 +71,10 @@ type Client interface {
 	// Applied confirms a list of a subscription, with its lastRefTime. Until the first call, a drain of any instance of
 	// the service waits. It does not block.
 	Applied(svc naming.ServiceKey, list []*naming.Instance, listMs int64)
+	// Unapplied withdraws the last confirmation, so that a drain of any instance of the service waits. It does not block.
+	Unapplied(svc naming.ServiceKey)
+	// Selected sets the parts of a subscribed list that a drain must not empty. It does not block.
+	Selected(svc naming.ServiceKey, selections []applied.Selection)
 	// AppliedConfig sets the checksum with which the client listens to a watched configuration; empty: the content
 	// in use is unknown. It does not block.
 	AppliedConfig(key naming.ServiceKey, md5 string)

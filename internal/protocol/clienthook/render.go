@@ -12,4 +12,8 @@ const (
 // command may quote a secret.
 type RenderResult struct {
 	Failed bool `json:"failed"`
+	// Unknown names the first of the services that the file lacks because they do not exist.
+	Unknown string `json:"unknown,omitempty"`
+	// InvalidTemplate is set while the renderer uses a previous template, because it cannot read the present one.
+	InvalidTemplate bool `json:"invalidTemplate,omitempty"`
 }

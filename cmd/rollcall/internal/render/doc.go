@@ -21,8 +21,10 @@
 //
 //   - The reload command is also the check. A separate check would need a staged copy of the program's whole
 //     configuration.
-//   - Templates get three functions. A library of functions would give them the environment.
-//   - An empty list is rendered. The previous list would send traffic to a drained instance.
+//   - Templates get only functions that read the registry. A library of functions would give them the environment.
+//   - A drain must not empty the file, and a template can leave out instances with an if. So the renderer reports the
+//     selections of the template, and also looks for the addresses in the result; see selection.go.
+//   - An empty list is rendered, unless no service is known; see names.go. The previous list would send traffic to a drained instance.
 //
 // # Goroutines
 //

@@ -30,7 +30,9 @@ type inputs struct {
 	hooks    clienthook.Client
 	services map[naming.ServiceKey]*service
 	configs  map[naming.ServiceKey]*config
-	failing  bool // the node may know of a failure
+	listings map[naming.ServiceKey]*listing // by pattern
+	known    map[naming.ServiceKey]bool     // see names.go
+	reported bool                           // the node may know of a fault
 }
 
 // latest has the newest value of an input.
@@ -45,6 +47,13 @@ type latest[T any] struct {
 type service struct {
 	latest[client.Service]
 	held []*naming.Instance // that the program may have, sorted
+	// hasSelections is set once the nodes have been told which parts of the list the file uses.
+	hasSelections bool
+}
+
+type listing struct {
+	latest[[]naming.ServiceKey]
+	hasMatched bool // it has had a service, in any round
 }
 
 type config struct {
@@ -52,10 +61,11 @@ type config struct {
 	applied string // checksum of the content that the program has accepted; empty: none
 }
 
-func newInputs(cfg Config, log *slog.Logger) *inputs {
+func newInputs(cfg Config, previous sources, log *slog.Logger) *inputs {
 	return &inputs{
 		cfg: cfg, log: log, changed: make(chan struct{}, 1),
 		services: make(map[naming.ServiceKey]*service), configs: make(map[naming.ServiceKey]*config),
+		listings: make(map[naming.ServiceKey]*listing), known: previous.known(),
 	}
 }
 
@@ -75,6 +85,8 @@ func (l *latest[T]) store(value T, changed chan<- struct{}) {
 	default:
 	}
 }
+
+func (l *latest[T]) end() { l.close() }
 
 // use calls fn with the newest value. The callback with the next value does not return before fn does.
 func (l *latest[T]) use(fn func(T)) {
@@ -119,6 +131,31 @@ func (in *inputs) config(ctx context.Context, key naming.ServiceKey) (*config, e
 	}
 	c.close, in.configs[key] = watch.Close, c
 	return c, nil
+}
+
+// listing is [inputs.service] for the names of the services that match a pattern.
+func (in *inputs) listing(ctx context.Context, pattern naming.ServiceKey) (*listing, error) {
+	if l := in.listings[pattern]; l != nil {
+		return l, nil
+	}
+	if err := in.connect(ctx); err != nil {
+		return nil, err
+	}
+	l := new(listing)
+	l.ready = make(chan struct{})
+	store := func(c client.ServicesChange) { l.store(c.Services, in.changed) }
+	watch, err := in.client.Watch(ctx, pattern.Group, pattern.Name, store)
+	if err != nil {
+		return nil, err
+	}
+	select {
+	case <-l.ready: // the names follow the answer, in several messages
+	case <-ctx.Done():
+		watch.Close()
+		return nil, context.Cause(ctx)
+	}
+	l.close, in.listings[pattern] = watch.Close, l
+	return l, nil
 }
 
 // connect starts the client unless it runs. The client then reconnects by itself.
@@ -180,15 +217,6 @@ func (in *inputs) newToken(ctx context.Context) (string, error) {
 
 // offline reports whether the inputs are from a connection that has ended.
 func (in *inputs) offline() bool { return in.hooks.Outdated() != nil }
-
-// report tells the node of a failed round, and of the next successful one. The next round repeats a lost report.
-func (in *inputs) report(ctx context.Context, failed bool) {
-	if in.client == nil || !failed && !in.failing {
-		return
-	}
-	err := in.hooks.Call(ctx, clienthook.RenderRequest, clienthook.RenderRequest, clienthook.RenderResult{Failed: failed}, nil)
-	in.failing = failed || err != nil
-}
 
 // unsubscribe ends all subscriptions at the server, so that no wait expects this process to return.
 func (in *inputs) unsubscribe(ctx context.Context) {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"rollcall/client"
+	"rollcall/internal/protocol/clienthook"
 	"rollcall/internal/system/pause"
 )
 
@@ -58,7 +59,7 @@ type renderer struct {
 	loaded  bool   // the last reload has succeeded
 	content []byte // of that reload
 
-	namespaceKnown bool
+	result clienthook.RenderResult // what the nodes are told
 }
 
 // Run keeps the file current until ctx ends, and then returns nil. It reports failed rounds and goes on, unless no
@@ -78,7 +79,7 @@ func Run(ctx context.Context, cfg Config) error {
 	if restored {
 		r.out.warn("the last run ended during a reload, so the previous " + r.name() + " is back")
 	}
-	r.inputs = newInputs(cfg, r.out.logger())
+	r.inputs = newInputs(cfg, r.target.readSources(), r.out.logger())
 	defer r.inputs.close()
 	if cfg.Once {
 		err = r.round(ctx)
@@ -103,7 +104,8 @@ func (r *renderer) follow(ctx context.Context) error {
 		if err != nil && !errors.Is(err, context.Canceled) {
 			r.out.fail(err)
 		}
-		r.inputs.report(ctx, err != nil)
+		r.result.Failed = err != nil
+		r.inputs.report(ctx, r.result)
 		select {
 		case <-r.inputs.changed:
 		case <-r.cfg.Reread:
@@ -123,6 +125,7 @@ func (r *renderer) reread() {
 		return
 	}
 	template, err := Parse(r.cfg.Template.path)
+	r.result.InvalidTemplate = err != nil
 	if err != nil {
 		r.out.fail(fmt.Errorf("the previous template stays: %w", err))
 		return
@@ -162,7 +165,11 @@ func (r *renderer) round(ctx context.Context) error {
 	v := r.inputs.view()
 	content, err := r.cfg.Template.execute(answered, v)
 	if err == nil {
-		err = r.checkNamespace(answered, v)
+		err = v.checkNames(answered)
+	}
+	r.result.Unknown = ""
+	if err == nil { // otherwise the failure is reported
+		r.result.Unknown = v.namesOf(v.unknown())
 	}
 	r.out.warnOfNew(v.warnings)
 	if err != nil {
@@ -190,6 +197,7 @@ func (r *renderer) round(ctx context.Context) error {
 		return r.confirm(v)
 	}
 	v.announce()
+	v.reportSelections(content, false)
 	endTurn := func() {}
 	if r.cfg.Reload != "" {
 		endTurn = r.target.awaitTurn(ctx)
@@ -206,22 +214,6 @@ func (r *renderer) round(ctx context.Context) error {
 	err = r.reload(ctx, v, unchanged, endTurn)
 	r.loaded = err == nil
 	return err
-}
-
-// checkNamespace refuses a round that may have only empty lists because its namespace is mistyped. It asks no server
-// once an input or a previous file has shown that the namespace is in use.
-func (r *renderer) checkNamespace(ctx context.Context, v *view) error {
-	if r.namespaceKnown || len(v.lists) == 0 {
-		return nil
-	}
-	if !v.hasData() && !r.target.readSources().isOf(r.cfg.Client.Namespace) {
-		if err := r.cfg.CheckNamespace(ctx); err != nil {
-			v.warnings = nil // they describe its empty lists
-			return err
-		}
-	}
-	r.namespaceKnown = true
-	return nil
 }
 
 // adviceFor returns the next step after a refusal of the server, as a further line; otherwise nothing.
@@ -287,7 +279,7 @@ func (r *renderer) confirmUnless(v *view, unreached error) error {
 func (r *renderer) settle(ctx context.Context) bool { return !r.cfg.Once && pause.For(ctx, settleTime) }
 
 func (r *renderer) confirm(v *view) error {
-	v.confirm()
+	v.confirm(r.content)
 	return r.storeSources(v)
 }
 

@@ -1,6 +1,7 @@
 package render
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"maps"
@@ -15,19 +16,27 @@ import (
 type sources struct {
 	Services []naming.ServiceKey `json:"services,omitempty"`
 	Configs  []naming.ServiceKey `json:"configs,omitempty"`
+	Unknown  []naming.ServiceKey `json:"unknown,omitempty"` // those of Services that have never existed
 }
 
 func (v *view) sources() sources {
 	return sources{
 		Services: slices.SortedFunc(maps.Keys(v.lists), naming.ServiceKey.Compare),
 		Configs:  slices.SortedFunc(maps.Keys(v.contents), naming.ServiceKey.Compare),
+		Unknown:  v.unknown(),
 	}
 }
 
-// isOf reports whether a source is in a namespace.
-func (s sources) isOf(namespace string) bool {
-	inside := func(k naming.ServiceKey) bool { return k.Namespace == namespace }
-	return slices.ContainsFunc(s.Services, inside) || slices.ContainsFunc(s.Configs, inside)
+// known returns the services that have existed.
+func (s sources) known() map[naming.ServiceKey]bool {
+	known := make(map[naming.ServiceKey]bool)
+	for _, key := range s.Services {
+		known[key] = true
+	}
+	for _, key := range s.Unknown {
+		delete(known, key)
+	}
+	return known
 }
 
 // readSources returns the stored sources; none if a template has not made the file.
@@ -39,11 +48,10 @@ func (t *target) readSources() (s sources) {
 
 // writeSources stores the sources if they have changed.
 func (t *target) writeSources(s sources) error {
-	stored := t.readSources()
-	if slices.Equal(s.Services, stored.Services) && slices.Equal(s.Configs, stored.Configs) {
+	encoded, _ := json.Marshal(s) // strings have no error
+	if stored, _ := os.ReadFile(t.beside(sourcesSuffix)); bytes.Equal(stored, encoded) {
 		return nil
 	}
-	encoded, _ := json.Marshal(s) // strings have no error
 	if err := t.write(t.beside(sourcesSuffix), version{content: encoded}); err != nil {
 		return t.unwritable(err)
 	}

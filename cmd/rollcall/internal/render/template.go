@@ -31,7 +31,8 @@ func Parse(path string) (*Template, error) {
 	}
 	parsed, err := template.New(filepath.Base(path)).Option("missingkey=error").Funcs(new(functions).table()).Parse(text)
 	if err != nil {
-		return nil, fmt.Errorf("%w\nA template has the syntax of Go's text/template, and the functions instances, config and json", err)
+		return nil, fmt.Errorf("%w\nA template has the syntax of Go's text/template, and the functions %s", err,
+			"instances, cluster, selector, services, config and json")
 	}
 	return &Template{parsed: parsed, path: path}, nil
 }
@@ -55,7 +56,8 @@ func (t *Template) execute(ctx context.Context, v *view) ([]byte, error) {
 		return nil, err
 	}
 	if len(v.used) == 0 { // with swapped arguments, the file would overwrite its template
-		return nil, permanentError{fmt.Errorf("%s calls neither instances nor config: name the template first, and then the file",
+		return nil, permanentError{fmt.Errorf("%s calls none of instances, services and config: "+
+			"name the template first, and then the file",
 			t.parsed.Name())}
 	}
 	return content.Bytes(), nil
@@ -70,19 +72,47 @@ type functions struct {
 }
 
 func (f *functions) table() template.FuncMap {
-	return template.FuncMap{"instances": f.instances, "config": f.config, "json": toJSON}
+	return template.FuncMap{
+		"instances": f.instances, "services": f.services, "config": f.config, "json": toJSON,
+		"cluster":  func(names string) clusterArgument { return clusterArgument(names) },
+		"selector": func(text string) selectorArgument { return selectorArgument(text) },
+	}
 }
 
-func (f *functions) instances(name string, group ...string) (list []Instance) {
+func (f *functions) instances(name string, arguments ...any) ([]Instance, error) {
+	group, selection, err := parseArguments(arguments)
+	if err != nil {
+		return nil, err
+	}
 	if prefix, plain, ok := naming.SplitGrouped(name); ok {
 		name, group = plain, append(group, prefix)
 	}
+	var l *list
 	key, err := f.key(name, group)
 	if err == nil {
-		list, err = f.view.instances(f.ctx, key)
+		l, err = f.view.list(f.ctx, key)
+	}
+	if err != nil {
+		f.failure = cmp.Or(f.failure, err)
+		return nil, nil //nolint:nilerr // the template goes on; see functions
+	}
+	return l.selectFrom(selection)
+}
+
+// services takes an optional pattern, and after it an optional group.
+func (f *functions) services(arguments ...string) (names []string) {
+	if len(arguments) == 0 {
+		arguments = []string{"*"}
+	}
+	pattern, err := f.key(arguments[0], arguments[1:])
+	if err == nil { // the names of other groups would be read as those of this one
+		err = naming.CheckGroup(pattern.Group)
+	}
+	if err == nil {
+		names, err = f.view.services(f.ctx, pattern)
 	}
 	f.failure = cmp.Or(f.failure, err)
-	return list
+	return names
 }
 
 func (f *functions) config(dataID string, group ...string) (content string) {

@@ -6,8 +6,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"rollcall/client"
+	"rollcall/internal/protocol/applied"
 	"rollcall/internal/protocol/traffic"
 	"rollcall/internal/text/hint"
 	"rollcall/naming"
@@ -18,7 +20,8 @@ type view struct {
 	inputs   *inputs
 	lists    map[naming.ServiceKey]*list
 	contents map[naming.ServiceKey]client.AppConfig
-	used     []string // describes each input, in the order of the template
+	listings map[naming.ServiceKey][]string // by pattern
+	used     []input                        // in the order of the template
 	warnings []string
 	scale    float64 // the factor for all weights
 }
@@ -28,14 +31,23 @@ type list struct {
 	client.Service
 	inTraffic  []*naming.Instance
 	heldBefore []*naming.Instance
-	shown      []Instance
+	usable     []*naming.Instance // those in traffic that a proxy accepts
+	shown      []Instance         // for each usable one
+	isSelected []bool             // likewise: a call of the template has got it
+	selections []applied.Selection
+}
+
+// input describes an input for people.
+type input struct {
+	name, amount string
+	list         *list // its amount depends on all calls of the template; nil for other inputs
 }
 
 // view begins a round.
 func (in *inputs) view() *view {
 	return &view{
 		inputs: in, lists: make(map[naming.ServiceKey]*list), contents: make(map[naming.ServiceKey]client.AppConfig),
-		scale: 1,
+		listings: make(map[naming.ServiceKey][]string), scale: 1,
 	}
 }
 
@@ -44,7 +56,7 @@ func (in *inputs) view() *view {
 func (v *view) rescale() bool {
 	var all []Instance
 	for _, l := range v.lists {
-		all = append(all, l.shown...)
+		all = append(all, l.selected()...)
 	}
 	scale := scaleOf(all)
 	if scale == v.scale {
@@ -57,10 +69,10 @@ func (v *view) rescale() bool {
 	return true
 }
 
-// instances returns the instances in traffic. From now on, the nodes count them as held by the program.
-func (v *view) instances(ctx context.Context, key naming.ServiceKey) ([]Instance, error) {
+// list returns the list of a service. From now on, the nodes count its instances as held by the program.
+func (v *view) list(ctx context.Context, key naming.ServiceKey) (*list, error) {
 	if l := v.lists[key]; l != nil {
-		return l.shown, nil
+		return l, nil
 	}
 	s, err := v.inputs.service(ctx, key)
 	if err != nil {
@@ -71,23 +83,41 @@ func (v *view) instances(ctx context.Context, key naming.ServiceKey) ([]Instance
 	s.use(func(newest client.Service) {
 		l.Service = newest
 		l.inTraffic = slices.DeleteFunc(slices.Clone(newest.Instances), func(i *naming.Instance) bool { return !traffic.Receives(i) })
-		v.hold(key, union(s.held, l.inTraffic))
+		v.holdAlso(key, l.inTraffic)
 	})
 	v.lists[key] = l
 	name := v.nameOf(key)
 	warn := func(text string) { v.warnings = append(v.warnings, name+": "+text) }
-	l.shown = describe(withoutUnknownHosts(ctx, withValidAddress(l.inTraffic, warn), warn), warn)
+	l.usable = withoutUnknownHosts(ctx, withValidAddress(l.inTraffic, warn), warn)
+	l.shown = describe(l.usable, warn)
+	l.isSelected = make([]bool, len(l.shown))
 	setWeights(l.shown, v.scale)
-	switch len(l.shown) {
-	case 0:
-		warn("no instance is in traffic in the namespace " + key.Namespace)
-		v.used = append(v.used, name+": no instance")
-	case 1:
-		v.used = append(v.used, name+": 1 instance")
-	default:
-		v.used = append(v.used, fmt.Sprintf("%s: %d instances", name, len(l.shown)))
+	v.used = append(v.used, input{name: name, list: l})
+
+	known := len(l.Instances) > 0
+	if !known {
+		if known, err = v.inputs.exists(ctx, key); err != nil {
+			return nil, err
+		}
 	}
-	return l.shown, nil
+	v.inputs.known[key] = known
+	if !known {
+		warn("the namespace " + key.Namespace + " has no such service, so its list is empty")
+	} else if len(l.shown) == 0 {
+		warn("no instance is in traffic in the namespace " + key.Namespace)
+	}
+	return l, nil
+}
+
+// holdAlso adds instances to those that the program may have. While reloads fail, they accumulate. Beyond what a report
+// can name, the program counts as having any instance until its next reload, and nothing more is remembered.
+func (v *view) holdAlso(key naming.ServiceKey, instances []*naming.Instance) {
+	held := union(v.inputs.services[key].held, instances)
+	if len(held)-len(instances) > applied.MaxKept {
+		v.inputs.hooks.Unapplied(key)
+		held = instances
+	}
+	v.hold(key, held)
 }
 
 func (v *view) hold(key naming.ServiceKey, instances []*naming.Instance) {
@@ -121,7 +151,7 @@ func (v *view) content(ctx context.Context, key naming.ServiceKey) (string, erro
 			key.Name, key.Group, key.Namespace, hint.Config("set", key))
 	}
 	v.contents[key] = a
-	v.used = append(v.used, fmt.Sprintf("%s: %d bytes", v.nameOf(key), len(a.Content)))
+	v.used = append(v.used, input{name: v.nameOf(key), amount: counted(len(a.Content), "byte")})
 	return a.Content, nil
 }
 
@@ -132,23 +162,46 @@ func (v *view) nameOf(key naming.ServiceKey) string {
 	return key.Grouped()
 }
 
-// hasData reports whether the round has read a configuration or an instance.
-func (v *view) hasData() bool {
-	for _, l := range v.lists {
-		if len(l.Instances) > 0 {
-			return true
-		}
-	}
-	return len(v.contents) > 0
-}
-
 // summary describes the first inputs.
 func (v *view) summary() string {
-	const most = 5
-	if len(v.used) > most {
-		return fmt.Sprintf("%s, and %d more", strings.Join(v.used[:most], ", "), len(v.used)-most)
+	var parts []string
+	for _, in := range v.used {
+		if in.list != nil {
+			in.amount = counted(len(in.list.selected()), "instance")
+		}
+		parts = append(parts, in.name+": "+in.amount)
 	}
-	return strings.Join(v.used, ", ")
+	return shortList(parts)
+}
+
+func counted(count int, noun string) string {
+	switch count {
+	case 0:
+		return "no " + noun
+	case 1:
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", count, noun)
+}
+
+func shortList(parts []string) string {
+	const most = 5
+	if len(parts) > most {
+		return fmt.Sprintf("%s, and %d more", strings.Join(parts[:most], ", "), len(parts)-most)
+	}
+	return strings.Join(parts, ", ")
+}
+
+// reportSelections tells the nodes which parts of the lists a content depends on. Until the program has it, that is
+// done only for new subscriptions: a guard with the next file is better than none.
+func (v *view) reportSelections(content []byte, isLoaded bool) {
+	words := sync.OnceValue(func() map[string]bool { return wordsOf(content) })
+	for key, l := range v.lists {
+		if s := v.inputs.services[key]; isLoaded || !s.hasSelections {
+			s.hasSelections = true
+			v.inputs.hooks.Selected(key, l.dependencies(words()))
+		}
+	}
 }
 
 // announce precedes the write. Without it, a rollback during the reload would find the previous checksum, and count as
@@ -162,7 +215,8 @@ func (v *view) announce() {
 }
 
 // confirm tells the server that the program has exactly these inputs.
-func (v *view) confirm() {
+func (v *view) confirm(content []byte) {
+	v.reportSelections(content, true)
 	for key, l := range v.lists {
 		v.hold(key, l.inTraffic)
 		v.inputs.hooks.Applied(key, l.Instances, l.LastRefTimeMs)
@@ -179,30 +233,33 @@ func (v *view) refuse() {
 	for key := range v.contents {
 		v.inputs.hooks.AppliedConfig(key, v.inputs.configs[key].applied)
 	}
+	// Listed services can come and go while reloads fail, and each would keep its subscription for ever.
+	if len(v.inputs.services)-len(v.lists) > applied.MaxKept {
+		v.dropUnused()
+	}
 }
 
 // discard follows a round that has written nothing.
 func (v *view) discard() {
-	v.refuse()
 	for key, l := range v.lists {
 		v.hold(key, l.heldBefore)
 	}
+	v.refuse()
 }
 
 // dropUnused ends the subscriptions that this round has not used.
 func (v *view) dropUnused() {
-	maps.DeleteFunc(v.inputs.services, func(key naming.ServiceKey, s *service) bool {
-		_, used := v.lists[key]
-		if !used {
-			s.close()
+	dropUnused(v.inputs.services, v.lists)
+	dropUnused(v.inputs.configs, v.contents)
+	dropUnused(v.inputs.listings, v.listings)
+	maps.DeleteFunc(v.inputs.known, func(key naming.ServiceKey, _ bool) bool { return v.lists[key] == nil })
+}
+
+func dropUnused[S interface{ end() }, U any](subscribed map[naming.ServiceKey]S, used map[naming.ServiceKey]U) {
+	for key, s := range subscribed {
+		if _, isUsed := used[key]; !isUsed {
+			s.end()
+			delete(subscribed, key)
 		}
-		return !used
-	})
-	maps.DeleteFunc(v.inputs.configs, func(key naming.ServiceKey, c *config) bool {
-		_, used := v.contents[key]
-		if !used {
-			c.close()
-		}
-		return !used
-	})
+	}
 }

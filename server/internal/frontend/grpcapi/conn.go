@@ -285,7 +285,7 @@ func (c *conn) cleanUp() {
 		configs.Leave(asListener)
 	}
 	c.endRefusalsIfClosed()
-	c.endRenderFailure()
+	c.endRenderProblems()
 	c.server.forget(c, admitted)
 	c.server.log.Debug("connection ended", "conn", c.id, "services", len(services))
 	c.server.clients.ConnectionLost(c.id, services, c.disconnect())

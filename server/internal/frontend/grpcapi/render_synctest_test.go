@@ -31,3 +31,20 @@ func TestRenderFailure_IsAProblemUntilASuccessOrTheEndOfTheConnection(t *testing
 		}
 	})
 }
+
+func TestRenderTemplate_IsAProblemWhileItIsReported(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		t.Helper()
+		secret, c := n.secure(t), n.join(t)
+		for report, text := range map[string]string{
+			`{"unknown":"ordres"}`:     "renders empty lists for services that do not exist: ordres",
+			`{"invalidTemplate":true}`: "cannot read its changed template",
+		} {
+			c.accepted(t, secret, clienthook.RenderRequest, report)
+			time.Sleep(time.Minute)
+			require.Contains(t, problemtest.Await(t, n.status, "render-template").Text, text)
+			c.accepted(t, secret, clienthook.RenderRequest, `{}`)
+			problemtest.AwaitEnd(t, n.status, "render-template")
+		}
+	})
+}

@@ -76,6 +76,7 @@ func SubscriberOf(node string, p push.Progress) api.Subscriber {
 	return api.Subscriber{
 		Caller: CallerOf(node, p.Client, p.Transport), ServiceName: api.ServiceNameOf(p.Service), Clusters: p.Clusters, Since: p.Since,
 		Current: p.Current, BehindMs: p.Behind.Milliseconds(), LastAck: p.LastAck, Refusals: p.Refusals, Denied: p.Denied,
+		Failing: p.Failing,
 	}
 }
 

@@ -7,34 +7,47 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/protocol/applied"
+	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/monitor/callers"
 	"rollcall/server/internal/request/agent"
 )
 
-// callerGroup stands for the callers that ask for the same clusters of a service. Each group needs an instance.
+// callerGroup stands for the callers that use the same part of a service. Each group needs an instance.
 type callerGroup struct {
 	Service  naming.ServiceKey
 	Clusters string // comma-separated; empty: all
+	// Selection is the part that a renderer takes from the whole list; nil for other callers.
+	Selection *applied.Selection `json:",omitempty"`
 	// KeepLast are the first of its callers whose SDK ignores an empty list.
 	KeepLast []api.Caller `json:",omitempty"`
 }
 
-// includes returns the test whether the group asks for a cluster. It reads the list once.
-func (g callerGroup) includes() func(cluster string) bool {
+// includes returns the test whether the group uses an instance.
+func (g callerGroup) includes() func(*naming.Instance) bool {
+	if g.Selection != nil {
+		includes, err := selection.OfProgram(*g.Selection)
+		if err != nil { // no renderer reports what it cannot parse itself
+			return func(*naming.Instance) bool { return false }
+		}
+		return includes
+	}
 	named := make(map[string]bool)
 	for name := range strings.SplitSeq(g.Clusters, ",") {
 		named[strings.TrimSpace(name)] = true
 	}
-	return func(cluster string) bool { return g.Clusters == "" || named[cluster] }
+	return func(i *naming.Instance) bool { return g.Clusters == "" || named[i.Cluster] }
 }
 
-// distinct joins the groups of several nodes. Those that name clusters come first within their service, because their
+// distinct joins the groups of several nodes. Those that use a part of their service come first, because their
 // instances serve the others too.
 func distinct(groups []callerGroup) (joined []callerGroup) {
+	selectionOf := func(g callerGroup) applied.Selection { return *cmp.Or(g.Selection, new(applied.Selection)) }
 	compare := func(a, b callerGroup) int {
-		return cmp.Or(a.Service.Compare(b.Service), strings.Compare(b.Clusters, a.Clusters))
+		return cmp.Or(a.Service.Compare(b.Service), selectionOf(b).Compare(selectionOf(a)),
+			strings.Compare(b.Clusters, a.Clusters))
 	}
 	for _, g := range slices.SortedStableFunc(slices.Values(groups), compare) {
 		last := len(joined) - 1
@@ -65,6 +78,9 @@ func (wr *Waiter) callerGroups(
 	for _, p := range subscriptions {
 		if !own[p.ID] {
 			add(p.Subscription, p.Transport)
+		}
+		for _, s := range p.Selections {
+			groups = append(groups, callerGroup{Service: svc, Selection: &s})
 		}
 	}
 	for _, p := range polls {

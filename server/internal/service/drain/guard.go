@@ -1,7 +1,9 @@
 package drain
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"rollcall/api"
@@ -11,12 +13,6 @@ import (
 	"rollcall/server/internal/request/panics"
 	"rollcall/server/internal/service/checks"
 )
-
-// serviceCluster is a cluster of a service.
-type serviceCluster struct {
-	service naming.ServiceKey
-	cluster string
-}
 
 // serviceInstance is an instance of a service.
 type serviceInstance struct {
@@ -28,91 +24,81 @@ type serviceInstance struct {
 type guard struct {
 	// kept has the selected instances that stay in traffic, with the harm that their drain would do.
 	kept map[serviceInstance]harm
-	// spares maps each cluster to one instance that keeps serving its callers. Each write is conditional on its spare, so
-	// two drains cannot rely on each other's instances.
-	spares map[serviceCluster]*naming.InstanceKey
+	// spares maps each instance to one that keeps serving its callers. Each write is conditional on its spare, so two
+	// drains cannot rely on each other's instances.
+	spares map[serviceInstance]*naming.InstanceKey
 }
 
 func (g guard) harmOf(i item) harm { return g.kept[serviceInstance{i.service, i.key()}] }
 
 func (g guard) keeps(i item) bool { return g.harmOf(i) != harmless }
 
-func (g guard) spareOf(i item) *naming.InstanceKey {
-	return g.spares[serviceCluster{i.service, i.Cluster}]
-}
+func (g guard) spareOf(i item) *naming.InstanceKey { return g.spares[serviceInstance{i.service, i.key()}] }
 
 // newGuard decides which instances of the plan must stay in traffic.
 func (p *Plan) newGuard(ctx context.Context) guard {
-	g := guard{kept: make(map[serviceInstance]harm), spares: make(map[serviceCluster]*naming.InstanceKey)}
+	g := guard{kept: make(map[serviceInstance]harm), spares: make(map[serviceInstance]*naming.InstanceKey)}
+	services := byService(p.targets())
+	groups := p.drainer.callerGroups(ctx, slices.Collect(maps.Keys(services)))
 	splits := make(map[naming.ServiceKey]*trafficSplit)
 	var probes panics.WaitGroup
-	for svc, ts := range byService(p.targets()) {
+	for svc, ts := range services {
 		s := p.drainer.split(svc, ts, false)
 		splits[svc] = s
-		probes.Go(func() { p.drainer.examineSpares(ctx, s) })
+		probes.Go(func() { p.drainer.examineSpares(ctx, s, groups[svc]) })
 	}
 	probes.Wait()
-	var endangered []naming.ServiceKey
 	for svc, s := range splits {
-		if s.mayHarm() {
-			endangered = append(endangered, svc)
+		for _, group := range groups[svc] {
+			g.keepFor(group, s)
 		}
-	}
-	groups := p.drainer.callerGroups(ctx, endangered)
-	for _, group := range groups {
-		g.keepFor(group, splits[group.Service])
-	}
-	// An instance of the same cluster is the best spare, because it serves every caller of the drained one.
-	for svc, s := range splits {
-		for cluster, spare := range s.workingByCluster() {
-			g.spares[serviceCluster{svc, cluster}] = spare
+		for _, part := range s.parts(groups[svc]) {
+			g.lendSpare(part, s)
 		}
-	}
-	for _, group := range groups {
-		g.lendSpare(group, splits[group.Service])
 	}
 	return g
 }
 
-// examineSpares probes the checked instances that stay, until one in each cluster passes. One that fails counts as
-// unhealthy: a bad release that has begun to fail stays healthy until its check has seen enough failures.
-func (d *Drainer) examineSpares(ctx context.Context, s *trafficSplit) {
-	needsSpare := make(map[string]bool) // by cluster
+// parts returns the parts of a service in which a drain looks for spares, the narrowest first. They include the cluster
+// of each leaving instance, even if no caller asks for it: a spare from there serves every SDK that the instance does.
+func (s *trafficSplit) parts(groups []callerGroup) []callerGroup {
+	var selections, clusters, others []callerGroup
+	for _, g := range groups {
+		if g.Selection != nil {
+			selections = append(selections, g)
+		} else {
+			others = append(others, g)
+		}
+	}
 	for _, i := range s.leaving {
-		if traffic.Receives(i) {
-			needsSpare[i.Cluster] = true
-		}
+		clusters = append(clusters, callerGroup{Service: s.service.Key, Clusters: i.Cluster})
 	}
-	for n, i := range s.staying {
-		isChecked := i.Ephemeral && s.service.ClusterOf(i.Cluster).Checks(true)
-		if !needsSpare[i.Cluster] || !isChecked || !traffic.Receives(i) {
+	return slices.Concat(selections, distinct(clusters), others)
+}
+
+// examineSpares probes the checked instances that stay, until one in each part passes. One that fails counts as
+// unhealthy: a bad release that has begun to fail stays healthy until its check has seen enough failures.
+func (d *Drainer) examineSpares(ctx context.Context, s *trafficSplit, groups []callerGroup) {
+	passed := make(map[naming.InstanceKey]bool)
+	for _, part := range s.parts(groups) {
+		includes := part.includes()
+		works := func(i *naming.Instance) bool { return includes(i) && traffic.Receives(i) }
+		hasPassed := func(i *naming.Instance) bool { return passed[i.Key()] && includes(i) }
+		if !slices.ContainsFunc(s.leaving, works) || slices.ContainsFunc(s.staying, hasPassed) {
 			continue
 		}
-		if d.instances.Examine(ctx, s.service.Key, i.Key()).Kind == checks.FoundFailing {
+		for n, i := range s.staying {
+			isChecked := i.Ephemeral && s.service.ClusterOf(i.Cluster).Checks(true)
+			if !isChecked || !works(i) {
+				continue
+			}
+			if d.instances.Examine(ctx, s.service.Key, i.Key()).Kind != checks.FoundFailing {
+				passed[i.Key()] = true
+				break
+			}
 			s.staying[n] = i.With(func(c *naming.Instance) { c.Healthy = false })
-			continue
-		}
-		needsSpare[i.Cluster] = false
-	}
-}
-
-// mayHarm reports whether the drain could harm any group of callers. Otherwise the nodes need not be asked for them.
-func (s *trafficSplit) mayHarm() bool {
-	working := s.workingByCluster()
-	isLastOfCluster := func(i *naming.Instance) bool { return working[i.Cluster] == nil }
-	isFailing := func(i *naming.Instance) bool { return !i.Healthy }
-	return slices.ContainsFunc(s.leaving, isLastOfCluster) || slices.ContainsFunc(s.staying, isFailing)
-}
-
-// workingByCluster returns the first working instance that stays in each cluster.
-func (s *trafficSplit) workingByCluster() map[string]*naming.InstanceKey {
-	first := make(map[string]*naming.InstanceKey)
-	for _, i := range s.staying {
-		if first[i.Cluster] == nil && traffic.Receives(i) {
-			first[i.Cluster] = new(i.Key())
 		}
 	}
-	return first
 }
 
 // keepFor lets working instances stay, the last one first, until the drain is harmless for a group.
@@ -120,11 +106,11 @@ func (g guard) keepFor(group callerGroup, s *trafficSplit) {
 	includes := group.includes()
 	before, after := s.count(includes)
 	for n, i := range slices.Backward(s.leaving) {
-		done := s.harmOf(before, after)
+		done := s.harmOf(group, before, after)
 		if done == harmless {
 			return
 		}
-		if !includes(i.Cluster) || !traffic.Receives(i) {
+		if !includes(i) || !traffic.Receives(i) {
 			continue
 		}
 		g.kept[serviceInstance{group.Service, i.Key()}] = done
@@ -134,24 +120,29 @@ func (g guard) keepFor(group callerGroup, s *trafficSplit) {
 	}
 }
 
-// lendSpare gives a working instance of a group to those of its clusters that keep none.
-func (g guard) lendSpare(group callerGroup, s *trafficSplit) {
-	includes := group.includes()
-	n := slices.IndexFunc(s.staying, func(i *naming.Instance) bool { return includes(i.Cluster) && traffic.Receives(i) })
-	if n < 0 {
-		return
+// lendSpare makes a working instance of a part the spare of those of its leaving instances that have none. One from
+// the same cluster is preferred, because an instance has only one spare for all its callers.
+func (g guard) lendSpare(part callerGroup, s *trafficSplit) {
+	includes := part.includes()
+	var first *naming.InstanceKey
+	byCluster := make(map[string]*naming.InstanceKey)
+	for _, i := range s.staying {
+		if byCluster[i.Cluster] == nil && includes(i) && traffic.Receives(i) {
+			byCluster[i.Cluster] = new(i.Key())
+			first = cmp.Or(first, byCluster[i.Cluster])
+		}
 	}
 	for _, i := range s.leaving {
-		at := serviceCluster{group.Service, i.Cluster}
-		if includes(i.Cluster) && g.spares[at] == nil {
-			g.spares[at] = new(s.staying[n].Key())
+		at := serviceInstance{part.Service, i.Key()}
+		if includes(i) {
+			g.spares[at] = cmp.Or(g.spares[at], byCluster[i.Cluster], first)
 		}
 	}
 }
 
 // callerGroups asks all nodes for the callers of some services. While a node does not answer, each service is assumed
 // to have callers.
-func (d *Drainer) callerGroups(ctx context.Context, services []naming.ServiceKey) []callerGroup {
+func (d *Drainer) callerGroups(ctx context.Context, services []naming.ServiceKey) map[naming.ServiceKey][]callerGroup {
 	if len(services) == 0 {
 		return nil
 	}
@@ -165,7 +156,11 @@ func (d *Drainer) callerGroups(ctx context.Context, services []naming.ServiceKey
 			r.groups = append(r.groups, callerGroup{Service: svc})
 		}
 	}
-	return distinct(r.groups)
+	groups := make(map[naming.ServiceKey][]callerGroup)
+	for _, g := range distinct(r.groups) {
+		groups[g.Service] = append(groups[g.Service], g)
+	}
+	return groups
 }
 
 // leaveOutKept removes the instances that a guard keeps from the plan, and returns those that the caller may know of.

@@ -69,16 +69,16 @@ func (d *Drainer) onlyDrained(s *naming.Service, i *naming.Instance) bool {
 	return s.OverrideOf(i).Drain() != nil && !d.registry.DisabledWithoutDrain(s.Key, i.Key())
 }
 
-// count returns the instances of some clusters before and after the drain.
-func (s *trafficSplit) count(includes func(cluster string) bool) (before, after tally) {
+// count returns the instances of a group of callers before and after the drain.
+func (s *trafficSplit) count(includes func(*naming.Instance) bool) (before, after tally) {
 	for _, i := range s.staying {
-		if includes(i.Cluster) {
+		if includes(i) {
 			after.add(i)
 		}
 	}
 	before = after
 	for _, i := range s.leaving {
-		if includes(i.Cluster) {
+		if includes(i) {
 			before.add(i)
 		}
 	}
@@ -87,11 +87,13 @@ func (s *trafficSplit) count(includes func(cluster string) bool) (before, after 
 
 // harmOf compares the instances of a group of callers before and after the drain. Whatever makes nothing worse is
 // harmless, such as the drain of a failing instance in an outage.
-func (s *trafficSplit) harmOf(before, after tally) harm {
+func (s *trafficSplit) harmOf(g callerGroup, before, after tally) harm {
 	wasProtected := s.service.Protects(before.healthy, before.all)
 	switch {
 	case before.working > 0 && after.working == 0:
 		return emptied
+	case g.Selection != nil: // the threshold applies to the whole list, from which it selects
+		return harmless
 	case after.failing > 0 && !wasProtected && s.service.Protects(after.healthy, after.all):
 		return protected
 	}

@@ -62,7 +62,7 @@ func unknownNodes(r *round, reason string) (nodes []string, detail string) {
 
 // pendingObstacles groups the connected subscribers that have not confirmed by cause.
 func pendingObstacles(pending []receipt, visible naming.Visibility) (all []api.Obstacle) {
-	var denied, slow, hidden int
+	var denied, failing, slow, hidden int
 	var links []string
 	for _, r := range pending {
 		switch s := r.Row; {
@@ -70,6 +70,8 @@ func pendingObstacles(pending []receipt, visible naming.Visibility) (all []api.O
 			hidden++
 		case s.Denied:
 			denied++
+		case s.Failing:
+			failing++
 		case s.App == copies.App:
 			links = append(links, s.IP)
 		default:
@@ -79,6 +81,10 @@ func pendingObstacles(pending []receipt, visible naming.Visibility) (all []api.O
 	if denied > 0 {
 		all = append(all, message.Obstacle(message.New("stop.denied", "count", denied),
 			"give them the permission, or stop them: see rollcall auth report"))
+	}
+	if failing > 0 {
+		all = append(all, message.Obstacle(message.New("stop.failing", "count", failing),
+			"find the cause in the output of rollcall render on their hosts, and repeat the command"))
 	}
 	if len(links) > 0 {
 		slices.Sort(links)
@@ -139,7 +145,8 @@ func (d *Drainer) harmObstacles(
 		if splits[g.Service] == nil {
 			splits[g.Service] = d.split(g.Service, services[g.Service], true)
 		}
-		done := splits[g.Service].harmOf(splits[g.Service].count(g.includes()))
+		before, after := splits[g.Service].count(g.includes())
+		done := splits[g.Service].harmOf(g, before, after)
 		harmed[done] = append(harmed[done], g.Service)
 		concerned := g.Clusters == "" || done == emptied
 		if concerned && visible.Shows(g.Service) {

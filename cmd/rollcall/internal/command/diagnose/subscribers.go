@@ -98,6 +98,9 @@ func subscriptionState(s api.Subscriber) string {
 	if s.Denied && !s.Current {
 		return "denied"
 	}
+	if s.Failing && !s.Current {
+		return "failing"
+	}
 	return listState(s.Current, s.BehindMs)
 }
 

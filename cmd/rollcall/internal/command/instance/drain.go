@@ -166,7 +166,7 @@ func writeDrain(w io.Writer, r api.DrainResult, waited bool) {
 	for _, i := range r.Copies {
 		cli.Printf(w, "left out %s %s: it is a copy from %s\n", hint.ServiceText(i.ServiceKey()), i.Address, cmp.Or(i.CopiedFrom, "another registry"))
 	}
-	why := "it is the last working instance"
+	why := "it is the last working instance that a caller uses"
 	if r.Has(api.ObstacleThreshold) {
 		why = "its callers need it"
 	}
@@ -237,6 +237,8 @@ func pendingTable() cli.Table[api.Subscriber] {
 				last += ", disconnected, pending for " + cli.Remaining(s.LostMs)
 			case s.Denied:
 				last += ", denied"
+			case s.Failing:
+				last += ", failing"
 			}
 			return last
 		}},

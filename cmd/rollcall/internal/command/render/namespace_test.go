@@ -16,6 +16,8 @@ func TestRender_FromAnUnknownNamespace_LeavesTheFile(t *testing.T) {
 	require.Contains(t, shown, "prod")
 	require.Equal(t, "working", f.read("file"))
 
+	f.Expect(command+"prod", 1, "rollcall service set orders -n prod --create")
+	f.OK("service", "set", "orders", "-n", "prod", "--create")
 	f.Expect(command+"prod", 0, "no instance")
 	require.Empty(t, f.read("file"))
 }

@@ -26,13 +26,15 @@ const help = `Keep a file current for a program without an SDK, such as nginx, H
 The file is made from a Go template, or with --data-id it is an exact copy of one configuration. A template has
 these functions:
 
-  instances NAME [GROUP]   the instances in traffic, with .Address, .Name, .IP, .Port, .Weight, .Cluster and .Meta KEY
-  config DATAID [GROUP]    the content of a configuration
-  json VALUE               the value as JSON
+  instances NAME [GROUP]       the instances in traffic, with .Address, .Name, .IP, .Port, .Weight, .Cluster, .Meta KEY;
+                               to select some, add (cluster "east") or (selector "version=v2")
+  services [PATTERN [GROUP]]   the names of the services, such as those that match "shop-*"
+  config DATAID [GROUP]        the content of a configuration
+  json VALUE                   the value as JSON
 
 After each change the command replaces the file and runs the reload command. If that fails, the previous file is put
 back. Drains and "appconfig set --wait" wait until the reload has succeeded. Without a server the file stays as it is,
-and so it does if nobody has created or used the namespace.
+and so it does if none of the services of the template exists.
 
 An existing file keeps its mode and owner. A new one is readable only by the user of this command.
 SIGHUP reads the template again.`

@@ -320,6 +320,7 @@ func TestRender_TemplateSeesOnlyWhatAProxyAccepts(t *testing.T) {
 		return i
 	}
 	const template = `{{range instances "orders"}}{{printf "%v %d %s" . .Weight (.Meta "zone")}},{{else}}none{{end}}`
+	f.OK("service", "set", "orders", "--create")
 	content, notes := f.once(template)
 	require.Equal(t, "none", content)
 	require.Contains(t, notes, "warning: orders: no instance is in traffic")

@@ -27,6 +27,7 @@ export const templates: Record<string, string> = {
   'stop.listing-nodes': '节点 {nodes} 仍在下发该实例',
   'stop.disconnected': '订阅方在确认前断开了连接[（{count} 个）]，可能在 {duration:duration} 内返回',
   'stop.denied': '{count} 个订阅方没有该服务的读权限，无法收到新列表',
+  'stop.failing': '{count} 个渲染进程无法更新其文件',
   'stop.link': '位于 {addresses} 的同步可能仍在对端注册中心保留副本',
   'stop.pending': '订阅方尚未确认[（{count} 个）]',
   'stop.settle': '等待时间还剩 {duration:duration}',

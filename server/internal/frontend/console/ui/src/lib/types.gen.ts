@@ -1985,6 +1985,7 @@ export interface Subscriber {
   disconnected?: boolean
   lostMs?: number
   denied?: boolean
+  failing?: boolean
 }
 
 export interface Switch {

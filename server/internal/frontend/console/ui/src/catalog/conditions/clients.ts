@@ -21,6 +21,10 @@ export const clients: Record<string, string> = {
   'fix.condition.requests-refused': '在其日志中查找无法登录的原因；轮换 CA 之后，请为其提供新的 CA 并重启',
   'condition.render-failed': '{subject} 持续失败，其程序仍在使用过期的文件，摘流会一直等待它',
   'fix.condition.render-failed': '在该主机上 `rollcall render` 的输出中查找原因',
+  'condition.render-unknown-service': '{subject} 为不存在的服务渲染了空列表：{services}',
+  'fix.condition.render-unknown-service': '修正其模板中的名称，或使用 `rollcall service set NAME --create` 创建这些服务',
+  'condition.render-invalid-template': '{subject} 无法读取修改后的模板，仍在使用之前的模板，且将无法再次启动',
+  'fix.condition.render-invalid-template': '在该主机上 `rollcall render` 的输出中查找原因，修正模板后发送 SIGHUP',
   'condition.publisher-revoked': '{instance} 仍处于注册状态，但其发布者[ {user} ]已失去访问权限：{detail:detail}',
   'fix.condition.publisher-revoked': '恢复该应用的访问权限，或使用 `{command}` 移除该实例',
 

@@ -64,6 +64,7 @@ export const titles = messages({
   'token-expiry': ['A token in use expires', '使用中的令牌即将或已经过期'],
   'access-lost': ['A client has lost access', '客户端已失去访问权限'],
   'render-failed': ['A file cannot be rendered', '文件无法渲染'],
+  'render-template': ['A template has a mistake', '模板有误'],
   'list-too-large': ['A list is too large for its subscribers', '实例列表对订阅者过大'],
   overloaded: ['A node is overloaded', '节点过载'],
   'check-credentials-lost': ['A health check has lost its credentials', '健康检查的凭据已丢失'],

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-24OZDFB5.js";import"./chunk-CLHDV6MZ.js";import"./chunk-OUKUBLMX.js";import"./chunk-QHVLIPIB.js";import"./chunk-7OHHQIKK.js";import"./chunk-DQIHGEKK.js";import"./chunk-UQRGQCWT.js";import"./chunk-ZOC7MTPG.js";import"./chunk-WAMXUSOK.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

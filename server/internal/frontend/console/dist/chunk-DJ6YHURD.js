@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-X3IGC4KJ.js";import"./chunk-33NDREYW.js";import"./chunk-5EHKSRDK.js";import"./chunk-MAMJPEBB.js";import"./chunk-O65BLVVY.js";import"./chunk-DQIHGEKK.js";import"./chunk-UQRGQCWT.js";import"./chunk-ZOC7MTPG.js";import"./chunk-OMUCRP5K.js";import"./chunk-WAMXUSOK.js";import"./app.js";export{o as Replace};
