@@ -144,7 +144,9 @@ func nacosListFields(n *badNode, c *badConn) []listField {
 		{"gRPC metadata", 340, "exceed 1024", `"#":"v"`, c.overGRPC("InstanceRequest",
 			named+`"type":"registerInstance","instance":{"ip":"10.0.0.1","port":80,"metadata":{$}}}`)},
 		{"gRPC clusters", 10_000, "limit is 10000", "#", c.overGRPC("ServiceQueryRequest", named+`"cluster":"$"}`)},
-		{"gRPC fuzzy pattern", 2_000, "limit is 4096", "*", c.overGRPC("NamingFuzzyWatchRequest",
+		{"gRPC fuzzy services", 2_000, "limit is 4096", "a", c.overGRPC("NamingFuzzyWatchRequest",
+			`{"watchType":"WATCH","groupKeyPattern":"public>>*>>*$*"}`)},
+		{"gRPC fuzzy configurations", 2_000, "limit is 4096", "*", c.overGRPC("ConfigFuzzyWatchRequest",
 			`{"watchType":"WATCH","groupKeyPattern":"public>>*>>$"}`)},
 		{
 			"gRPC listeners", 10_000, "", `{"dataId":"#","group":"g","md5":""}`,

@@ -86,6 +86,48 @@ func TestRuntimes_Nacos3FuzzyWatchOfConfigurations(t *testing.T) {
 	require.Empty(t, p.Changes)
 }
 
+func TestRuntimes_Nacos3FuzzyWatchOfServices(t *testing.T) {
+	Alone(t)
+	program, n := installNacos3(t), StartNode(t)
+	p := program.Start(t, &Cluster{Nodes: []*Node{n}}, t.TempDir())
+	patterns := []string{"*", "ord*", "*ers", "*rde*", "orders"}
+	for _, pattern := range patterns {
+		require.Equal(t, "[]", p.Result(t, "watch-services "+pattern))
+	}
+	change := func(method string) {
+		t.Helper()
+		instance := Params{"groupName": "G", "serviceName": "orders", "ip": "127.0.0.1", "port": "1"}
+		a := n.Do(t, method, "/nacos/v1/ns/instance", instance)
+		require.Equal(t, 200, a.Status, a.Body)
+	}
+	requireEverywhere := func(event string) {
+		t.Helper()
+		var want []string
+		for _, pattern := range patterns {
+			want = append(want, event+" orders "+pattern)
+		}
+		p.RequireEvents(t, want...)
+	}
+	change("POST")
+	requireEverywhere("ADD_SERVICE")
+	change("DELETE")
+	requireEverywhere("DELETE_SERVICE")
+
+	// The instance ends with the node, so the client learns of the removal only when it reconnects.
+	change("POST")
+	requireEverywhere("ADD_SERVICE")
+	KillWithoutJournal(t, n)
+	require.NoError(t, n.Start())
+	requireEverywhere("DELETE_SERVICE")
+
+	// The SDK does not pass a refusal to the application.
+	require.Contains(t, p.Result(t, "watch-services o*s"), "TimeoutException")
+	require.Contains(t, p.Result(t, "watch-group G"), "TimeoutException")
+	require.Empty(t, p.Changes)
+	change("POST")
+	requireEverywhere("ADD_SERVICE")
+}
+
 func TestRuntimes_Nacos3LearnsThatTheAIRegistryIsMissing(t *testing.T) {
 	Alone(t)
 	program, n := installNacos3(t), StartNode(t)

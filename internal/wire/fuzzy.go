@@ -53,6 +53,12 @@ func FuzzyRefused(typ string, code int) *Payload {
 	return answer(typ, failure(500, code, CodeMessage(code), nil))
 }
 
+// FuzzyInvalid refuses a pattern in a response type. After an ErrorResponse, the Java SDK would treat its connection
+// as unhealthy.
+func FuzzyInvalid(typ, message string) *Payload {
+	return answer(typ, failure(500, 400, message, nil))
+}
+
 // ParseServiceKey reads "namespace@@group@@name".
 func ParseServiceKey(s string) (k naming.ServiceKey, ok bool) {
 	parts := strings.SplitN(s, naming.Separator, 3)

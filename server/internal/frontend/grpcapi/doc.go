@@ -47,6 +47,9 @@
 // match, in batches, or the difference to those that it knows after a reconnect. Then it receives one message for
 // each name that appears or disappears. Messages that are not acknowledged are repeated.
 //
+// The removal of a service is always a message of its own, because the Java SDK applies it in no other form. That
+// message has no pattern, so a pattern of services that the SDK cannot match by itself is refused.
+//
 // # Order of requests
 //
 // The requests of a connection are admitted in the order of their arrival. A change of ephemeral instances ends before

@@ -3,7 +3,7 @@ package grpcapi
 import (
 	"context"
 	"errors"
-	"net/http"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -18,11 +18,9 @@ import (
 // fuzzyKind is what differs between the fuzzy watches of services and of configurations.
 type fuzzyKind struct {
 	fuzzyEncoding
-	anyText  string // how Java clients write a group or name that matches everything
 	parseKey func(string) (naming.ServiceKey, bool)
 	watch    func(push.WatchRequest) (*push.Watch, error)
 	refuse   func(error) *wire.Payload
-	invalid  func(text string) *wire.Payload // refuses a malformed request
 }
 
 func (s *Server) watchServices(_ context.Context, c *call, body []byte) *wire.Payload {
@@ -31,20 +29,19 @@ func (s *Server) watchServices(_ context.Context, c *call, body []byte) *wire.Pa
 		return refuse(err)
 	}
 	return s.fuzzyWatch(c, body, fuzzyKind{
-		fuzzyEncoding: fuzzyEncoding{wire.FuzzySync, wire.FuzzyChange},
-		anyText:       ".*", parseKey: wire.ParseServiceKey, watch: s.engine.Watch,
-		refuse:  refuse,
-		invalid: func(text string) *wire.Payload { return wire.ErrorAnswer(400, 400, text) },
+		fuzzyEncoding: fuzzyEncoding{sync: wire.FuzzySync, change: wire.FuzzyChange, syncOnlyAdds: true},
+		parseKey:      wire.ParseServiceKey,
+		watch:         s.engine.Watch,
+		refuse:        refuse,
 	})
 }
 
 func (s *Server) watchConfigs(ctx context.Context, c *call, body []byte) *wire.Payload {
 	return s.fuzzyWatch(c, body, fuzzyKind{
-		fuzzyEncoding: fuzzyEncoding{wire.ConfigFuzzySync, wire.ConfigFuzzyChange},
-		anyText:       "*", parseKey: wire.ParseConfigKey,
-		watch:   func(q push.WatchRequest) (*push.Watch, error) { return c.store.WatchNames(ctx, q) },
-		refuse:  func(err error) *wire.Payload { return s.refuseConfig(c, err) },
-		invalid: func(text string) *wire.Payload { return wire.ConfigRefused(c.answer, http.StatusBadRequest, text) },
+		fuzzyEncoding: fuzzyEncoding{sync: wire.ConfigFuzzySync, change: wire.ConfigFuzzyChange},
+		parseKey:      wire.ParseConfigKey,
+		watch:         func(q push.WatchRequest) (*push.Watch, error) { return c.store.WatchNames(ctx, q) },
+		refuse:        func(err error) *wire.Payload { return s.refuseConfig(c, err) },
 	})
 }
 
@@ -63,11 +60,12 @@ func (s *Server) fuzzyWatch(c *call, body []byte, kind fuzzyKind) *wire.Payload 
 	}
 	id := fuzzyID{c.permission, string(q.Pattern)}
 	if err := naming.CheckPattern("groupKeyPattern", id.pattern); err != nil { // each write is compared with it
-		return kind.invalid(err.Error())
+		return wire.FuzzyInvalid(c.answer, err.Error())
 	}
-	p, ok := parsePattern(id.pattern, kind.anyText)
+	p, ok := parsePattern(id.pattern)
 	if !ok {
-		return kind.invalid("Param 'groupKeyPattern' is illegal, it should be namespace>>group>>name with * for any text.")
+		return wire.FuzzyInvalid(c.answer,
+			"Param 'groupKeyPattern' is illegal, it should be namespace>>group>>name with * for any text.")
 	}
 	if q.WatchType == wire.CancelWatchFuzzy {
 		watches.replace(id, nil)
@@ -75,6 +73,11 @@ func (s *Server) fuzzyWatch(c *call, body []byte, kind fuzzyKind) *wire.Payload 
 	}
 	if denied := c.deny(naming.ServiceKey(p)); denied != nil {
 		return denied
+	}
+	if kind.syncOnlyAdds {
+		if err := checkRemovalsMatch(p); err != nil {
+			return wire.FuzzyInvalid(c.answer, fmt.Sprintf("pattern %s is refused: %v", naming.Clip(id.pattern), err))
+		}
 	}
 	c.reader.Store(c.pass.Caller())
 	// A client that is still initializing knows names if its last connection ended during the first round.
@@ -116,27 +119,32 @@ func (c *conn) reportFuzzyLimit(id fuzzyID, flag string) {
 	problem.FuzzyLimit.Seen(c.server.log, about, nil, "kind", kind, "pattern", pattern, "flag", flag, "client", c.from)
 }
 
-// parsePattern reads "namespace>>group>>name". A group or name that equals anyText becomes *.
-func parsePattern(s, anyText string) (p push.Pattern, ok bool) {
+// parsePattern reads "namespace>>group>>name".
+func parsePattern(s string) (p push.Pattern, ok bool) {
 	parts := strings.SplitN(s, ">>", 4)
 	if len(parts) != 3 || slices.Contains(parts, "") {
 		return p, false
 	}
-	for n := range parts {
-		if parts[n] == anyText && n > 0 {
-			parts[n] = "*"
-		}
-	}
 	return push.Pattern{Namespace: parts[0], Group: parts[1], Name: parts[2]}, true
 }
 
-// clientsCanMatch reports whether clients recognize the names of a pattern by themselves. The message of a single change
-// has no pattern, and the Java SDK understands * only at the ends of a group or name. Otherwise it drops the change.
-func clientsCanMatch(pattern string) bool {
-	for part := range strings.SplitSeq(pattern, ">>") {
-		if part == ".*" || strings.Contains(strings.Trim(part, "*"), "*") {
-			return false
-		}
+// clientsCanMatch reports whether clients recognize the names of a pattern by themselves. The message of a single
+// change has no pattern, and the Java SDK understands * only at the ends of a group or name.
+func clientsCanMatch(p push.Pattern) bool {
+	hasInnerStar := func(part string) bool { return strings.Contains(strings.Trim(part, "*"), "*") }
+	return !hasInnerStar(p.Group) && !hasInnerStar(p.Name)
+}
+
+// checkRemovalsMatch returns an error if the Java SDK would drop the removals of a pattern of services.
+func checkRemovalsMatch(p push.Pattern) error {
+	// The SDK sends .* for all services of a group, but matches it as the prefix ".".
+	if p.Group == ".*" || p.Name == ".*" {
+		return errors.New("the Java SDK drops the removals of services that match .*; " +
+			`use * instead, as in fuzzyWatch("*", GROUP, watcher)`)
 	}
-	return true
+	if !clientsCanMatch(p) {
+		return errors.New("the Java SDK drops the removals of services that match a * inside a group or name; " +
+			"use * only at the start or end, and filter in the watcher")
+	}
+	return nil
 }

@@ -60,6 +60,21 @@ func TestConfigFuzzy_FirstRoundThenAdditionsAndRemovals(t *testing.T) {
 	}, limits(20, 500))
 }
 
+func TestConfigFuzzy_ChangesNameAPatternThatClientsCannotMatch(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		const pattern = "public>>g>>a*z"
+		c := n.join(t)
+		require.Equal(t, configFuzzyOK, c.watchConfigs(t, pattern, ""))
+		n.publishConfig(t, "abz")
+		pass(0)
+		got := c.notices(t, true)
+		require.Equal(t, []string{"diff 1/1 abz+g+public +"}, words(got))
+		require.Equal(t, pattern, got[0].Pattern)
+		n.removeConfig(t, "abz")
+		require.Equal(t, []string{"diff 1/1 abz+g+public -"}, words(c.notices(t, true)))
+	}, limits(20, 500))
+}
+
 func TestConfigFuzzy_ReconnectedClientKeepsWhatIsNotImportedYet(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
 		for _, id := range []string{"kept", "new", "removed"} {

@@ -28,6 +28,10 @@ type fuzzyWatches struct {
 type fuzzyEncoding struct {
 	sync   func(serverIP string, seq uint64, batch wire.FuzzyBatch) *wire.Payload
 	change func(serverIP string, seq uint64, c wire.FuzzyContext) *wire.Payload
+
+	// syncOnlyAdds keeps removals out of batches. The Java SDK adds every service of a batch to its set, so it would
+	// ignore the removal of a service that it has, and restore a service that a single change has removed.
+	syncOnlyAdds bool
 }
 
 // fuzzyID identifies a watch within its connection.
@@ -44,7 +48,7 @@ type fuzzyWatch struct {
 	encoding fuzzyEncoding
 	selects  push.Pattern
 	initial  bool // the client expects FINISH after the first round
-	batches  int  // of the first round that are not acknowledged
+	pending  int  // messages of the first round that are neither acknowledged nor obsolete
 	begun    bool // the first round is in the queue
 
 	paused   bool      // the client may not read the pattern; Watch collects the changes
@@ -57,6 +61,7 @@ type notice struct {
 	sync           string // kind of the batch; empty: a single change
 	changes        []push.Change
 	total, current int         // number of batches, and which one this is, from 1
+	firstRound     bool        // counts in fuzzyWatch.pending
 	retry          *time.Timer // queues the notice again unless it is acknowledged
 }
 
@@ -132,25 +137,50 @@ func (w *fuzzyWatches) begin(x *fuzzyWatch) {
 	defer w.conn.wake()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.byPattern[x.id] == x {
-		kind := wire.FuzzyDiff
-		if x.initial {
-			kind = wire.FuzzyInit
+	if w.byPattern[x.id] != x {
+		return
+	}
+	round := x.firstRound()
+	x.begun = true
+	x.pending = len(round)
+	w.queue = append(w.queue, round...)
+	w.finishLocked(x)
+}
+
+// firstRound returns the messages that bring the names of the client up to date.
+func (x *fuzzyWatch) firstRound() []*notice {
+	var batched []push.Change
+	var batches, removals []*notice
+	for _, c := range x.Next() {
+		if x.encoding.syncOnlyAdds && !c.Exists {
+			removals = append(removals, &notice{watch: x, changes: []push.Change{c}, firstRound: true})
+		} else {
+			batched = append(batched, c)
 		}
-		changes := x.Next()
-		x.begun, x.batches = true, (len(changes)+fuzzyBatch-1)/fuzzyBatch
-		current := 0
-		for batch := range slices.Chunk(changes, fuzzyBatch) {
-			current++
-			w.queue = append(w.queue, &notice{watch: x, sync: kind, changes: batch, total: x.batches, current: current})
-		}
-		w.finishLocked(x)
+	}
+	kind := wire.FuzzyDiff
+	if x.initial {
+		kind = wire.FuzzyInit
+	}
+	total := (len(batched) + fuzzyBatch - 1) / fuzzyBatch
+	for batch := range slices.Chunk(batched, fuzzyBatch) {
+		n := &notice{watch: x, sync: kind, changes: batch, total: total, current: len(batches) + 1, firstRound: true}
+		batches = append(batches, n)
+	}
+	return append(batches, removals...)
+}
+
+// completeLocked records that a message is acknowledged or obsolete.
+func (w *fuzzyWatches) completeLocked(n *notice) {
+	if n.firstRound {
+		n.watch.pending--
+		w.finishLocked(n.watch)
 	}
 }
 
-// finishLocked queues the end of the first round if all its batches are acknowledged.
+// finishLocked queues the end of the first round if none of its messages is pending.
 func (w *fuzzyWatches) finishLocked(x *fuzzyWatch) {
-	if x.initial && x.batches == 0 {
+	if x.initial && x.pending == 0 {
 		w.queue = append(w.queue, &notice{watch: x, sync: wire.FuzzyFinish, total: 1, current: 1})
 	}
 }
@@ -171,7 +201,7 @@ func (w *fuzzyWatches) next() *wire.Payload {
 		x.paused, x.withheld = false, nil
 		for _, c := range x.Next() {
 			n := &notice{watch: x, changes: []push.Change{c}}
-			if !clientsCanMatch(x.id.pattern) {
+			if !clientsCanMatch(x.selects) { // only configurations can have such a pattern
 				n.sync, n.total, n.current = wire.FuzzyDiff, 1, 1
 			}
 			w.queue = append(w.queue, n)
@@ -190,6 +220,7 @@ func (w *fuzzyWatches) next() *wire.Payload {
 		// What changed since has a message of its own.
 		n.changes = slices.DeleteFunc(n.changes, func(c push.Change) bool { return n.watch.Reported(c.Key) != c.Exists })
 		if n.sync == "" && len(n.changes) == 0 {
+			w.completeLocked(n)
 			continue
 		}
 		server := w.conn.server
@@ -231,10 +262,7 @@ func (w *fuzzyWatches) ack(seq uint64, ok bool) bool {
 	if n != nil && ok {
 		n.retry.Stop()
 		delete(w.inFlight, seq)
-		if n.sync == wire.FuzzyInit {
-			n.watch.batches--
-			w.finishLocked(n.watch)
-		}
+		w.completeLocked(n)
 	}
 	w.mu.Unlock()
 	if n != nil {

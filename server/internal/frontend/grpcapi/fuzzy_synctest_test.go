@@ -170,7 +170,7 @@ func TestFuzzy_ReconnectedClientGetsTheDifference(t *testing.T) {
 		c := n.join(t)
 		c.fuzzy(t, "WATCH", "public>>g>>*", `,"initializing":false,"receivedGroupKeys":["public@@g@@a","public@@g@@gone","other@@g@@x","nonsense"]`)
 		pass(first)
-		require.Equal(t, []string{"diff 1/1 public@@g@@b+ public@@g@@gone-"}, words(c.notices(t, true)))
+		require.Equal(t, []string{"diff 1/1 public@@g@@b+", "public@@g@@gone-"}, words(c.notices(t, true)))
 		n.change(t, false, service("a"))
 		require.Equal(t, []string{"public@@g@@a-"}, words(c.notices(t, true)), "what it had counts as told")
 		pass(time.Minute)
@@ -184,23 +184,63 @@ func TestFuzzy_InterruptedFirstRoundEndsWithoutWhatHasGone(t *testing.T) {
 		c := n.join(t)
 		c.fuzzy(t, "WATCH", "public>>g>>*", `,"initializing":true,"receivedGroupKeys":["public@@g@@a","public@@g@@gone"]`)
 		pass(first)
-		require.Equal(t, []string{"init 1/1 public@@g@@b+ public@@g@@gone-"}, words(c.notices(t, true)))
+		require.Equal(t, []string{"init 1/1 public@@g@@b+", "public@@g@@gone-"}, words(c.notices(t, true)))
 		require.Equal(t, []string{"finish 1/1"}, words(c.notices(t, true)))
 	}, limits(20, 500))
 }
 
-func TestFuzzy_ChangesNameAPatternThatClientsCannotMatch(t *testing.T) {
-	for _, pattern := range []string{"public>>g>>a*z", "public>>g>>.*"} {
+func TestFuzzy_FirstRoundWaitsForItsRemovals(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		c := n.join(t)
+		c.fuzzy(t, "WATCH", "public>>g>>*", `,"initializing":true,"receivedGroupKeys":["public@@g@@a","public@@g@@b"]`)
+		pass(first)
+		require.Equal(t, []string{"public@@g@@a-", "public@@g@@b-"}, words(c.notices(t, false)))
+		n.change(t, true, service("b"))
+		require.Equal(t, []string{"public@@g@@b+"}, words(c.notices(t, true)))
+		pass(ack)
+		require.Equal(t, []string{"public@@g@@a-"}, words(c.notices(t, true)), "b has returned")
+		require.Equal(t, []string{"finish 1/1"}, words(c.notices(t, true)))
+		pass(time.Minute)
+		require.Empty(t, c.notices(t, true))
+	}, limits(20, 500))
+}
+
+func TestFuzzy_EachRemovalIsAChange(t *testing.T) {
+	for _, pattern := range []string{"g>>*", "g>>a*", "g>>*z", "g>>*b*", "g>>abz", "*>>**z", "g*>>**"} {
 		bubble(t, func(t *testing.T, n *node) {
 			c := n.join(t)
-			c.fuzzy(t, "WATCH", pattern, "")
+			require.Equal(t, fuzzyOK, c.fuzzy(t, "WATCH", "public>>"+pattern, `,"receivedGroupKeys":["public@@g@@abz"]`))
 			pass(first)
+			require.Equal(t, []string{"public@@g@@abz-"}, words(c.notices(t, true)), pattern)
 			n.change(t, true, service("abz"))
-			got := c.notices(t, true)
-			require.Equal(t, []string{"diff 1/1 public@@g@@abz+"}, words(got))
-			require.Equal(t, pattern, got[0].Pattern)
+			require.Equal(t, []string{"public@@g@@abz+"}, words(c.notices(t, true)), pattern)
+			n.change(t, false, service("abz"))
+			require.Equal(t, []string{"public@@g@@abz-"}, words(c.notices(t, true)), pattern)
+			pass(time.Minute)
+			require.Empty(t, c.notices(t, true), pattern)
 		}, limits(20, 500))
 	}
+}
+
+func TestFuzzy_RefusesPatternsWhoseRemovalsJavaDrops(t *testing.T) {
+	const inner, all = "use * only at the start or end", `fuzzyWatch(\"*\", GROUP, watcher)`
+	fixes := map[string]string{"g>>a*z": inner, "g>>*a*z*": inner, "g*g>>*": inner, "g>>.*": all, ".*>>a*": all}
+	bubble(t, func(t *testing.T, n *node) {
+		c := n.join(t)
+		for pattern, fix := range fixes {
+			pattern = "public>>" + pattern
+			got := c.fuzzy(t, "WATCH", pattern, starting)
+			require.Contains(t, got, `NamingFuzzyWatchResponse {"resultCode":500,"errorCode":400`)
+			require.Contains(t, got, pattern)
+			require.Contains(t, got, fix)
+		}
+		pass(first)
+		n.change(t, true, service("abz"))
+		require.Empty(t, c.messages())
+		for pattern := range fixes {
+			require.Equal(t, fuzzyOK, c.fuzzy(t, "CANCEL_WATCH", "public>>"+pattern, ""), "the SDK repeats a refusal")
+		}
+	}, limits(20, 500))
 }
 
 func TestFuzzy_Limits(t *testing.T) {
