@@ -4,16 +4,29 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"rollcall/internal/config/jsoncomment"
 )
 
 // Lines returns the lines of a content with their line ends, and with [Mask] in place of each credential.
 func Lines(content string) (lines []string) {
 	s := scanner{anchors: secretAnchors(content)}
+	code := withoutJSONComments(content)
 	for line := range strings.Lines(content) {
+		var codeLine string
+		codeLine, code, _ = strings.Cut(code, "\n")
 		text := strings.TrimRight(line, "\r\n")
-		lines = append(lines, s.mask(text)+line[len(text):])
+		lines = append(lines, s.maskCommented(text, strings.TrimRight(codeLine, "\r"))+line[len(text):])
 	}
 	return lines
+}
+
+// withoutJSONComments blanks the comments of a content that starts as JSON does. In other formats, // and /* are text.
+func withoutJSONComments(content string) string {
+	if code := jsoncomment.Blank(content); jsonStart.MatchString(code) {
+		return code
+	}
+	return content
 }
 
 // In reports whether a content seems to have a credential.
@@ -63,10 +76,12 @@ type block struct {
 type scanner struct {
 	anchors      map[string]bool // see secretAnchors
 	blocks       []block
-	inSection    bool   // of TOML, with a suggestive name
-	continued    bool   // the previous line is a masked value that ends in a backslash
-	until        string // ends the masked value of several lines that has begun; empty: none has
-	followsEntry bool   // the previous line has a suggestive value, such as name: DB_PASSWORD
+	inSection    bool     // of TOML, with a suggestive name; or the comment is within such a key
+	continued    bool     // the previous line is a masked value that ends in a backslash
+	until        string   // ends the masked value of several lines that has begun; empty: none has
+	followsEntry bool     // the previous line has a suggestive value, such as name: DB_PASSWORD
+	inComment    bool     // this scanner reads only comments of JSON
+	comments     *scanner // for the comments since the last line of JSON, or nil
 }
 
 var (
@@ -78,10 +93,39 @@ var (
 	section     = regexp.MustCompile(`^\[\[?[^\[\],]+\]\]?\s*$`)
 	element     = regexp.MustCompile(`^\s*<([\w.:-]+)(?:[^<>]*[^<>/])?>\s*$`)
 	alias       = regexp.MustCompile(`(\S+): \*(\S+)`)
+	jsonStart   = regexp.MustCompile(`^\x{FEFF}?[\s\[]*(?:\{|\[\s*")`)
 	word        = regexp.MustCompile(`[\pL\pN]+`)
 	// structure matches a value or a line that only opens or closes a block.
 	structure = regexp.MustCompile(`^(?:[\s\[\]{},]*|---|[|>][+\d-]*|\s*</?[\w.:-]+>)\s*$`)
 )
+
+// maskCommented masks a line, of which code is the part outside the comments of JSON. Comments have a scanner of
+// their own, so that they neither end a block nor separate a key from its value.
+func (s *scanner) maskCommented(line, code string) string {
+	if code == line {
+		s.comments = nil
+		return s.mask(line)
+	}
+	if code = strings.TrimSpace(code); code != "" {
+		s.comments = nil
+		code = line[:len(line)-len(strings.TrimLeft(line, " \t"))] + code
+		if masked := s.mask(code); masked != code {
+			return masked
+		}
+	}
+	if s.comments == nil {
+		s.comments = &scanner{inComment: true, inSection: s.inSecret()}
+	}
+	return s.comments.mask(line)
+}
+
+// inSecret reports whether the enclosing key makes a value a credential.
+func (s *scanner) inSecret() bool {
+	if len(s.blocks) > 0 {
+		return s.blocks[len(s.blocks)-1].secret
+	}
+	return s.inSection
+}
 
 func (s *scanner) mask(line string) string {
 	body := strings.TrimLeft(line, " \t")
@@ -97,7 +141,7 @@ func (s *scanner) mask(line string) string {
 	if strings.HasPrefix(body, "- ") { // YAML allows the items of a list at the depth of its key
 		depth++
 	}
-	if !strings.HasPrefix(body, "#") { // a comment can stand at any depth
+	if !s.inComment && !strings.HasPrefix(body, "#") { // a comment can stand at any depth
 		s.blocks = slices.DeleteFunc(s.blocks, func(outer block) bool { return outer.depth >= depth })
 	}
 	if section.MatchString(line) {
@@ -123,10 +167,7 @@ func (s *scanner) mask(line string) string {
 
 // enter records the key of a line, and reports whether it makes the value a credential.
 func (s *scanner) enter(depth int, key, value, line string) (secret bool) {
-	secret = s.inSection
-	if len(s.blocks) > 0 {
-		secret = s.blocks[len(s.blocks)-1].secret
-	}
+	secret = s.inSecret()
 	isValue := key == "value" || strings.HasSuffix(key, ".value") || strings.HasPrefix(value, "<value>")
 	isValueOfEntry := s.followsEntry && isValue
 	isGatewayFilter := strings.Contains(key, "Request") && isSuggestive(value) // AddRequestHeader=X-Token, VALUE

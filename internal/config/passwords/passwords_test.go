@@ -58,6 +58,24 @@ func TestLines_MasksAPasswordInEveryNotation(t *testing.T) {
 	}
 }
 
+func TestLines_JSONWithComments_MasksAPassword(t *testing.T) {
+	for _, members := range []string{
+		` "password": "Kettle" // of db`, ` "password": /* of db */ "Kettle"`, ` /* of db */ "password": "Kettle"`,
+		` "password" /* of db */ : "Kettle"`, ` "a": 1, "password"/**/: "Kettle"`, ` // "password": "Kettle"`,
+		` "a": 1 // password: Kettle`, " /*\n  * \"password\": \"Kettle\"\n  */",
+		" \"password\": // of db\n  \"Kettle\"", " \"secrets\": {\n// the first\n  \"db\": \"Kettle\"\n }",
+		" \"secrets\": {\n/* the\nfirst */\n  \"db\": \"Kettle\"\n }",
+		" \"secrets\": {\n//  \"db\": \"Kettle\"\n }",
+		" /* all */ \"tokens\": [\n  \"Kettle\"\n ]", " \"tokens\": [ // all\n  \"Kettle\"\n ]",
+		" \"name\": \"password\",\n // of db\n \"value\": \"Kettle\"",
+	} {
+		const after = "\n \"port\": 80\n}\n"
+		masked := strings.Join(Lines("{\n"+members+after), "")
+		require.NotContains(t, masked, "Kettle", "%q", members)
+		require.True(t, strings.HasSuffix(masked, after), "%q hides what follows: %q", members, masked)
+	}
+}
+
 func TestLines_KeepsWhatIsNoPassword(t *testing.T) {
 	for _, content := range []string{
 		"password: ${db.password}\n", "password: \"${DB_PASSWORD}\"\n", "<password>${db.password}</password>\n",
