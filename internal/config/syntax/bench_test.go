@@ -29,3 +29,19 @@ func BenchmarkCheck_YAML(b *testing.B) {
 	}
 	b.ReportMetric(float64(checking)/float64(parsing), "ratio")
 }
+
+// BenchmarkCheck_UnusualYAML checks 4 KB that end in something which the parser does not read as it stands.
+func BenchmarkCheck_UnusualYAML(b *testing.B) {
+	for _, c := range []struct{ name, end string }{
+		{"template", "version: @project.version@\n"},
+		{"unindented", "hosts: [\na,\nb\n]\n"},
+		{"broken", "a: &名 @x@\nb: {c:[1]}\nd: \"x\"#c\ne: [\n"},
+	} {
+		content := numbered("service-%d:\n  url: http://shop.example/api\n", 100) + c.end
+		b.Run(c.name, func(b *testing.B) {
+			for b.Loop() {
+				_ = Check("yaml", content)
+			}
+		})
+	}
+}

@@ -8,10 +8,14 @@ import (
 	"io"
 	"strings"
 	"unicode/utf8"
+
+	"rollcall/internal/config/jsoncomment"
 )
 
+// checkJSON allows comments, as the loader of Spring Cloud Alibaba does. Unlike that loader, it refuses text after
+// the first value, which would be lost.
 func checkJSON(text string) *Error {
-	text = quotePlaceholders(text, blanks+`,:[]{}"'`, skipJSON)
+	text = jsoncomment.Blank(quotePlaceholders(text, blanks+`,:[]{}"'`, skipJSON))
 	err := json.Unmarshal([]byte(text), new(jsontext.Value), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 	syntaxErr, ok := errors.AsType[*jsontext.SyntacticError](err)
 	if !ok {
@@ -29,8 +33,8 @@ func checkJSON(text string) *Error {
 		message = "the string is not closed on its line"
 	case (found == '}' || found == ']') && previous >= 0 && text[previous] == ',':
 		return errorAt(text, previous, "a comma cannot follow the last entry")
-	case strings.HasPrefix(rest, "//"), strings.HasPrefix(rest, "/*"):
-		message = "JSON has no comments"
+	case strings.HasPrefix(rest, "/*") && !strings.Contains(message, "after top-level value"):
+		message = "the comment is not closed"
 	case strings.HasPrefix(rest, `\u`):
 		message = `\u must be followed by four hexadecimal digits`
 	case found == '\\' && len(rest) > 1 && rest[1] >= utf8.RuneSelf: // the parser quotes only the first byte
@@ -40,10 +44,10 @@ func checkJSON(text string) *Error {
 	return errorAt(text, offset, message)
 }
 
-// skipJSON returns the length of the string at the start of rest.
+// skipJSON returns the length of the string or comment at the start of rest.
 func skipJSON(rest string) int {
 	if rest[0] == '"' {
 		return quotedLength(rest, `"`)
 	}
-	return 0
+	return jsoncomment.Length(rest)
 }

@@ -25,6 +25,7 @@ func flattenCases() []struct{ name, format, content, want string } {
 		{"only comments", "yaml", "\uFEFF# a\r\n", ""},
 		{"nested", "json", `{"a":{"b":[{"c":1.50},null,true]},"1":"\u4e2d\/","e":{},"<<":"yes"}`, "a.b[0].c=1.50|a.b[1]=|a.b[2]=true|1=中/|e=|<<=yes"},
 		{"duplicates", "json", `{"a":{"x":1},"a":{"y":2}}`, "a.y=2"},
+		{"comments", "json", "// c\n{\"a\": /* \"b\": 2 */ \"http://h\" // c\n}", "a=http://h"},
 		{"list", "json", `[{"a":1}]`, "[0].a=1"},
 		{"separators", "properties", "a=1\r\n b : 2 \rc 3\nd\ne==5\n# x\n! y\\\n=6", "a=1|b=2 |c=3|d=|e==5|=6"},
 		{"escapes", "properties", `a\ b\=c=\t\\u\u4e2d\uD83D\uDE00\q\uD83D`, "a b=c=\t\\u中😀q\uFFFD"},

@@ -13,6 +13,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v4"
+
+	"rollcall/internal/config/jsoncomment"
 )
 
 func (f *flattener) readYAML(ctx context.Context, text string) error {
@@ -36,6 +38,7 @@ func (f *flattener) readYAML(ctx context.Context, text string) error {
 }
 
 func (f *flattener) readJSON(text string) error {
+	text = jsoncomment.Blank(text)
 	if strings.Trim(text, blanks) == "" {
 		return nil
 	}

@@ -40,8 +40,8 @@ func placeholders(text string) []int32 {
 
 // quotePlaceholders replaces each unquoted word of JSON or TOML that holds a
 // placeholder with a string of as many characters. The strings differ, because
-// they may be keys. A word ends at one of delimiters. skip returns the length of
-// the string or comment with which its argument begins, or 0.
+// they may be keys. skip returns the length of the string or comment with which
+// its argument begins, or 0. A word ends at those, and at one of delimiters.
 func quotePlaceholders(text, delimiters string, skip func(rest string) int) string {
 	if !strings.ContainsAny(text, "$@") {
 		return text
@@ -52,7 +52,7 @@ func quotePlaceholders(text, delimiters string, skip func(rest string) int) stri
 	for i := 0; i < len(text); {
 		end, found := i+skip(text[i:]), false
 		if end == i {
-			end, found = wordEnd(text, delimiters, i, ends)
+			end, found = wordEnd(text, delimiters, i, ends, skip)
 		}
 		if found {
 			// Words are at least 4 bytes apart, and 2^20 characters follow the first plane.
@@ -69,12 +69,12 @@ func quotePlaceholders(text, delimiters string, skip func(rest string) int) stri
 
 // wordEnd returns the end of the unquoted word at start, and whether the word
 // holds a placeholder.
-func wordEnd(text, delimiters string, start int, ends []int32) (end int, found bool) {
+func wordEnd(text, delimiters string, start int, ends []int32, skip func(rest string) int) (end int, found bool) {
 	for end = start; end < len(text); {
 		switch {
 		case ends[end] > 0:
 			end, found = int(ends[end]), true
-		case strings.IndexByte(delimiters, text[end]) < 0:
+		case strings.IndexByte(delimiters, text[end]) < 0 && skip(text[end:]) == 0:
 			end++
 		default:
 			return end, found

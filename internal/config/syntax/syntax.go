@@ -1,9 +1,12 @@
 // Package syntax finds the first syntax error in the contents of a
 // configuration, and flattens them into keys.
 //
-// A text passes if its format's specification or the usual reader in Java
-// accepts it. Valid YAML that Spring Boot cannot load gets a warning, if the
-// parsed nodes show the cause. They do not show tabs and escapes.
+// A text passes if its format's specification or its loader in Spring accepts
+// it; the tables in testdata record what those loaders do. Valid YAML that
+// Spring Boot cannot load gets a warning, because other programs read it. There
+// are two exceptions, both errors: a tab that SnakeYAML refuses, which the author
+// cannot see, and text after the first JSON value, which Spring ignores.
+//
 // Placeholders such as ${x} and @x@ pass where a value can stand. In YAML they
 // get a warning where they break the text, because Spring parses it before it
 // replaces them.

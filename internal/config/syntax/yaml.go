@@ -6,66 +6,81 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v4"
 )
 
-// checkYAML only warns of a text that is valid once its placeholders are replaced and its blank lines trimmed, as a
-// tool of the user may do. Release 0.3.0 accepts such texts, so its exports have them.
+// separators end a line in YAML 1.1 and for SnakeYAML, but not in YAML 1.2 or in an editor.
+const separators = "\u0085\u2028\u2029"
+
+// checkYAML parses a text once. It needs a second pass only if YAML 1.2 and SnakeYAML divide the text into different
+// tokens. Such a text is an error if it is invalid in both readings.
 func checkYAML(ctx context.Context, text string) *Error {
-	err := checkLiteralYAML(ctx, text)
-	if err == nil || err.Warning {
-		return err
+	visible := text
+	var ambiguity *Error
+	if i := indexOfSeparator(text); i >= 0 {
+		// The parser would end the line there too, so they become private characters.
+		visible = strings.NewReplacer("\u0085", "\uE085", "\u2028", "\uE028", "\u2029", "\uE029").Replace(text)
+		ambiguity = warningAtOffset(text, i, "an invisible character ends the line in YAML 1.1; remove it")
 	}
-	masked := maskYAMLPlaceholders(regexp.MustCompile(`(?m)^ +$`).ReplaceAllString(text, ""))
-	if masked == text {
-		return err
+	scanned := scanYAML(visible, false)
+	fault := judgeYAML(ctx, scanned)
+	ambiguity = cmp.Or(ambiguity, scanned.ambiguity)
+	if ambiguity == nil {
+		return fault
 	}
-	switch other := checkLiteralYAML(ctx, masked); {
-	case other == nil || other.Warning:
-		err.Warning, err.Template = true, true
-	case other.Line > err.Line || other.Line == err.Line && other.Column > err.Column:
-		return other // it is the reason for the refusal
+	broken := strings.NewReplacer("\u0085", "\n", "\u2028", "\n", "\u2029", "\n").Replace(text)
+	spring := judgeYAML(ctx, scanYAML(broken, true))
+	switch {
+	case spring == nil:
+		return nil
+	case fault == nil:
+		return ambiguity
+	case spring.Warning && !fault.Warning:
+		return ambiguity
 	}
-	return err
+	return fault
 }
 
-func checkLiteralYAML(ctx context.Context, text string) *Error {
-	masked := maskYAML(text)
-	err, warning := parseYAML(ctx, masked, text)
-	if err == nil {
-		return cmp.Or(warning, springCharacter(ctx, text))
+// indexOfSeparator returns the offset of the first of [separators], or -1.
+func indexOfSeparator(text string) int {
+	if strings.IndexByte(text, 0xC2) < 0 && strings.IndexByte(text, 0xE2) < 0 { // their first bytes; it saves time
+		return -1
 	}
-	for _, comments := range []bool{false, true} {
-		if comments && !strings.Contains(err.Message, "comment without preceding whitespace") {
-			break
-		}
-		if spaced := spaceYAML(text, comments); spaced != text {
-			next, warning := parseYAML(ctx, maskYAML(spaced), spaced)
-			if next == nil {
-				return cmp.Or(warning, springCharacter(ctx, text))
-			}
-			if next.Line > err.Line || next.Line == err.Line && next.Message != err.Message {
-				err = next
-				err.Column = unspacedColumn(text, spaced, err.Line, err.Column)
-			}
-		}
+	return strings.IndexAny(text, separators)
+}
+
+// judgeYAML parses a scanned text, and returns the first error of either step, or else a warning.
+func judgeYAML(ctx context.Context, s *yamlScanner) *Error {
+	respelled := s.result()
+	fault := parseYAML(ctx, respelled)
+	if fault != nil && respelled != s.text {
+		offset, _ := offsetOf(respelled, fault.Line, fault.Column)
+		original := s.original(offset)
+		fault.Column = errorAt(s.text, original, "").Column
+		fault.Message = strings.Replace(fault.Message, quotedAlias(respelled[offset:]), quotedAlias(s.text[original:]), 1)
 	}
-	if masked != text {
-		// A mask does not know whether it lies in a string, so it can break a text.
-		if next, warning := parseYAML(ctx, text, text); next == nil {
-			return cmp.Or(warning, springCharacter(ctx, text))
-		}
+	if fault != nil && !fault.Warning {
+		return earliest(s.fault, fault)
 	}
-	return err
+	return cmp.Or(s.fault, s.template, earliest(s.warning, fault), springCharacter(s.text))
+}
+
+// earliest returns the one with the first position. Either may be nil.
+func earliest(a, b *Error) *Error {
+	if a == nil || b == nil {
+		return cmp.Or(a, b)
+	}
+	if cmp.Or(b.Line-a.Line, b.Column-a.Column) < 0 {
+		return b
+	}
+	return a
 }
 
 // parseYAML returns the first error of text, or else its first warning.
-// unmasked is the same text as its author wrote it.
-func parseYAML(ctx context.Context, text, unmasked string) (fault, warning *Error) {
+func parseYAML(ctx context.Context, text string) (warning *Error) {
 	var input io.Reader = strings.NewReader(text)
 	if length, _ := affordableYAML(text); length < len(text) {
 		input = io.MultiReader(io.LimitReader(input, int64(length)), limitReached{})
@@ -77,26 +92,21 @@ func parseYAML(ctx context.Context, text, unmasked string) (fault, warning *Erro
 			break
 		}
 		if duplicate := duplicateYAMLKey(&document, false); duplicate != nil {
-			return duplicate, nil
+			return duplicate
 		}
 		if warning == nil {
 			warning = springWarning(document.Content[0], nil)
 		}
 	}
 	if loadErr, ok := errors.AsType[*yaml.LoadError](err); ok && !errors.Is(err, errLimit) {
-		if loadErr.Stage == yaml.ComposerStage {
-			loadErr.Message = strings.Replace(loadErr.Message, quotedAlias(text, loadErr.Mark), quotedAlias(unmasked, loadErr.Mark), 1)
-		}
-		return yamlError(text, loadErr), nil
+		return yamlError(text, loadErr)
 	}
-	return nil, warning
+	return warning
 }
 
-// quotedAlias returns the name of the alias at a position, as the parser quotes it in an error.
-func quotedAlias(text string, at yaml.Mark) string {
-	offset, _ := offsetOf(text, at.Line, at.Column)
-	name := strings.TrimPrefix(text[offset:], "*")
-	return "'" + name[:lengthBefore(name, anchorSeparators)] + "'"
+// quotedAlias returns the name of the alias at the start of rest, as the parser quotes it in an error.
+func quotedAlias(rest string) string {
+	return "'" + strings.TrimPrefix(rest[:lengthBefore(rest, blanks+flowIndicators)], "*") + "'"
 }
 
 var errLimit = errors.New("the rest is not checked")
@@ -172,12 +182,10 @@ func yamlError(text string, err *yaml.LoadError) *Error {
 func withFix(message, before, rest string, err *yaml.LoadError) string {
 	const quotes = "put the value in quotes"
 	switch context := err.ContextMsg; {
-	case strings.HasPrefix(rest, "\t"):
-		return "YAML is indented with spaces, not tabs"
 	case strings.HasPrefix(rest, "@") && err.Stage == yaml.ScannerStage && err.Mark == err.ContextMark:
-		return "a value cannot start with @; put it in quotes. Maven replaces @name@ only in the files of a build"
+		return atSignMessage
 	case strings.HasSuffix(before, "$") && strings.HasPrefix(rest, "{"):
-		return "${...} cannot stand inside [ ] or { }; " + quotes
+		return dollarMessage
 	case err.Stage == yaml.ComposerStage:
 		return message + "; define it earlier in the document, or " + quotes
 	case strings.Contains(context, "quoted scalar") && strings.HasPrefix(rest, `\`), strings.Contains(message, "hexadecimal"):

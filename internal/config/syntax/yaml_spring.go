@@ -2,7 +2,6 @@ package syntax
 
 import (
 	"cmp"
-	"context"
 	"encoding/base64"
 	"fmt"
 	"regexp"
@@ -16,7 +15,19 @@ import (
 // springDepth is the default nesting limit of SnakeYAML, which Spring Boot keeps.
 const springDepth = 50
 
-var sexagesimal = regexp.MustCompile(`^[-+]?[1-9][0-9_]*(:[0-5]?[0-9])+$`)
+const questionMarkMessage = "a value inside [ ] or { } cannot contain a question mark; put it in quotes"
+
+// The forms in which SnakeYAML reads a number or a date.
+var (
+	springInteger = regexp.MustCompile(`^[-+]?(?:0b_*[01][01_]*|0_*[0-7][0-7_]*|0x_*[\da-fA-F][\da-fA-F_]*|` +
+		`0|[1-9][\d_]*(?::[0-5]?\d)*)$`)
+	springFloat = regexp.MustCompile(`^(?:[-+]?(?:(?:\d[\d_]*\.[\d_]*|\.[\d_]+)(?:[eE][-+]?\d+)?|` +
+		`\d[\d_]*(?:[eE][-+]?\d+|(?::[0-5]?\d)+\.[\d_]*)|\.(?:inf|Inf|INF))|\.(?:nan|NaN|NAN))$`)
+	springDate = regexp.MustCompile(`^\d{4}-\d\d?-\d\d?` +
+		`(?:(?:[Tt]|[ \t]+)\d\d?:\d\d:\d\d(?:\.\d*)?(?:[ \t]*(?:Z|[-+]\d\d?(?::\d\d)?))?)?$`)
+	// noDigits matches what SnakeYAML takes for a number and then fails to convert.
+	noDigits = regexp.MustCompile(`^[-+]?\._+(?:[eE][-+]?\d+)?$`)
+)
 
 // springWarning returns the first node that Spring Boot cannot turn into
 // properties. parents are the collections around node, below the document.
@@ -27,7 +38,9 @@ func springWarning(node *yaml.Node, parents []*yaml.Node) *Error {
 	case plainInFlow && strings.HasPrefix(node.Value, ":"):
 		return warningAt(node, "a value inside [ ] or { } cannot start with a colon; put it in quotes")
 	case plainInFlow && strings.LastIndexByte(node.Value, '?') > 0:
-		return warningAt(node, "a value inside [ ] or { } cannot contain a question mark; put it in quotes")
+		return warningAt(node, questionMarkMessage)
+	case looksNumeric(node) && noDigits.MatchString(node.Value):
+		return warningAt(node, "the value is taken for a number, but has no digits; put it in quotes")
 	case len(parents) > springDepth:
 		return warningAt(node, fmt.Sprintf("it is nested more than %d levels deep; use keys with dots", springDepth))
 	case strings.ContainsAny(node.Anchor, "/.*&"):
@@ -48,6 +61,9 @@ func springWarning(node *yaml.Node, parents []*yaml.Node) *Error {
 		case isKey && child.Tag == "!!merge":
 			if !mergeable(node.Content[i+1]) {
 				return warningAt(child, "<< takes a mapping or a list of mappings; put it in quotes if it is an ordinary key")
+			}
+			if node.Content[i+1].Kind == yaml.MappingNode && slices.ContainsFunc(parents, isList) {
+				return warningAt(child, "inside a list, << takes only an alias; write the keys in its place")
 			}
 			continue
 		case isKey:
@@ -80,16 +96,24 @@ func springTag(node *yaml.Node) string {
 	}
 	kind, valid := yaml.ScalarNode, true
 	switch node.Tag {
-	case "!!str", "!!null", "!!bool", "!!timestamp":
-	case "!!int", "!!float":
-		valid = strings.ContainsAny(node.Value, "0123456789.")
+	case "!!str", "!!null", "!!bool":
+	case "!!timestamp":
+		valid = springDate.MatchString(node.Value)
+	case "!!int":
+		valid = springInteger.MatchString(node.Value)
+	case "!!float":
+		_, err := strconv.ParseUint(strings.TrimLeft(node.Value, "+-"), 10, 64)
+		valid = err == nil || springFloat.MatchString(node.Value)
 	case "!!binary":
 		_, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(node.Value), ""))
 		valid = err == nil
 	case "!!map", "!!set":
 		kind = yaml.MappingNode
-	case "!!seq", "!!omap", "!!pairs":
+	case "!!seq":
 		kind = yaml.SequenceNode
+	case "!!omap", "!!pairs":
+		kind = yaml.SequenceNode
+		valid = !slices.ContainsFunc(node.Content, func(n *yaml.Node) bool { return !isPair(cmp.Or(n.Alias, n)) })
 	default:
 		return fmt.Sprintf("%s is an unknown tag; put the value in quotes, unless the file is for a program that knows the tag", node.Tag)
 	}
@@ -99,20 +123,30 @@ func springTag(node *yaml.Node) string {
 	return ""
 }
 
+func isPair(node *yaml.Node) bool { return node.Kind == yaml.MappingNode && len(node.Content) == 2 }
+
+func isList(node *yaml.Node) bool { return node.Kind == yaml.SequenceNode }
+
 // springKey adds a key to the lines of its mapping's keys.
 func springKey(key *yaml.Node, lines map[scalar]int, parents []*yaml.Node) *Error {
-	isScalar, isList := key.Kind == yaml.ScalarNode, func(n *yaml.Node) bool { return n.Kind == yaml.SequenceNode }
+	named := cmp.Or(key.Alias, key)
+	isScalar := named.Kind == yaml.ScalarNode
 	switch {
-	case key.Kind == yaml.AliasNode:
+	case len(named.Value) > maxKeyLength && named != key: // any number of aliases could repeat the work
 		return nil
-	case key.Tag == "!!null":
+	case named.Tag == "!!null":
 		return warningAt(key, "a key cannot be null; put it in quotes")
-	case (!isScalar || !isSpringString(key)) && slices.ContainsFunc(parents, isList):
+	case (!isScalar || !isSpringString(named)) && slices.ContainsFunc(parents, isList):
 		return warningAt(key, "a key inside a list must be a string, not a number or a boolean such as no; put it in quotes")
 	case !isScalar:
 		return nil
 	}
-	value := springValue(key)
+	value := springValue(named)
+	if looksNumeric(named) && springFloat.MatchString(named.Value) {
+		if number, err := strconv.ParseFloat(strings.ReplaceAll(named.Value, "_", ""), 64); err == nil {
+			value = scalar{text: strconv.FormatFloat(number, 'e', -1, 64)}
+		}
+	}
 	if line, ok := lines[value]; ok {
 		return warningAt(key, fmt.Sprintf("the key means the same as the one in line %d; rename it, or put both in quotes", line))
 	}
@@ -120,7 +154,7 @@ func springKey(key *yaml.Node, lines map[scalar]int, parents []*yaml.Node) *Erro
 	return nil
 }
 
-// scalar is a string, or the usual spelling of a boolean or an integer.
+// scalar is a string, or the usual spelling of a boolean or a number.
 type scalar struct {
 	text     string
 	isString bool
@@ -137,7 +171,7 @@ func springValue(node *yaml.Node) scalar {
 	case "false", "False", "FALSE", "no", "No", "NO", "off", "Off", "OFF":
 		return scalar{text: "false"}
 	}
-	if node.Tag == "!!int" {
+	if node.Tag == "!!int" && springInteger.MatchString(node.Value) {
 		if number, err := strconv.ParseInt(node.Value, 0, 64); err == nil {
 			return scalar{text: strconv.FormatInt(number, 10)}
 		}
@@ -147,32 +181,43 @@ func springValue(node *yaml.Node) scalar {
 
 // isSpringString reports whether a scalar is neither a boolean nor a number of YAML 1.1, such as 1.5 or 12:30.
 func isSpringString(node *yaml.Node) bool {
-	if ok := springValue(node).isString; !ok || node.Style != 0 {
-		return ok
+	if !springValue(node).isString {
+		return false
 	}
-	isFloat := node.Tag == "!!float" && strings.Contains(node.Value, ".")
-	return !isFloat && (!strings.Contains(node.Value, ":") || !sexagesimal.MatchString(node.Value))
+	if !looksNumeric(node) {
+		return true
+	}
+	return !springInteger.MatchString(node.Value) && !springFloat.MatchString(node.Value)
 }
 
-// springCharacter returns a warning for an invisible character that YAML 1.1 treats differently.
-func springCharacter(ctx context.Context, text string) *Error {
-	if !slices.ContainsFunc([]byte{0x7F, 0xC2, 0xE2}, func(first byte) bool { return strings.IndexByte(text, first) >= 0 }) {
+// looksNumeric reports whether a node has no quotes or tag, and starts as a number does.
+func looksNumeric(node *yaml.Node) bool {
+	return node.Style == 0 && node.Value != "" && strings.IndexByte("+-.0123456789", node.Value[0]) >= 0
+}
+
+// springCharacter returns a warning for a control character that only the parser accepts.
+func springCharacter(text string) *Error {
+	if strings.IndexByte(text, 0x7F) < 0 && strings.IndexByte(text, 0xC2) < 0 {
 		return nil // all of them begin with one of these bytes
 	}
 	if i := strings.IndexFunc(text, func(r rune) bool { return r >= 0x7F && r <= 0x9F && r != 0x85 }); i >= 0 {
 		return warningAtOffset(text, i, "the text has an invisible control character; remove it")
 	}
-	if i := strings.IndexAny(text, "\u0085\u2028\u2029"); i >= 0 {
-		if err, _ := parseYAML(ctx, text, text); err != nil {
-			return warningAtOffset(text, i, "an invisible character ends the line in YAML 1.1; remove it")
-		}
-	}
 	return nil
 }
 
-// mergeable reports whether node can be the value of the key <<. It does not
-// read a list behind an alias, which any number of merges could repeat.
+// mergeable reports whether node can be the value of the key <<. It reads only the start of a list behind an alias,
+// which any number of merges could repeat.
 func mergeable(node *yaml.Node) bool {
-	isScalar := func(n *yaml.Node) bool { return cmp.Or(n.Alias, n).Kind == yaml.ScalarNode }
-	return !isScalar(node) && (node.Kind != yaml.SequenceNode || !slices.ContainsFunc(node.Content, isScalar))
+	const maxRepeated = 16
+	isOther := func(n *yaml.Node) bool { return cmp.Or(n.Alias, n).Kind != yaml.MappingNode }
+	named := cmp.Or(node.Alias, node)
+	if !isList(named) {
+		return !isOther(named)
+	}
+	items := named.Content
+	if named != node {
+		items = items[:min(len(items), maxRepeated)]
+	}
+	return !slices.ContainsFunc(items, isOther)
 }

@@ -74,6 +74,18 @@ func TestAppConfigSyntax_DecidesAboutBrokenFiles(t *testing.T) {
 	require.NotContains(t, exits(t, sh, 0, "list", "-n", "prod", "-o", "json").Out, "broken")
 }
 
+func TestAppConfigSet_FollowsTheLoadersOfSpring(t *testing.T) {
+	t.Parallel()
+	sh, _ := clitest.Start(t)
+	const commented = "{\n  \"pool\": 10, // for each node\n  \"retries\": 3\n}\n"
+	outputOf(sh, commented, "set shop.json")
+	require.Equal(t, commented, exits(t, sh, 0, "get", "shop.json").Out)
+	require.ErrorContains(t, runLine(sh, "{\"pool\": 10, // for each node\n", "set cut.json").Err, "unexpected end")
+
+	require.ErrorContains(t, runLine(sh, "pool:\t10\n", "set shop.yaml").Err, "line 1, column 6: a tab cannot")
+	outputOf(sh, "pool:\t10\n", "set shop.yaml --force")
+}
+
 func TestAppConfig_YAMLPlaceholders_AreAWarningUnlessTheNamespaceRefuses(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)

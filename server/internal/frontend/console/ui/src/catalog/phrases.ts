@@ -110,9 +110,10 @@ export const phrases: Record<string, string> = {
   'the key is already defined in line %s': '该键已在第 {1} 行定义',
   'the quote is not closed': '引号未闭合',
   'YAML is indented with spaces, not tabs': 'YAML 须用空格缩进，不能用制表符',
+  'a tab cannot stand here; use a space': '此处不能用制表符，请改用空格',
   'the string is not closed on its line': '字符串未在本行闭合',
   'a comma cannot follow the last entry': '最后一项之后不能有逗号',
-  'JSON has no comments': 'JSON 不支持注释',
+  'the comment is not closed': '注释未闭合',
 
   // Rows and warnings of an import or a clone.
   'not valid %s: %s': '不是有效的 {1}：{2:detail}',

@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-2SJA7QMF.js";import"./chunk-6TEWP2BG.js";import"./chunk-P6C2NEUM.js";import"./chunk-CMN4Z5O7.js";import"./chunk-MACXN4WW.js";import"./chunk-VT4MTMFM.js";import"./chunk-JBQA75BR.js";import"./chunk-LVS4C3Z7.js";import"./chunk-CV2GWLO3.js";import"./chunk-EL3YI336.js";import"./app.js";export{o as Replace};

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-532LAI6U.js";import"./chunk-B6GVWR4R.js";import"./chunk-JSE24UNS.js";import"./chunk-TIH4WU5W.js";import"./chunk-MMSHHSQU.js";import"./chunk-VT4MTMFM.js";import"./chunk-JBQA75BR.js";import"./chunk-LVS4C3Z7.js";import"./chunk-EL3YI336.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
