@@ -135,7 +135,7 @@ func drainUnderLoad(t *testing.T, p proxy) {
 		func(n, _ *Node, address string) func() { // the next renderer never receives the instance
 			renderer.Kill()
 			awaitRenderers(t, n, 0)
-			n.RequireTool(t, "instance", "drain", "orders", address)
+			n.RequireTool(t, "instance", "drain", "orders", address, "--wait=0")
 			e.Write("delay", "2.5")
 			renderer = follow()
 			awaitRenderers(t, n, 1)
@@ -161,7 +161,6 @@ func drainUnderLoad(t *testing.T, p proxy) {
 					e.Read("loaded"))
 			}
 			old.Close()
-			t.Logf("drain %d: %s", round, out)
 		})
 		if during != nil {
 			Pause(t, 200*time.Millisecond+time.Duration(random.Int64N(int64(time.Second))))
