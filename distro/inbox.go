@@ -8,6 +8,7 @@ import (
 
 	"rollcall/distro/internal/replica"
 	"rollcall/internal/problem"
+	"rollcall/internal/system/socket"
 )
 
 // Limits of the messages that wait for the core. Further ones are dropped; the sender repeats
@@ -75,6 +76,9 @@ func (s *Store) run() {
 		case <-s.ctx.Done():
 			return
 		case <-ticker.C:
+			if s.cfg.Members != nil { // the core notices a pause by a late tick
+				socket.AwaitResume(s.cfg.Members.Self().gossip())
+			}
 			s.tick()
 		}
 	}

@@ -344,7 +344,7 @@ func (n *Node) Restart(tb testing.TB) {
 }
 
 // Pause stops the process with SIGSTOP: its sockets stay open and answer nothing. A simulation freezes only
-// the sockets, so the node's timers keep running.
+// the sockets and the ticks of distro, so the node's other timers keep running.
 func (n *Node) Pause(tb testing.TB) {
 	tb.Helper()
 	n.Signal(tb, syscall.SIGSTOP)

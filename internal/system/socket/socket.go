@@ -12,6 +12,7 @@ type Network interface {
 	Listen(address string) (net.Listener, error)
 	ListenPacket(address string) (net.PacketConn, error)
 	Dial(ctx context.Context, d *Dialer, network, address string) (net.Conn, error)
+	AwaitThaw(address string)
 }
 
 //nolint:gochecknoglobals // a process has one network
@@ -34,6 +35,14 @@ func ListenPacket(address string) (net.PacketConn, error) {
 		return simulated.ListenPacket(address)
 	}
 	return new(net.ListenConfig).ListenPacket(context.Background(), "udp", address)
+}
+
+// AwaitResume blocks while a simulation has paused the node that owns a UDP address. A real pause stops all goroutines,
+// but a simulated one stops only those that call this function. Otherwise it returns at once.
+func AwaitResume(address string) {
+	if simulated != nil {
+		simulated.AwaitThaw(address)
+	}
 }
 
 // Dialer is a [net.Dialer] for the network of the process.

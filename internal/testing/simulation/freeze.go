@@ -4,7 +4,8 @@ package simulation
 // directions, and so do new connections of clients. Other nodes cannot connect to it. Datagrams to it wait, and those
 // from it are dropped.
 //
-// Goroutines cannot be stopped, so the timers of the process keep running, and it cannot tell that it was paused.
+// Goroutines cannot be stopped, so the timers of the process keep running. Only those that call [Network.AwaitThaw] can
+// tell that it was paused.
 func (n *Network) Freeze(host string, ports ...int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -25,6 +26,16 @@ func (n *Network) Thaw(host string, ports ...int) {
 		c.changed.Broadcast()
 	}
 	n.setFrozenLocked(host, ports, false)
+}
+
+// AwaitThaw blocks while the process with a UDP socket at an address is frozen.
+func (n *Network) AwaitThaw(address string) {
+	addr, _ := resolve(address) // an invalid address has no socket
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for s := n.sockets[addr]; s != nil && s.frozen; {
+		s.changed.Wait()
+	}
 }
 
 func (n *Network) setFrozenLocked(host string, ports []int, frozen bool) {

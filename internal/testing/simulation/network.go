@@ -112,8 +112,10 @@ func (n *Network) Crash(host string, ports ...int) {
 			delete(n.listeners, addr)
 		}
 	}
-	for addr := range n.sockets {
+	for addr, s := range n.sockets {
 		if owns(addr) {
+			s.frozen = false
+			s.changed.Broadcast()
 			delete(n.sockets, addr)
 		}
 	}
