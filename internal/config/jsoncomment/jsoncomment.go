@@ -2,7 +2,10 @@
 // from // to the end of the line, and from /* to */. The text need not be valid.
 package jsoncomment
 
-import "strings"
+import (
+	"strings"
+	"unicode/utf8"
+)
 
 // Length returns the length of the comment at the start of text, or 0. A comment that is not closed ends with text.
 func Length(text string) int {
@@ -47,6 +50,17 @@ func Blank(text string) string {
 		}
 	}
 	return out.String() + text[copied:]
+}
+
+// BlankBytes is [Blank] with the offsets of text. For that, it replaces each byte that is not ASCII with an x.
+func BlankBytes(text string) string {
+	ascii := []byte(text)
+	for n, c := range ascii {
+		if c >= utf8.RuneSelf {
+			ascii[n] = 'x'
+		}
+	}
+	return Blank(string(ascii))
 }
 
 func isClosed(comment string) bool {

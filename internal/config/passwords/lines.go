@@ -11,7 +11,11 @@ import (
 // Lines returns the lines of a content with their line ends, and with [Mask] in place of each credential.
 func Lines(content string) (lines []string) {
 	s := scanner{anchors: secretAnchors(content)}
-	code := withoutJSONComments(content)
+	code := content // without the comments of JSON; in other formats, // and /* are text
+	if jsonStart.MatchString(jsoncomment.Blank(content)) {
+		content = maskJSON(content)
+		code = jsoncomment.Blank(content)
+	}
 	for line := range strings.Lines(content) {
 		var codeLine string
 		codeLine, code, _ = strings.Cut(code, "\n")
@@ -19,14 +23,6 @@ func Lines(content string) (lines []string) {
 		lines = append(lines, s.maskCommented(text, strings.TrimRight(codeLine, "\r"))+line[len(text):])
 	}
 	return lines
-}
-
-// withoutJSONComments blanks the comments of a content that starts as JSON does. In other formats, // and /* are text.
-func withoutJSONComments(content string) string {
-	if code := jsoncomment.Blank(content); jsonStart.MatchString(code) {
-		return code
-	}
-	return content
 }
 
 // In reports whether a content seems to have a credential.

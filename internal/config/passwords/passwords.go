@@ -1,9 +1,9 @@
 // Package passwords finds the values of a configuration that look like credentials, and masks them. Every diff, search
 // and comparison uses it.
 //
-// It judges by the name of a key, and by the form of a value. It reads lines and not a syntax, because a content may
-// be invalid or in any format, and a diff needs its lines. In doubt it masks. It cannot find a password with a harmless
-// name; that belongs into a secret configuration.
+// It judges by the name of a key, and by the form of a value. It reads lines, and only JSON also by its syntax,
+// because a content may be invalid or in any format, and a diff needs its lines. In doubt it masks.
+// It cannot find a password with a harmless name; that belongs into a secret configuration.
 package passwords
 
 import (
