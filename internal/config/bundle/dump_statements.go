@@ -332,6 +332,10 @@ func (s *script) insert(replace bool) {
 			s.fail(ErrLimit, r.line, "config_info has more than %d rows, which is the limit. Divide the dump", MaxFiles)
 		}
 	})
+	if s.is("as") {
+		s.fail(ErrUnreadable, s.line, "an alias of the rows (AS name) cannot be applied. "+
+			"Remove it, and write ON DUPLICATE KEY UPDATE content = VALUES(content)")
+	}
 	if s.is("on") {
 		s.upsert()
 	}
@@ -361,6 +365,9 @@ func (s *script) upsert() {
 		isBookkeeping := slices.Contains([]string{"md5", "gmt_modified", "gmt_create", "src_user", "src_ip"}, column)
 		computes = computes || (!takesRow && !isBookkeeping)
 	})
+	if s.kind == endOfDump { // the missing semicolon is the cause
+		return
+	}
 	if !takesContent || computes {
 		s.fail(ErrUnreadable, line, "this ON DUPLICATE KEY UPDATE cannot be applied: it must set content = VALUES(content), "+
 			"and other columns in the same way. Correct it, or remove the clause")

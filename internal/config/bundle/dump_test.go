@@ -120,6 +120,10 @@ func TestRead_Dump_OnDuplicateKeyUpdate(t *testing.T) {
 		_, err := readDump(upsert + clause)
 		require.ErrorContains(t, err, "ON DUPLICATE KEY UPDATE cannot be applied", clause)
 	}
+	_, err := readDump(upsert + "content = VALUES(content)")
+	require.ErrorContains(t, err, "does not end with a semicolon")
+	_, err = readDump(strings.Replace(upsert, " ON ", " AS new ON ", 1) + "content = new.content;")
+	require.ErrorContains(t, err, "(AS name) cannot be applied")
 }
 
 func TestRead_Dump_WithoutSchema_HasTheColumnsOfNacos(t *testing.T) {
