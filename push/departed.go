@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"rollcall/internal/protocol/applied"
 	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 )
@@ -56,6 +57,8 @@ type departedSubscription struct {
 	lists    []*content
 	known    bool // it has no other lists
 	arriving bool // see [Progress]
+
+	selections []applied.Selection
 }
 
 // departures has the clients that have left within the grace period. One that is given up sooner stays too, because it
@@ -82,7 +85,7 @@ func (s *Subscriber) recordLocked(d Departure) {
 		lists, known := x.evidence.held(s.reports)
 		c.subscriptions = append(c.subscriptions, departedSubscription{
 			of: c, service: v.topic.key, clusters: v.filter.Clusters,
-			lists: lists, known: known, arriving: x.evidence.arriving(),
+			lists: lists, known: known, arriving: x.evidence.arriving(), selections: x.evidence.usage.selections(),
 		})
 	}
 	e.departed.add(c, e.cfg.Grace)
@@ -110,6 +113,7 @@ func (l *departures) releaseLists(c *departedClient) {
 	for n := range c.subscriptions {
 		c.subscriptions[n].lists = nil
 		c.subscriptions[n].known = false
+		c.subscriptions[n].selections = nil
 	}
 }
 
@@ -178,7 +182,7 @@ func (e *Engine) Clients(
 		departed = append(departed, Departed{Absence: c.Absence, Progress: Progress{
 			Subscription: Subscription{c.client, x.clusters}, Service: svc, Transport: c.transport,
 			Since: c.since, Joined: c.joined, LastAck: c.lastAck, Dropped: true,
-			Holds: !x.known || slices.ContainsFunc(x.lists, in.has), Arriving: x.arriving,
+			Holds: !x.known || slices.ContainsFunc(x.lists, in.has), Arriving: x.arriving, Selections: x.selections,
 		}})
 	}
 	open = slices.DeleteFunc(open, func(p Progress) bool { return p.Dropped || closed[connection{p.ID, p.Since}] })

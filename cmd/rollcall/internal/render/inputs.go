@@ -47,13 +47,14 @@ type latest[T any] struct {
 type service struct {
 	latest[client.Service]
 	held []*naming.Instance // that the program may have, sorted
-	// hasSelections is set once the nodes have been told which parts of the list the file uses.
-	hasSelections bool
+	// hasDependencies is set once the nodes have been told which parts of the list the file uses.
+	hasDependencies bool
 }
 
 type listing struct {
 	latest[[]naming.ServiceKey]
-	hasMatched bool // it has had a service, in any round
+	hasMatched bool     // it has had a service, in any round
+	stored     []string // the last answer to inputs.storedServices
 }
 
 type config struct {

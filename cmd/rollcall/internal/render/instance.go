@@ -2,6 +2,7 @@ package render
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
@@ -29,22 +30,31 @@ var plainValue = regexp.MustCompile(`^[A-Za-z0-9._:/-]*$`)
 
 // Instance is an instance as templates see it.
 type Instance struct {
-	Address string `json:"address"` // IP and port, with IPv6 in brackets
-	IP      string `json:"ip"`
-	Port    int    `json:"port"`
-	Weight  int    `json:"weight"` // from 1 to 256
-	Cluster string `json:"cluster"`
+	Port    int
+	Weight  int // from 1 to 256
+	Cluster string
 
-	weight float64                 // as registered
-	meta   func(key string) string // a function, so that no verb of printf shows the raw metadata
+	host      string
+	weight    float64                 // as registered
+	meta      func(key string) string // a function, so that no verb of printf shows the raw metadata
+	isLocated *bool                   // the template has asked for the host; see list.dependencies
 }
+
+// IP returns the IP address or the host name.
+func (i Instance) IP() string {
+	*i.isLocated = true
+	return i.host
+}
+
+// Address returns the IP address and the port, with IPv6 in brackets.
+func (i Instance) Address() string { return net.JoinHostPort(i.IP(), strconv.Itoa(i.Port)) }
 
 // Meta returns a value of the metadata; empty if there is none, or if it has unsafe characters.
 func (i Instance) Meta(key string) string { return i.meta(key) }
 
 // Name returns a name that is valid in HAProxy, and stays the same while other instances come and go.
 func (i Instance) Name() string {
-	name := i.IP + ":" + strconv.Itoa(i.Port)
+	name := i.IP() + ":" + strconv.Itoa(i.Port)
 	if i.Cluster == naming.DefaultCluster { // an address can be in several clusters
 		return name
 	}
@@ -52,7 +62,18 @@ func (i Instance) Name() string {
 }
 
 // String returns the address.
-func (i Instance) String() string { return i.Address }
+func (i Instance) String() string { return i.Address() }
+
+// MarshalJSON implements [json.Marshaler].
+func (i Instance) MarshalJSON() ([]byte, error) {
+	return json.Marshal(struct {
+		Address string `json:"address"`
+		IP      string `json:"ip"`
+		Port    int    `json:"port"`
+		Weight  int    `json:"weight"`
+		Cluster string `json:"cluster"`
+	}{i.Address(), i.IP(), i.Port, i.Weight, i.Cluster})
+}
 
 // describe converts instances with valid addresses, and keeps their order.
 func describe(instances []*naming.Instance, warn func(string)) []Instance {
@@ -68,9 +89,8 @@ func describe(instances []*naming.Instance, warn func(string)) []Instance {
 			return ""
 		}
 		out[n] = Instance{
-			Address: address, IP: host, Port: i.Port, Cluster: plain("cluster", i.Cluster),
-			weight: i.Weight,
-			meta:   func(key string) string { return plain("metadata "+key, i.Metadata[key]) },
+			Port: i.Port, Cluster: plain("cluster", i.Cluster), host: host, weight: i.Weight, isLocated: new(bool),
+			meta: func(key string) string { return plain("metadata "+key, i.Metadata[key]) },
 		}
 	}
 	return out
@@ -80,6 +100,20 @@ func setWeights(instances []Instance, scale float64) {
 	for n, i := range instances {
 		instances[n].Weight = max(1, int(math.Round(i.weight*scale)))
 	}
+}
+
+// isDistorted reports whether rounding gives an instance more than twice its share of the calls.
+func isDistorted(instances []Instance) bool {
+	var registered, written float64
+	for _, i := range instances {
+		registered += i.weight
+		written += float64(i.Weight)
+	}
+	const noticeable = 0.05 // the smallest weight is always too large beside one that is a thousand times larger
+	return slices.ContainsFunc(instances, func(i Instance) bool {
+		share := float64(i.Weight) / written
+		return share > noticeable && share > 2*i.weight/registered
+	})
 }
 
 // scaleOf returns the factor for some weights: 1 if proxies accept all of them as they are.

@@ -72,29 +72,3 @@ func (v *view) checkNames(ctx context.Context) error {
 	return fmt.Errorf("the namespace %s has none of the services of the template (%s): %s",
 		first.Namespace, v.namesOf(missing), advice)
 }
-
-// services returns the names of the services that match a pattern, sorted.
-func (v *view) services(ctx context.Context, pattern naming.ServiceKey) ([]string, error) {
-	if names, ok := v.listings[pattern]; ok {
-		return names, nil
-	}
-	l, err := v.inputs.listing(ctx, pattern)
-	if err != nil {
-		return nil, err
-	}
-	names := []string{} // json makes null of nil
-	l.use(func(newest []naming.ServiceKey) {
-		for _, key := range newest {
-			if !plainValue.MatchString(key.Name) {
-				const rule = "a listed name may have only letters, digits and ._:/-"
-				v.warnings = append(v.warnings, fmt.Sprintf("the service %q is left out: %s", naming.Clip(key.Name), rule))
-				continue
-			}
-			names = append(names, key.Name)
-		}
-	})
-	l.hasMatched = l.hasMatched || len(names) > 0
-	v.listings[pattern] = names
-	v.used = append(v.used, input{name: v.nameOf(pattern), amount: counted(len(names), "service")})
-	return names, nil
-}

@@ -58,6 +58,7 @@ type renderer struct {
 	inputs  *inputs
 	loaded  bool   // the last reload has succeeded
 	content []byte // of that reload
+	isHeld  bool   // it is not confirmed only because a program keeps the previous version open
 
 	result clienthook.RenderResult // what the nodes are told
 }
@@ -94,8 +95,9 @@ func (r *renderer) follow(ctx context.Context) error {
 	for {
 		// Renderers in several directories of one program would otherwise repeat a collision.
 		due := time.After(roundInterval - rand.N(roundInterval/5))
+		wasHeld := r.isHeld
 		err := r.round(ctx)
-		if errors.Is(err, errStillOpen) { // the program may have closed it in its reload
+		if r.isHeld && !wasHeld { // the program may have closed it in its reload
 			err = r.round(ctx)
 		}
 		if _, hopeless := errors.AsType[permanentError](err); hopeless {
@@ -165,6 +167,7 @@ func (r *renderer) round(ctx context.Context) error {
 	v := r.inputs.view()
 	content, err := r.cfg.Template.execute(answered, v)
 	if err == nil {
+		v.warnOfWeights()
 		err = v.checkNames(answered)
 	}
 	r.result.Unknown = ""
@@ -196,8 +199,13 @@ func (r *renderer) round(ctx context.Context) error {
 	if unchanged && r.loaded {
 		return r.confirm(v)
 	}
+	if unchanged && r.isHeld { // another reload helps only once the previous version has the content too
+		if err := r.target.restoreInode(); err != nil {
+			return err
+		}
+	}
 	v.announce()
-	v.reportSelections(content, false)
+	v.reportDependencies(r.cfg.Template, content, false)
 	endTurn := func() {}
 	if r.cfg.Reload != "" {
 		endTurn = r.target.awaitTurn(ctx)
@@ -213,6 +221,7 @@ func (r *renderer) round(ctx context.Context) error {
 	r.content = content
 	err = r.reload(ctx, v, unchanged, endTurn)
 	r.loaded = err == nil
+	r.isHeld = errors.Is(err, errStillOpen)
 	return err
 }
 
@@ -279,7 +288,8 @@ func (r *renderer) confirmUnless(v *view, unreached error) error {
 func (r *renderer) settle(ctx context.Context) bool { return !r.cfg.Once && pause.For(ctx, settleTime) }
 
 func (r *renderer) confirm(v *view) error {
-	v.confirm(r.content)
+	v.reportDependencies(r.cfg.Template, r.content, true)
+	v.confirm()
 	return r.storeSources(v)
 }
 

@@ -3,13 +3,11 @@ package render
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"rollcall/internal/protocol/applied"
 	"rollcall/internal/text/selection"
-	"rollcall/naming"
 )
 
 // The results of the template functions cluster and selector, which are arguments of instances.
@@ -85,52 +83,4 @@ func (l *list) selected() (all []Instance) {
 		}
 	}
 	return all
-}
-
-// dependencies returns the parts of a list that a drain must not empty: the selections, and the instances in the file if
-// the template has left out some with an if.
-func (l *list) dependencies(words map[string]bool) []applied.Selection {
-	isWhole := applied.Selection{}.Equal
-	parts := slices.DeleteFunc(slices.Clone(l.selections), isWhole) // the subscription stands for that one
-	byAddress := l.written(func(i Instance) bool { return words[i.Address] })
-	byIP := l.written(func(i Instance) bool { return words[i.IP] }) // the file may have no ports, or have them apart
-	written := byAddress
-	if len(byAddress) == 0 {
-		written = byIP
-	}
-	// A selection also covers the instances that the file does not have yet, so keys are sent only if necessary.
-	if len(written) == 0 || len(written) == len(l.selected()) && len(l.usable) == len(l.inTraffic) {
-		return parts
-	}
-	return append(parts, applied.Selection{Instances: sample(written, applied.MaxSelectedInstances)})
-}
-
-// written returns the keys of the selected instances that pass a test.
-func (l *list) written(isInFile func(Instance) bool) (keys []naming.InstanceKey) {
-	for n, i := range l.shown {
-		if l.isSelected[n] && isInFile(i) {
-			keys = append(keys, l.usable[n].Key())
-		}
-	}
-	return keys
-}
-
-// sample returns at most count elements, evenly spaced. A drain that leaves one of them leaves one of all.
-func sample[T any](all []T, count int) []T {
-	some := make([]T, min(count, len(all)))
-	for n := range some {
-		some[n] = all[n*len(all)/len(some)]
-	}
-	return some
-}
-
-// addressWord matches an address or a host, and other words.
-var addressWord = regexp.MustCompile(`\[[0-9A-Fa-f:.]+\]:[0-9]+|[0-9A-Za-z.:-]+`)
-
-func wordsOf(content []byte) map[string]bool {
-	words := make(map[string]bool)
-	for _, word := range addressWord.FindAllString(string(content), -1) {
-		words[word] = true
-	}
-	return words
 }

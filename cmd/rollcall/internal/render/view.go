@@ -2,11 +2,11 @@ package render
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 
 	"rollcall/client"
 	"rollcall/internal/protocol/applied"
@@ -24,7 +24,10 @@ type view struct {
 	used     []input                        // in the order of the template
 	warnings []string
 	scale    float64 // the factor for all weights
+	isClosed bool    // it reads no further input
 }
+
+var errClosed = errors.New("the round has not read this input")
 
 // list is the list of a service in one round.
 type list struct {
@@ -74,6 +77,9 @@ func (v *view) list(ctx context.Context, key naming.ServiceKey) (*list, error) {
 	if l := v.lists[key]; l != nil {
 		return l, nil
 	}
+	if v.isClosed {
+		return nil, errClosed
+	}
 	s, err := v.inputs.service(ctx, key)
 	if err != nil {
 		return nil, err
@@ -88,10 +94,7 @@ func (v *view) list(ctx context.Context, key naming.ServiceKey) (*list, error) {
 	v.lists[key] = l
 	name := v.nameOf(key)
 	warn := func(text string) { v.warnings = append(v.warnings, name+": "+text) }
-	l.usable = withoutUnknownHosts(ctx, withValidAddress(l.inTraffic, warn), warn)
-	l.shown = describe(l.usable, warn)
-	l.isSelected = make([]bool, len(l.shown))
-	setWeights(l.shown, v.scale)
+	l.show(withoutUnknownHosts(ctx, withValidAddress(l.inTraffic, warn), warn), v.scale, warn)
 	v.used = append(v.used, input{name: name, list: l})
 
 	known := len(l.Instances) > 0
@@ -107,6 +110,24 @@ func (v *view) list(ctx context.Context, key naming.ServiceKey) (*list, error) {
 		warn("no instance is in traffic in the namespace " + key.Namespace)
 	}
 	return l, nil
+}
+
+// show sets the instances that the template can get.
+func (l *list) show(usable []*naming.Instance, scale float64, warn func(string)) {
+	l.usable = usable
+	l.shown = describe(usable, warn)
+	l.isSelected = make([]bool, len(usable))
+	setWeights(l.shown, scale)
+}
+
+// warnOfWeights names the services whose shares suffer from the common scale.
+func (v *view) warnOfWeights() {
+	for key, l := range v.lists {
+		if isDistorted(l.selected()) {
+			v.warnings = append(v.warnings, v.nameOf(key)+": its weights are rounded too coarsely, because another "+
+				"instance in the file has a much larger one; give the services similar weights, or separate files")
+		}
+	}
 }
 
 // holdAlso adds instances to those that the program may have. While reloads fail, they accumulate. Beyond what a report
@@ -135,6 +156,9 @@ func union(a, b []*naming.Instance) []*naming.Instance {
 func (v *view) content(ctx context.Context, key naming.ServiceKey) (string, error) {
 	if a, ok := v.contents[key]; ok {
 		return a.Content, nil
+	}
+	if v.isClosed {
+		return "", errClosed
 	}
 	if strings.HasPrefix(key.Name, "cipher-") {
 		return "", permanentError{fmt.Errorf("%s is encrypted for an SDK with a key, which render does not have: "+
@@ -192,18 +216,6 @@ func shortList(parts []string) string {
 	return strings.Join(parts, ", ")
 }
 
-// reportSelections tells the nodes which parts of the lists a content depends on. Until the program has it, that is
-// done only for new subscriptions: a guard with the next file is better than none.
-func (v *view) reportSelections(content []byte, isLoaded bool) {
-	words := sync.OnceValue(func() map[string]bool { return wordsOf(content) })
-	for key, l := range v.lists {
-		if s := v.inputs.services[key]; isLoaded || !s.hasSelections {
-			s.hasSelections = true
-			v.inputs.hooks.Selected(key, l.dependencies(words()))
-		}
-	}
-}
-
 // announce precedes the write. Without it, a rollback during the reload would find the previous checksum, and count as
 // confirmed.
 func (v *view) announce() {
@@ -215,8 +227,7 @@ func (v *view) announce() {
 }
 
 // confirm tells the server that the program has exactly these inputs.
-func (v *view) confirm(content []byte) {
-	v.reportSelections(content, true)
+func (v *view) confirm() {
 	for key, l := range v.lists {
 		v.hold(key, l.inTraffic)
 		v.inputs.hooks.Applied(key, l.Instances, l.LastRefTimeMs)

@@ -11,6 +11,7 @@ import (
 	"rollcall/internal/text/selection"
 	"rollcall/naming"
 	"rollcall/push"
+	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/monitor/callers"
 	"rollcall/server/internal/request/agent"
 )
@@ -21,6 +22,8 @@ type callerGroup struct {
 	Clusters string // comma-separated; empty: all
 	// Selection is the part that a renderer takes from the whole list; nil for other callers.
 	Selection *applied.Selection `json:",omitempty"`
+	// Lost is the kind of a renderer that has left, whose program still has its file; 0 for connected callers.
+	Lost confirm.Identity `json:",omitempty"`
 	// KeepLast are the first of its callers whose SDK ignores an empty list.
 	KeepLast []api.Caller `json:",omitempty"`
 }
@@ -47,7 +50,7 @@ func distinct(groups []callerGroup) (joined []callerGroup) {
 	selectionOf := func(g callerGroup) applied.Selection { return *cmp.Or(g.Selection, new(applied.Selection)) }
 	compare := func(a, b callerGroup) int {
 		return cmp.Or(a.Service.Compare(b.Service), selectionOf(b).Compare(selectionOf(a)),
-			strings.Compare(b.Clusters, a.Clusters))
+			strings.Compare(b.Clusters, a.Clusters), cmp.Compare(a.Lost, b.Lost))
 	}
 	for _, g := range slices.SortedStableFunc(slices.Values(groups), compare) {
 		last := len(joined) - 1
@@ -80,13 +83,41 @@ func (wr *Waiter) callerGroups(
 			add(p.Subscription, p.Transport)
 		}
 		for _, s := range p.Selections {
-			groups = append(groups, callerGroup{Service: svc, Selection: &s})
+			groups = append(groups, selectingGroup(svc, s))
 		}
 	}
 	for _, p := range polls {
 		add(p.Subscription, p.Transport)
 	}
 	return distinct(groups)
+}
+
+func selectingGroup(svc naming.ServiceKey, s applied.Selection) callerGroup {
+	if isWhole := s.Equal(applied.Selection{}); isWhole {
+		return callerGroup{Service: svc}
+	}
+	return callerGroup{Service: svc, Selection: &s}
+}
+
+// lostGroups returns the selections of the renderers that have left this node.
+func lostGroups(departed []push.Departed) (groups []callerGroup) {
+	for _, d := range departed {
+		for _, s := range d.Selections {
+			g := selectingGroup(d.Service, s)
+			g.Lost = kindOf(d.Service, d.Clusters, d.Client)
+			groups = append(groups, g)
+		}
+	}
+	return groups
+}
+
+// withoutReturned leaves out the groups of lost renderers that are back at any node, or are no longer awaited.
+func withoutReturned(groups []callerGroup, o confirm.Outcome[api.Subscriber]) []callerGroup {
+	isAwaited := make(map[confirm.Identity]bool)
+	for _, r := range slices.Concat(o.Lost, o.Away) {
+		isAwaited[r.Kind] = true
+	}
+	return slices.DeleteFunc(groups, func(g callerGroup) bool { return g.Lost != 0 && !isAwaited[g.Lost] })
 }
 
 // withoutLookups leaves out the scripts at the hosts of a service that have read its list only once. That is how a

@@ -96,6 +96,7 @@ func (wr *Waiter) addHolders(a *answer, svc naming.ServiceKey, ts targets) {
 	polls = withoutLookups(polls, publishers)
 	a.Caches.addCallers(frameworkOf(svc, publishers), wr.registry.LastChange(svc), open, polls)
 	a.Groups = append(a.Groups, wr.callerGroups(svc, publishers, open, polls)...)
+	a.Groups = append(a.Groups, lostGroups(departed)...)
 }
 
 func holderState(p push.Progress) confirm.State {

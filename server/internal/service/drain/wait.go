@@ -135,6 +135,7 @@ func (w *Wait) observe(began time.Time, answers []fanout.Answer[answer], failure
 	r.SilentNodes = append(r.SilentNodes, fanout.Names(failures)...)
 	r.UnknownNodes = nodes.Unknown
 	r.outcome = w.Subscribers.Update(nodes, receipts)
+	r.groups = withoutReturned(r.groups, r.outcome)
 	r.Acknowledged = r.outcome.Confirmed
 	r.Holding = len(r.outcome.Pending) + len(r.outcome.Lost)
 	r.LostMs = roundUpToMs(r.outcome.LostFor())

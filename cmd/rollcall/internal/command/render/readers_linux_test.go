@@ -28,6 +28,7 @@ func TestRender_ReachesASecondHardLink_OnceItsReaderHasClosedIt(t *testing.T) {
 	f.Expect(drainFirst+" --wait=3s", 1, "render:file")
 	require.Equal(t, "127.0.0.1:2 ", f.read("file"))
 	require.Equal(t, "127.0.0.1:1 127.0.0.1:2 ", f.read("link"), "the read is not torn")
+	require.Len(t, f.read("began"), 2, "the reload is not repeated while it cannot help")
 	require.NoError(t, reader.Close())
 	f.Expect(drainFirst+" --wait", 0, "safe to stop")
 	require.Equal(t, "127.0.0.1:2 ", f.read("link"))
@@ -66,4 +67,17 @@ func TestRender_GivesAllListsOneScale_AndEachInstanceAName(t *testing.T) {
 	const row = `{{.Name}}={{.Weight}} {{end}}`
 	content, _ := f.once(`{{range instances "orders"}}` + row + `{{range instances "canary"}}` + row)
 	require.Equal(t, "127.0.0.1:1=256 ::1:2=256 east_127.0.0.1:3=26 ", content)
+}
+
+func TestRender_WarnsIfTheScaleOfTheFileDistortsAService(t *testing.T) {
+	f := start(t)
+	canary, large := at(2), at(3)
+	canary.Weight = 0.1
+	large.Weight = 1000
+	f.register(at(1), canary)
+	f.registerIn("other", large)
+	_, notes := f.once(addresses)
+	require.Empty(t, notes)
+	_, notes = f.once(addresses + `{{instances "other"}}`)
+	require.Contains(t, notes, "orders: its weights are rounded too coarsely")
 }

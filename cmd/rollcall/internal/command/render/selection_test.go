@@ -62,7 +62,10 @@ func TestRender_DrainLeavesAnInstanceInEachSelectionAndInTheFile(t *testing.T) {
 		"metadata": `{{range instances "orders" (selector "version=v1")}}{{.Address}} {{end}}`,
 		"one of two upstreams": `{{range instances "orders" (selector "version=v1")}}{{.Address}} {{end}}` +
 			`{{range instances "orders" (selector "version=v2")}}{{.Address}} {{end}}`,
-		"if":              `{{range instances "orders"}}{{if eq .Cluster "east"}}server {{.Address}};{{end}}{{end}}`,
+		"if": `{{range instances "orders"}}{{if eq .Cluster "east"}}server {{.Address}};{{end}}{{end}}`,
+		"if beside other addresses": `{{range instances "orders"}}{{if eq .Cluster "east"}}{{.Address}} {{end}}{{end}}` +
+			`listen 127.0.0.3:3`,
+		"if by address":   `{{range instances "orders"}}{{if ne .IP "127.0.0.3"}}{{.IP}}:{{.Port}} {{end}}{{end}}`,
 		"if without port": `{{range instances "orders"}}{{if ne .Port 3}}"{{.IP}}", {{end}}{{end}}`,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -92,4 +95,27 @@ func TestRender_AnEmptySelectionHoldsUpNoDrain(t *testing.T) {
 	f.write("hold", "")
 	f.registerProcesses(at(3))
 	f.Expect("instance drain orders 127.0.0.1:2 --wait=0", 0, "")
+}
+
+func TestRender_DrainKnowsTheFileOfAStoppedRenderer_UntilItIsBack(t *testing.T) {
+	f := start(t)
+	f.registerProcesses(placed("127.0.0.1", 1, "east", "v1"), placed("127.0.0.1", 2, "east", "v2"))
+	p := f.follow(f.write("template", `{{range instances "orders"}}{{if eq .Port 1}}{{.IP}} {{.Port}}{{end}}{{end}}`))
+	f.awaitConfirmed()
+	require.NoError(t, p.Stop().Err)
+	clitest.Eventually(t, func() bool { return len(f.subscribers()) == 0 })
+	f.Expect("instance drain orders 127.0.0.1:1 --wait=1s", 4, "last working instance")
+
+	f.follow(f.write("template", addresses))
+	f.awaitConfirmed()
+	f.Expect("instance drain orders 127.0.0.1:1 --wait --settle 0s", 0, "safe to stop")
+}
+
+func TestRender_DrainOfTheOnlyInstanceInAFile_CompletesIfAnotherTakesItsPlace(t *testing.T) {
+	f := start(t)
+	f.registerProcesses(at(1), at(2), at(3))
+	f.follow(f.write("template", `{{index (instances "orders") 0}}`))
+	f.awaitConfirmed()
+	f.Expect("instance drain orders 127.0.0.1:1 --wait --settle 0s", 0, "safe to stop")
+	require.Equal(t, "127.0.0.1:2", f.read("loaded"))
 }

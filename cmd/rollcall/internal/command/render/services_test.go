@@ -25,14 +25,19 @@ func TestRender_ServicesFollowsNewAndRemovedOnes(t *testing.T) {
 
 	f.registerIn("shop-ads", at(4))
 	f.await("loaded", "shop-ads=4 shop-cart=1 ")
+	f.registerIn("shop-ADS", at(5))
+	f.awaitNote(p, `"shop-ADS" is left out: it differs from shop-ads only in case`)
+
+	// Other files may refer to the upstream of a service that has lost its instances.
+	f.OK("service", "set", "shop-cart", "--create")
 	require.NoError(t, f.provider.Deregister(t.Context(), naming.ServiceKey{Name: "shop-cart"}, at(1)))
+	f.await("loaded", "shop-ads=4 shop-cart= ")
+	f.OK("service", "remove", "shop-cart", "--yes")
 	f.await("loaded", "shop-ads=4 ")
-	require.NoError(t, f.provider.Deregister(t.Context(), naming.ServiceKey{Name: "shop-ads"}, at(4)))
-	f.await("loaded", "")
 
 	require.NoError(t, p.Stop().Err)
 	content, _ := f.once(`{{services}}`)
-	require.Equal(t, "[billing]", content)
+	require.Equal(t, "[billing shop-ads]", content)
 }
 
 func TestRender_ATemplateWithoutAKnownServiceLeavesTheFile(t *testing.T) {
