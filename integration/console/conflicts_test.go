@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -26,19 +27,17 @@ func (b *tab) replaceText(content string) {
 	b.sees("Not published")
 }
 
-func (b *tab) mergeVersion(version int) {
+// mergeVersion merges a version into the draft, with the choice of its conflict if there is one.
+func (b *tab) mergeVersion(version int, choice ...string) {
 	b.t.Helper()
 	b.sees(fmt.Sprintf("has published version %d in the meantime", version))
 	b.click("Compare and merge")
+	for _, button := range choice {
+		b.sees("Places that both have changed: 1")
+		require.False(b.t, b.offers("Merge"))
+		b.click(button)
+	}
 	b.click("Merge")
-	b.sees("Merged.")
-}
-
-// decide presses a button of the first clash.
-func (b *tab) decide(button string) {
-	b.t.Helper()
-	b.editorHas(button)
-	eval[bool](b, "([..."+editorOf+".querySelectorAll('.cm-chunkButtons button')].find((e) => e.innerText === %s).click(), true)", button)
 }
 
 // loseNextAnswer lets the next write reach the node, and fails it in the page.
@@ -59,9 +58,7 @@ func TestMerge_DropsNoDeletion(t *testing.T) {
 	b.replaceText("host: db1\nallowAnonymous: true\npool: 10\ntimeout: 60\n")
 	setAppYAML(t, n, "host: db1\npool: 10\ntimeout: 30\n")
 	b.mergeVersion(2)
-	b.sees("Places that both have changed: 1")
-	require.False(t, b.offers("Review changes"))
-	b.decide("Take theirs")
+	b.sees("Merged.")
 	b.publishDraft(3)
 	require.Equal(t, "host: db1\npool: 10\ntimeout: 60\n", appYAML(t, n).Content)
 }
@@ -74,38 +71,110 @@ func TestMerge_LeavesUntouchedLinesWhole(t *testing.T) {
 	b.replaceText("host: db1\nport: 3306\ntimeout: 30")
 	setAppYAML(t, n, "\nregion: eu\nzone: a\nhost: db1\nport: 3306\ntimeout: 30")
 	b.mergeVersion(2)
+	b.sees("Merged.")
 	b.publishDraft(3)
 	require.Equal(t, "region: eu\nzone: a\nhost: db1\nport: 3306\ntimeout: 30", appYAML(t, n).Content)
 }
 
-func TestMerge_KeepsAnUndecidedClash_AndBothSides(t *testing.T) {
+func TestMerge_KeepsBothRoutes_AndAsksAgainForANewerVersion(t *testing.T) {
+	t.Parallel()
+	n := integration.StartNode(t)
+	route := func(id string) string { return "  - id: " + id + "\n    filters:\n      - StripPrefix=1\n" }
+	routes := "routes:\n" + route("orders")
+	setAppYAML(t, n, "a: 1\n"+routes)
+	b := open(t, n, appPage)
+	b.replaceText("a: 1\n" + routes + route("mine"))
+	b.fill("Description", "my words")
+	setAppYAML(t, n, "a: 1\n"+routes+route("theirs"))
+	b.sees("has published version 2 in the meantime")
+	b.click("Compare and merge")
+	b.click("Keep mine")
+
+	params := integration.Params{"group": "DEFAULT_GROUP", "type": "yaml", "desc": "their words"}
+	storeConfig(t, n, "app.yaml", "a: 2\n"+routes+route("theirs"), params)
+	b.sees("has published version 3 in the meantime", "Description: both have changed it")
+	b.click("Take theirs: their words")
+	b.sees("Places that both have changed: 1")
+	require.False(t, b.offers("Merge"))
+	b.click("Keep both")
+	b.check("conflict-attributes")
+	b.click("Merge")
+	b.sees("Merged.")
+	b.publishDraft(4)
+	got := appYAML(t, n)
+	require.Equal(t, "a: 2\n"+routes+route("theirs")+route("mine"), got.Content)
+	require.Equal(t, "their words", got.Description)
+}
+
+func TestMerge_OfEachReportedCase_HasTheChangesOfBothByKey(t *testing.T) {
+	t.Parallel()
+	n := integration.StartNode(t)
+	section := func(name string, enabled bool, timeout, retries int) string {
+		return fmt.Sprintf("%s:\n  enabled: %t\n  timeout: %d\n  retries: %d\n", name, enabled, timeout, retries)
+	}
+	list := func(ids ...string) string {
+		return "[\n  {\n    \"id\": " + strings.Join(ids, "\n  },\n  {\n    \"id\": ") + "\n  }\n]\n"
+	}
+	orders, billing := section("orders", true, 30, 3), section("billing", true, 30, 3)
+	search := section("search", true, 30, 3)
+	b := open(t, n, "configurations")
+	for _, x := range []struct {
+		dataID, base, mine, theirs string
+		choice                     []string
+		want                       string
+	}{
+		{"list.json", list("1"), list("1", "2"), list("1", "3"), []string{"Keep both"}, list("1", "3", "2")},
+		{
+			"inserted.yaml", orders + billing, orders + section("billing", true, 30, 5),
+			orders + search + section("billing", true, 60, 3), nil, orders + search + section("billing", true, 60, 5),
+		},
+		{
+			"removed.yaml", section("orders", true, 60, 3) + billing, section("orders", false, 60, 3) + billing,
+			section("billing", true, 60, 3), []string{"Keep mine"},
+			section("orders", false, 60, 3) + section("billing", true, 60, 3),
+		},
+		{
+			"appended.yaml", "orders:\n  url: o\nlegacy:\n  url: l\n", "orders:\n  url: o\n",
+			"orders:\n  url: o\nlegacy:\n  url: l\n  readonly: true\n", []string{"Keep mine"}, "orders:\n  url: o\n",
+		},
+		{"three.properties", "a=1\nb=1\nc=1\n", "a=2\nb=2\nc=1\n", "a=1\nb=3\nc=3\n", []string{"Keep mine"}, "a=2\nb=2\nc=3\n"},
+		{
+			"twice.properties", "a=1\r\nb=1\r\n", "a=1\ntimeout=5\nb=1\n", "a=1\r\nb=1\r\ntimeout=9\r\n", []string{"Keep mine"},
+			"a=1\r\ntimeout=5\r\nb=1\r\n",
+		},
+	} {
+		params := integration.Params{"group": "DEFAULT_GROUP"}
+		storeConfig(t, n, x.dataID, x.base, params)
+		b.visit("configuration?id=" + x.dataID)
+		b.sees(x.dataID)
+		b.editorHas(strings.TrimSpace(strings.SplitN(x.base, "\n", 2)[0]))
+		b.replaceText(x.mine)
+		storeConfig(t, n, x.dataID, x.theirs, params)
+		b.mergeVersion(2, x.choice...)
+		b.sees("Merged.")
+		b.publishDraft(3)
+		require.Equal(t, x.want, n.RequireTool(t, "appconfig", "get", x.dataID), x.dataID)
+	}
+}
+
+func TestMerge_CanBeUndone_AlsoIfNothingOfTheDraftIsLeft(t *testing.T) {
 	t.Parallel()
 	n := integration.StartNode(t)
 	setAppYAML(t, n, "a: 1\nb: 1\n")
 	b := open(t, n, appPage)
-	b.replaceText("a: 1\nb: 1\nmine: 1\n")
-	b.fill("Description", "my words")
-	setAppYAML(t, n, "a: 1\nb: 1\ntheirs: 1\n")
-	b.mergeVersion(2)
-	b.sees("Places that both have changed: 1")
+	b.replaceText("a: mine\nb: 1\n")
+	setAppYAML(t, n, "a: theirs\nb: 2\n")
+	b.mergeVersion(2, "Take theirs")
+	b.sees("Your changes are discarded")
+	b.click("Undo")
+	b.editorHas("a: mine", "b: 1")
 
-	storeConfig(t, n, "app.yaml", "a: 2\nb: 1\ntheirs: 1\n", integration.Params{"group": "DEFAULT_GROUP", "type": "yaml", "desc": "their words"})
-	b.sees("has published version 3 in the meantime")
-	b.click("Compare and merge")
-	b.sees("Description: both have changed it")
-	require.False(t, b.offers("Merge"))
-	b.click("Take theirs: their words")
-	b.check("conflict-attributes")
-	b.click("Merge")
-	b.sees("Places that both have changed: 1")
-	b.editorHas("a: 2")
-	b.show(look{"zh", "light", 1280})
-	b.editorHas("两者都保留")
-	b.show(look{"en", "light", 1280})
-	b.decide("Keep both")
-	b.publishDraft(4)
-	got := appYAML(t, n)
-	require.Equal(t, []string{"a: 2\nb: 1\ntheirs: 1\nmine: 1\n", "their words"}, []string{got.Content, got.Description})
+	b.mergeVersion(2, "Keep mine")
+	b.editorHas("a: mine", "b: 2")
+	b.reload()
+	b.click("Undo the merge")
+	b.editorHas("a: mine", "b: 1")
+	b.sees("has published version 2 in the meantime")
 }
 
 // asBen adds the user ben, and returns the option for a request of his.

@@ -86,6 +86,7 @@ var (
 	GetSyntaxMode = Endpoint[api.SyntaxQuery, None, api.SyntaxSetting]{Method: "GET", Path: "appconfig/syntax"}
 	SetSyntaxMode = Endpoint[api.SyntaxQuery, api.SyntaxChange, api.SyntaxSetting]{Method: "PUT", Path: "appconfig/syntax"}
 	CheckSyntax   = Endpoint[None, api.SyntaxText, api.SyntaxVerdict]{Method: "POST", Path: "appconfig/check"}
+	MergeContents = Endpoint[None, api.MergeRequest, api.MergeResult]{Method: "POST", Path: "appconfig/merge"}
 )
 
 // Proposals.

@@ -39,12 +39,12 @@ func NewQueue() *Queue { return &Queue{small: newLane(runtime.GOMAXPROCS(0)), la
 
 // Check returns the result of [syntax.Check]. It fails with [ErrBusy], or with the error of ctx.
 func (q *Queue) Check(ctx context.Context, format, content string) (*syntax.Error, error) {
-	return inTurn(ctx, q, syntax.CheckContext, format, content)
+	return inTurn(ctx, q, len(content), func() (*syntax.Error, error) { return syntax.CheckContext(ctx, format, content) })
 }
 
-// inTurn parses a content once its lane has room.
-func inTurn[T any](ctx context.Context, q *Queue, parse func(context.Context, string, string) (T, error), format, content string) (none T, _ error) {
-	l, size := q.small, int64(len(content))
+// inTurn parses some bytes once their lane has room.
+func inTurn[T any](ctx context.Context, q *Queue, bytes int, parse func() (T, error)) (none T, _ error) {
+	l, size := q.small, int64(bytes)
 	if size > syntax.LargeText {
 		l = q.large
 	}
@@ -56,5 +56,5 @@ func inTurn[T any](ctx context.Context, q *Queue, parse func(context.Context, st
 		return none, err
 	}
 	defer l.running.Release(1)
-	return parse(ctx, format, content)
+	return parse()
 }

@@ -23,11 +23,15 @@ func syntaxRoutes() []route {
 	check := func(q *request, _ none, text api.SyntaxText) (api.SyntaxVerdict, error) {
 		return checkSyntax(q, queue, text)
 	}
+	merge := func(q *request, _ none, r api.MergeRequest) (api.MergeResult, error) {
+		return mergeContents(q, queue, r)
+	}
 	return []route{
 		call(endpoint.GetSyntaxMode, access.ReadConfig,
 			"What happens to a configuration with a syntax error in a namespace", getSyntaxMode),
 		call(endpoint.SetSyntaxMode, access.Admin, "Set it to off, warn or refuse", decided(setSyntaxMode)),
 		call(endpoint.CheckSyntax, access.ReadConfig, "Find the first syntax error of a text, without storing it", check),
+		call(endpoint.MergeContents, access.ReadConfig, "Merge two edits of a text, without storing it", merge, withContent),
 	}
 }
 

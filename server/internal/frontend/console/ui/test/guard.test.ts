@@ -9,7 +9,9 @@ import type { Namespace } from '../src/lib/types.gen'
 const list = (text: string) => text.trim().split(/,\s+/)
 
 // Each route that the console calls with another method than GET is in one of these lists.
-const reads = list('POST appconfig/check, POST checks/probe, POST configs/search, POST configs/wait, POST holders/wait')
+const reads = list(`
+  POST appconfig/check, POST appconfig/merge, POST checks/probe, POST configs/search, POST configs/wait, POST holders/wait
+`)
 const outsideNamespaces = list(`
   POST session, POST session/start, DELETE session, DELETE sessions, PUT password,
   POST users, PUT users/{user}, DELETE users/{user}, PUT users/{user}/roles/{role}, DELETE users/{user}/roles/{role},

@@ -42,7 +42,7 @@ const theme = EditorView.theme({
   '.cm-activeLineGutter': { background: 'none', color: 'var(--text)' },
   '.cm-specialChar': { color: 'var(--bad)', outline: '1px solid' },
   '.cm-panels': { zIndex: 1, borderColor: 'var(--line)', background: 'var(--sunken)', color: 'var(--text)' },
-  '.cm-textfield, .cm-button, .cm-button:active, .cm-deletedChunk .cm-chunkButtons button': control,
+  '.cm-textfield, .cm-button, .cm-button:active': control,
   '.cm-panel.cm-search label': {
     display: 'inline-flex',
     alignItems: 'center',
@@ -66,8 +66,6 @@ const theme = EditorView.theme({
     background: 'none',
     boxShadow: '0 2px var(--bad)',
   },
-  '.cm-deletedChunk .cm-chunkButtons': { position: 'static', float: 'right', fontFamily: 'system-ui' },
-  '.cm-deletedChunk:has(button)': { display: 'flow-root' },
   '.cm-collapsedLines': { background: 'var(--sunken)', color: 'var(--muted)' },
   '.cm-collapsedLines:before, .cm-collapsedLines:after': { content: 'none' }, // many systems lack the glyph of the default
 })

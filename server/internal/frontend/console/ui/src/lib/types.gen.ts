@@ -88,6 +88,7 @@ export interface Routes {
   'PATCH namespaces': { query: { namespace: string }; body: Partial<NamespaceChange>; result: Namespace }
   'PATCH service': { query: { namespace?: string; group?: string; service?: string }; body: Partial<ServiceChange>; result: Service }
   'POST appconfig/check': { query: {  }; body: Partial<SyntaxText>; result: SyntaxVerdict }
+  'POST appconfig/merge': { query: {  }; body: Partial<MergeRequest>; result: MergeResult }
   'POST appconfig/restore': { query: { dataId: string; group: string; namespaceId?: string; groupName?: string; tenant?: string; version: number }; body: undefined; result: Blob }
   'POST ca/rotation': { query: {  }; body: Partial<CARotation>; result: undefined }
   'POST checks/probe': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string }; body: undefined; result: ListOfProbe }
@@ -1353,6 +1354,27 @@ export interface Map {
   missing?: Array<string>
   partial?: boolean
   clientsHidden?: boolean
+}
+
+export interface MergeConflict {
+  key?: string
+  mine: string
+  theirs: string
+  both?: string
+}
+
+export interface MergeRequest {
+  dataId?: string
+  type?: string
+  base: string
+  mine: string
+  theirs: string
+  choices?: Array<string>
+}
+
+export interface MergeResult {
+  content: string
+  conflicts: Array<MergeConflict> | null
 }
 
 export interface Message {

@@ -6,7 +6,6 @@ import { language, messages } from '../../lib/i18n'
 import { useLoad } from '../../lib/query'
 import './configuration.css'
 
-export type Clashes = Script.Clashes
 export type Editor = ReturnType<typeof Script.mount>
 
 const t = messages({
@@ -14,11 +13,8 @@ const t = messages({
 })
 
 const phrases = {
-  en: { accept: 'Keep mine', reject: 'Take theirs', both: 'Keep both' },
+  en: {},
   zh: {
-    accept: '保留我的',
-    reject: '采用对方的',
-    both: '两者都保留',
     Find: '查找',
     Replace: '替换为',
     next: '下一个',

@@ -2,10 +2,15 @@ import { useState } from 'preact/hooks'
 import { FormDialog } from '../../kit/dialog'
 import { Text, Time } from '../../kit/display'
 import { Chips } from '../../kit/form'
+import { Await } from '../../kit/notice'
+import { call } from '../../lib/api'
 import { messages } from '../../lib/i18n'
-import { type Clashes, loadEditor } from './code'
+import { useLoad } from '../../lib/query'
+import { loadEditor } from './code'
+import { Concealed } from './concealed'
 import { Changes } from './diff'
 import { conflictTitle, differing, type Field, type Version, words } from './model'
+import { type Choice, Place } from './place'
 
 const t = messages({
   theirs: ['Their changes', '对方的修改'],
@@ -13,10 +18,11 @@ const t = messages({
   both: [(field: string) => `${field}: both have changed it`, (field) => `${field}：双方都修改过`],
   keep: [(value: string) => `Keep mine: ${value}`, (value) => `保留我的：${value}`],
   take: [(value: string) => `Take theirs: ${value}`, (value) => `采用对方的：${value}`],
+  places: [(n: number) => `Places that both have changed: ${n}`, (n) => `有 ${n} 处双方都修改过`],
   merge: ['Merge', '合并'],
   how: [
-    'Merging adds their changes to your text, and publishes nothing. Where both have changed a line, you choose.',
-    '合并会把对方的修改加入你的文本，不会发布。双方都修改过的行由你选择。',
+    'Merging adds their changes to your text, and publishes nothing. You can undo it.',
+    '合并会把对方的修改加入你的文本，不会发布。合并可以撤销。',
   ],
 })
 
@@ -25,14 +31,30 @@ interface Props {
   base: Version
   mine: Version
   theirs: Version
-  /** The places that an earlier merge has left undecided. */
-  undecided?: Clashes
-  /** Gets the fields that differ from theirs, and the places that both have changed. */
-  onMerge: (edits: Version, clashes?: Clashes) => void
+  /** Gets the fields that differ from theirs. */
+  onMerge: (edits: Version) => void
   onClose: () => void
 }
 
-export function Conflict({ namespace, base, mine, theirs, undecided, onMerge, onClose }: Props) {
+/** Has the server merge the contents. It gets them without their line ends and byte order marks, which are merged here. */
+async function merge(base: Version, mine: Version, theirs: Version, choices: Choice[], signal?: AbortSignal) {
+  const { plain, inFormOf } = await loadEditor()
+  const [old = '', my = '', their = ''] = [base.content, mine.content, theirs.content]
+  const type = mine.type === base.type ? theirs.type : mine.type
+  const texts = { base: plain(old), mine: plain(my), theirs: plain(their) }
+  const result = await call('POST appconfig/merge', {}, { dataId: mine.dataId, type, ...texts, choices }, signal)
+  const keptForm = inFormOf(old, texts.mine) === my
+  return { ...result, content: inFormOf(keptForm ? their : my, result.content) }
+}
+
+export function Conflict({ namespace, base, mine, theirs, onMerge, onClose }: Props) {
+  const version = theirs.number ? `${theirs.number} ${theirs.md5}` : ''
+  const found = useLoad(version, (signal) => merge(base, mine, theirs, [], signal))
+  const places = found.data?.conflicts ?? []
+  // By version, so that a choice applies only to the text that the user has seen.
+  const [decided, setDecided] = useState<Record<string, Choice>>({})
+  const choices = places.flatMap((_, n) => decided[`${version} ${n}`] ?? [])
+  const isDecided = !version || (!!found.data && choices.length === places.length)
   const [chosen, setChosen] = useState<Partial<Record<Field, string>>>({})
   const edited = differing(base, mine)
   const isContested = (f: Field) => f !== 'content' && differing(base, theirs).includes(f) && differing(mine, theirs).includes(f)
@@ -41,15 +63,10 @@ export function Conflict({ namespace, base, mine, theirs, undecided, onMerge, on
   const choiceOf = (f: Field) =>
     chosen[f] === `mine ${theirs[f]}` ? 'mine' : chosen[f] === `theirs ${theirs[f]}` ? 'theirs' : ''
   const run = async () => {
-    if (!theirs.number) return onMerge(mine, undecided)
-    const { content, clashes } = (await loadEditor()).merge(
-      base.content ?? '',
-      mine.content ?? '',
-      theirs.content ?? '',
-      undecided,
-    )
+    if (!version) return onMerge(mine)
+    const { content } = await merge(base, mine, theirs, choices)
     const kept = edited.filter((field) => choiceOf(field) !== 'theirs')
-    onMerge({ ...Object.fromEntries(kept.map((field) => [field, mine[field]])), content }, clashes)
+    onMerge({ ...Object.fromEntries(kept.map((field) => [field, mine[field]])), content })
   }
   return (
     <FormDialog
@@ -57,7 +74,7 @@ export function Conflict({ namespace, base, mine, theirs, undecided, onMerge, on
       namespace={namespace}
       title={conflictTitle(base, theirs)}
       action={t.merge}
-      disabled={!contested.every(choiceOf)}
+      disabled={!isDecided || !contested.every(choiceOf)}
       onSubmit={run}
       onClose={onClose}
     >
@@ -71,6 +88,27 @@ export function Conflict({ namespace, base, mine, theirs, undecided, onMerge, on
       )}
       <h3>{t.mine}</h3>
       <Changes before={base} after={mine} />
+      {version && (
+        <Await query={found}>
+          {() =>
+            places.length > 0 && (
+              <>
+                <h3>{t.places(places.length)}</h3>
+                <Concealed of={[mine, theirs]}>
+                  {places.map((place, n) => (
+                    <Place
+                      key={n}
+                      of={place}
+                      choice={decided[`${version} ${n}`]}
+                      onChoose={(choice) => setDecided({ ...decided, [`${version} ${n}`]: choice })}
+                    />
+                  ))}
+                </Concealed>
+              </>
+            )
+          }
+        </Await>
+      )}
       {contested.map((field) => (
         <div key={field} class="stack">
           <h3>{t.both(words[field])}</h3>

@@ -52,10 +52,8 @@ const t = messages({
   resolve: ['Compare and merge', '对比并合并'],
   kept: ['Your text is untouched.', '你的文本未受影响。'],
   merged: ['Merged. Nothing is published yet.', '已合并，尚未发布。'],
-  clashes: [
-    (n: number) => `Places that both have changed: ${n}. Decide each one before you publish.`,
-    (n) => `有 ${n} 处双方都修改过。请逐一处理后再发布。`,
-  ],
+  unmerge: ['Undo the merge', '撤销合并'],
+  unmerged: ['The merge is undone', '已撤销合并'],
   empty: [
     'The content must not be empty. To take it from clients, remove the configuration.',
     '内容不能为空。如不再需要，请删除该配置。',
@@ -124,23 +122,34 @@ export function Content({ name, live, writable, changed, creating, settle, relea
   const verdict = useSyntax(mine)
   const problem = verdict?.broken ? verdict : undefined
   const empty = !mine.content?.trim()
-  const ready = editable && (!!draft || !!release) && !refused && !empty && (conflict || !draft?.clashes?.count)
+  const ready = editable && (!!draft || !!release) && !refused && !empty
   useEditorKeys(!hidden && editable && (() => setReviewing(ready)), full && !hidden && (() => setFull(false)))
 
   const keep = (next: Draft) => {
     hold(next.intent ?? {}) // outlasts an edit that restores the published content
     saveDraft(slot, differing(next.base, { ...next.base, ...next.edits }).length ? next : undefined)
   }
-  const edit = (edits: Version, clashes = draft?.clashes) =>
-    keep({ ...draft, base, edits: { ...draft?.edits, ...edits }, clashes, intent })
-  const discard = () => {
+  const edit = (edits: Version) => keep({ ...draft, base, edits: { ...draft?.edits, ...edits }, intent })
+  /** Says that the draft is replaced, and offers to bring it back. */
+  const offerDraft = (text: string) => {
     const link = hrefWith({})
-    saveDraft(slot, undefined)
-    hold({})
-    toast(t.discarded, async () => {
+    toast(text, async () => {
       if (draft) openDraft(slot, draft)
       go(link)
     })
+  }
+  const discard = () => {
+    saveDraft(slot, undefined)
+    hold({})
+    offerDraft(t.discarded)
+  }
+  const merge = (edits: Version) => {
+    keep({ base: live, edits, intent, unmerged: draft && live.number ? { ...draft, unmerged: undefined } : undefined })
+    if (!differing(live, { ...live, ...edits }).length) offerDraft(t.discarded) // theirs has replaced all of it
+  }
+  const unmerge = () => {
+    saveDraft(slot, draft?.unmerged)
+    offerDraft(t.unmerged)
   }
 
   const send = ({ force, discard, gray, rollout }: Publication, mode: Mode = {}) => {
@@ -227,10 +236,8 @@ export function Content({ name, live, writable, changed, creating, settle, relea
           </Notice>
         </div>
       )}
-      {draft?.merged && !conflict && (
-        <Notice tone={draft.clashes?.count ? 'warn' : 'info'} title={t.merged}>
-          {!!draft.clashes?.count && t.clashes(draft.clashes.count)}
-        </Notice>
+      {draft?.unmerged && !conflict && (
+        <Notice tone="info" title={t.merged} actions={<Button onClick={unmerge}>{t.unmerge}</Button>} />
       )}
       <div class="editing">
         <Card flush>
@@ -285,9 +292,8 @@ export function Content({ name, live, writable, changed, creating, settle, relea
             label={words.content}
             content={mine.content ?? ''}
             type={formatOf(mine)}
-            original={draft?.clashes?.theirs}
             problem={problem}
-            onChange={editable && !mine.dataKey ? (content, clashes) => edit({ content }, clashes) : undefined}
+            onChange={editable && !mine.dataKey ? (content) => edit({ content }) : undefined}
           />
           <div class="editor-bar row spread">
             <div class="row" role="status">
@@ -324,11 +330,8 @@ export function Content({ name, live, writable, changed, creating, settle, relea
           base={base}
           mine={mine}
           theirs={live}
-          undecided={draft?.clashes}
           onClose={() => setReviewing(false)}
-          onMerge={(edits, clashes) => {
-            keep({ base: live, edits, clashes, intent, merged: !!live.number })
-          }}
+          onMerge={merge}
         />
       )}
       {reviewing && !hidden && !conflict && ready && (

@@ -2,22 +2,21 @@ import { useLayoutEffect, useMemo, useReducer } from 'preact/hooks'
 import { orNothing } from '../../lib/atom'
 import { loginEnded, visit } from '../../lib/session'
 import { userStorage } from '../../lib/storage'
-import type { Clashes } from './code'
 import type { Name, Version } from './model'
 import type { Typed } from './rule'
 
 /** What the user has entered in the review. over is the rule of the edited gray release when they typed theirs. */
 export type Intent = { note?: string; gray?: boolean; steps?: boolean; rule?: Typed; over?: string }
 
-/** Edits, and the version that they started from. A merge can leave clashes. Each save gives it a new id. */
+/** Edits, and the version that they started from. Each save gives it a new id. */
 export type Draft = {
   base: Version
   edits: Version
   intent?: Intent
   /** The typed name of a new configuration. */
   named?: { newId: string; newGroup: string }
-  merged?: boolean
-  clashes?: Clashes
+  /** The draft before its last merge. */
+  unmerged?: Draft
   id?: number
   savedMs?: number
 }

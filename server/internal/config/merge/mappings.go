@@ -1,0 +1,135 @@
+package merge
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// entry merges the versions of an entry, each of which may be absent. The result has at most one element.
+func (m *merger) entry(key string, base, mine, theirs *entry) []*entry {
+	isDoubted := m.doubted.touches(key)
+	switch {
+	case mine.text() == theirs.text(), !isDoubted && theirs.text() == base.text():
+		return present(mine)
+	case !isDoubted && mine.text() == base.text():
+		return present(theirs)
+	case mine == nil || theirs == nil:
+		// Removing an entry can change the spaces before its neighbour.
+		isOnlyReformatted := base != nil && sameWords(base.text(), cmp.Or(mine, theirs).text())
+		if isOnlyReformatted && !isDoubted {
+			return nil
+		}
+		return m.chooseEntries(key, present(mine), present(theirs), nil, "")
+	}
+	base = cmp.Or(base, new(entry))
+	return []*entry{{
+		before: m.comments(key, base.before, mine.before, theirs.before),
+		body:   m.body(key, base, mine, theirs),
+		after:  m.comments(key, base.after, mine.after, theirs.after),
+	}}
+}
+
+func present(e *entry) []*entry {
+	if e == nil {
+		return nil
+	}
+	return []*entry{e}
+}
+
+func sameWords(a, b string) bool { return slices.Equal(strings.Fields(a), strings.Fields(b)) }
+
+// chooseEntries records a conflict between entries, and returns those of its choice. both may be nil.
+func (m *merger) chooseEntries(key string, mine, theirs, both []*entry, separator string) []*entry {
+	m.contested = append(m.contested, key)
+	c := Conflict{Key: key, Mine: join(mine, separator), Theirs: join(theirs, separator), Both: join(both, separator)}
+	return map[Choice][]*entry{Mine: mine, Theirs: theirs, Both: both}[m.decide(c)]
+}
+
+// comments merges the text around a value. A change of the spaces alone is no reason for a conflict.
+func (m *merger) comments(key, base, mine, theirs string) string {
+	if text, ok := oneSided(base, mine, theirs); ok {
+		return text
+	}
+	switch {
+	case sameWords(mine, base), sameWords(mine, theirs):
+		return theirs
+	case sameWords(theirs, base):
+		return mine
+	}
+	return m.lines(key, Versions{base, mine, theirs}, false)
+}
+
+func (m *merger) body(key string, base, mine, theirs *entry) string {
+	text, isOneSided := oneSided(base.body, mine.body, theirs.body)
+	if mine.body == theirs.body || isOneSided && !m.doubted.touches(key) {
+		return text
+	}
+	if mine.kind == value || mine.kind != theirs.kind {
+		m.contested = append(m.contested, key)
+		return m.choose(Conflict{Key: key, Mine: mine.body, Theirs: theirs.body})
+	}
+	if base.kind != mine.kind { // both sides have begun the collection
+		base = &entry{indent: mine.indent, dash: mine.dash}
+	}
+	indent := changed(base.indent, mine.indent, theirs.indent)
+	aligned := func(e *entry) []*entry { return shifted(e.children, indent-e.indent) }
+	head := m.comments(key, base.head, mine.head, theirs.head)
+	var children []*entry
+	if mine.kind == list {
+		children = m.items(key, aligned(base), aligned(mine), aligned(theirs), mine.separator)
+	} else {
+		children = m.members(key, aligned(base), aligned(mine), aligned(theirs))
+	}
+	text = head + join(children, mine.separator) + m.comments(key, base.tail, mine.tail, theirs.tail)
+	return withDash(text, mine.dash)
+}
+
+// members merges the children of a mapping by name.
+func (m *merger) members(key string, base, mine, theirs []*entry) (merged []*entry) {
+	var names [3][]string
+	versions := make(map[string][3]*entry)
+	for side, entries := range [][]*entry{base, mine, theirs} {
+		names[side] = identities(entries)
+		for n, name := range names[side] {
+			v := versions[name]
+			v[side] = entries[n]
+			versions[name] = v
+		}
+	}
+	isShared := func(name string) bool { return versions[name][1] != nil && versions[name][2] != nil }
+	isOld := func(name string) bool { return isShared(name) && versions[name][0] != nil }
+	leader := names[2]
+	if slices.Equal(only(names[0], isOld), only(names[2], isOld)) { // they have moved nothing
+		leader = names[1]
+	}
+	for _, name := range interleave(only(leader, isShared), isShared, names[2], names[1]) {
+		v := versions[name]
+		merged = append(merged, m.entry(cmp.Or(v[1], v[2]).keyIn(key), v[0], v[1], v[2])...)
+	}
+	return merged
+}
+
+func only(names []string, keep func(string) bool) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !keep(name) })
+}
+
+// interleave puts each name that only one side has behind the shared name that it follows there.
+func interleave(shared []string, isShared func(string) bool, sides ...[]string) []string {
+	followers := make(map[string][]string) // by shared name; empty: the start
+	for _, side := range sides {
+		previous := ""
+		for _, name := range side {
+			if isShared(name) {
+				previous = name
+			} else {
+				followers[previous] = append(followers[previous], name)
+			}
+		}
+	}
+	all := followers[""]
+	for _, name := range shared {
+		all = append(append(all, name), followers[name]...)
+	}
+	return all
+}

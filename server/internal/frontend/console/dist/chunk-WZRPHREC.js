@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-QM5UMQ2U.js";import"./chunk-JXTS737W.js";import"./chunk-MLUJKJZR.js";import"./chunk-GWPIA7JJ.js";import"./chunk-R6D73TUQ.js";import"./chunk-KRJWZ7KD.js";import"./chunk-GWX377ZU.js";import"./chunk-LVSKPERW.js";import"./chunk-UTHCUYRM.js";import"./chunk-USB2IBLP.js";import"./app.js";export{o as Replace};

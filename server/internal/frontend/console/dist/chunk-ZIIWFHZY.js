@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-FQLGFGSL.js";import"./chunk-JBCO3XZV.js";import"./chunk-M6DUOYIQ.js";import"./chunk-GQIIPJUV.js";import"./chunk-4UILC2QK.js";import"./chunk-KRJWZ7KD.js";import"./chunk-GWX377ZU.js";import"./chunk-LVSKPERW.js";import"./chunk-USB2IBLP.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
