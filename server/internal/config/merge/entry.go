@@ -28,6 +28,7 @@ type entry struct {
 
 	isUnnamed bool // its name is no part of the keys below it, as that of a document
 	indent    int  // of the children, in YAML
+	shift     int  // columns by which the entry has moved, and its children have yet to
 	// dash is the column, from 1, of the dash of a YAML item. Its first child has a space there.
 	dash int
 }
@@ -87,8 +88,7 @@ func shifted(entries []*entry, columns int) []*entry {
 		for _, text := range []*string{&c.before, &c.body, &c.head, &c.tail} {
 			*text = shiftLines(*text, columns)
 		}
-		c.children = shifted(c.children, columns)
-		c.indent += columns
+		c.shift = columns
 		if c.dash > 0 {
 			c.dash += columns
 		}

@@ -10,6 +10,12 @@ import (
 	"rollcall/internal/config/syntax"
 )
 
+// Each key repeats the names above it, so a small text can have many long ones.
+const (
+	maxTOMLKeyBytes = 8 << 20 // of all keys of a version
+	comparedBytes   = 256     // of one key in a keySet; longer keys that begin alike touch each other
+)
+
 // setting is the state of a key in one version.
 type setting struct {
 	isSet bool
@@ -27,8 +33,9 @@ func settingsOf(ctx context.Context, format, text string) (settings, bool) {
 		if len(text) > syntax.LargeText || toml.Unmarshal([]byte(text), &document) != nil {
 			return nil, false
 		}
-		all.addTOML("", document)
-		return all, true
+		budget := maxTOMLKeyBytes
+		all.addTOML("", document, &budget)
+		return all, budget >= 0
 	}
 	properties, err := syntax.Flatten(ctx, format, text)
 	for _, p := range properties {
@@ -37,15 +44,20 @@ func settingsOf(ctx context.Context, format, text string) (settings, bool) {
 	return all, err == nil
 }
 
-func (s settings) addTOML(key string, value any) {
+// addTOML stops when the keys have used up a budget of bytes.
+func (s settings) addTOML(key string, value any, budget *int) {
+	*budget -= len(key)
+	if *budget < 0 {
+		return
+	}
 	switch v := value.(type) {
 	case map[string]any:
 		for name, member := range v {
-			s.addTOML(strings.TrimPrefix(key+"."+name, "."), member)
+			s.addTOML(strings.TrimPrefix(key+"."+name, "."), member, budget)
 		}
 	case []any:
 		for n, item := range v {
-			s.addTOML(fmt.Sprintf("%s[%d]", key, n), item)
+			s.addTOML(fmt.Sprintf("%s[%d]", key, n), item, budget)
 		}
 	default:
 		s[key] = setting{true, fmt.Sprint(v)}
@@ -129,6 +141,7 @@ func (s keySet) touches(key string) bool {
 // pathOf returns the ancestors of a key, from the empty one of the root down to the key itself.
 func pathOf(key string) []string {
 	key = strings.TrimPrefix(key, profilesOf(key))
+	key = key[:min(len(key), comparedBytes)]
 	key = strings.ReplaceAll(strings.ReplaceAll(key, "[", "."), "]", "")
 	key = strings.TrimPrefix(strings.ReplaceAll(key, "..", "."), ".")
 	path := []string{""}

@@ -70,9 +70,9 @@ func (m *merger) body(key string, base, mine, theirs *entry) string {
 		return m.choose(Conflict{Key: key, Mine: mine.body, Theirs: theirs.body})
 	}
 	if base.kind != mine.kind { // both sides have begun the collection
-		base = &entry{indent: mine.indent, dash: mine.dash}
+		base = &entry{indent: mine.indent + mine.shift}
 	}
-	indent := changed(base.indent, mine.indent, theirs.indent)
+	indent := changed(base.indent+base.shift, mine.indent+mine.shift, theirs.indent+theirs.shift)
 	aligned := func(e *entry) []*entry { return shifted(e.children, indent-e.indent) }
 	head := m.comments(key, base.head, mine.head, theirs.head)
 	var children []*entry
