@@ -78,6 +78,8 @@ type ConfigReleaseEnd struct {
 	ConfigReleaseName
 	ConfigWrite
 	Force bool `query:"force"` // promote a release that has harmed a recipient
+	// IfRelease refuses the request unless the live version of the gray release has this number.
+	IfRelease *int64 `query:"ifRelease"`
 }
 
 // ConfigReleaseChanged is the result of a change of a gray release.

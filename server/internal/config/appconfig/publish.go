@@ -28,6 +28,8 @@ type Write struct {
 	IfMD5 string
 	// IfNumber does the same unless the live version has this number, or is absent if it is 0.
 	IfNumber *int64
+	// IfRelease makes a stop or a promotion fail with [ErrReleaseChanged] unless the gray release has this number.
+	IfRelease *int64
 	// Base is what the author has seen; nil: the last write wins.
 	Base *Base
 	// Discard confirms the [ConflictError] whose newest version has this number.

@@ -3,6 +3,7 @@ package appconfig
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -122,6 +123,18 @@ func (c *snapshot) release(name string) (gray.Live, error) {
 	return gray.Live{}, fmt.Errorf("%w: %q of %s", ErrNoRelease, naming.Clip(name), c.key.Name)
 }
 
+// ErrReleaseChanged means that a gray release has another version than [Write.IfRelease].
+var ErrReleaseChanged = errors.New("the gray release has changed since it was read")
+
+// releaseToEnd returns the gray release that a stop or a promotion ends, if it meets the condition of the write.
+func (c *snapshot) releaseToEnd(name string, w Write) (gray.Live, error) {
+	l, err := c.release(name)
+	if err == nil && w.IfRelease != nil && *w.IfRelease != l.Number {
+		return gray.Live{}, ErrReleaseChanged
+	}
+	return l, err
+}
+
 // Stop ends a gray release, so that its clients get the main content. It fails with [ErrNoRelease].
 // The conditions of the write refer to the release.
 func (s *Store) Stop(ctx context.Context, k naming.ServiceKey, name string, w Write) (Result, error) {
@@ -152,7 +165,7 @@ func (s *Store) stop(ctx context.Context, in decider, k naming.ServiceKey, name 
 		w.Rule = Rule{} // no release has such a name
 	}
 	return s.change(ctx, in, k, w, func(c *snapshot, release *Version) (*Version, error) {
-		if _, err := c.release(name); err != nil {
+		if _, err := c.releaseToEnd(name, w); err != nil {
 			return nil, err
 		}
 		return release.stopped(), nil
@@ -165,7 +178,7 @@ func (s *Store) stop(ctx context.Context, in decider, k naming.ServiceKey, name 
 func (s *Store) Promote(ctx context.Context, k naming.ServiceKey, name string, w Write) (Result, error) {
 	w.Rule, w.Base = Rule{}, &Base{Blind: w.Base != nil && w.Base.Blind}
 	return s.change(ctx, s.records, k, w, func(c *snapshot, main *Version) (*Version, error) {
-		l, err := c.release(name)
+		l, err := c.releaseToEnd(name, w)
 		if err != nil {
 			return nil, err
 		}

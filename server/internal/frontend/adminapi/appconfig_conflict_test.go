@@ -300,6 +300,21 @@ func TestConflicts_AConfirmationCoversOnlyTheVersionThatItNames(t *testing.T) {
 	require.Equal(t, []int64{4, 3}, answer{Discarded: promoted.Discarded}.named())
 }
 
+func TestConflicts_IfRelease_EndsOnlyTheVersionThatItNames(t *testing.T) {
+	t.Parallel()
+	for _, end := range []string{"POST config/release/promote", "DELETE config/release"} {
+		c := startConfigs(t)
+		c.patch("a", `{"content":"1"}`)
+		c.release("a", "reviewed")
+		c.release("a", "unseen")
+		c.ask(end+"?dataId=a&ifRelease=2", "").requireError(t, 409, api.CodeConflict, "version 2 is not the live version")
+		c.ask(end+"?dataId=a&ifRelease=", "").requireError(t, 400, api.CodeInvalid, "ifRelease")
+		require.Len(t, c.read("a").Releases, 1)
+		askConfigs[api.ConfigChanged](c, end+"?dataId=a&ifRelease=3", "")
+		require.Empty(t, c.read("a").Releases)
+	}
+}
+
 func TestPropose_ARepeatedRequestStoresOneProposal(t *testing.T) {
 	t.Parallel()
 	n := newTeam(t)

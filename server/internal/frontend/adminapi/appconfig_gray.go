@@ -304,7 +304,15 @@ func (q *request) endRelease(asked api.ConfigReleaseEnd, end releaseEnd) (out ap
 		return out, err
 	}
 	w := q.configWrite(asked.ConfigWrite)
+	w.IfRelease = asked.IfRelease
 	result, err := end(q.Context(), k, name, w)
+	if errors.Is(err, appconfig.ErrReleaseChanged) {
+		return out, &api.Error{
+			Code: api.CodeConflict, Reason: string(naming.RuleConflict), Field: "ifRelease",
+			Text: fmt.Sprintf("version %d is not the live version of this gray release", *asked.IfRelease),
+			Hint: "review the live version, and repeat the request with its number",
+		}
+	}
 	if q.Method == http.MethodDelete { // the condition of a stop refers to the release
 		w.Rule = gray.Named(name)
 	}

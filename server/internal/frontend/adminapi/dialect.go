@@ -158,7 +158,7 @@ func listKnown(what string, names []string) string {
 
 // isSafeguard reports whether a parameter limits a change. An empty one probably comes from an unset variable.
 func isSafeguard(name string) bool {
-	return slices.Contains([]string{"as", "configs", "dryRun", "ifNumber", "maxRemoved", "plan"}, name)
+	return slices.Contains([]string{"as", "configs", "dryRun", "ifNumber", "ifRelease", "maxRemoved", "plan"}, name)
 }
 
 // readQuery sets the fields of a struct, which are the parameters in their order. An empty value counts
