@@ -60,6 +60,9 @@ type ImportQuery struct {
 	// SkipInvalid skips files that are blank, too large or not UTF-8, or have an invalid name. Prune keeps their
 	// configurations.
 	SkipInvalid bool `query:"skipInvalid"`
+	// SkipRefused does the same for files that the check refuses, as for a syntax error or an unknown type. It skips no
+	// conflict.
+	SkipRefused bool `query:"skipRefused"`
 	// ForceConflicts replaces the versions that the files have not seen; see [ImportedConfig.Conflict].
 	ForceConflicts bool `query:"forceConflicts"`
 }
@@ -91,7 +94,7 @@ const (
 	ImportChanged   = "changed"
 	ImportRemoved   = "removed"
 	ImportUnchanged = "unchanged"
-	ImportSkipped   = "skipped" // by PolicySkip or SkipInvalid
+	ImportSkipped   = "skipped" // by PolicySkip, SkipInvalid or SkipRefused
 	ImportRefused   = "refused" // by the check before the first write
 	ImportFailed    = "failed"  // after a timeout, it may still take effect
 	ImportPending   = "pending" // not written, because another one was refused or has failed

@@ -74,6 +74,21 @@ func removals(keys []naming.ServiceKey) []appconfig.Item {
 	return items
 }
 
+// write returns the write and the policy that the options ask for.
+func (c *Change) write() (appconfig.Write, appconfig.Policy) {
+	w := c.Author
+	w.Note = c.Options.Note
+	w.DryRun = c.Options.DryRun
+	w.Syntax = appconfig.SyntaxRefuse
+	if c.Options.Force {
+		w.Syntax = appconfig.SyntaxWarn
+	}
+	if c.Options.Policy == api.PolicySkip {
+		return w, appconfig.Skip
+	}
+	return w, appconfig.Overwrite
+}
+
 // run plans or writes the items as a batch, and adds their outcomes to the result. If the items were made for a
 // certain state, current reports whether a plan has seen that state.
 func (c *Change) run(
@@ -88,16 +103,10 @@ func (c *Change) run(
 			items[n].Edit = refuseChange(item.Edit, c.MayRead(item.Key))
 		}
 	}
-	w, policy := c.Author, appconfig.Overwrite
-	w.Note, w.DryRun, w.Syntax, w.Batch = c.Options.Note, c.Options.DryRun, appconfig.SyntaxRefuse, batch
-	if c.Options.Force {
-		w.Syntax = appconfig.SyntaxWarn
-	}
+	w, policy := c.write()
+	w.Batch = batch
 	if c.Options.Propose {
 		w.Propose = new(appconfig.Collector)
-	}
-	if c.Options.Policy == api.PolicySkip {
-		policy = appconfig.Skip
 	}
 	outdated := &api.Error{
 		Code: api.CodeConflict, Text: "configurations or files have changed since the plan was made", Hint: "review the present plan, and apply that one",

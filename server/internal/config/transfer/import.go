@@ -3,6 +3,7 @@ package transfer
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -88,9 +89,16 @@ func (c *Change) Import(
 		}
 		items, hasFile[item.Key] = append(items, item), true
 	}
+	if q.SkipRefused {
+		accepted, refused, err := c.withoutRefused(ctx, tx, &result, items)
+		if err != nil {
+			return api.Imported{}, err
+		}
+		items = accepted
+		skipped = append(skipped, refused...)
+	}
 	if len(items) == 0 && len(skipped) > 0 {
-		text := "nothing was written: every file is skipped, such as " + printable.Text(skipped[0].DataID) + ": " + skipped[0].Problem
-		return api.Imported{}, &api.Error{Code: api.CodeInvalid, Text: text, Hint: "correct the files"}
+		return api.Imported{}, allSkipped(skipped[0])
 	}
 	if q.Prune {
 		surplus, err := c.surplus(ctx, b, q, hasFile)
@@ -109,6 +117,42 @@ func (c *Change) Import(
 		result.Items = append(result.Items, skipped...)
 	}
 	return result, err
+}
+
+// withoutRefused checks some items, and reports those as skipped that are invalid in themselves.
+func (c *Change) withoutRefused(
+	ctx context.Context, tx *consistency.Tx, result *api.Imported, items []appconfig.Item,
+) (accepted []appconfig.Item, skipped []api.ImportedConfig, err error) {
+	for _, item := range items {
+		if err := c.AllowWrite(item.Key); err != nil {
+			return nil, nil, err
+		}
+	}
+	w, policy := c.write()
+	w.DryRun = true
+	w.Rollout = nil
+	outcomes, _ := c.Store.ImportIf(ctx, tx, items, policy, w, nil) // the import meets any other failure again
+	for n, o := range outcomes {
+		if _, invalid := errors.AsType[*naming.InvalidError](o.Err); !invalid {
+			accepted = append(accepted, items[n])
+			continue
+		}
+		item := reported(result, items[n].Key, o)
+		item.Action = api.ImportSkipped
+		skipped = append(skipped, item)
+	}
+	return accepted, skipped, nil
+}
+
+// allSkipped refuses an import that has no file left. The text may reach the audit, so it leaves out the message of a
+// parser, which may quote the content.
+func allSkipped(first api.ImportedConfig) error {
+	problem := first.Problem
+	if first.Line > 0 {
+		problem = fmt.Sprintf("it has a syntax error in line %d", first.Line)
+	}
+	text := "nothing was written: every file is skipped, such as " + printable.Text(first.DataID) + ": " + problem
+	return &api.Error{Code: api.CodeInvalid, Text: text, Hint: "correct the files"}
 }
 
 // keepingContent returns an edit that refuses to replace a stored content.

@@ -107,6 +107,26 @@ func TestImport_FaultyFiles_AreAllNamedAndNothingIsWritten(t *testing.T) {
 	require.Contains(t, result.Items[1].Problem, "line 2")
 }
 
+func TestImport_SkipRefused_LeavesOutOnlyFaultyFiles(t *testing.T) {
+	n := withFiles(start(t))
+	n.importFiles(t, "", nil, "G/a.json", "{}").requireActions(t, 200, "created G/a.json")
+	files := []string{"G/a.json", "{\n\"a\": secret}", "G/good", "1"}
+	n.importFiles(t, "policy=overwrite&skipInvalid=true", nil, files...).
+		requireActions(t, 400, "refused G/a.json", "pending G/good")
+
+	const query = "policy=overwrite&prune=true&skipRefused=true"
+	plan := n.importFiles(t, query+"&dryRun=true", nil, files...).
+		requireActions(t, 200, "created G/good", "skipped G/a.json")
+	require.Equal(t, 2, plan.Items[1].Line)
+	n.importFiles(t, query+"&plan="+plan.Plan, nil, files...).requireActions(t, 200, "created G/good", "skipped G/a.json")
+	require.Equal(t, []string{"G/a.json={}", "G/good=1"}, n.exportedFiles(t, "", nil))
+
+	r := n.importFiles(t, query, nil, files[:2]...)
+	r.requireError(t, 400, api.CodeInvalid, "every file is skipped, such as a.json: it has a syntax error in line 2")
+	n.importFiles(t, "skipRefused=true", nil, "G/good", "2").requireActions(t, 409, "refused G/good")
+	n.importFiles(t, query+"&force=true", nil, files...).requireActions(t, 200, "changed G/a.json", "unchanged G/good")
+}
+
 func TestImport_BadRequests(t *testing.T) {
 	n := withFiles(start(t))
 	n.send(t, "POST /rollcall/v1/configs/import", nil, "application/zip", "a: 1").requireError(t, 400, api.CodeInvalid, "not a zip")

@@ -48,7 +48,7 @@ export function ImportDialog({ namespace, onClose }: { namespace: string; onClos
   const [group, setGroup] = useState('')
   const choose = (file?: File) => setChosen({ file, serial: chosen.serial + 1 })
   const dump = /\.sql$/i.test(chosen.file?.name ?? '')
-  const query = { namespace: dump && all ? '*' : namespace, group: group.trim(), skipInvalid }
+  const query = { namespace: dump && all ? '*' : namespace, group: group.trim(), skipInvalid, skipRefused: skipInvalid }
   const send: Send = async (options, signal) => {
     if (options.dryRun && group) await typingPause()
     return (await request('POST configs/import', { ...query, ...options }, { body: chosen.file, signal })).json()
