@@ -232,6 +232,23 @@ func (v *Verdict) decides(i *Instance, c *Cluster) bool {
 	return v.Process == "" && v.Operator != c.Checks(false)
 }
 
+// FailsItsCheck reports whether the health check has failed every enabled instance, and there is one.
+// The check is then as likely to be wrong as the instances.
+func (s *Service) FailsItsCheck() bool {
+	failed := false
+	for _, i := range s.Effective() {
+		if !i.Enabled || i.Starting {
+			continue
+		}
+		v := s.Verdicts[i.Key()]
+		if v == nil || v.Healthy || v.Operator || !v.decides(i, s.ClusterOf(i.Cluster)) {
+			return false
+		}
+		failed = true
+	}
+	return failed
+}
+
 // Index returns the position of the instance with a key, and whether there is one.
 func (s *Service) Index(k InstanceKey) (n int, found bool) {
 	return slices.BinarySearchFunc(s.Instances, k, func(i *Instance, k InstanceKey) int { return i.Key().Compare(k) })

@@ -35,6 +35,7 @@ type Outage struct {
 	Cause   *api.Message
 	Drained []string // the addresses of its first drained instances
 	Callers int      // 0: a node has just started, and the callers may not have returned yet
+	Failing bool     // see [naming.Service.FailsItsCheck]
 }
 
 // Report is what one node knows of a service that has no instance in traffic there.
@@ -45,6 +46,7 @@ type Report struct {
 	Drained  []string     `json:",omitempty"`
 	Callers  []uint64     // hashes, because a client over HTTP calls several nodes
 	Awaited  bool         // the service had callers before this node started, and they may still return
+	Failing  bool         `json:",omitempty"`
 }
 
 // outageQuestion asks a node for the reports that have callers or are stored.
@@ -64,6 +66,7 @@ func (t *Tracker) reports(q outageQuestion) (out []Report) {
 		}
 		if s, _ := t.router.Service(k); len(inTraffic(&s)) == 0 {
 			r.Callers, r.Message, r.Drained = t.callers(k), cause(&s, d.Removal), drainedAddresses(&s)
+			r.Failing = s.FailsItsCheck()
 			out = append(out, r)
 		}
 	}
@@ -182,7 +185,10 @@ func Merge(reports []Report) (out []Outage) {
 		isNeeded := len(callers) > 0 || awaited
 		if isNeeded && !dismissed {
 			first := slices.MinFunc(all, Report.compare)
-			out = append(out, Outage{k, first.Downtime.Since.UTC(), first.Message, first.Drained, len(slices.Compact(callers))})
+			out = append(out, Outage{
+				Service: k, Since: first.Downtime.Since.UTC(), Cause: first.Message, Drained: first.Drained,
+				Callers: len(slices.Compact(callers)), Failing: first.Failing,
+			})
 		}
 	}
 	slices.SortFunc(out, func(a, b Outage) int { return cmp.Or(cmp.Compare(b.Callers, a.Callers), a.Service.Compare(b.Service)) })

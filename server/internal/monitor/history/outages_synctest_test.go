@@ -75,7 +75,7 @@ func TestTracker_ReportsEachCause(t *testing.T) {
 			found := outages(n1, n2)
 			require.Len(t, found, 1)
 			require.Equal(t, want, message.Text(found[0].Cause))
-			expected := []Outage{{orders(), time.Now().UTC(), found[0].Cause, nil, 3}}
+			expected := []Outage{{orders(), time.Now().UTC(), found[0].Cause, nil, 3, false}}
 			if want == "1 drained" {
 				expected[0].Drained = []string{"127.0.0.1:80"}
 			}
@@ -106,7 +106,7 @@ func TestTracker_RestartKeepsTheBeginningAndTheCause(t *testing.T) {
 		n1 := f.start("n1")
 		f.call("n1", "a")
 		f.publish(orders(), "p", 0, new(naming.NewInstance("127.0.0.1", 80)).With(func(i *naming.Instance) { i.Healthy = false }))
-		want := Outage{orders(), time.Now().UTC(), message.New("service.emptied", "cause", "heartbeat expired"), nil, 0}
+		want := Outage{orders(), time.Now().UTC(), message.New("service.emptied", "cause", "heartbeat expired"), nil, 0, false}
 		pass(15 * time.Second)
 		f.publish(orders(), "p", consistency.CauseHeartbeatExpired)
 		f.stop("n1", n1)

@@ -62,6 +62,9 @@ func outageProblem(o history.Outage) api.Problem {
 	fix := message.New("fix.end-outage",
 		"mute", hint.Service("status mute no-instances", o.Service, "--for", "8760h"),
 		"events", hint.Service("events", o.Service), "dismiss", hint.Service("service dismiss", o.Service))
+	if o.Failing {
+		fix = message.New("fix.review-check", "command", hint.Service("explain", o.Service))
+	}
 	if len(o.Drained) > 0 {
 		var addresses []string
 		for _, address := range o.Drained {

@@ -70,9 +70,12 @@ func (r *Reporter) healthProblems(visible naming.Visibility) (out []finding) {
 		k := s.ServiceKey()
 		protected[k] = true
 		out = append(out, r.ofHealth(api.ProblemProtected, s, func() api.Problem {
+			fix := message.New("fix.repair-instances", "command", hint.Service("explain", k))
+			if service, _ := r.from.Registry.Service(k); service.FailsItsCheck() {
+				fix = message.New("fix.review-check", "command", hint.Service("explain", k))
+			}
 			return about(api.ProblemProtected, k, s.Instances-s.Healthy,
-				r.withCauses(k, message.New("service.protected", "healthy", s.Healthy, "total", s.Instances)),
-				message.New("fix.repair-instances", "command", hint.Service("explain", k)))
+				r.withCauses(k, message.New("service.protected", "healthy", s.Healthy, "total", s.Instances)), fix)
 		}))
 	}
 	// A sorted query would visit all services.

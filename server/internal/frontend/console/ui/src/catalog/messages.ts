@@ -235,6 +235,7 @@ export const templates: Record<string, string> = {
   'fix.undo-change': '如需撤销 {config} 的版本 {version}[ 及其后直至版本 {kept} 的变更]，执行 `{command}`',
   'fix.mark-namespace': '{fix}。如果 {namespace} 不是生产环境，`{command}` 可将其警告降为提示',
   'fix.read-change': '`{command}` 可查看该变更。若与其无关，{otherwise}',
+  'fix.review-check': '若实例运行正常，请修正健康检查，否则请修复实例；`{command}` 可查看检查结果',
   'fix.repair-instances': '修复这些实例，`{command}` 可查看原因',
   'fix.correct-check': '修正健康检查的设置，`{command}` 可查看结果',
   'fix.bind-network': '将 `--bind` 改为网络地址后重启节点，或关闭健康检查；`{command}` 可查看结果',

@@ -89,6 +89,14 @@ export const advice = messages({
     'Bring an instance back. If the service is retired, dismiss the problem.',
     '请恢复实例；如果服务已停用，可忽略此问题。',
   ],
+  'fix.undrain': [
+    'If the drained instances run, choose “Back into traffic” on the page of the service. Otherwise start one.',
+    '如果已摘流的实例仍在运行，请在服务页面选择“上线”；否则请启动一个实例。',
+  ],
+  'fix.review-check': [
+    'If the instances work, correct the health check in the settings of the service. Otherwise repair them.',
+    '如果实例运行正常，请在服务的设置中修正健康检查；否则请修复实例。',
+  ],
   'fix.replace-lost': [
     'Bring the instances back. After a scale-down, dismiss the problem.',
     '请恢复这些实例；如果是缩容，可忽略此问题。',
