@@ -39,7 +39,7 @@ func TestApprove_OfTheAuthorNeedsAnEmergency(t *testing.T) {
 		_, err := n.Approve(t.Context(), lead(), id, Approval{})
 		requireError(t, err, api.CodeForbidden, "--emergency")
 		_, err = n.Approve(t.Context(), lead(), id, Approval{Emergency: " \u200b\u3164"})
-		requireError(t, err, api.CodeInvalid, "emergency is blank")
+		requireError(t, err, api.CodeInvalid, "the reason is blank")
 		_, err = n.Approve(t.Context(), deputy(), id, Approval{Emergency: "outage"})
 		requireError(t, err, api.CodeInvalid, "leave out --emergency")
 		_, err = n.Approve(t.Context(), lead(), id, Approval{Emergency: "outage"})

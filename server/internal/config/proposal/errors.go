@@ -46,12 +46,12 @@ func (c Caller) checkLogin() error {
 // checkReason accepts an empty reason.
 func checkReason(field, reason string) error {
 	if count := utf8.RuneCountInString(reason); count > maxReason {
-		e := invalid(field, naming.RuleLength, "shorten it", "%s has %d characters: the limit is %d", field, count, maxReason)
+		e := invalid(field, naming.RuleLength, "shorten it", "the reason has %d characters: the limit is %d", count, maxReason)
 		e.Limit = maxReason
 		return e
 	}
 	if reason != "" && isBlank(reason) {
-		return invalid(field, naming.RuleRequired, "give the reason", "%s is blank", field)
+		return invalid(field, naming.RuleRequired, "give the reason", "the reason is blank")
 	}
 	return nil
 }

@@ -127,6 +127,7 @@ export function Decide({ of: p, changes, onApproved }: Props) {
           namespace={p.namespace}
           action={t.approve}
           danger={emergency}
+          disabled={emergency && !reason.trim()}
           damage={damage}
           onSubmit={approve}
           onClose={close}
@@ -143,7 +144,7 @@ export function Decide({ of: p, changes, onApproved }: Props) {
           title={rejectText}
           namespace={p.namespace}
           action={rejectText}
-          onSubmit={() => call('POST proposal/reject', { id: p.id }, { reason }).finally(decided)}
+          onSubmit={() => call('POST proposal/reject', { id: p.id }, { reason: reason.trim() }).finally(decided)}
           onClose={close}
         >
           <p>

@@ -15,6 +15,7 @@ import { href, redirect, usePlace } from '../../lib/router'
 import { may } from '../../lib/session'
 import type { Decision, Proposal } from '../../lib/types.gen'
 import { words as configWords } from '../configuration/model'
+import { useDiffsShown } from '../configuration/shown'
 import { keyOf } from '../configurations/shared'
 import { Change } from './change'
 import { readChanges } from './changes'
@@ -68,6 +69,7 @@ function Review({ of: p }: { of: Proposal }) {
   // The diffs never change, so they are read and rendered again only with the state.
   const state = JSON.stringify([p.state, p.written, p.outdated])
   const changes = useLoad(state, (signal) => readChanges({ id: p.id, contents: true }, signal), { keep: true })
+  const diffsShown = useDiffsShown(!!changes.data?.items.some((c) => c.diff?.content))
   const cards = useMemo(
     () =>
       changes.data?.items.map((c) => (
@@ -101,7 +103,7 @@ function Review({ of: p }: { of: Proposal }) {
         </Notice>
       )}
       <Await query={changes}>{() => <div class="proposed stack">{cards}</div>}</Await>
-      <Decide of={p} changes={changes.data?.items} onApproved={() => setJustApproved(true)} />
+      <Decide of={p} changes={diffsShown ? changes.data?.items : undefined} onApproved={() => setJustApproved(true)} />
     </>
   )
 }
