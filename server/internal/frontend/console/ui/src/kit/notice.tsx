@@ -39,6 +39,12 @@ export function FailureNotice({ of, retry }: { of: Failure | undefined; retry?: 
   )
 }
 
+/** Reports the failure of a query that only adds warnings to a page, because their absence would look like health. */
+export function SideFailure({ of: { failure, reload } }: { of: Loaded<unknown> }) {
+  const expected = ['offline', 'forbidden', 'not-found'].includes(failure?.body.code ?? '')
+  return expected ? null : <FailureNotice of={failure} retry={reload} />
+}
+
 // Reports missing nodes, until the returned function is called.
 const ReportMissing = createContext<((nodes: string[]) => () => void) | undefined>(undefined)
 

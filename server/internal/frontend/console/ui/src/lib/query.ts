@@ -123,3 +123,11 @@ export function useAction<A extends unknown[]>(action: (...args: A) => Promise<u
   }
   return { ...state, run }
 }
+
+/** Returns the handler of a refused action that reads the state again, so that the next attempt starts from that. */
+export const rethrowAfter =
+  (reload: () => void) =>
+  (error: unknown): never => {
+    reload()
+    throw error
+  }

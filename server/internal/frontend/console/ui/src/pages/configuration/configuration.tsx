@@ -4,14 +4,13 @@ import { cli, curl } from '../../kit/commands'
 import { Text, Time } from '../../kit/display'
 import { Page, Tabs } from '../../kit/layout'
 import { lazy } from '../../kit/lazy'
-import { Await, FailureNotice, Notice } from '../../kit/notice'
+import { Await, FailureNotice, Notice, SideFailure } from '../../kit/notice'
 import { number } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { listLink } from '../../lib/links'
 import { useLoad, useQuery } from '../../lib/query'
 import { defaultGroup, href, setParams, usePlace } from '../../lib/router'
 import { may } from '../../lib/session'
-import { ProblemCards } from '../overview/problems'
 import { Absent } from './absent'
 import { Actions } from './actions'
 import { Concealed } from './concealed'
@@ -34,6 +33,7 @@ const t = messages({
 const Compare = lazy(() => import('./compare').then((m) => m.Compare))
 const Gray = lazy(() => import('./gray').then((m) => m.Gray))
 const History = lazy(() => import('./history').then((m) => m.History))
+const ProblemCards = lazy(() => import('../overview/problems').then((m) => m.ProblemCards))
 const Listeners = lazy(() => import('./listenerstab').then((m) => m.Listeners))
 
 const views = { history: History, listeners: Listeners, gray: Gray, compare: Compare }
@@ -81,7 +81,7 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
   useEffect(() => {
     if (staged) setRollout(staged)
   }, [staged])
-  const problems = useQuery('GET config/problems', !creating && name, { every: 5000 }).data?.items ?? []
+  const problems = useQuery('GET config/problems', !creating && name, { every: 5000 })
 
   const subject: Subject = {
     name,
@@ -137,7 +137,8 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
         </>
       }
     >
-      <ProblemCards of={problems} />
+      {!!problems.data?.items?.length && <ProblemCards of={problems.data.items} />}
+      {!query.failure && <SideFailure of={problems} />}
       {!creating && known && <Proposed {...subject} />}
       {creating ? (
         <NameFields typed={typed} name={name} taken={!!live.number} onChange={setTyped} />

@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { RowMenu } from '../../kit/actions'
 import { Button } from '../../kit/button'
 import { Status, Text, Time } from '../../kit/display'
@@ -10,7 +10,7 @@ import { Table } from '../../kit/table'
 import { common } from '../../kit/text'
 import { call } from '../../lib/api'
 import { messages } from '../../lib/i18n'
-import { useLoad, useQuery } from '../../lib/query'
+import { rethrowAfter, useLoad, useQuery } from '../../lib/query'
 import { hrefWith, setParams, usePlace } from '../../lib/router'
 import type { ConfigRelease } from '../../lib/types.gen'
 import { Content } from './content'
@@ -19,6 +19,7 @@ import { Comparison } from './history'
 import { listenerText, polling } from './listeners'
 import { changesOf, ifAbsent, type Subject, type Version, words } from './model'
 import { NoteField } from './note'
+import { Overtaken } from './overtaken'
 import { type Options, Replace } from './replace'
 import { ruleKinds, ruleText, typedOf } from './rule'
 import { LastStep, reachOf } from './step'
@@ -119,7 +120,11 @@ function Releases(subject: Subject) {
   const [force, setForce] = useState(false)
   // A link to a stop has the version of the release.
   const linked = Number(usePlace().params.get('stop') ?? -1)
-  const { promote, stop = list.data?.items?.find((r) => r.number === linked) } = asked
+  const ofLink = list.data?.items?.find((r) => r.number === linked)
+  useEffect(() => {
+    if (ofLink) setAsked({ stop: ofLink })
+  }, [ofLink?.number])
+  const { promote, stop } = asked
   const close = () => {
     setAsked({})
     setParams({ stop: undefined })
@@ -128,17 +133,26 @@ function Releases(subject: Subject) {
     list.reload()
     changed()
   }
-  const promoteShown = async (options: Options) => {
-    const release = { ...name, release: promote?.release }
-    // The condition of a promotion is about the main content. This dry run fails if the release was replaced.
-    await call('DELETE config/release', { ...release, ifNumber: promote?.number, dryRun: true })
-    return call('POST config/release/promote', { ...release, ...options, force: force || options.dryRun })
+  // A dialog acts only on the version that it shows. The server refuses any other.
+  const seen = promote ?? stop
+  const present = list.data?.items?.find((r) => r.release === seen?.release)
+  const follow = () => {
+    setAsked(promote ? { promote: present } : { stop: present })
+    setForce(false)
+  }
+  const overtaken = seen && present?.number !== seen.number && (
+    <Overtaken name={name} seen={seen} present={present} onFollow={follow} />
+  )
+  const release = { ...name, release: seen?.release, ifRelease: seen?.number }
+  const promoteShown = (options: Options) => {
+    const answer = call('POST config/release/promote', { ...release, ...options, force: force || options.dryRun })
+    return options.dryRun ? answer : answer.catch(rethrowAfter(list.reload))
   }
   const harmful = list.data?.items?.filter((r) => r.harm) ?? []
   const harm = harmful.find((r) => r.release === promote?.release)
   return (
     <Card flush>
-      {linked > 0 && list.data && !stop && <Notice tone="warn" title={words.superseded} />}
+      {linked > 0 && list.data && !ofLink && !stop && <Notice tone="warn" title={words.superseded} />}
       {harmful.map((r) => (
         <Notice key={r.release} tone="warn" title={t.harmed(r.release ?? '')}>
           <Said text={r.harm} message={r.harmMessage} />
@@ -224,14 +238,16 @@ function Releases(subject: Subject) {
       <Comparison name={name} versions={[live, ...(list.data?.items ?? [])]} />
       {promote && (
         <Replace
+          key={promote.number}
           of={subject}
           number={promote.number ?? 0}
           title={(id, ns) => t.promoteTitle(id, ns, promote.release ?? '')}
           action={t.promote}
           write={promoteShown}
-          blocked={!!harm && !force}
+          blocked={!!overtaken || (!!harm && !force)}
           warning={
-            harm && (
+            overtaken ||
+            (harm && (
               <Notice
                 tone="bad"
                 title={t.harmed(harm.release ?? '')}
@@ -243,7 +259,7 @@ function Releases(subject: Subject) {
               >
                 <Said text={harm.harm} message={harm.harmMessage} />
               </Notice>
-            )
+            ))
           }
           onClose={close}
         >
@@ -252,17 +268,17 @@ function Releases(subject: Subject) {
       )}
       {stop && writable && (
         <LastStep
+          key={stop.number}
+          disabled={!!overtaken}
           name={name}
           reach={reachOf(stop.listeners, list.data?.missing)}
           danger
           title={(id, ns) => t.stopTitle(id, ns, stop.release ?? '')}
           action={t.stop}
           onClose={close}
-          onSubmit={() =>
-            call('DELETE config/release', { ...name, release: stop.release, ifNumber: stop.number, note }).catch(ifAbsent(null))
-          }
+          onSubmit={() => call('DELETE config/release', { ...release, note }).catch(rethrowAfter(list.reload))}
         >
-          <p>{t.stops}</p>
+          {overtaken || <p>{t.stops}</p>}
           <NoteField value={note} onChange={setNote} />
         </LastStep>
       )}

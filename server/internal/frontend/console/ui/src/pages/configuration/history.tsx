@@ -4,7 +4,7 @@ import { Dialog } from '../../kit/dialog'
 import { Badge, Text, Time } from '../../kit/display'
 import { Field, Select } from '../../kit/form'
 import { Card } from '../../kit/layout'
-import { Await, Empty, Notice } from '../../kit/notice'
+import { Await, Empty, FailureNotice, Notice } from '../../kit/notice'
 import { Pager, usePaging } from '../../kit/paging'
 import { Table } from '../../kit/table'
 import { actorText, common } from '../../kit/text'
@@ -50,6 +50,12 @@ const actions = messages({
 })
 
 const hasContent = (v: Version) => v.action !== 'removed' && v.action !== 'stopped'
+
+/** Reads the versions of a configuration from all pages, the newest first. */
+export async function readHistory(name: Name, signal: AbortSignal, after?: string): Promise<Version[]> {
+  const { items, next } = await call('GET config/history', { ...name, size: 500, after }, undefined, signal)
+  return [...(items ?? []), ...(next ? await readHistory(name, signal, next) : [])]
+}
 
 export function History(subject: Subject) {
   const { name, live, writable } = subject
@@ -183,7 +189,7 @@ function Approved({ of: { proposal, approver, emergency }, namespace }: { of: Ap
 
 interface ComparisonProps {
   name: Name
-  /** The live one is first. The URL may call it live. */
+  /** Those that the page has already. The live one is first, and the URL may call it live. */
   versions: Version[]
 }
 
@@ -197,11 +203,13 @@ export function Comparison({ name, versions }: ComparisonProps) {
     const after = await read(b)
     return [await (given === undefined ? read(after.previous ?? 0).catch(ifAbsent<Version>({})) : read(given)), after] as const
   })
+  const all = useLoad(params.has('b') ? `${versions[0]?.number}` : '', (signal) => readHistory(name, signal).catch(ifAbsent([])))
   const a = given ?? pair.data?.[0].number ?? 0
   const dropped = given === undefined && !a && !!pair.data?.[1].previous
   if (!params.has('b')) return null
   const nameOf = (n: number) => (n ? words.numbered(n) : t.nothing)
-  const options = [...new Set([a, b, 0, ...versions.map((v) => v.number ?? 0)])]
+  const known = [...versions, ...(all.data ?? []).filter(hasContent)]
+  const options = [...new Set([a, b, 0, ...known.map((v) => v.number ?? 0)])]
     .sort((x, y) => y - x)
     .map((n): [string, string] => [String(n), nameOf(n)])
   return (
@@ -220,6 +228,7 @@ export function Comparison({ name, versions }: ComparisonProps) {
             <Select value={String(b)} onChange={(b) => setParams({ a, b })} options={options} />
           </Field>
         </div>
+        {!pair.failure && <FailureNotice of={all.failure} retry={all.reload} />}
         {dropped && <Notice tone="warn" title={words.dropped} />}
         <Await query={pair}>
           {([x, y]) => (

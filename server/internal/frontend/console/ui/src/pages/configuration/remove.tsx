@@ -50,6 +50,7 @@ export function Remove({ onClose, ...subject }: Subject & { onClose: () => void 
       action={removal.remove}
       approval={approval}
       unseen={unseen}
+      disabled={!!notice && !base.number && !releases}
       onSubmit={() => remove().catch(onFailure)}
       onClose={onClose}
     >

@@ -9,6 +9,7 @@ import { Changes } from './diff'
 import { useDiscard } from './discard'
 import { type Mode, type Subject, words } from './model'
 import { NoteField } from './note'
+import { useDiffsShown } from './shown'
 import { LastStep } from './step'
 
 export type Options = Mode & { note: string; ifNumber: number; discard?: number }
@@ -40,6 +41,7 @@ export function Replace({ of, number, expected, children, write, warning, blocke
   const [outdated] = useState(expected !== undefined && expected !== (before.number ?? 0))
   const [note, setNote] = useState('')
   const version = useQuery('GET config', { ...name, number })
+  const diffShown = useDiffsShown()
   const ifNumber = before.number ?? 0
   const unseen = useDiscard(
     version.data?.release ? `${number} ${ifNumber}` : '',
@@ -57,9 +59,9 @@ export function Replace({ of, number, expected, children, write, warning, blocke
     <LastStep
       wide
       name={name}
-      spares={live.releases?.filter((r) => r.number !== number)}
+      spares={live.releases?.filter((r) => r.number !== number && r.release !== version.data?.release)}
       {...dialog}
-      disabled={!version.data || outdated || blocked}
+      disabled={!version.data || !diffShown || outdated || blocked}
       approval={approval}
       unseen={unseen}
       onSubmit={() => submit().catch(onFailure)}

@@ -6,6 +6,7 @@ import { Icon } from '../../kit/icon'
 import { Said } from '../../kit/message'
 import { FailureNotice, Notice } from '../../kit/notice'
 import { common } from '../../kit/text'
+import { toastFailure } from '../../kit/toast'
 import { call } from '../../lib/api'
 import { number } from '../../lib/format'
 import { messages } from '../../lib/i18n'
@@ -31,6 +32,8 @@ const maxNamed = 8
 
 const firstOf = (names: string[]) => [...names.slice(0, maxNamed), ...(names.length > maxNamed ? ['…'] : [])].join(', ')
 
+const releaseOf = ({ configs }: State) => ({ ...configs?.[0], dataId: configs?.[0]?.dataId ?? '', release: 'beta' })
+
 interface Props {
   id: string
   writable: boolean
@@ -42,10 +45,12 @@ export function Rollout({ id, writable, onClose }: Props) {
   const [over, setOver] = useState(false)
   const { data: r, failure, reload } = useQuery('GET config/rollout', { id }, { every: over ? undefined : 1000 })
   useEffect(() => setOver(!!r?.ended), [r?.ended])
+  const [finishing, setFinishing] = useState(false)
   if (!r) return <FailureNotice of={failure} retry={reload} />
   const recipients = (r.recipients ?? []).map((x) => x.address)
   const configs = (r.configs ?? []).map((x) => x.dataId)
   const running = t.step(r.step, recipients.length, r.addresses)
+  const title = r.state === 'finished' ? t.finished : r.state === 'withdrawn' ? t.withdrawn : running
   const close = (
     <Button small kind="quiet" label={common.close} onClick={onClose}>
       <Icon name="close" />
@@ -55,8 +60,12 @@ export function Rollout({ id, writable, onClose }: Props) {
     <div role="status">
       <Notice
         tone={r.state === 'finished' ? 'good' : r.state === 'withdrawn' ? 'warn' : 'info'}
-        title={r.state === 'finished' ? t.finished : r.state === 'withdrawn' ? t.withdrawn : running}
-        actions={over ? close : writable && r.state === 'running' && <Controls of={r} onEnd={reload} />}
+        title={title}
+        actions={
+          over
+            ? close
+            : writable && r.state === 'running' && <Controls of={r} onEnd={reload} onFinish={() => setFinishing(true)} />
+        }
       >
         <p>
           <Said text={r.text} message={r.textMessage} /> {!!r.leftMs && <strong>{t.left(Math.ceil(r.leftMs / 1000))}</strong>}
@@ -72,36 +81,34 @@ export function Rollout({ id, writable, onClose }: Props) {
         )}
       </Notice>
       <FailureNotice of={over ? undefined : failure} retry={reload} />
+      {finishing && (
+        <FormDialog
+          title={t.finish}
+          namespace={r.configs?.[0]?.namespace}
+          action={t.finish}
+          disabled={r.state !== 'running'}
+          onSubmit={() => call('POST config/release/promote', releaseOf(r)).finally(reload)}
+          onClose={() => setFinishing(false)}
+        >
+          {over ? <Notice tone="warn" title={title} /> : <p>{t.finishes}</p>}
+        </FormDialog>
+      )}
     </div>
   )
 }
 
 /** A stop needs no confirmation: it is the safe side, and each second counts. */
-function Controls({ of, onEnd }: { of: State; onEnd: () => void }) {
-  const [asking, setAsking] = useState(false)
-  const [first] = of.configs ?? []
-  const release = { ...first, dataId: first?.dataId ?? '', release: 'beta' }
-  const stop = useAction(() => call('DELETE config/release', release).finally(onEnd))
+function Controls({ of, onEnd, onFinish }: { of: State; onEnd: () => void; onFinish: () => void }) {
+  // The failure must outlast these buttons, which go when the rollout has ended in another way.
+  const stop = useAction(() => call('DELETE config/release', releaseOf(of)).catch(toastFailure).finally(onEnd))
   return (
     <>
-      <FailureNotice of={stop.failure} />
       <Button small writes busy={stop.busy} onClick={stop.run}>
         {t.stop}
       </Button>
-      <Button small writes onClick={() => setAsking(true)}>
+      <Button small writes onClick={onFinish}>
         {`${t.finish}…`}
       </Button>
-      {asking && (
-        <FormDialog
-          title={t.finish}
-          namespace={first?.namespace}
-          action={t.finish}
-          onSubmit={() => call('POST config/release/promote', release).finally(onEnd)}
-          onClose={() => setAsking(false)}
-        >
-          <p>{t.finishes}</p>
-        </FormDialog>
-      )}
     </>
   )
 }
