@@ -49,7 +49,7 @@ func TestInstances_AreChangedFromTheirRows(t *testing.T) {
 	b.shoot("instance-menu")
 	b.click("Drain with a reason…")
 	b.fill("Reason", "heap dump")
-	b.choose("End time", "After 1 h")
+	b.choose("End time", "After 1 h at the latest")
 	b.click("Drain")
 	b.sees("Safe to stop.", "Reason: heap dump", "Drained · heap dump")
 	require.Equal(t, before, eval[[]int](b, heights), "a badge or a reason wraps no row")

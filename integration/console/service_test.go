@@ -39,7 +39,7 @@ func TestService_NewcomerDrainsTheFirstInstance(t *testing.T) {
 	b.sees("127.0.0.1:8080 out of traffic. Safe to stop.", "Out of traffic: drained by hand ·")
 	require.Equal(t, api.InstanceDrained, instancesOf(t, n)[0].State)
 	b.click("Reason and end…")
-	b.choose("End time", "After 1 h")
+	b.choose("End time", "After 1 h at the latest")
 	b.fill("Reason", hostile)
 	b.click("Save")
 	b.sees("The drain ends at", hostile)

@@ -33,7 +33,7 @@ const exempt: Record<string, string> = {
   'pages/configurations/restore.ts undoRemoval': 'restores one configuration',
   'pages/service/changes.ts clearOverride': 'changes one instance',
   'pages/service/changes.ts harmOf': 'is a dry run',
-  'pages/service/drain.tsx ChangeDrain': 'changes the reason and the end of a drain, whose instances have no traffic',
+  'pages/service/drainform.tsx ChangeDrain': 'changes the reason and the end of a drain, whose instances have no traffic',
   'pages/settings/backup.tsx Save': 'is a dry run',
   'pages/settings/backup.tsx Restore': 'restores only through Confirm, which has the guard',
 }

@@ -20,6 +20,8 @@ interface ButtonProps {
 
 export function Button({ children, onClick, kind, writes, submit, small, disabled, busy, label }: ButtonProps) {
   const offline = useAtom(offlineSince) !== undefined
+  // The second click of a double click would repeat a change, or hit the button that has taken the place of this one.
+  const click = ({ detail }: MouseEvent) => busy || (writes && detail > 1) || onClick?.()
   return (
     <button
       type={submit ? 'submit' : 'button'}
@@ -29,7 +31,7 @@ export function Button({ children, onClick, kind, writes, submit, small, disable
       aria-disabled={busy || undefined}
       aria-label={label}
       title={label}
-      onClick={busy ? undefined : onClick}
+      onClick={click}
     >
       {children}
     </button>

@@ -16,11 +16,21 @@ export const words = messages({
   current: ['Up to date', '已是最新'],
   behind: [(time: string) => `${time} behind`, (time) => `落后 ${time}`],
   denied: ['No permission', '无权限'],
+  failing: ['Cannot reload', '重新加载失败'],
   pending: ['Being sent', '推送中'],
 })
 
+interface LagProps {
+  current: boolean
+  behindMs: number
+  denied?: boolean
+  /** It is a renderer that cannot write its file, or reload its program. */
+  failing?: boolean
+}
+
 /** Whether a client has the newest lists. A push that is less than a second old is no trouble. */
-export function Lag({ current, behindMs, denied }: { current: boolean; behindMs: number; denied?: boolean }) {
+export function Lag({ current, behindMs, denied, failing }: LagProps) {
+  if (failing) return <Status tone="warn">{words.failing}</Status>
   if (current) return <Status tone="good">{words.current}</Status>
   if (denied) return <Status tone="warn">{words.denied}</Status>
   return behindMs < 1000 ? (

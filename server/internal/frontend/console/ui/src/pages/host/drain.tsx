@@ -5,12 +5,13 @@ import { toast } from '../../kit/toast'
 import { call } from '../../lib/api'
 import { number, plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
-import { useLoad } from '../../lib/query'
+import { rethrowAfter, useLoad } from '../../lib/query'
 import type { DrainResult } from '../../lib/types.gen'
-import { confirmations, type DrainOptions, harmIn, refuseLast } from '../service/changes'
-import { mayWrite, written } from '../service/data'
+import { confirmations, type DrainOptions, refuseLast } from '../service/changes'
+import { mayWrite, nameOf, written } from '../service/data'
 import { Opener } from '../service/dialogs'
-import { Drain, DrainDialog, drainedSince } from '../service/drain'
+import { Drain, drainedSince } from '../service/drain'
+import { DrainDialog } from '../service/drainform'
 import { useDamage } from '../service/guarded'
 import { words } from '../service/text'
 import { BackButton } from '../service/together'
@@ -25,6 +26,7 @@ const t = messages({
   ],
   emptied: ['No instance will be left in traffic in:', '以下服务将没有实例接收流量：'],
   protection: ['The protection threshold may send calls to failing instances in:', '以下服务可能因保护阈值把调用发给故障实例：'],
+  either: ['Callers will have no instance, or get failing ones, in:', '以下服务的调用方将没有实例，或会收到故障实例：'],
   leftOut: ['Instances that you may not change stay in traffic.', '你无权修改的实例仍会接收流量。'],
   copies: [
     'Copies from another registry stay in traffic. Drain them there.',
@@ -54,7 +56,7 @@ function DrainAll({ ip }: { ip: string }) {
       action={plan.data?.last || plan.data?.emptied ? words.drainAnyway : words.drain}
       disabled={!plan.data}
       damage={useDamage(plan.data ? affected(plan.data) : [])}
-      onSubmit={drain}
+      onSubmit={(options) => drain(options).catch(rethrowAfter(plan.reload))}
     >
       <Await query={plan}>{(result) => <Plan of={result} />}</Await>
     </DrainDialog>
@@ -64,9 +66,16 @@ function DrainAll({ ip }: { ip: string }) {
 /** Returns the instances that leave traffic if the user confirms a plan. */
 const affected = ({ items, last }: DrainResult) => [...(items ?? []), ...(last ?? [])].filter((i) => !i.gone && !i.kept)
 
+function harmTitle({ obstacles, emptied }: DrainResult) {
+  const has = (code: string) => obstacles?.some((o) => o.code === code)
+  if (!has('stop.threshold')) return t.emptied
+  return emptied || has('stop.last-instance') ? t.either : t.protection
+}
+
 function Plan({ of: plan }: { of: DrainResult }) {
   const { items, leftOut, copies } = plan
-  const [present, emptied] = [affected(plan), [...(plan.last ?? []), ...(plan.emptied ?? [])]]
+  const present = affected(plan)
+  const harmed = new Map([...(plan.last ?? []), ...(plan.emptied ?? [])].map((s) => [JSON.stringify(nameOf(s)), s]))
   const kept = items?.filter((i) => !i.gone && i.kept).length ?? 0
   return (
     <>
@@ -76,10 +85,10 @@ function Plan({ of: plan }: { of: DrainResult }) {
           <NamespaceBadge key={id} id={id} />
         ))}
       </p>
-      {emptied.length > 0 && (
-        <Notice tone="warn" title={harmIn(plan) === 'protected' ? t.protection : t.emptied}>
-          {emptied.map((s) => (
-            <p key={[s.namespace, s.group, s.service].join('/')} class="row">
+      {harmed.size > 0 && (
+        <Notice tone="warn" title={harmTitle(plan)}>
+          {[...harmed].map(([key, s]) => (
+            <p key={key} class="row">
               <Text whole>{`${s.service} (${s.group})`}</Text>
               <NamespaceBadge id={s.namespace} />
             </p>

@@ -97,7 +97,7 @@ function Instances({ ip, list, view }: { ip: string; list: ReturnType<typeof use
                     ),
                   },
                   { title: words.health, cell: (i) => <Health of={i} />, watch: (i) => i.health.healthy },
-                  { title: words.inTraffic, cell: (i) => <Traffic of={i} />, watch: (i) => i.inTraffic },
+                  { title: words.inTraffic, phone: 'label', cell: (i) => <Traffic of={i} />, watch: (i) => i.inTraffic },
                   { title: words.weight, kind: 'number', cell: weightOf, watch: weightOf },
                   { title: common.actions, kind: 'actions', cell: (i) => <RowActions of={i} atHost /> },
                 ]}

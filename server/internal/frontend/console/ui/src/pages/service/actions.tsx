@@ -4,40 +4,25 @@ import { Button } from '../../kit/button'
 import { FormDialog } from '../../kit/dialog'
 import { Field, Input } from '../../kit/form'
 import { Icon } from '../../kit/icon'
-import { Notice } from '../../kit/notice'
+import { lazy } from '../../kit/lazy'
 import { common } from '../../kit/text'
-import { toastFailure } from '../../kit/toast'
 import { messages } from '../../lib/i18n'
 import { hostLink } from '../../lib/links'
-import { useLoad } from '../../lib/query'
 import type { Instance } from '../../lib/types.gen'
-import { deregister, drain, edit, type Harm, harmOf, putBack, who } from './changes'
+import { drain, edit, harmOf, putBack, who } from './changes'
 import { keyOf, mayWrite } from './data'
 import { closeDialog, Opener, openDialog } from './dialogs'
-import { DrainDialog } from './drain'
-import { change, isGuarded, keepFocus, useDamage } from './guarded'
+import { change, isGuarded, keepFocus, runOnce, useDamage } from './guarded'
 import { useMetadata } from './metadata'
 import { words } from './text'
 import { VerifyButton } from './verify'
 
+const Deregister = lazy(() => import('./deregister').then((m) => m.Deregister))
+const DrainWithReason = lazy(() => import('./drainform').then((m) => m.DrainWithReason))
+
 const t = messages({
-  deregister: ['Deregister', '注销'],
-  consequence: [
-    'This removes the registration and all changes by hand, and cannot be undone. A client that still runs registers again: drain it to keep it out of traffic.',
-    '将删除注册信息和所有人工修改，且无法撤销。仍在运行的客户端会重新注册；如需停止流量，请使用摘流。',
-  ],
   weightHint: ['Its share of the traffic. With 0 it gets none.', '所占的流量份额，0 表示不接收流量。'],
   withReason: ['Drain with a reason…', '摘流并填写原因…'],
-  last: [
-    (service: string) => `This leaves the callers of ${service} without an instance.`,
-    (service) => `此操作后，${service} 的调用方将没有可用实例。`,
-  ],
-  startFirst: ['Their requests may fail. Start another instance first.', '调用方的请求可能失败，请先启动其他实例。'],
-  protection: [
-    (service: string) => `This reaches the protection threshold of ${service}, so its callers get failing instances again.`,
-    (service) => `此操作会使 ${service} 达到保护阈值，调用方将重新收到故障实例。`,
-  ],
-  failingFirst: ['Their requests may fail. Drain the failing instances first.', '调用方的请求可能失败，请先摘流故障实例。'],
   enable: ['Enable', '上线'],
   healthy: ['Mark as healthy', '标记为健康'],
   unhealthy: ['Mark as unhealthy', '标记为不健康'],
@@ -76,7 +61,7 @@ export function Actions({ of, small }: { of: Instance[]; small?: boolean }) {
       {opener(`${words.metadata}…`, <Edit of={of} only="metadata" />)}
       {health(true)}
       {health(false)}
-      {opener(`${t.deregister}…`, <Deregister of={of} />)}
+      {opener(`${words.deregister}…`, <Deregister of={of} />)}
     </>
   )
 }
@@ -119,41 +104,10 @@ export function drainNow(list: Instance[]) {
   const [own, copies] = [fresh.filter((i) => !i.copy), fresh.filter((i) => i.copy)]
   keepFocus()
   // The server refuses copies and says where to drain them, so they get a request of their own.
-  if (copies.length) drain(copies).catch(toastFailure)
+  if (copies.length) runOnce(copies, drain)
   if (isGuarded(own)) openDialog(<DrainWithReason of={own} />)
   else if (own.length)
-    harmOf(own)
-      .then((harm) => (harm === 'none' ? drain(own) : openDialog(<DrainWithReason of={own} known={harm} />)))
-      .catch(toastFailure)
-}
-
-function HarmNotice({ harm, of }: { harm?: Harm; of: Instance[] }) {
-  if (!harm || harm === 'none') return null
-  const [title, advice] = harm === 'emptied' ? [t.last, t.startFirst] : [t.protection, t.failingFirst]
-  return (
-    <Notice tone="warn" title={title(of[0]?.service ?? '')}>
-      {advice}
-    </Notice>
-  )
-}
-
-/** Warns if the callers need the instances. It asks the server unless that is known. */
-function DrainWithReason({ of, known }: { of: Instance[]; known?: Harm }) {
-  const asked = useLoad(known ? '' : who(of), () => harmOf(of))
-  const harm = known ?? asked.data
-  const warns = !!harm && harm !== 'none'
-  return (
-    <DrainDialog
-      title={`${words.drain} ${who(of)}`}
-      namespace={of[0]?.namespace}
-      damage={useDamage(of)}
-      action={warns ? words.drainAnyway : words.drain}
-      disabled={!harm && !asked.failure}
-      onSubmit={(options) => drain(of, { ...options, force: warns })}
-    >
-      <HarmNotice harm={harm} of={of} />
-    </DrainDialog>
-  )
+    runOnce(own, async () => ((await harmOf(own)) === 'none' ? drain(own) : openDialog(<DrainWithReason of={own} />)))
 }
 
 /** Edits the weight and the metadata that all instances share, and sends only what the user has changed. */
@@ -183,27 +137,6 @@ function Edit({ of, only }: { of: Instance[]; only?: 'weight' | 'metadata' }) {
         </Field>
       )}
       {only !== 'weight' && metadata.field}
-    </FormDialog>
-  )
-}
-
-function Deregister({ of }: { of: Instance[] }) {
-  const { namespace = '', service } = of[0] ?? {}
-  const asked = useLoad(who(of), () => harmOf(of))
-  return (
-    <FormDialog
-      danger
-      disabled={!asked.data && !asked.failure}
-      title={`${t.deregister} ${who(of)}`}
-      namespace={namespace}
-      action={t.deregister}
-      damage={useDamage(of)}
-      confirmBy={of.length > 10 ? service : undefined}
-      onClose={closeDialog}
-      onSubmit={() => deregister(of)}
-    >
-      <HarmNotice harm={asked.data} of={of} />
-      <p>{t.consequence}</p>
     </FormDialog>
   )
 }

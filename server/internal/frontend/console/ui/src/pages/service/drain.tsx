@@ -1,24 +1,22 @@
 import type { ComponentChildren } from 'preact'
-import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
-import { FormDialog } from '../../kit/dialog'
+import { useEffect, useState } from 'preact/hooks'
 import { Progress, Text } from '../../kit/display'
-import { Field, Input, Select } from '../../kit/form'
-import type { Damage } from '../../kit/namespace'
+import { lazy } from '../../kit/lazy'
 import { FailureNotice, Notice } from '../../kit/notice'
 import { Obstacles } from '../../kit/obstacles'
-import { common } from '../../kit/text'
 import { call, offlineSince, type Query } from '../../lib/api'
 import { useAtom } from '../../lib/atom'
 import { clock, duration, number, plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { useWait } from '../../lib/query'
 import { serviceTopic } from '../../lib/stream'
-import type { Instance, InstanceDrain, ServiceName } from '../../lib/types.gen'
-import { changeDrain, type DrainOptions, timeLeft, who } from './changes'
+import type { Instance, ServiceName } from '../../lib/types.gen'
+import { who } from './changes'
 import { mayWrite, orNull, useLive } from './data'
-import { closeDialog, Opener } from './dialogs'
-import { words } from './text'
-import { BackButton, byDrain, describeDrain } from './together'
+import { Opener } from './dialogs'
+import { BackButton } from './together'
+
+const ChangeDrain = lazy(() => import('./drainform').then((m) => m.ChangeDrain))
 
 const t = messages({
   out: [(who: string) => `${who} out of traffic.`, (who) => `${who} 已摘流。`],
@@ -39,13 +37,15 @@ const t = messages({
     'This allows for the caches of SDKs and frameworks, but not for those of DNS clients and gateways.',
     '已计入 SDK 和框架的缓存，但未计入 DNS 客户端和网关的缓存。',
   ],
-  toChange: ['Drain to change', '要修改的摘流'],
   unknown: [
     'The node does not answer, so it is not known which callers have the new list.',
     '节点无应答，无法确认哪些调用方已收到新列表。',
   ],
   onRestart: ['The drain ends when the process starts again, or by hand.', '进程重新启动或手动上线后，摘流结束。'],
-  until: [(time: string) => `The drain ends at ${time} at the latest.`, (time) => `摘流最晚于 ${time} 结束。`],
+  until: [
+    (time: string) => `The drain ends at ${time} at the latest. A restart can end it earlier.`,
+    (time) => `摘流最晚于 ${time} 结束，进程重启可能使其提前结束。`,
+  ],
   someUntil: [
     (n: number, of: number, time: string) =>
       `${n} of ${of} drains ${n === 1 ? 'ends' : 'end'} at ${time} at the latest. The rest end when the process starts again, or by hand.`,
@@ -53,11 +53,6 @@ const t = messages({
   ],
   because: [(reason: string) => `Reason: ${reason}`, (reason) => `原因：${reason}`],
   change: ['Reason and end…', '原因与结束时间…'],
-  reasonHint: ['Optional. Others see it beside the instance and in the events.', '可选。其他人可在实例旁和事件中看到。'],
-  end: ['End time', '结束时间'],
-  restart: ['When the process starts again', '进程重新启动时'],
-  after: [(time: string) => `After ${time}`, (time) => `${time}后`],
-  endHint: ['Choose a time for a process that pauses, as in a debugger.', '进程会暂停时（如调试），请选择一个时间。'],
 })
 
 /** Returns the start of the latest drain. An answer about an earlier drain of the same address says nothing about it. */
@@ -88,28 +83,6 @@ export function Drains({ service }: { service: ServiceName }) {
         />
       )}
     </div>
-  )
-}
-
-/** Changes the reason and the end of the instances that were drained together. */
-function ChangeDrain({ of }: { of: Instance[] }) {
-  const groups = byDrain(of)
-  const [chosen, setChosen] = useState('0')
-  const group = groups[Number(chosen)] ?? of
-  return (
-    <DrainDialog
-      title={who(group)}
-      namespace={of[0]?.namespace}
-      action={common.save}
-      present={group[0]?.override?.drain}
-      onSubmit={(options) => changeDrain(group, options)}
-    >
-      {groups.length > 1 && (
-        <Field label={t.toChange}>
-          <Select value={chosen} onChange={setChosen} options={groups.map((g, n) => [String(n), describeDrain(g)])} />
-        </Field>
-      )}
-    </DrainDialog>
   )
 }
 
@@ -187,48 +160,5 @@ export function Drain({ subject, part, query, topics, of, actions }: DrainProps)
         {unanswered ? <p>{t.unknown}</p> : <FailureNotice of={failure} />}
       </div>
     </Notice>
-  )
-}
-
-interface DialogProps {
-  title: string
-  namespace?: string
-  action: string
-  disabled?: boolean
-  damage?: Damage
-  /** The drain to change. */
-  present?: InstanceDrain
-  onSubmit: (options: DrainOptions) => Promise<unknown>
-  children?: ComponentChildren
-}
-
-/** Asks for the reason and the end of a drain. */
-export function DrainDialog({ present, onSubmit, children, ...dialog }: DialogProps) {
-  const until = present?.until
-  const [end, setEnd] = useState(until ?? '')
-  const [reason, setReason] = useState(present?.reason ?? '')
-  useLayoutEffect(() => {
-    setEnd(until ?? '')
-    setReason(present?.reason ?? '')
-  }, [present])
-  const ends: [string, string][] = [15, 60, 240, 1440, 10080].map((minutes) => [
-    `${minutes}m`,
-    t.after(duration(minutes * 60_000)),
-  ])
-  if (until) ends.unshift([until, clock(until)])
-  return (
-    <FormDialog
-      {...dialog}
-      onClose={closeDialog}
-      onSubmit={() => onSubmit({ for: end === until ? timeLeft(until) : end, reason })}
-    >
-      {children}
-      <Field label={words.reason} hint={t.reasonHint}>
-        <Input value={reason} onChange={setReason} maxLength={200} />
-      </Field>
-      <Field label={t.end} hint={t.endHint}>
-        <Select value={end} onChange={setEnd} options={[['', t.restart], ...ends]} />
-      </Field>
-    </FormDialog>
   )
 }

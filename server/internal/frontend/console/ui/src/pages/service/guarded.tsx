@@ -7,7 +7,7 @@ import { messages } from '../../lib/i18n'
 import { useLoad } from '../../lib/query'
 import type { Instance, ServiceName } from '../../lib/types.gen'
 import { who } from './changes'
-import { nameOf } from './data'
+import { instanceLink, nameOf } from './data'
 import { closeDialog, openDialog } from './dialogs'
 
 const t = messages({
@@ -38,6 +38,18 @@ export function keepFocus() {
   holder.focus({ preventScroll: true })
 }
 
+const underWay = new Set<string>()
+
+/** Changes some instances without a dialog, and reports a failure. It ignores a repetition while the change is under way. */
+export function runOnce(of: Instance[], run: (of: Instance[]) => Promise<unknown>, action = '') {
+  const key = action + of.map(instanceLink).join()
+  if (underWay.has(key)) return
+  underWay.add(key)
+  run(of)
+    .catch(toastFailure)
+    .finally(() => underWay.delete(key))
+}
+
 interface Change {
   of: Instance[]
   action: string
@@ -48,7 +60,7 @@ interface Change {
 export function change(props: Change) {
   keepFocus()
   if (isGuarded(props.of)) openDialog(<Confirm {...props} />)
-  else props.run(props.of).catch(toastFailure)
+  else runOnce(props.of, props.run, props.action)
 }
 
 function Confirm({ of, action, run }: Change) {

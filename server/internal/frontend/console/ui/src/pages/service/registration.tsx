@@ -3,7 +3,7 @@ import { FormDialog } from '../../kit/dialog'
 import { Field, Input, Select } from '../../kit/form'
 import { common } from '../../kit/text'
 import { toast } from '../../kit/toast'
-import { call, Failure } from '../../lib/api'
+import { call, Failure, failureOf } from '../../lib/api'
 import { messages } from '../../lib/i18n'
 import { serviceLink } from '../../lib/links'
 import { defaultGroup, go } from '../../lib/router'
@@ -44,7 +44,9 @@ export function Register({ service: given, kind: fixed }: Props) {
     const ephemeral = kind === 'ephemeral'
     const body = { address: address.trim(), cluster, weight: Number(weight), ephemeral }
     // A registration would replace all values. The write reports an invalid address, and needs no permission to read.
-    const found = await call('GET instances', { ...service, address: body.address, consistent: true }).catch(() => undefined)
+    const found = await call('GET instances', { ...service, address: body.address, consistent: true }).catch((error) => {
+      if (!['not-found', 'invalid', 'forbidden'].includes(failureOf(error).body.code)) throw error
+    })
     if (found?.items?.some((i) => i.ip !== body.address))
       throw new Failure({ code: 'conflict', text: t.exists(body.address), hint: '' })
     await written(call('POST instances', service, { ...body, metadata: { ...(ephemeral && forAnHour), ...metadata.all() } }))

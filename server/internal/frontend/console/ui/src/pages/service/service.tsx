@@ -4,7 +4,7 @@ import { Badge, Text } from '../../kit/display'
 import { Icon } from '../../kit/icon'
 import { Card, Page, Tabs } from '../../kit/layout'
 import { lazy } from '../../kit/lazy'
-import { Await, Empty } from '../../kit/notice'
+import { Await, Empty, SideFailure } from '../../kit/notice'
 import { common } from '../../kit/text'
 import { number } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
@@ -52,7 +52,8 @@ export function ServicePage() {
   const tab = tabNames.find((name) => name === wanted) ?? 'instances'
   const about = useLive('GET service', service)
   const { data } = about
-  const problems = useQuery('GET service/problems', service, { every: 5000 }).data?.items ?? []
+  const diagnosis = useQuery('GET service/problems', service, { every: 5000 })
+  const problems = diagnosis.data?.items ?? []
   const name = service.group === defaultGroup ? service.service : `${service.group}@@${service.service}`
   const [command, route] = tabs[tab]
   const address = params.get('address')
@@ -92,6 +93,7 @@ export function ServicePage() {
       ]}
     >
       <ProblemCards of={problems.filter((p) => !shownLive.includes(p.code))} />
+      {!about.failure && <SideFailure of={diagnosis} />}
       <div class="service-past">
         <ServiceTimeline service={service} problem={problems.find(isIncident)} />
       </div>

@@ -29,6 +29,7 @@ export const words = messages({
   no: ['No', '否'],
   back: ['Back into traffic', '上线'],
   drain: ['Drain', '摘流'],
+  deregister: ['Deregister', '注销'],
   drainAnyway: ['Drain anyway', '仍然摘流'],
   noMatch: ['Nothing matches', '没有匹配项'],
   clearFilters: ['Clear filters', '清除筛选'],
