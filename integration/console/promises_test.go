@@ -42,12 +42,12 @@ func TestDeregister_SaysWhatEachKindOfClientDoes(t *testing.T) {
 func TestInstances_WithoutAQuorum_DialogsSayWhatIsUnknown(t *testing.T) {
 	t.Parallel()
 	c := integration.StartCluster(t, 2)
-	n, other := c.Running()[0], c.Running()[1]
+	n := c.Running()[0]
 	integration.Connect(t, n.GRPCAddr()).
 		Register(t, integration.Service{Name: "orders"}, integration.Instance("127.0.0.1", 8080)).OK(t)
 	b := open(t, n, "service?name=orders")
 	b.sees("1 of 1 in traffic")
-	other.Kill(t)
+	c.Running()[1].Kill(t)
 	b.sees("No quorum")
 	b.click("More actions: 127.0.0.1:8080")
 	b.click("Deregister…")
@@ -69,7 +69,8 @@ func TestDrain_WithAnEndTime_SaysThatARestartCanEndIt(t *testing.T) {
 	t.Parallel()
 	n, orders := integration.StartNode(t), integration.Service{Name: "orders"}
 	start := func(marker string) {
-		i := integration.Instance("127.0.0.1", 8080, integration.Fields{"metadata": map[string]string{"rollcall.start": marker}})
+		metadata := map[string]string{"rollcall.start": marker}
+		i := integration.Instance("127.0.0.1", 8080, integration.Fields{"metadata": metadata})
 		integration.Connect(t, n.GRPCAddr()).Register(t, orders, i).OK(t)
 	}
 	start("first")
@@ -232,7 +233,8 @@ func TestService_ProblemsThatCannotBeRead_AreReported(t *testing.T) {
 	b := open(t, n, "services")
 	b.sees("orders")
 	eval[bool](b, `(real => (window.fetch = (url, init) => url.includes('/service/problems')
-		? Promise.resolve(Response.json({code: 'internal', text: 'no diagnosis'}, {status: 500})) : real(url, init), true))(fetch)`)
+		? Promise.resolve(Response.json({code: 'internal', text: 'no diagnosis'}, {status: 500}))
+		: real(url, init), true))(fetch)`)
 	b.click("orders")
 	b.until("the failure is shown", func() bool { return b.offers("css=main [role=alert]") })
 }

@@ -262,7 +262,7 @@ var catalog = map[string]string{
 	"fix.undo-change":      "to undo version {version} of {config}[ and the later ones up to {kept}], run `{command}`",
 	"fix.read-change":      "`{command}` shows the change. If it is unrelated, {otherwise}",
 	"fix.repair-instances": "repair the instances; `{command}` shows the causes",
-	"fix.review-check":     "if the instances work, correct their check; otherwise repair them; `{command}` shows the results",
+	"fix.review-check":     "correct the check if the instances work, or else repair them; `{command}` shows the results",
 	"fix.correct-check":    "correct the check; `{command}` shows the results",
 	"fix.bind-network":     "restart the node with a network address in --bind, or turn the check off; `{command}` shows the results",
 	"fix.leave-loopback":   "register an address that is not loopback, or turn the check off; `{command}` shows the results",

@@ -46,7 +46,8 @@ func (c Caller) checkLogin() error {
 // checkReason accepts an empty reason.
 func checkReason(field, reason string) error {
 	if count := utf8.RuneCountInString(reason); count > maxReason {
-		e := invalid(field, naming.RuleLength, "shorten it", "the reason has %d characters: the limit is %d", count, maxReason)
+		e := invalid(field, naming.RuleLength, "shorten it",
+			"the reason has %d characters: the limit is %d", count, maxReason)
 		e.Limit = maxReason
 		return e
 	}

@@ -106,7 +106,8 @@ func TestTracker_RestartKeepsTheBeginningAndTheCause(t *testing.T) {
 		n1 := f.start("n1")
 		f.call("n1", "a")
 		f.publish(orders(), "p", 0, new(naming.NewInstance("127.0.0.1", 80)).With(func(i *naming.Instance) { i.Healthy = false }))
-		want := Outage{orders(), time.Now().UTC(), message.New("service.emptied", "cause", "heartbeat expired"), nil, 0, false}
+		expired := message.New("service.emptied", "cause", "heartbeat expired")
+		want := Outage{Service: orders(), Since: time.Now().UTC(), Cause: expired}
 		pass(15 * time.Second)
 		f.publish(orders(), "p", consistency.CauseHeartbeatExpired)
 		f.stop("n1", n1)
