@@ -119,17 +119,17 @@ func TestApproval_OneProposes_AnotherApproves(t *testing.T) {
 	// A plan is proposed as a whole, and an emergency needs a reason.
 	lead.visit("configurations")
 	lead.click("Import…")
-	wrapping := "# a comment" + strings.Repeat(" ", 300) + "+auth: true\u202e\u200b\u3164"
+	wrapping := "# a comment" + strings.Repeat(" ", 300) + "+open: true\u202e\u200b\u3164"
 	lead.chooseZip(map[string]string{"SHOP/a.txt": "a", "SHOP/b.txt": "b", "SHOP/c.txt": wrapping})
 	lead.sees("SHOP/c.txt", "This change needs approval")
 	lead.click("css=tr:last-child .planned-toggle")
-	lead.sees(`+auth: true\u202e\u200b\u3164`)
+	lead.sees(`+open: true\u202e\u200b\u3164`)
 	require.Equal(t, 1, eval[int](lead, rowsAtTheMargin), "the rest of a wrapped line looks like a line")
 	lead.fill("Note for the history", "three\u202e files"+strings.Repeat(" and more", 20))
 	lead.click("Propose")
 	lead.sees("State Open", "SHOP/b.txt")
 	eval[bool](lead, "scrollTo(0, document.body.scrollHeight), true")
-	lead.editorHas(`+auth: true\u202e\u200b\u3164`)
+	lead.editorHas(`+open: true\u202e\u200b\u3164`)
 	lead.shoot("approval-plan")
 	require.Empty(t, storedConfig(t, n, "", "b.txt"))
 	lead.click("Approve in an emergency…")
