@@ -348,7 +348,8 @@ func (s *script) upsert() {
 	for _, word := range []string{"on", "duplicate", "key", "update"} {
 		s.expect(word)
 	}
-	var takesContent, computes bool
+	var takesContent bool
+	var computed string // the first column that gets another value than that of the row
 	s.list(func() {
 		column := s.name()
 		s.expect("=")
@@ -363,14 +364,16 @@ func (s *script) upsert() {
 		s.skipItem()
 		takesContent = takesContent || (takesRow && column == "content")
 		isBookkeeping := slices.Contains([]string{"md5", "gmt_modified", "gmt_create", "src_user", "src_ip"}, column)
-		computes = computes || (!takesRow && !isBookkeeping)
+		if !takesRow && !isBookkeeping {
+			computed = cmp.Or(computed, column)
+		}
 	})
 	if s.kind == endOfDump { // the missing semicolon is the cause
 		return
 	}
-	if !takesContent || computes {
-		s.fail(ErrUnreadable, line, "this ON DUPLICATE KEY UPDATE cannot be applied: it must set content = VALUES(content), "+
-			"and other columns in the same way. Correct it, or remove the clause")
+	if !takesContent || computed != "" {
+		s.fail(ErrUnreadable, line, "this ON DUPLICATE KEY UPDATE cannot be applied: it must set %.64[1]s = VALUES(%.64[1]s). "+
+			"Correct it, or remove the clause", cmp.Or(computed, "content"))
 	}
 }
 

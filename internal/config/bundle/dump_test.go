@@ -120,7 +120,9 @@ func TestRead_Dump_OnDuplicateKeyUpdate(t *testing.T) {
 		_, err := readDump(upsert + clause)
 		require.ErrorContains(t, err, "ON DUPLICATE KEY UPDATE cannot be applied", clause)
 	}
-	_, err := readDump(upsert + "content = VALUES(content)")
+	_, err := readDump(upsert + "content = VALUES(content), type = 'yaml';")
+	require.ErrorContains(t, err, "it must set type = VALUES(type)")
+	_, err = readDump(upsert + "content = VALUES(content)")
 	require.ErrorContains(t, err, "does not end with a semicolon")
 	_, err = readDump(strings.Replace(upsert, " ON ", " AS new ON ", 1) + "content = new.content;")
 	require.ErrorContains(t, err, "(AS name) cannot be applied")

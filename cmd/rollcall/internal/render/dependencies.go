@@ -111,13 +111,23 @@ func sample[T any](all []T, count int) []T {
 	return some
 }
 
-// addressWord matches an address or a host, and other words.
-var addressWord = regexp.MustCompile(`\[[0-9A-Fa-f:.]+\]:[0-9]+|[0-9A-Za-z.:-]+`)
+var (
+	// addressWord matches an address or a host, and other words.
+	addressWord = regexp.MustCompile(`\[[0-9A-Fa-f:.]+\]:[0-9]+|[0-9A-Za-z.:-]+`)
+	// innerAddress matches an address or a host within a word, as in tcp:10.0.0.7:80 or web-10.0.0.7.
+	innerAddress = regexp.MustCompile(`(?:[0-9]+\.){3}[0-9]+(?::[0-9]+)?|[A-Za-z][0-9A-Za-z.-]*:[0-9]+$`)
+)
 
 func wordsOf(content []byte) map[string]bool {
 	words := make(map[string]bool)
 	for _, word := range addressWord.FindAllString(string(content), -1) {
+		if words[word] {
+			continue
+		}
 		words[word] = true
+		for _, inner := range innerAddress.FindAllString(word, -1) {
+			words[inner] = true
+		}
 	}
 	return words
 }

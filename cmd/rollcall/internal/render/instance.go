@@ -102,7 +102,7 @@ func setWeights(instances []Instance, scale float64) {
 	}
 }
 
-// isDistorted reports whether rounding gives an instance more than twice its share of the calls.
+// isDistorted reports whether rounding gives an instance a quarter more than its share of the calls.
 func isDistorted(instances []Instance) bool {
 	var registered, written float64
 	for _, i := range instances {
@@ -112,7 +112,7 @@ func isDistorted(instances []Instance) bool {
 	const noticeable = 0.05 // the smallest weight is always too large beside one that is a thousand times larger
 	return slices.ContainsFunc(instances, func(i Instance) bool {
 		share := float64(i.Weight) / written
-		return share > noticeable && share > 2*i.weight/registered
+		return share > noticeable && share > 1.25*i.weight/registered
 	})
 }
 

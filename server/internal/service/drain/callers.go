@@ -22,7 +22,7 @@ type callerGroup struct {
 	Clusters string // comma-separated; empty: all
 	// Selection is the part that a renderer takes from the whole list; nil for other callers.
 	Selection *applied.Selection `json:",omitempty"`
-	// Lost is the kind of a renderer that has left, whose program still has its file; 0 for connected callers.
+	// Lost identifies a renderer that has left, whose program still has its file; 0 for connected callers.
 	Lost confirm.Identity `json:",omitempty"`
 	// KeepLast are the first of its callers whose SDK ignores an empty list.
 	KeepLast []api.Caller `json:",omitempty"`
@@ -104,7 +104,7 @@ func lostGroups(departed []push.Departed) (groups []callerGroup) {
 	for _, d := range departed {
 		for _, s := range d.Selections {
 			g := selectingGroup(d.Service, s)
-			g.Lost = kindOf(d.Service, d.Clusters, d.Client)
+			g.Lost = confirm.Identify(d.Self)
 			groups = append(groups, g)
 		}
 	}
@@ -115,7 +115,7 @@ func lostGroups(departed []push.Departed) (groups []callerGroup) {
 func withoutReturned(groups []callerGroup, o confirm.Outcome[api.Subscriber]) []callerGroup {
 	isAwaited := make(map[confirm.Identity]bool)
 	for _, r := range slices.Concat(o.Lost, o.Away) {
-		isAwaited[r.Kind] = true
+		isAwaited[r.Self] = true
 	}
 	return slices.DeleteFunc(groups, func(g callerGroup) bool { return g.Lost != 0 && !isAwaited[g.Lost] })
 }

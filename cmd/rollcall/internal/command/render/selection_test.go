@@ -65,6 +65,7 @@ func TestRender_DrainLeavesAnInstanceInEachSelectionAndInTheFile(t *testing.T) {
 		"if": `{{range instances "orders"}}{{if eq .Cluster "east"}}server {{.Address}};{{end}}{{end}}`,
 		"if beside other addresses": `{{range instances "orders"}}{{if eq .Cluster "east"}}{{.Address}} {{end}}{{end}}` +
 			`listen 127.0.0.3:3`,
+		"if within words": `{{range instances "orders"}}{{if eq .Cluster "east"}}tcp:{{.Address}}-a {{end}}{{end}}`,
 		"if by address":   `{{range instances "orders"}}{{if ne .IP "127.0.0.3"}}{{.IP}}:{{.Port}} {{end}}{{end}}`,
 		"if without port": `{{range instances "orders"}}{{if ne .Port 3}}"{{.IP}}", {{end}}{{end}}`,
 	} {
@@ -97,7 +98,7 @@ func TestRender_AnEmptySelectionHoldsUpNoDrain(t *testing.T) {
 	f.Expect("instance drain orders 127.0.0.1:2 --wait=0", 0, "")
 }
 
-func TestRender_DrainKnowsTheFileOfAStoppedRenderer_UntilItIsBack(t *testing.T) {
+func TestRender_DrainKnowsTheLastFileOfAStoppedRenderer(t *testing.T) {
 	f := start(t)
 	f.registerProcesses(placed("127.0.0.1", 1, "east", "v1"), placed("127.0.0.1", 2, "east", "v2"))
 	p := f.follow(f.write("template", `{{range instances "orders"}}{{if eq .Port 1}}{{.IP}} {{.Port}}{{end}}{{end}}`))
@@ -106,9 +107,11 @@ func TestRender_DrainKnowsTheFileOfAStoppedRenderer_UntilItIsBack(t *testing.T) 
 	clitest.Eventually(t, func() bool { return len(f.subscribers()) == 0 })
 	f.Expect("instance drain orders 127.0.0.1:1 --wait=1s", 4, "last working instance")
 
-	f.follow(f.write("template", addresses))
+	p = f.follow(f.write("template", addresses))
 	f.awaitConfirmed()
-	f.Expect("instance drain orders 127.0.0.1:1 --wait --settle 0s", 0, "safe to stop")
+	require.NoError(t, p.Stop().Err)
+	clitest.Eventually(t, func() bool { return len(f.subscribers()) == 0 })
+	f.Expect("instance drain orders 127.0.0.1:1 --wait=0", 0, "drained orders")
 }
 
 func TestRender_DrainOfTheOnlyInstanceInAFile_CompletesIfAnotherTakesItsPlace(t *testing.T) {
