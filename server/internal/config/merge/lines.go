@@ -40,7 +40,7 @@ func (m *merger) hunk(key string, versions [3][]string, offersBoth bool) string 
 	return m.choose(c)
 }
 
-// anchorsOf returns the lines that occur once in each version, and that no side has moved.
+// anchorsOf returns the lines that occur once in each version, and that are part of no change.
 func anchorsOf(versions [3][]string) []string {
 	counts := make(map[string][3]int)
 	for n, lines := range versions {
@@ -50,19 +50,15 @@ func anchorsOf(versions [3][]string) []string {
 			counts[line] = count
 		}
 	}
-	unique := func(lines []string) []string {
-		return slices.DeleteFunc(slices.Clone(lines), func(line string) bool {
-			return counts[line] != [3]int{1, 1, 1} || strings.TrimSpace(line) == ""
-		})
-	}
-	anchors := unique(versions[0])
-	moved := make(map[string]bool)
+	base, isChanged := versions[0], make(map[string]bool)
 	for _, side := range versions[1:] {
-		for _, d := range lcs.DiffLines(anchors, unique(side)) {
-			for _, line := range anchors[d.Start:d.End] {
-				moved[line] = true
+		for _, d := range lcs.DiffLines(base, side) {
+			for _, line := range base[d.Start:d.End] {
+				isChanged[line] = true
 			}
 		}
 	}
-	return slices.DeleteFunc(anchors, func(line string) bool { return moved[line] })
+	return slices.DeleteFunc(slices.Clone(base), func(line string) bool {
+		return isChanged[line] || counts[line] != [3]int{1, 1, 1} || strings.TrimSpace(line) == ""
+	})
 }
