@@ -246,11 +246,12 @@ func TestMerge_AgreesWithTheMergeByKey(t *testing.T) {
 	require.Greater(t, clean, total/2)
 }
 
-// Git itself moves some edits into similar sections. So another result is right if the merge by key proves it.
+// Where Git has a conflict, a result without one must be the merge by key. Git's own results are no reference, because
+// it moves some edits into similar sections.
 func TestMerge_ByLineIsNoBolderThanGit(t *testing.T) {
 	dir := t.TempDir()
 	total := cases(200, 10_000)
-	var clean, others, gitConflicts uint64
+	var clean, proved uint64
 	for seed := range total {
 		format := []string{"yaml", "json", "properties", "toml"}[seed%4]
 		base, mine, theirs := randomVersions(seed)
@@ -267,21 +268,17 @@ func TestMerge_ByLineIsNoBolderThanGit(t *testing.T) {
 		git := exec.CommandContext(t.Context(), "git", "merge-file", "--stdout", "mine", "base", "theirs")
 		git.Dir = dir
 		ofGit, err := git.Output()
-		if _, conflicts := errors.AsType[*exec.ExitError](err); conflicts {
-			gitConflicts++
-		} else {
+		if _, conflicts := errors.AsType[*exec.ExitError](err); !conflicts {
 			require.NoError(t, err)
-		}
-		if string(ofGit) == got.Content {
 			continue
 		}
-		others++
+		proved++
 		want, contested := mergeKeys(base.keys(), mine.keys(), theirs.keys())
 		keys, err := parseKeys(format, got.Content)
 		require.NoError(t, err, "seed %d", seed)
 		require.Empty(t, contested, "seed %d: Git has\n%s\nand not\n%s", seed, ofGit, got.Content)
 		require.Equal(t, want, keys, "seed %d", seed)
 	}
-	t.Logf("%d of %d cases have no conflict; Git differs in %d, of which %d are conflicts", clean, total, others, gitConflicts)
+	t.Logf("%d of %d cases have no conflict; Git has one in %d of those", clean, total, proved)
 	require.Greater(t, clean, total/5)
 }
