@@ -13,6 +13,36 @@ type User struct {
 	Password bool     `json:"password"` // it has one; otherwise it logs in with secrets only
 }
 
+// UserQuery names a user.
+type UserQuery struct {
+	User string `query:"username,required"`
+}
+
+// NewUser is the body of POST /rollcall/v1/user. A user without a password is an application.
+type NewUser struct {
+	Password string    `json:"password,omitempty"`
+	Roles    []string  `json:"roles,omitempty"`
+	Token    *NewToken `json:"token,omitempty"` // the first one of an application
+	Force    bool      `json:"force,omitempty"` // create the first user although clients have no credentials
+}
+
+// NewToken describes the token of a [NewUser].
+type NewToken struct {
+	Description string  `json:"description,omitempty"`
+	TTL         *string `json:"ttl,omitempty"` // such as 720h; absent: it never expires
+}
+
+// UserCreated is the answer to a [NewUser].
+type UserCreated struct {
+	Token string `json:"token,omitempty"` // it is not shown again
+}
+
+// RolesChange is the body of PATCH /rollcall/v1/user/roles. Other roles of the user stay, and a repeat changes nothing.
+type RolesChange struct {
+	Grant  []string `json:"grant,omitempty"`
+	Revoke []string `json:"revoke,omitempty"`
+}
+
 // Role is a role with its rules.
 type Role struct {
 	Name  string `json:"name"`

@@ -37,6 +37,8 @@ type ConfigReleaseChange struct {
 	// Base is the version that Content was edited from. Replacing any other version of another author is a [Conflict],
 	// and so is a promotion after the main content of Base has changed.
 	Base *int64 `json:"base,omitempty"`
+	// Stops names another release, which ends once this one is stored. With Base, it must have that version.
+	Stops string `json:"stops,omitempty"`
 }
 
 // ConfigRuleMatchQuery is the query of GET /rollcall/v1/config/release/match. It has one field of a

@@ -37,6 +37,8 @@ type DrainQuery struct {
 	Force  bool   `query:"force"`  // accept harm to the callers, and lost callers
 	// Keep leaves an earlier drain as it is, with its reason and end. Only services that the caller may read are then selected.
 	Keep bool `query:"keep"`
+	// Whole refuses the drain if callers need one of its instances. Otherwise the other instances are drained.
+	Whole bool `query:"whole"`
 }
 
 // UndrainQuery is the query of DELETE /rollcall/v1/instances/drain.

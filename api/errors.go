@@ -46,6 +46,9 @@ const (
 	ReasonHarm             = "harm"              // a gray release has harmed a recipient
 	ReasonCheckFails       = "check-fails"       // all instances fail new settings; Value may have a better port
 	ReasonUnseen           = "unseen"            // a write would discard the version in Value, which its author has not seen
+	ReasonNeeded           = "needed"            // callers need the instances in Value, so nothing was drained
+	ReasonPartial          = "partial"           // a write has failed after earlier ones, which the text names
+	ReasonSkipped          = "skipped"           // an item was not written, because another one has failed
 )
 
 // ErrorHeader is set in the errors of form-style endpoints, whose body is no [Error]. Its value has the fields code,

@@ -76,7 +76,11 @@ const plainValues = `namespace=NS&namespaceId=NS&tenant=NS&customNamespaceId=NS&
 	`protectThreshold=0&healthChecker={"type":"NONE"}&useInstancePort4Check=true&wait=20s&settle=0s&force=true&username=bert&password=&` +
 	`content=new&text=content&rule={"tag":"new"}&body.position=1&body.configs=[{"namespace":"NS","group":"GROUP","dataId":"NAME"}]&` +
 	`with=copy&field=group&grayName=east&grayRuleExp=zone=east&grayVersion=1.0.0&` +
+	`items=[{"namespace":"NS","group":"GROUP","dataId":"NAME","number":1}]&` +
+	`steps=[{"instances":[` + stepInstance + `],"change":{"weight":9}}]&` +
 	"Listening-Configs=NAME\x02GROUP\x02\x02NS\x01"
+
+const stepInstance = `{"namespace":"NS","group":"GROUP","service":"NAME","address":"127.0.0.7:80"}`
 
 // guesses change the plain values, one line at a time, for each endpoint that has all the names of the line. An empty
 // value is left out. The first node has the data with the letter a.
@@ -159,6 +163,7 @@ policy=overwrite&content=content-a&plan=other
 policy=overwrite&content=content-a&prune=true&dryRun=true
 policy=overwrite&dryRun=true&diff=true
 type=NONE
+steps=[{"instances":[` + stepInstance + `],"undrain":true}]
 id=proposal-open
 id=proposal-secret
 id=proposal-own

@@ -126,6 +126,7 @@ func requireServed(t *testing.T, statuses map[string]map[string]bool) {
 		`/session/start$`,   // the nodes have no provider
 		`/config/rollout$`,  // no ID can be guessed; see TestRollout_IsShownToThoseWhoReadItsConfigurations
 		`/configs/undo$`,    // no ID can be guessed; package adminapi tests its permissions
+		`/configs/restore$`, // the configurations exist; see TestRestoreRemoved_OneExistsAgain_RestoresNone
 		`^GET .*/baseline$`, // no user reads a whole namespace
 		`/v3/.*/(history|beta)$|/(session|login|password)$|/\{file}$`, // the test has no such row, release, password or file
 	}, "|"))

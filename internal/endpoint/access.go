@@ -13,6 +13,13 @@ var (
 	ListRefusals      = Endpoint[None, None, api.List[api.Refusal]]{Method: "GET", Path: "refusals"}
 )
 
+// Users.
+var (
+	CreateUser   = Endpoint[api.UserQuery, api.NewUser, api.UserCreated]{Method: "POST", Path: "user"}
+	ChangeRoles  = Endpoint[api.UserQuery, api.RolesChange, None]{Method: "PATCH", Path: "user/roles"}
+	WaitRemovals = Endpoint[None, None, None]{Method: "POST", Path: "removals/wait"}
+)
+
 // Identity providers.
 var (
 	ListProviders = Endpoint[None, None, api.List[api.Provider]]{Method: "GET", Path: "providers"}

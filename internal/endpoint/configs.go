@@ -14,6 +14,9 @@ var (
 		Method: "GET", Path: "config/history",
 	}
 	RestoreVersion = Endpoint[api.ConfigName, api.ConfigRestore, api.ConfigChanged]{Method: "POST", Path: "config/restore"}
+	RestoreRemoved = Endpoint[None, api.RemovedConfigs, api.RestoredConfigs]{
+		Method: "POST", Path: "configs/restore", Timeout: bulkTimeout,
+	}
 )
 
 // Reads of many configurations.

@@ -35,6 +35,9 @@ var (
 	ChangeInstances = Endpoint[api.InstanceTarget, api.InstanceChange, api.InstanceResults]{
 		Method: "PATCH", Path: "instances", Timeout: bulkTimeout,
 	}
+	ApplySteps = Endpoint[None, api.InstanceSteps, api.InstanceResults]{
+		Method: "POST", Path: "instances/steps", Timeout: bulkTimeout,
+	}
 	RemoveInstances = Endpoint[api.InstanceTarget, None, api.InstanceResults]{
 		Method: "DELETE", Path: "instances", Timeout: bulkTimeout,
 	}

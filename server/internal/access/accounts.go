@@ -1,7 +1,6 @@
 package access
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -198,40 +197,6 @@ func (a *Accounts) CheckRole(name string) error {
 	return nameError(naming.RuleUnknown, "role", name, "there is no such role. See `rollcall role list`, or create it with `rollcall role allow`")
 }
 
-// change sets fields of a user that exists.
-func (a *Accounts) change(
-	ctx context.Context, tx *consistency.Tx, name string, fields func(userRecord) ([]consistency.Field, error),
-) error {
-	return tx.UntilUnchanged(ctx, consistency.Everything, func(tx *consistency.Tx) error {
-		r := a.router.Record(userKey(name))
-		if r.Version == 0 {
-			return userUnknown(name)
-		}
-		set, err := fields(decode[userRecord](r))
-		if err != nil {
-			return err
-		}
-		return tx.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Set: set, IfVersion: &r.Version})
-	})
-}
-
-// demote sets a field of a user, which ends its access as an administrator. The last administrator stays.
-func (a *Accounts) demote(ctx context.Context, tx *consistency.Tx, name string, set consistency.Field) error {
-	return tx.UntilUnchanged(ctx, consistency.Everything, func(tx *consistency.Tx) error {
-		r := a.router.Record(userKey(name))
-		if r.Version == 0 {
-			return userUnknown(name)
-		}
-		kept, err := a.keepAdminBesides(ctx, name)
-		if err != nil {
-			return err
-		}
-		return tx.Update(ctx, consistency.Update{
-			RecordKey: r.RecordKey, Set: []consistency.Field{set}, IfVersion: &r.Version, With: kept,
-		})
-	})
-}
-
 // field returns a field with a value that always encodes.
 func field(value any, path ...string) consistency.Field {
 	b, _ := json.Marshal(value)
@@ -240,18 +205,7 @@ func field(value any, path ...string) consistency.Field {
 
 // ChangePassword replaces a password and ends the logins with the former one.
 func (a *Accounts) ChangePassword(ctx context.Context, tx *consistency.Tx, name, password string) error {
-	h, err := hash(password)
-	if err != nil {
-		return err
-	}
-	return a.ImportPassword(ctx, tx, name, h)
-}
-
-// ImportPassword is [Accounts.ChangePassword] for a password hash of Nacos.
-func (a *Accounts) ImportPassword(ctx context.Context, tx *consistency.Tx, name, hash string) error {
-	return a.change(ctx, tx, name, func(userRecord) ([]consistency.Field, error) {
-		return []consistency.Field{field(hash, "password")}, checkHash(hash)
-	})
+	return a.EditUser(ctx, tx, name, UserEdit{Password: &password})
 }
 
 // PasswordDigests returns the passwords of an [api.Baseline].
@@ -265,27 +219,11 @@ func (a *Accounts) PasswordDigests() map[string]string {
 	return out
 }
 
-// Disable refuses a user, or accepts it again.
-func (a *Accounts) Disable(ctx context.Context, tx *consistency.Tx, name string, disabled bool) error {
-	if disabled {
-		return a.demote(ctx, tx, name, field(true, "disabled"))
-	}
-	return a.change(ctx, tx, name, func(userRecord) ([]consistency.Field, error) {
-		return []consistency.Field{field(false, "disabled")}, nil
-	})
-}
-
-// Logout ends all logins of a user with the password.
-func (a *Accounts) Logout(ctx context.Context, tx *consistency.Tx, name string) error {
-	return a.change(ctx, tx, name, func(userRecord) ([]consistency.Field, error) {
-		return []consistency.Field{field(random(), "logins")}, nil
-	})
-}
-
 // DeleteUser deletes a user with its secrets. An unknown one is no error. The last administrator
 // stays.
 func (a *Accounts) DeleteUser(ctx context.Context, tx *consistency.Tx, name string) error {
-	return tx.UntilUnchanged(ctx, consistency.Everything, func(tx *consistency.Tx) error {
+	var deleted []string
+	err := tx.UntilUnchanged(ctx, consistency.Everything, func(tx *consistency.Tx) error {
 		kept, err := a.keepAdminBesides(ctx, name)
 		if err != nil {
 			return err
@@ -297,32 +235,29 @@ func (a *Accounts) DeleteUser(ctx context.Context, tx *consistency.Tx, name stri
 			if err := deleteSecret(ctx, tx, s, kept); err != nil {
 				return err
 			}
+			deleted = append(deleted, shortID(s.ID))
 		}
 		return tx.Update(ctx, consistency.Update{RecordKey: userKey(name), Delete: true, With: kept})
 	})
+	return partly("these tokens of the user were deleted", deleted, err)
 }
 
-// Grant gives a user a role.
+// Grant gives a user a role that it lacks. The role need not exist.
 func (a *Accounts) Grant(ctx context.Context, tx *consistency.Tx, name, role string) error {
-	return a.change(ctx, tx, name, func(u userRecord) ([]consistency.Field, error) {
-		if u.Roles[role] {
-			err := nameError(naming.RuleExists, "role", role, "user "+name+" has it already. "+seeUsers)
-			err.Detail = name
-			return nil, err
-		}
-		return []consistency.Field{field(true, "roles", role)}, cmp.Or(account.CheckName("role", role), checkRoleCount(len(u.Roles)+1))
-	})
+	if err := tx.Include(consistency.Everything); err != nil {
+		return err
+	}
+	if decode[userRecord](a.router.Record(userKey(name))).Roles[role] {
+		err := nameError(naming.RuleExists, "role", role, "user "+name+" has it already. "+seeUsers)
+		err.Detail = name
+		return err
+	}
+	return a.EditUser(ctx, tx, name, UserEdit{Grant: []string{role}})
 }
 
 // Revoke takes a role from a user.
 func (a *Accounts) Revoke(ctx context.Context, tx *consistency.Tx, name, role string) error {
-	removed := consistency.Field{Path: []string{"roles", role}}
-	if role == account.RoleAdmin {
-		return a.demote(ctx, tx, name, removed)
-	}
-	return a.change(ctx, tx, name, func(userRecord) ([]consistency.Field, error) {
-		return []consistency.Field{removed}, nil
-	})
+	return a.EditUser(ctx, tx, name, UserEdit{Revoke: []string{role}})
 }
 
 // AddRule allows an action on resources to a role, which begins to exist with its first rule.
@@ -369,14 +304,18 @@ func (a *Accounts) DeleteRole(ctx context.Context, tx *consistency.Tx, role stri
 				". Choose other approvers first, with `rollcall namespace set "+r.Name+" --approvers ROLE`")
 		}
 	}
+	const done = "these users have lost the role"
+	var revoked []string
 	for _, u := range a.Users() {
-		if slices.Contains(u.Roles, role) {
-			if err := a.Revoke(ctx, tx, u.Name, role); err != nil {
-				return err
-			}
+		if !slices.Contains(u.Roles, role) {
+			continue
 		}
+		if err := a.Revoke(ctx, tx, u.Name, role); err != nil {
+			return partly(done, revoked, err)
+		}
+		revoked = append(revoked, u.Name)
 	}
-	return tx.Update(ctx, consistency.Update{RecordKey: roleKey(role), Delete: true})
+	return partly(done, revoked, tx.Update(ctx, consistency.Update{RecordKey: roleKey(role), Delete: true}))
 }
 
 func (a *Accounts) records(collection string) []consistency.Record {

@@ -18,8 +18,10 @@ const staysText = "the last administrator stays"
 
 func TestLastAdmin_Stays_UnlessTheOperatorRemovesIt(t *testing.T) {
 	for name, remove := range map[string]func(context.Context, *Guard) error{
-		"delete":  func(ctx context.Context, g *Guard) error { return g.DeleteUser(ctx, g.router.Direct(), "deploy") },
-		"disable": func(ctx context.Context, g *Guard) error { return g.Disable(ctx, g.router.Direct(), "deploy", true) },
+		"delete": func(ctx context.Context, g *Guard) error { return g.DeleteUser(ctx, g.router.Direct(), "deploy") },
+		"disable": func(ctx context.Context, g *Guard) error {
+			return g.EditUser(ctx, g.router.Direct(), "deploy", UserEdit{Disabled: new(true)})
+		},
 		"revoke": func(ctx context.Context, g *Guard) error {
 			return g.Revoke(ctx, g.router.Direct(), "deploy", account.RoleAdmin)
 		},
@@ -38,7 +40,7 @@ func TestLastAdmin_Stays_UnlessTheOperatorRemovesIt(t *testing.T) {
 			require.NoError(t, g.AddUser(ctx, "disabled", password, account.RoleAdmin))
 			token, err := g.AddSecret(ctx, "deploy")
 			require.NoError(t, err)
-			require.NoError(t, g.Disable(ctx, g.router.Direct(), "disabled", true))
+			require.NoError(t, g.EditUser(ctx, g.router.Direct(), "disabled", UserEdit{Disabled: new(true)}))
 
 			require.ErrorContains(t, remove(ctx, g), staysText)
 			require.Empty(t, g.with(t, Credentials{Token: token}))

@@ -205,13 +205,13 @@ func TestGuard_Login(t *testing.T) {
 	require.False(t, caller.May(ReadService, service("shop", "g", "orders")))
 	require.NoError(t, g.AddRule(ctx, g.router.Direct(), "team", "shop:*:*", "rw"))
 	require.True(t, caller.May(ReadService, service("shop", "g", "orders")))
-	require.NoError(t, g.Disable(ctx, g.router.Direct(), "anna", true))
+	require.NoError(t, g.EditUser(ctx, g.router.Direct(), "anna", UserEdit{Disabled: new(true)}))
 	require.Equal(t, errToken.Text, g.with(t, Credentials{Token: token.Text}))
-	require.NoError(t, g.Disable(ctx, g.router.Direct(), "anna", false))
+	require.NoError(t, g.EditUser(ctx, g.router.Direct(), "anna", UserEdit{Disabled: new(false)}))
 	require.Empty(t, g.with(t, Credentials{Token: token.Text}))
 
 	for _, end := range []func() error{
-		func() error { return g.Logout(ctx, g.router.Direct(), "anna") },
+		func() error { return g.EditUser(ctx, g.router.Direct(), "anna", UserEdit{Logout: true}) },
 		func() error { return g.ChangePassword(ctx, g.router.Direct(), "anna", password) },
 		func() error { return g.DeleteUser(ctx, g.router.Direct(), "anna") },
 	} {

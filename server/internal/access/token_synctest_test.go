@@ -102,9 +102,7 @@ func TestGuard_PasswordChangesDuringACheck(t *testing.T) {
 		}
 		go login()
 		synctest.Wait()
-		require.NoError(t, g.change(t.Context(), g.router.Direct(), "anna", func(userRecord) ([]consistency.Field, error) {
-			return []consistency.Field{field(cheap(t, "new"), "password")}, nil
-		}))
+		require.NoError(t, g.EditUser(t.Context(), g.router.Direct(), "anna", UserEdit{Hash: cheap(t, "new")}))
 		go login()
 		synctest.Wait()
 		for range cap(g.passwords.workCh) {
@@ -139,7 +137,9 @@ func TestGuard_ForgetsEndedLogins(t *testing.T) {
 		require.NoError(t, g.AddUser(t.Context(), "anna", "", account.RoleWriter))
 		secret, err := g.AddSecret(t.Context(), "anna")
 		require.NoError(t, err)
-		require.NoError(t, g.ImportPassword(t.Context(), g.router.Direct(), "anna", cheap(t, "x")))
+		// A node of 0.7.0 gives a password to an application that has a secret.
+		password := map[string]string{"password": cheap(t, "x")}
+		require.NoError(t, g.router.Direct().Set(t.Context(), userKey("anna"), nil, password))
 		token, err := g.Login(t.Context(), "anna", "x", elsewhere)
 		require.NoError(t, err)
 		require.Empty(t, g.with(t, Credentials{Token: secret}))

@@ -10,6 +10,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/naming"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/appconfig"
 )
 
@@ -54,7 +55,7 @@ func TestApprove_ChecksEverythingBeforeTheDecision(t *testing.T) {
 	for words, prepare := range map[string]func(*testing.T, *node) Caller{
 		"to write all configurations": func(*testing.T, *node) Caller { return partial },
 		"may no longer write": func(t *testing.T, n *node) Caller {
-			require.NoError(t, n.guard.Disable(t.Context(), n.records.Direct(), "dev", true))
+			require.NoError(t, n.guard.EditUser(t.Context(), n.records.Direct(), "dev", access.UserEdit{Disabled: new(true)}))
 			return lead()
 		},
 		"is outdated: g/c1 has changed": func(t *testing.T, n *node) Caller {
@@ -169,7 +170,7 @@ func TestApprove_StopsAtAVersionThatArrivesAfterTheComparison(t *testing.T) {
 
 func TestStore_ReportsARoleWithoutMembers(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
-		require.NoError(t, n.guard.Disable(t.Context(), n.records.Direct(), "lead", true))
+		require.NoError(t, n.guard.EditUser(t.Context(), n.records.Direct(), "lead", access.UserEdit{Disabled: new(true)}))
 		require.Contains(t, problemtest.Await(t, n.status, "approvers-missing").Text, "in prod: the role ops")
 		require.NoError(t, n.guard.Grant(t.Context(), n.records.Direct(), "dev", "ops"))
 		problemtest.AwaitEnd(t, n.status, "approvers-missing")

@@ -1,7 +1,6 @@
 package adminapi
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -53,15 +52,23 @@ func accountList[T any](list func(*access.Guard) []T) func(*request, endpoint.Ac
 	}
 }
 
-// addUser creates a user. The first one locks out the clients on this machine that have no credentials,
-// so it must be forced while there are some.
-func addUser(q *request, u endpoint.NewUser) (plainText, error) {
+// requireNoAnonymous refuses the first user while it would lock out clients on this machine that have no credentials.
+func (q *request) requireNoAnonymous(force bool) *api.Error {
 	accounts, c := q.Backend.Accounts, q.Backend.Registry.Counts()
-	if !u.Force && !accounts.ObservesClients() && accounts.ServesAnonymous() && c.Connections+c.EphemeralPublishers > 0 {
-		text := "clients without credentials use this server, and will be refused from the first user on: repeat the command with " +
-			"--force (the call with force=true), or start the server with --auth observe-clients until they have credentials"
-		return "", released(&api.Error{Code: api.CodeConflict, Reason: api.ReasonAnonymousClients, Text: text})
+	if force || accounts.ObservesClients() || !accounts.ServesAnonymous() || c.Connections+c.EphemeralPublishers == 0 {
+		return nil
 	}
+	text := "clients without credentials use this server, and will be refused from the first user on: " +
+		"repeat the command with --force (the call with force=true), " +
+		"or start the server with --auth observe-clients until they have credentials"
+	return &api.Error{Code: api.CodeConflict, Reason: api.ReasonAnonymousClients, Text: text}
+}
+
+func addUser(q *request, u endpoint.NewUser) (plainText, error) {
+	if refusal := q.requireNoAnonymous(u.Force); refusal != nil {
+		return "", released(refusal)
+	}
+	accounts := q.Backend.Accounts
 	roles := slices.DeleteFunc(strings.Split(orDefault(u.Roles, ""), ","), func(role string) bool { return role == "" })
 	if orDefault(u.Hash, "") != "" {
 		return done, accounts.ImportUser(q.Context(), u.Name, u.Hash, roles...)
@@ -76,7 +83,6 @@ func addUser(q *request, u endpoint.NewUser) (plainText, error) {
 
 // changeUser changes only what the request has.
 func changeUser(q *request, c endpoint.UserChange) (plainText, error) {
-	accounts := q.Backend.Accounts
 	switch {
 	case c.Password != nil && *c.Password == "":
 		return "", noChange("password is empty: the previous one stays")
@@ -86,7 +92,7 @@ func changeUser(q *request, c endpoint.UserChange) (plainText, error) {
 		return "", noChange("nothing to change: set password, disabled or logout=true")
 	}
 	if err := q.decide(consistency.Everything, func(tx *consistency.Tx) error {
-		return applyUserChange(q.Context(), tx, accounts, c)
+		return applyUserChange(q, tx, c)
 	}); err != nil {
 		return "", err
 	}
@@ -96,7 +102,8 @@ func changeUser(q *request, c endpoint.UserChange) (plainText, error) {
 	return done, q.awaitWithdrawal(c.User, nil)
 }
 
-func applyUserChange(ctx context.Context, tx *consistency.Tx, accounts *access.Guard, c endpoint.UserChange) error {
+func applyUserChange(q *request, tx *consistency.Tx, c endpoint.UserChange) error {
+	accounts := q.Backend.Accounts
 	if err := accounts.HasUser(c.User); err != nil {
 		return err
 	}
@@ -105,25 +112,8 @@ func applyUserChange(ctx context.Context, tx *consistency.Tx, accounts *access.G
 			return err
 		}
 	}
-	if c.Disabled != nil { // first, because it is refused for the last administrator
-		if err := accounts.Disable(ctx, tx, c.User, *c.Disabled); err != nil {
-			return err
-		}
-	}
-	if c.Password != nil {
-		if err := accounts.ChangePassword(ctx, tx, c.User, *c.Password); err != nil {
-			return err
-		}
-	}
-	if c.Hash != "" {
-		if err := accounts.ImportPassword(ctx, tx, c.User, c.Hash); err != nil {
-			return err
-		}
-	}
-	if c.Logout {
-		return accounts.Logout(ctx, tx, c.User)
-	}
-	return nil
+	edit := access.UserEdit{Password: c.Password, Hash: c.Hash, Disabled: c.Disabled, Logout: c.Logout}
+	return accounts.EditUser(q.Context(), tx, c.User, edit)
 }
 
 // withdraw runs remove as one decision, which ends some access, and waits for the other nodes.
@@ -179,16 +169,23 @@ func revokeRole(q *request, at endpoint.GrantPath) (plainText, error) {
 }
 
 func addSecret(q *request, owner endpoint.SecretOwner) (endpoint.NewSecret, error) {
-	terms := access.SecretTerms{Description: owner.Description}
-	if owner.TTL != nil {
-		ttl, err := account.ParseTTL(*owner.TTL)
-		if err != nil {
-			return endpoint.NewSecret{}, err
-		}
-		terms.Expires = time.Now().Add(ttl).Truncate(time.Millisecond)
+	terms, err := secretTerms(owner.Description, owner.TTL)
+	if err != nil {
+		return endpoint.NewSecret{}, err
 	}
 	secret, err := q.Backend.Accounts.AddSecretWith(q.Context(), owner.User, terms)
 	return endpoint.NewSecret{Secret: secret, ID: account.TokenID(secret), Expires: terms.Expires}, err
+}
+
+// secretTerms reads the properties of a new secret. Without a ttl it never expires.
+func secretTerms(description string, ttl *string) (access.SecretTerms, error) {
+	terms := access.SecretTerms{Description: description}
+	if ttl == nil {
+		return terms, nil
+	}
+	lifetime, err := account.ParseTTL(*ttl)
+	terms.Expires = time.Now().Add(lifetime).Truncate(time.Millisecond)
+	return terms, err
 }
 
 func removeSecret(q *request, at endpoint.SecretPath) (plainText, error) {

@@ -33,7 +33,7 @@ func releaseRoutes() []route {
 		call(endpoint.MatchRelease, access.ReadConfig,
 			"Count the listeners that a gray release with a rule would get, or pick a share of them", matchRelease),
 		call(endpoint.SetRelease, access.WriteConfig,
-			"Publish content for the clients that a rule selects", publishRelease, withContent),
+			"Publish content for the clients that a rule selects", replaceRelease, withContent),
 		call(endpoint.StopRelease, access.WriteConfig, "Stop a gray release; its clients get the main content", stopRelease),
 		call(endpoint.PromoteRelease, access.WriteConfig, "Make a gray release the main content, and end it", promoteRelease),
 		call(endpoint.GetRollout, access.ReadConfig, "The step, the recipients and the result of a rollout", readRollout),

@@ -40,6 +40,8 @@ func configRoutes() []route {
 		call(endpoint.ListVersions, access.ReadConfig,
 			"Versions of a configuration without their contents, the newest first", configHistory),
 		call(endpoint.RestoreVersion, access.WriteConfig, "Publish a previous version again", restoreVersion),
+		call(endpoint.RestoreRemoved, access.WriteConfig,
+			"Publish several removed configurations again; one refusal refuses all", restoreRemoved),
 	}
 }
 

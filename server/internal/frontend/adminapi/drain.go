@@ -132,6 +132,7 @@ func drainOptions(query api.DrainQuery) (drain.Options, error) {
 	settle, settleErr := readDuration("settle", query.Settle, 0, api.MaxDrainWait)
 	lasts, forErr := readDuration("for", query.For, time.Second, longestDrain)
 	o := drain.Options{Reason: query.Reason, Force: query.Force, DryRun: query.DryRun, Keep: query.Keep}
+	o.Whole = query.Whole
 	o.Limits = drain.Limits{
 		Timeout: *cmp.Or(wait, new(api.DefaultDrainWait)), Settle: settle,
 		PlusCaches: wait == nil || settle != nil, PlusLost: wait == nil,

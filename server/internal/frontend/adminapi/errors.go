@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 
 	"rollcall/api"
 	"rollcall/consistency"
@@ -40,6 +41,9 @@ func writeError(w http.ResponseWriter, err error, query web.Params) {
 	if detailed, ok := errors.AsType[*api.InstancesError](err); ok {
 		encoded, _ = json.Marshal(detailed)
 	}
+	if detailed, ok := errors.AsType[*api.RestoreError](err); ok {
+		encoded, _ = json.Marshal(detailed)
+	}
 	writeJSON(w, e.Code.Status(), encoded)
 }
 
@@ -48,6 +52,12 @@ func writeError(w http.ResponseWriter, err error, query web.Params) {
 func translate(err error) *api.Error {
 	if e, ok := errors.AsType[*api.Error](err); ok {
 		return e
+	}
+	if e, ok := errors.AsType[*access.PartialError](err); ok {
+		code, hint := classify(e.Err)
+		return &api.Error{
+			Code: code, Text: e.Error(), Hint: hint, Reason: api.ReasonPartial, Value: strings.Join(e.Names, ","),
+		}
 	}
 	if e, ok := errors.AsType[*appconfig.SyntaxError](err); ok {
 		hint := "rollcall appconfig check tests a file without publishing it"

@@ -78,6 +78,9 @@ func formErrorOf(err error, path string) *formError {
 		return errorLine(e, e.Code.Status(), e.Error())
 	}
 	r := nacos.Refusal(err)
+	if cause.Reason == api.ReasonPartial {
+		return errorLine(cause, r.Status, cause.Text)
+	}
 	return errorLine(cause, r.Status, r.Text)
 }
 

@@ -248,9 +248,13 @@ func partialFailure(results []api.InstanceResult) error {
 	if len(failed) == 0 {
 		return nil
 	}
-	worst := slices.MaxFunc(failed, func(a, b api.InstanceResult) int {
-		return cmp.Compare(a.Error.Code.Status(), b.Error.Code.Status())
-	})
+	rank := func(r api.InstanceResult) int {
+		if r.Error.Reason == api.ReasonSkipped { // it only follows from another failure
+			return 0
+		}
+		return r.Error.Code.Status()
+	}
+	worst := slices.MaxFunc(failed, func(a, b api.InstanceResult) int { return cmp.Compare(rank(a), rank(b)) })
 	e := worst.Error
 	text := fmt.Sprintf("%d of %d instances have failed, and the others are done; %s: %s",
 		len(failed), len(results), worst.Address, e.Text)

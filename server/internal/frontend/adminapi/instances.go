@@ -23,6 +23,8 @@ func instanceRoutes() []route {
 			"Change weight, enabled, single metadata keys, expiry or health of instances", changeInstances),
 		call(endpoint.RemoveInstances, access.WriteService,
 			"Deregister instances of any kind; a living client may register them again", deregisterInstances),
+		call(endpoint.ApplySteps, access.WriteService,
+			"Change, drain, undrain or deregister instances of several services; one refusal refuses all", applySteps),
 		call(endpoint.ListOverrides, access.ReadService,
 			"The overrides of a service, those of absent instances included", listOverrides),
 		call(endpoint.ReplaceOverride, access.WriteService,

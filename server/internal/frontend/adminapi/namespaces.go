@@ -123,28 +123,41 @@ func createNamespace(q *request, at api.NamespaceQuery, c api.NamespaceChange) (
 		return err
 	})
 	if err != nil && created && c.Approvers != nil {
-		e := translate(err)
-		return out, &api.Error{
-			Code: e.Code, Reason: e.Reason, Text: "namespace " + n.ID + " was created, but turning on approval failed: " + e.Text,
-			Hint: "repeat the flags for approval with rollcall namespace set " + n.ID,
-		}
+		return out, approvalFailed(err, n.ID, "was created, but turning on approval failed")
 	}
 	return out, err
+}
+
+// approvalFailed returns the error for the approval of a namespace, after the write of the namespace has succeeded.
+func approvalFailed(err error, id, outcome string) error {
+	e := translate(err)
+	return &api.Error{
+		Code: e.Code, Reason: api.ReasonPartial, Field: "approvers", Text: "namespace " + id + " " + outcome + ": " + e.Text,
+		Hint: "repeat the flags for approval with rollcall namespace set " + id,
+	}
 }
 
 func changeNamespace(q *request, at api.NamespaceQuery, c api.NamespaceChange) (api.Namespace, error) {
 	if c == (api.NamespaceChange{}) {
 		return api.Namespace{}, missingValue("body", "send name, description, production, unmark, approvers or approvalExcept", "the body changes nothing")
 	}
-	return q.withApproval(at.Namespace, c, func(tx *consistency.Tx) error {
+	changed := false
+	out, err := q.withApproval(at.Namespace, c, func(tx *consistency.Tx) error {
 		if c.Name != nil || c.Description != nil || c.Production != nil || c.Unmark {
-			return q.Backend.Registry.ChangeNamespace(q.Context(), tx, at.Namespace, c)
+			err := q.Backend.Registry.ChangeNamespace(q.Context(), tx, at.Namespace, c)
+			changed = err == nil && !tx.Tentative()
+			return err
 		}
 		if !q.namespaceExists(at.Namespace) {
 			return q.noSuchNamespace(at.Namespace)
 		}
 		return nil
 	})
+	changesApproval := c.Approvers != nil || c.ApprovalExcept != nil
+	if err != nil && changed && changesApproval {
+		return out, approvalFailed(err, at.Namespace, "was changed, but its approval was not")
+	}
+	return out, err
 }
 
 // withApproval runs a write of a namespace, and then applies the fields of a change that concern approval. It checks
@@ -221,12 +234,22 @@ func deleteNamespace(q *request, tx *consistency.Tx, at api.NamespaceQuery, _ no
 		}
 	}
 	// Approval is stored apart, and ends last. A deletion that failed in between can be repeated.
-	if _, err := r.Namespace(id); err == nil {
+	_, err := r.Namespace(id)
+	created := err == nil
+	if created {
 		if err := r.DeleteNamespace(q.Context(), tx, id); err != nil {
 			return none{}, err
 		}
 	} else if q.Backend.Proposals.Setting(id).Approvers == "" {
 		return none{}, q.notCreated(id)
 	}
-	return none{}, q.Backend.Proposals.Configure(q.Context(), tx, id, api.NamespaceChange{Approvers: new("")})
+	err = q.Backend.Proposals.Configure(q.Context(), tx, id, api.NamespaceChange{Approvers: new("")})
+	if err != nil && created {
+		e := translate(err)
+		return none{}, &api.Error{
+			Code: e.Code, Reason: api.ReasonPartial, Field: "approvers", Hint: "repeat the deletion",
+			Text: "namespace " + id + " was deleted, but its approval has not ended: " + e.Text,
+		}
+	}
+	return none{}, err
 }

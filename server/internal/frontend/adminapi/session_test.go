@@ -8,6 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/consistency"
+	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
 )
 
@@ -31,7 +33,8 @@ func TestSession_DescribesTheCaller(t *testing.T) {
 	require.Contains(t, start(t).do(t, get, nil, nil).body, `"enforced":false`)
 
 	disabled := n.login(t, "reader")
-	require.NoError(t, n.backend.Accounts.Disable(t.Context(), n.backend.Router.Direct(), "reader", true))
+	disable := access.UserEdit{Disabled: new(true)}
+	require.NoError(t, n.backend.Accounts.EditUser(t.Context(), n.backend.Router.Direct(), "reader", disable))
 	for _, header := range []http.Header{disabled, {"Authorization": {"Bearer wrong"}}, {"Authorization": {"Basic !!"}}, {"Authorization": {"Other x"}}} {
 		n.do(t, get, header, nil).requireError(t, 401, api.CodeUnauthenticated, "token")
 	}
@@ -56,6 +59,9 @@ func TestChangeOwnPassword_NeedsTheOldOne_AndKeepsOnlyThisSession(t *testing.T) 
 	require.NoError(t, n.backend.Accounts.AddUser(t.Context(), "ben", ""))
 	secret, err := n.backend.Accounts.AddSecret(t.Context(), "ben")
 	require.NoError(t, err)
+	// A node of 0.7.0 gives a password to an application that has a secret.
+	ben := consistency.RecordKey{Collection: "users", Name: "ben"}
+	require.NoError(t, n.backend.Router.Direct().Set(t.Context(), ben, nil, map[string]string{"password": "any"}))
 	require.NoError(t, n.backend.Accounts.ChangePassword(t.Context(), n.backend.Router.Direct(), "ben", old))
 	change := func(header http.Header, from, to string) response {
 		return n.send(t, "PUT /rollcall/v1/password", header, web.JSON, fmt.Sprintf(`{"oldPassword":%q,"password":%q}`, from, to))

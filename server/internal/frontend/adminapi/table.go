@@ -10,6 +10,7 @@ func table() []route {
 		nodeRoutes(),
 		snapshotRoutes(),
 		accountRoutes(),
+		userRoutes(),
 		checkStateRoutes(),
 		formConfigRoutes(),
 		sessionRoutes(),

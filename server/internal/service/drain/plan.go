@@ -61,6 +61,7 @@ type Options struct {
 	Force  bool // see [Scope].Forced
 	DryRun bool // neither write nor wait
 	Keep   bool // an earlier drain stays as it is
+	Whole  bool // write nothing if callers need one of the instances
 }
 
 // Written is a drain whose callers have not been waited for.
@@ -127,6 +128,10 @@ func (p *Plan) writeDrains(ctx context.Context, tx *consistency.Tx, o Options) (
 		if o.DryRun {
 			return g, nil
 		}
+		if o.Whole && len(g.kept) > 0 {
+			return g, p.refusal(g)
+		}
+		o.Whole = false // after the first writes, the result must list what has stayed in traffic
 		items := slices.DeleteFunc(slices.Clone(p.items), func(i item) bool { return o.keeps(i) || g.keeps(i) })
 		err = p.write(ctx, items, func(ctx context.Context, i item) error {
 			// An instance that has just gone is not drained, but subscribers may still have it.
