@@ -145,7 +145,12 @@ func TestConfigurations_DailyTasks(t *testing.T) {
 	b.fill("Type prod to confirm", "prod")
 	storeConfig(t, n, "common.yaml", "level: new\n", inProd)
 	b.click("Restore 3 configurations")
-	b.sees("Restored 2 configurations", "Restored 2 of 3", "SHOP/common.yaml Version 1 It exists again")
+	b.sees("Restored 0 of 3", "SHOP/common.yaml Version 1 It exists again")
+	require.Empty(t, storedConfig(t, n, "prod", "mail.yaml"))
+	require.Len(t, b.writesOf(func() {
+		b.click("Restore 2 configurations")
+		b.sees("Restored 2 configurations", "Restored 2 of 3", "SHOP/common.yaml Version 1 It exists again")
+	}), 1)
 	require.False(t, b.offers("css=[data-writes]"), "another attempt would fail too")
 	b.shoot("configurations-restore")
 	require.Equal(t, "host: test\n", storedConfig(t, n, "prod", "mail.yaml"))

@@ -10,11 +10,12 @@ const list = (text: string) => text.trim().split(/,\s+/)
 
 // Each route that the console calls with another method than GET is in one of these lists.
 const reads = list(`
-  POST appconfig/check, POST appconfig/merge, POST checks/probe, POST configs/search, POST configs/wait, POST holders/wait
+  POST appconfig/check, POST appconfig/merge, POST checks/probe, POST configs/search, POST configs/wait, POST holders/wait,
+  POST removals/wait
 `)
 const outsideNamespaces = list(`
   POST session, POST session/start, DELETE session, DELETE sessions, PUT password,
-  POST users, PUT users/{user}, DELETE users/{user}, PUT users/{user}/roles/{role}, DELETE users/{user}/roles/{role},
+  POST user, POST users, PUT users/{user}, DELETE users/{user}, PATCH user/roles,
   PUT roles/{role}, DELETE roles/{role}, PUT binding, DELETE binding, POST secrets, DELETE secrets/{id},
   PUT switches, DELETE switches, POST node/drain, DELETE node/drain, POST leave, DELETE nodes/{node}`)
 const single = list(`
@@ -23,10 +24,7 @@ const single = list(`
   POST namespaces, PATCH namespaces, PUT appconfig/syntax, POST proposal/reject`)
 const several = list(`
   POST configs/import, POST configs/clone, POST configs/undo, DELETE configs, POST snapshot, DELETE namespaces, POST proposal/approve,
-  PATCH instances, DELETE instances, POST instances/drain, DELETE instances/drain`)
-
-// These call a route for one item in a loop.
-const loops = ['pages/configurations/restore.ts restore']
+  POST configs/restore, POST instances/steps, POST instances/drain, DELETE instances/drain`)
 
 // These use a route for several items, and need no guard.
 const exempt: Record<string, string> = {
@@ -71,7 +69,7 @@ test('each route that writes is classified', () => {
 })
 
 test('each action that can change several items passes the guard', () => {
-  const writers = new Set(declarations.filter((d) => loops.includes(d.id) || routesIn(d.code).some((r) => several.includes(r))))
+  const writers = new Set(declarations.filter((d) => routesIn(d.code).some((r) => several.includes(r))))
   const unguarded: string[] = []
   // The set grows by the users of each function without the guard. The search ends at a component.
   for (const writer of writers) {
@@ -82,7 +80,7 @@ test('each action that can change several items passes the guard', () => {
   }
   assert.deepEqual(unguarded, [])
   const found = [...writers].map((d) => d.id)
-  const unused = [...loops, ...Object.keys(exempt)].filter((id) => !found.includes(id))
+  const unused = Object.keys(exempt).filter((id) => !found.includes(id))
   assert.deepEqual(unused, [])
 })
 

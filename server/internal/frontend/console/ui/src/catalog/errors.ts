@@ -128,6 +128,32 @@ export const errors: Record<string, Wording> = {
     'These instances are copies from another registry. Drain or change them where they are registered.',
     '这些实例是其他注册中心的副本，请到源注册中心摘流或修改。',
   ],
+  needed: [
+    'Nothing was changed, because callers need an instance[: {value}]. Start another one, or drain the failing ones first.',
+    '未做任何修改，因为调用方需要实例{value}。请先启动其他实例，或先摘流故障实例。',
+  ],
+  'needed.address': [
+    'Its callers have come to need {value}, so it stays in traffic.',
+    '调用方现在需要{value}，因此它仍保持接收流量。',
+  ],
+  'conflict.ifDrainedSince': [
+    'Somebody has ended or changed this drain in the meantime, so nothing was saved.',
+    '该摘流在此期间已被他人结束或修改，因此未保存。',
+  ],
+  'POST instances/steps unknown.address': [
+    'The instance {value} is no longer registered. Select the others, and try again.',
+    '实例{value}已不在注册表中。请选择其余实例后重试。',
+  ],
+  partial: '变更只完成了一部分，已完成的内容见技术详情。请检查当前状态后重试。',
+  'partial.approvers': [
+    'The change of the namespace is stored, but not that of its approval. Check the list, and repeat the rest.',
+    '命名空间的变更已保存，但其审批设置未能更改。请检查列表后重试其余部分。',
+  ],
+  'partial.stops': [
+    'The new gray release is published, but {value} may still run. Stop it in the list of gray releases.',
+    '新的灰度已发布，但{value}可能仍在进行。请在灰度列表中停止它。',
+  ],
+  skipped: '因其他项失败，此项未写入。',
   'node-unreachable': [
     'The node {value} is down or cannot be reached. Start or reconnect it, and try again.',
     '节点{value}已宕机或无法连通。请启动该节点或恢复其网络连接后重试。',
@@ -339,14 +365,17 @@ export const errors: Record<string, Wording> = {
   'invalid.application': accountName('The name of an application', '应用名'),
   'invalid.role': accountName('The name of a role', '角色名'),
   'DELETE roles/{role} invalid.role': ['A built-in role cannot be removed.', '内置角色不能删除。'],
-  'DELETE users/{user}/roles/{role} invalid.role': ['The user no longer has this role.', '该用户已没有此角色。'],
+  'PUT users/{user} conflict.username': [
+    'This application has tokens, which would outlast each change of its password. Delete its tokens first, or add another user.',
+    '该应用仍有令牌，而修改密码不会使令牌失效。请先删除其令牌，或新建其他用户。',
+  ],
+  'POST user partial': ['The application was created, but not its token. Try again.', '应用已创建，但令牌未创建成功。请重试。'],
   'unknown.username': [`${subject} does not exist.`, `${subject}不存在。`],
   'unknown.role': [`${subject} does not exist. Create it first.`, `${subject}不存在，请先创建。`],
   'exists.role': [`The user has the role[ {value}] already.`, '该用户已拥有角色{value}。'],
   'reserved.username': lastAdministrator,
   'DELETE secrets/{id} reserved': lastAdministrator,
   'DELETE binding reserved': lastAdministrator,
-  'DELETE users/{user}/roles/{role} reserved': lastAdministrator,
   'POST secrets reserved': [
     'Only an enabled application can get a token. This name is that of a disabled one, or of a user with a password.',
     '只有已启用的应用才能获得令牌。该名称属于已禁用的应用，或属于使用密码登录的用户。',
@@ -356,8 +385,8 @@ export const errors: Record<string, Wording> = {
     '该角色的成员负责审批某个命名空间的变更，请先为该命名空间选择其他审批角色。',
   ],
   'removal-pending': [
-    'These nodes may still grant the access: {value}. Repeat the action to wait for them again, or stop them.',
-    '以下节点可能仍会放行：{value}。请重复此操作以再次等待，或停止这些节点。',
+    'These nodes may still grant the access: {value}. Bring them back, or stop them.',
+    '以下节点可能仍会放行：{value}。请恢复或停止这些节点。',
   ],
   'PUT roles/{role} invalid.resource': [
     'Use the ID of the namespace, not its name. An ID has up to 64 ASCII letters, digits, `_` and `-`, and no spaces.',

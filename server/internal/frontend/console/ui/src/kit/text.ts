@@ -6,8 +6,6 @@ import { operatorName } from '../lib/session'
 export const common = messages({
   nothingVisible: ['Nothing here that you may see', '此处没有你有权查看的内容'],
   removalPending: ['Stored, but not yet in effect on all nodes', '已保存，但尚未在所有节点生效'],
-  inEffect: ['The change is in effect on all nodes', '变更已在所有节点生效'],
-  waitAgain: ['Wait again', '再次等待'],
   hiddenClients: [
     (n: number) => `You may not see ${n === 1 ? 'this client' : `these ${n} clients`}`,
     (n) => `你无权查看这 ${n} 个客户端`,

@@ -42,16 +42,12 @@ export function toastFailure(error: unknown) {
 
 export function Toasts() {
   const all = useAtom(shown)
-  const undo = (of: (typeof all)[number]) => () => {
-    close(of.id)
-    of.undo?.().catch(toastFailure)
-  }
-  const waitAgain = (of: (typeof all)[number]) => () => {
-    close(of.id)
-    of.failure?.origin.again?.().then(() => toast(common.inEffect), toastFailure)
+  const run = (id: number, action?: () => Promise<unknown>) => () => {
+    close(id)
+    action?.().catch(toastFailure)
   }
   const latest = all.find((one) => one.undo)
-  useKey('u', latest && undo(latest))
+  useKey('u', latest && run(latest.id, latest.undo))
   return (
     <div class="toasts" role="status" aria-atomic="false">
       {all.map((present) => (
@@ -66,13 +62,13 @@ export function Toasts() {
               )}
             </div>
           </Status>
-          {present.failure?.origin.again && (
-            <Button small writes onClick={waitAgain(present)}>
-              {common.waitAgain}
+          {present.failure?.origin.next && (
+            <Button small writes onClick={run(present.id, present.failure.origin.next.run)}>
+              {present.failure.origin.next.label}
             </Button>
           )}
           {present.undo && (
-            <Button small writes onClick={undo(present)}>
+            <Button small writes onClick={run(present.id, present.undo)}>
               {common.undo}
             </Button>
           )}

@@ -13,8 +13,8 @@ interface Origin {
   changes?: boolean
   /** Names the part of a bulk change that has failed. */
   subject?: string
-  /** Repeats a removal of access that some nodes lack, which only waits for them again. */
-  again?: () => Promise<unknown>
+  /** The button of a toast about the failure. */
+  next?: { label: string; run: () => Promise<unknown> }
 }
 
 /** A failed call. Its code is one of docs/reference/http-api.md, "offline" if no node has answered, or "redirected". */

@@ -155,13 +155,14 @@ export function Content({ name, live, writable, changed, creating, settle, relea
   const send = ({ force, discard, gray, rollout }: Publication, mode: Mode = {}) => {
     const options = { note, force, discard, ...mode }
     if (gray) {
-      const { rule, ifNumber } = gray
+      const { rule, ifNumber, ends } = gray
       return call('PUT config/release', name, {
         rule,
         ifNumber,
         base: base.number ?? 0,
         content: mine.content ?? '',
         dataKey: mine.dataKey,
+        stops: mode.propose || mode.dryRun ? undefined : ends,
         ...options,
       })
     }
@@ -182,12 +183,7 @@ export function Content({ name, live, writable, changed, creating, settle, relea
   }
   const write = async (publication: Publication) => {
     if (publication.gray) {
-      const { ends } = publication.gray
-      const former = ends && { ...name, release: ends, ifNumber: base.number, note }
-      // The dry run fails if someone has changed the former release.
-      if (former) await call('DELETE config/release', { ...former, dryRun: true })
       await send(publication)
-      if (former) await call('DELETE config/release', former)
       dropDraft(publication)
       settle?.()
       changed()

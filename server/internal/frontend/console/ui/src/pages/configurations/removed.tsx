@@ -110,9 +110,9 @@ async function countListeners(configs: ConfigState[], signal: AbortSignal) {
 
 /** Asks before a restore. Those that fail stay in the dialog, each with its cause and, if that may pass, for another attempt. */
 function RestoreDialog({ namespace, configs, onClose }: { namespace: string; configs: ConfigState[]; onClose: () => void }) {
-  const [failures, setFailures] = useState<Map<ConfigState, Failure>>()
+  const [failures, setFailures] = useState<Map<ConfigState, Failure | undefined>>()
   const left = failures ? [...failures.keys()] : configs
-  const final = [...(failures ?? [])].filter(([, failure]) => !mayPass.includes(failure.body.code))
+  const final = [...(failures ?? [])].filter(([, failure]) => failure && !mayPass.includes(failure.body.code))
   const next = left.filter((c) => !final.some(([failed]) => failed === c))
   const listeners = useLoad(configs.length > 1 ? 'listeners' : '', (signal) => countListeners(configs, signal)).data
   const guard = useGuard({ of: configs.map(() => namespace), reach: listeners ? planWords.reach(listeners) : undefined })
@@ -177,7 +177,7 @@ function RestoreDialog({ namespace, configs, onClose }: { namespace: string; con
               disabled={approval.pending || blocked || (!failures && !guard.passed)}
               submit
             >
-              {proposed ? proposeText.propose : failures ? common.retry : t.confirm(left.length)}
+              {proposed ? proposeText.propose : next.some((c) => failures?.get(c)) ? common.retry : t.confirm(next.length)}
             </Button>
           )}
         </div>

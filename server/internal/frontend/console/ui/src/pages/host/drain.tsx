@@ -47,7 +47,11 @@ function DrainAll({ ip }: { ip: string }) {
   const plan = useLoad(ip, (signal) => call('POST instances/drain', { address: ip, keep: true, dryRun: true }, undefined, signal))
   const drain = async (options: DrainOptions) => {
     const force = !!plan.data?.last // the dialog has named those services
-    refuseLast(await written(call('POST instances/drain', { address: ip, ...options, force, keep: true, wait: '0s' })))
+    refuseLast(
+      await written(
+        call('POST instances/drain', { address: ip, ...options, force, keep: true, whole: true, wait: '0s' }),
+      ).finally(plan.reload),
+    )
     toast(confirmations.drained(ip))
   }
   return (

@@ -1,12 +1,13 @@
 import { toast } from '../../kit/toast'
 import { call, Failure, failureOf } from '../../lib/api'
 import { messages } from '../../lib/i18n'
-import type { DrainResult, Instance, InstanceChange, InstanceResults, ServiceName } from '../../lib/types.gen'
+import type { DrainResult, Instance, InstanceResults, InstanceStep, ServiceName } from '../../lib/types.gen'
 import { keyOf, nameOf, written } from './data'
 import { words } from './text'
 import { type Edit, undoOf } from './undo'
 
-// Each change throws unless it has succeeded for all instances, and else confirms itself.
+// Each change and each undo is one request, which the server checks as a whole. A change throws unless it has
+// succeeded for all instances, and else confirms itself.
 
 export const confirmations = messages({
   drained: [(who: string) => `Drained ${who}`, (who) => `已摘流 ${who}`],
@@ -19,11 +20,11 @@ export const confirmations = messages({
     (who: string) => `${who} stays in traffic, because its callers have come to need it.`,
     (who) => `调用方现在需要 ${who}，因此它仍保持接收流量。`,
   ],
-  overtaken: [
-    'Somebody has ended or changed this drain in the meantime, so nothing was saved.',
-    '该摘流在此期间已被他人结束或修改，因此未保存。',
+  notUndone: [(who: string) => `Not undone, because it has changed since: ${who}`, (who) => `${who} 此后已有变化，因此未撤销`],
+  partly: [
+    (done: number, left: string) => `Done for ${done}, but not for ${left}`,
+    (done, left) => `已完成 ${done} 个，未完成：${left}`,
   ],
-  partly: [(n: number, of: number) => `failed for ${n} of ${of}`, (n, of) => `${of} 个中有 ${n} 个失败`],
 })
 
 export const who = (list: Instance[]) => (list.length > 2 ? words.count(list.length) : list.map((i) => i.address).join(', '))
@@ -41,27 +42,55 @@ export function byCluster<T>(list: Instance[], send: (target: Target) => Promise
   return Promise.all([...targets.values()].map(send))
 }
 
-/** Returns the outcomes of a change that has failed for only some instances, and throws any other error. */
-function outcomesOf(error: unknown) {
-  const { items } = failureOf(error).body as Partial<InstanceResults>
-  if (!items) throw error
-  return { items }
+type Action = Omit<InstanceStep, 'instances'>
+
+const sinceOf = (i: Instance) => i.override?.drain?.since
+
+/** With sameDrain, the server refuses the step unless each instance still has its drain. */
+const step = (list: Instance[], action: Action, sameDrain = false): InstanceStep => ({
+  ...action,
+  instances: list.map((i) => ({
+    ...nameOf(i),
+    address: i.address,
+    cluster: i.cluster,
+    ifDrainedSince: sameDrain ? sinceOf(i) : undefined,
+  })),
+})
+
+/** Makes an error that has the outcome for each instance say which ones are left. */
+function withOutcomes(error: unknown): never {
+  const { body, origin } = failureOf(error)
+  const items = (body as Partial<InstanceResults>).items ?? []
+  const left = items.filter((item) => item.error)
+  const cause = left.find((item) => item.error?.reason !== 'skipped')?.error
+  if (!cause) throw error
+  const subject = confirmations.partly(items.length - left.length, left.map((item) => item.address).join(', '))
+  throw new Failure(cause, { ...origin, subject })
 }
 
-async function forAll(list: Instance[], route: 'PATCH instances' | 'DELETE instances', change?: InstanceChange) {
-  const results = await written(byCluster(list, (target) => call(route, target, change).catch(outcomesOf)))
-  const failed = results.flatMap((r) => r.items ?? []).filter((item) => item.error)
-  const [first] = failed
-  if (first?.error)
-    throw new Failure(first.error, {
-      route,
-      changes: true,
-      subject: `${confirmations.partly(failed.length, list.length)}; ${first.address}`,
-    })
+/** Sends steps in one request, and returns the results of their instances. */
+async function apply(all: InstanceStep[], force?: boolean) {
+  const steps = all.filter((s) => s.instances?.length)
+  if (!steps.length) return []
+  return (await written(call('POST instances/steps', {}, { steps, force })).catch(withOutcomes)).items ?? []
 }
 
-const patch = (list: Instance[], change: InstanceChange) => forAll(list, 'PATCH instances', change)
-const undrain = (list: Instance[]) => written(byCluster(list, (target) => call('DELETE instances/drain', target)))
+/** Applies an undo. If callers have come to need an instance that it would drain, its failure offers to insist. */
+async function undo(of: Instance[], steps: () => InstanceStep[]) {
+  await apply(steps()).catch((error) => {
+    const { body, origin } = failureOf(error)
+    if (body.reason !== 'needed') throw error
+    const run = () => apply(steps(), true).then(() => toast(confirmations.drained(who(of))))
+    throw new Failure(body, { ...origin, next: { label: words.drainAnyway, run } })
+  })
+}
+
+/** Reports the instances that an undo has left out. */
+function reportLeft(all: Instance[], undone: Instance[]) {
+  const left = all.filter((i) => !undone.some((other) => sameInstance(i, other)))
+  if (left.length) throw new Failure({ code: 'conflict', text: confirmations.notUndone(who(left)), hint: '' })
+}
+
 const msUntil = (time: string | undefined) => (time ? Math.max(1, Date.parse(time) - Date.now()) : undefined)
 
 /** Returns the duration of a drain that ends at a time. The server accepts none below a second. */
@@ -70,8 +99,6 @@ export const timeLeft = (until: string) => `${Math.max(1000, Date.parse(until) -
 export interface DrainOptions {
   for?: string
   reason?: string
-  /** Leaves a drain as it is that someone has begun in the meantime. */
-  keep?: boolean
   /** Drains the last instance of a service with callers too. */
   force?: boolean
 }
@@ -83,9 +110,6 @@ export function refuseLast(result: DrainResult) {
   throw new Failure({ code: 'conflict', text, hint: '' }, { route: 'POST instances/drain' })
 }
 
-const startDrain = (list: Instance[], options?: DrainOptions) =>
-  written(byCluster(list, (target) => call('POST instances/drain', { ...target, ...options, wait: '0s' }).then(refuseLast)))
-
 /** Returns the present state of some instances. */
 async function reread(list: Instance[]) {
   const pages = await byCluster(list, (target) => call('GET instances', { ...target, size: 500, consistent: true }))
@@ -95,38 +119,27 @@ async function reread(list: Instance[]) {
 const sameInstance = (a: Instance, b: Instance) =>
   keyOf(a) === keyOf(b) && JSON.stringify(nameOf(a)) === JSON.stringify(nameOf(b))
 
-/** Returns those of some instances whose drain nobody has replaced since. */
-async function withSameDrain(list: Instance[]) {
-  const sinceOf = (i: Instance) => i.override?.drain?.since
-  return (await reread(list)).filter((now) => list.some((i) => sameInstance(i, now) && sinceOf(i) === sinceOf(now)))
-}
-
-/** Brings back the drain that an instance had, with its end. */
-export function drainAgain(i: Instance) {
+/** Returns the options that bring back the drain of an instance, with its end. */
+function drainOf(i: Instance) {
   const { until, reason } = i.override?.drain ?? {}
-  return startDrain([i], { reason, for: until && timeLeft(until) })
+  return { reason, for: until && timeLeft(until) }
 }
 
 const isDrained = (i: Instance) => !!i.override?.drain
 
-export async function drain(list: Instance[], options?: DrainOptions) {
-  const results = await startDrain(list, { ...options, keep: !list.some(isDrained) })
-  const kept = new Set(results.flatMap((r) => r.items?.filter((i) => i.kept).map(keyOf) ?? []))
-  const drained = await reread(list.filter((i) => !kept.has(keyOf(i))))
+/** Drains some instances, or replaces their drains unless somebody has ended or replaced one. */
+export async function drain(list: Instance[], { force, ...options }: DrainOptions = {}) {
+  const results = await apply([step(list, { drain: { ...options, keep: !list.some(isDrained) } }, true)], force)
+  const drained = results.flatMap((r) => (!r.unchanged && r.instance) || [])
   toast(confirmations.drained(who(list)), async () => {
-    const own = await withSameDrain(drained)
-    const before = list.filter((i) => own.some((o) => sameInstance(i, o)))
-    await Promise.all([undrain(before.filter((i) => !isDrained(i))), ...before.filter(isDrained).map(drainAgain)])
+    const own = (await reread(drained)).filter((now) => drained.some((i) => sameInstance(i, now) && sinceOf(i) === sinceOf(now)))
+    const revert = (now: Instance) => {
+      const before = list.find((i) => sameInstance(i, now) && isDrained(i))
+      return step([now], before ? { drain: drainOf(before) } : { undrain: true }, true)
+    }
+    await apply(own.map(revert))
+    reportLeft(drained, own)
   })
-}
-
-/** Changes the reason and the end of a drain, unless somebody has ended or replaced it. */
-export async function changeDrain(list: Instance[], options: DrainOptions) {
-  const stateOf = (i: Instance) => JSON.stringify(i.override?.drain)
-  const now = await written(reread(list))
-  if (!list.every((i) => now.some((n) => sameInstance(i, n) && stateOf(i) === stateOf(n))))
-    throw new Failure({ code: 'conflict', text: confirmations.overtaken, hint: '' })
-  await drain(list, options)
 }
 
 /** What callers suffer if instances leave traffic: they have no working one, or get failing ones again. */
@@ -153,38 +166,47 @@ export async function harmOf(list: Instance[]): Promise<Harm> {
 }
 
 export async function putBack(list: Instance[]) {
-  const [drained, disabled] = [list.filter(isDrained), list.filter((i) => !i.enabled && !isDrained(i))]
-  await Promise.all([undrain(drained), patch(disabled, { enabled: true })])
-  const out = (await reread(list)).filter((i) => !i.inTraffic)
-  const disableAgain = (i: Instance) => patch([i], i.override?.enabled === false ? { enabled: false } : { reset: ['enabled'] })
+  const drained = list.filter(isDrained)
+  const disabled = list.filter((i) => !i.enabled && !isDrained(i))
+  const results = await apply([step(drained, { undrain: true }), step(disabled, { change: { enabled: true } })])
+  const out = results.flatMap((r) => r.instance ?? []).filter((i) => !i.inTraffic)
+  const disableAgain = (i: Instance) =>
+    step([i], { change: i.override?.enabled === false ? { enabled: false } : { reset: ['enabled'] } })
+  const drainAgain = (i: Instance) => step([i], { drain: { ...drainOf(i), keep: true } })
   toast(out.length ? confirmations.stillOut(who(out)) : confirmations.back(who(list)), () =>
-    Promise.all([...disabled.map(disableAgain), ...drained.map(drainAgain)]),
+    undo(drained, () => [...disabled.map(disableAgain), ...drained.map(drainAgain)]),
   )
 }
 
 export async function edit(list: Instance[], change: Edit) {
-  await patch(list, change)
+  await apply([step(list, { change })])
   toast(confirmations.changed(who(list)), async () => {
-    const undo = (now: Instance) => {
+    const reverses = (await reread(list)).flatMap((now) => {
       const before = list.find((i) => sameInstance(i, now))
       const reverse = before && undoOf(change, before, now)
-      return reverse && patch([now], reverse)
-    }
-    await Promise.all((await reread(list)).map(undo))
+      return reverse ? [{ now, reverse }] : []
+    })
+    await apply(reverses.map(({ now, reverse }) => step([now], { change: reverse })))
+    reportLeft(
+      list,
+      reverses.map(({ now }) => now),
+    )
   })
 }
 
 export async function clearOverride(i: Instance) {
   const { weight, enabled, metadata, expires, drain } = i.override ?? {}
   const healthy = i.health.cause === 'operator' ? i.health.healthy : undefined
-  await patch([i], { clear: true })
-  toast(confirmations.cleared(i.address), async () => {
-    await patch([i], { weight, metadata, healthy, enabled: drain ? undefined : enabled, expiresInMs: msUntil(expires) ?? 0 })
-    if (drain) await drainAgain(i)
-  })
+  await apply([step([i], { change: { clear: true } })])
+  toast(confirmations.cleared(i.address), () =>
+    undo([i], () => {
+      const change = { weight, metadata, healthy, enabled: drain ? undefined : enabled, expiresInMs: msUntil(expires) ?? 0 }
+      return [step([i], { change, drain: drain && { ...drainOf(i), keep: true } })]
+    }),
+  )
 }
 
 export async function deregister(list: Instance[]) {
-  await forAll(list, 'DELETE instances')
+  await apply([step(list, { deregister: true })])
   toast(confirmations.deregistered(who(list)))
 }

@@ -4,11 +4,11 @@ import { Progress, Text } from '../../kit/display'
 import { lazy } from '../../kit/lazy'
 import { FailureNotice, Notice } from '../../kit/notice'
 import { Obstacles } from '../../kit/obstacles'
-import { call, offlineSince, type Query } from '../../lib/api'
-import { useAtom } from '../../lib/atom'
+import { call, type Query } from '../../lib/api'
 import { clock, duration, number, plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { useWait } from '../../lib/query'
+import { useOutdated } from '../../lib/session'
 import { serviceTopic } from '../../lib/stream'
 import type { Instance, ServiceName } from '../../lib/types.gen'
 import { who } from './changes'
@@ -125,7 +125,7 @@ export function Drain({ subject, part, query, topics, of, actions }: DrainProps)
     (state, signal) => orNull(call('POST holders/wait', query, { continue: state }, signal)),
     { topics, every },
   )
-  const holders = useAtom(offlineSince) || failure ? undefined : data
+  const holders = useOutdated() || failure ? undefined : data
   const obstacles = holders?.obstacles ?? []
   const has = (code: string) => obstacles.some((o) => o.code === code)
   const [safe, listed] = [!!holders?.safeToStop, has('stop.listed')]

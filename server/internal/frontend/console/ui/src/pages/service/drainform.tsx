@@ -8,7 +8,7 @@ import { clock, duration } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { rethrowAfter, useLoad } from '../../lib/query'
 import type { Instance, InstanceDrain } from '../../lib/types.gen'
-import { changeDrain, type DrainOptions, drain, harmOf, timeLeft, who } from './changes'
+import { type DrainOptions, drain, harmOf, timeLeft, who } from './changes'
 import { closeDialog } from './dialogs'
 import { useDamage } from './guarded'
 import { HarmNotice } from './harm'
@@ -60,7 +60,7 @@ export function ChangeDrain({ of }: { of: Instance[] }) {
       namespace={of[0]?.namespace}
       action={common.save}
       present={group[0]?.override?.drain}
-      onSubmit={(options) => changeDrain(group, options)}
+      onSubmit={(options) => drain(group, options)}
     >
       {groups.length > 1 && (
         <Field label={t.toChange}>

@@ -1,9 +1,16 @@
 import { useEffect } from 'preact/hooks'
+import { toast, toastFailure } from '../../kit/toast'
 import { call, Failure, failureOf, type Query, type Result, type Route, request } from '../../lib/api'
 import { atom } from '../../lib/atom'
+import { messages } from '../../lib/i18n'
 import { useLoad, useQuery } from '../../lib/query'
-import type { Binding } from '../../lib/types.gen'
+import type { Binding, NewUser, RolesChange } from '../../lib/types.gen'
 import { polled } from './parts'
+
+const t = messages({
+  waitAgain: ['Wait again', '再次等待'],
+  inEffect: ['All nodes have the latest changes', '所有节点都已收到最新的变更'],
+})
 
 export const adminRole = 'ROLE_ADMIN'
 
@@ -26,31 +33,33 @@ export const useProviders = () => useQuery('GET providers', {}, polled).data?.it
 
 type Change = Extract<Route, `${'POST' | 'PUT' | 'DELETE'} ${'users' | 'roles' | 'secrets'}${string}`>
 
-/** Sends a change, and reloads the lists. A removal that some nodes lack can be repeated from its failure. */
-async function apply<T>(send: () => Promise<T>): Promise<T> {
-  try {
-    return await send()
-  } catch (error) {
-    const { body, origin } = failureOf(error)
-    throw body.reason === 'removal-pending' ? new Failure(body, { ...origin, again: () => apply(send) }) : error
-  } finally {
-    changed()
-  }
-}
+/** Sends one request, and reloads the lists. */
+const reloading = <T>(request: Promise<T>) => request.finally(changed)
 
 /** Changes an account. The parameters go into the body; only DELETE has none. */
 export const change = <R extends Change>(route: R, parameters: Query<R>) =>
-  apply(() => request(route, parameters, { form: !route.startsWith('DELETE') }))
+  reloading(request(route, parameters, { form: !route.startsWith('DELETE') }))
 
-export const grant = (user: string, role: string, on: boolean) =>
-  change(`${on ? 'PUT' : 'DELETE'} users/{user}/roles/{role}`, { user, role })
+export const changeRoles = (username: string, roles: RolesChange) => reloading(call('PATCH user/roles', { username }, roles))
 
 export const bind = (role: string, binding: Binding, on: boolean) =>
-  apply(() => request(`${on ? 'PUT' : 'DELETE'} binding`, { role, ...binding }))
+  reloading(request(`${on ? 'PUT' : 'DELETE'} binding`, { role, ...binding }))
 
-/** Creates a user, or an application if the password is empty. */
-export async function addUser(username: string, password: string, roles: string[], force: boolean) {
-  const listed = roles.filter((role) => !role.includes(',')) // the route splits its list at commas
-  await change('POST users', { username, password, roles: listed.join(), force })
-  for (const role of roles) if (!listed.includes(role)) await grant(username, role, true)
+/** Creates a user, or an application with its token. */
+export const addUser = (username: string, user: NewUser) => reloading(call('POST user', { username }, user))
+
+/**
+ * Confirms a change of access. A change that some nodes lack is stored, so it is no
+ * failure of its form: a message takes the place of the confirmation, and offers to wait for those nodes again.
+ */
+export async function confirmed(request: Promise<unknown>, text?: string, undo?: () => Promise<unknown>) {
+  try {
+    await request
+  } catch (error) {
+    const { body, origin } = failureOf(error)
+    if (body.reason !== 'removal-pending') throw error
+    const run = () => confirmed(call('POST removals/wait', {}), t.inEffect)
+    return toastFailure(new Failure(body, { ...origin, next: { label: t.waitAgain, run } }))
+  }
+  if (text) toast(text, undo && (() => confirmed(undo())))
 }

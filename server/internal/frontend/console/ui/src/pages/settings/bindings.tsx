@@ -8,7 +8,7 @@ import { toast, toastFailure } from '../../kit/toast'
 import { messages } from '../../lib/i18n'
 import { loadSession, session } from '../../lib/session'
 import type { Binding, Provider } from '../../lib/types.gen'
-import { adminRole, bind, roleName } from './accounts'
+import { adminRole, bind, confirmed, roleName } from './accounts'
 import { type Closable, Confirm, useDialog, words } from './parts'
 
 export const bindingText = messages({
@@ -47,10 +47,9 @@ export const describeBinding = ({ provider, group, subject = '' }: Binding) =>
 export function BindingLine({ role, of, providers }: { role: string; of: Binding; providers: Provider[] | undefined }) {
   const [dialog, show] = useDialog()
   const changed = words.changed(roleName(role))
-  const remove = () => bind(role, of, false).then(() => toast(changed, () => bind(role, of, true)), toastFailure)
+  const remove = () => confirmed(bind(role, of, false), changed, () => bind(role, of, true)).catch(toastFailure)
   const resign = async () => {
-    await bind(role, of, false)
-    toast(changed)
+    await confirmed(bind(role, of, false), changed)
     await loadSession()
   }
   const confirm = show((p) => (

@@ -1,9 +1,9 @@
-import { Text } from '../../kit/display'
+import { Badge, Text } from '../../kit/display'
 import { Checkbox } from '../../kit/form'
 import { Await, Notice } from '../../kit/notice'
 import { messages, translate } from '../../lib/i18n'
 import { session } from '../../lib/session'
-import type { Role } from '../../lib/types.gen'
+import type { Role, User } from '../../lib/types.gen'
 import { roleName, useAccounts } from './accounts'
 import { words } from './parts'
 
@@ -11,6 +11,8 @@ import { words } from './parts'
 
 const t = messages({
   first: ['From the first user on, every client needs credentials', '创建第一个用户后，所有客户端都需要登录'],
+  noRole: ['No role', '没有角色'],
+  noAccess: ['Without a role, it has no access.', '没有角色则没有任何访问权限。'],
   force: ['Also if clients without credentials are connected', '即使仍有未登录的客户端在连接也继续'],
 })
 
@@ -28,7 +30,11 @@ const builtIn = messages({
 /** Says what a built-in role may do without rules. */
 export const explain = (role: Role) => role.builtIn && translate(builtIn, role.name)
 
-export const RoleNames = ({ of }: { of: string[] | null | undefined }) => <Text>{of?.map(roleName).join(', ') || '–'}</Text>
+/** Lists the roles of a user, once that is known. */
+export function RoleNames({ of }: { of: User | undefined }) {
+  if (of && !of.roles?.length) return <Badge tone="warn">{t.noRole}</Badge>
+  return <Text>{of?.roles?.map(roleName).join(', ') ?? '–'}</Text>
+}
 
 export function RolesField({ value, onChange }: { value: string[]; onChange: (roles: string[]) => void }) {
   return (
@@ -47,6 +53,7 @@ export function RolesField({ value, onChange }: { value: string[]; onChange: (ro
           ))
         }
       </Await>
+      {!value.length && <small class="muted">{t.noAccess}</small>}
     </fieldset>
   )
 }

@@ -19,6 +19,7 @@ export const words = messages({
   services: ['Services', '服务'],
   configurations: ['Configurations', '配置'],
   application: ['Application', '应用'],
+  disabled: ['Disabled', '已禁用'],
   create: ['Create', '创建'],
   delete: ['Delete', '删除'],
   created: [(name: string) => `Created ${name}`, (name) => `已创建 ${name}`],

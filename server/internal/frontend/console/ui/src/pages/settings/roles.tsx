@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks'
 import { RowMenu } from '../../kit/actions'
 import { Button } from '../../kit/button'
 import { FormDialog } from '../../kit/dialog'
-import { Badge, Text } from '../../kit/display'
+import { Badge, Status, Text } from '../../kit/display'
 import { Field, Input, Select } from '../../kit/form'
 import { Icon } from '../../kit/icon'
 import { Card } from '../../kit/layout'
@@ -14,7 +14,7 @@ import { messages, translate } from '../../lib/i18n'
 import { place } from '../../lib/router'
 import { scopeOf } from '../../lib/session'
 import type { Role, Rule } from '../../lib/types.gen'
-import { adminRole, change, roleName, useAccounts, useProviders } from './accounts'
+import { adminRole, change, confirmed, roleName, useAccounts, useProviders } from './accounts'
 import { AddBinding, BindingLine, bindingText, describeBinding } from './bindings'
 import { explain } from './fields'
 import { AddButton, type Closable, Confirm, Intro, useDialog, words } from './parts'
@@ -36,6 +36,8 @@ const t = messages({
   inside: [(namespace: string) => ` in ${namespace}`, (namespace) => `，命名空间 ${namespace}`],
   everywhere: [' in all namespaces', '，所有命名空间'],
   wildcard: ['* stands for any text.', '* 匹配任意文本。'],
+  noNamespace: ['No such namespace.', '该命名空间不存在。'],
+  meant: [(id: string) => ` Did you mean ${id}?`, (id) => `是否是指 ${id}？`],
   addRule: ['Add rule', '添加规则'],
   removeRule: ['Remove rule', '移除规则'],
   deletion: [
@@ -57,7 +59,7 @@ export function Roles() {
   const providers = useProviders()
   const [dialog, show] = useDialog()
   const actions = ({ name, builtIn, bindings }: Role) => {
-    const remove = () => change('DELETE roles/{role}', { role: name }).then(() => toast(words.deleted(name)))
+    const remove = () => confirmed(change('DELETE roles/{role}', { role: name }), words.deleted(name))
     return (
       (name !== adminRole || !!providers?.length) && (
         <RowMenu of={roleName(name)}>
@@ -159,10 +161,18 @@ export function describeRule(rule: Rule): string {
 
 function RuleLine({ role, rule }: { role: Role; rule: Rule }) {
   const remove = () =>
-    allow(role.name, rule, false).then(() => toast(words.changed(role.name), () => allow(role.name, rule, true)), toastFailure)
+    confirmed(allow(role.name, rule, false), words.changed(role.name), () => allow(role.name, rule, true)).catch(toastFailure)
+  const unknown = role.unknownNamespaces?.find((n) => n.id === scopeOf(rule).namespace)
   return (
     <div class="settings-line">
-      <Text whole>{describeRule(rule)}</Text>
+      <div class="settings-lines">
+        <Text whole>{describeRule(rule)}</Text>
+        {unknown && (
+          <Status tone="warn">
+            <Text whole>{t.noNamespace + (unknown.suggestion ? t.meant(unknown.suggestion) : '')}</Text>
+          </Status>
+        )}
+      </div>
       <Button small writes kind="quiet" label={t.removeRule} onClick={remove}>
         <Icon name="close" />
       </Button>

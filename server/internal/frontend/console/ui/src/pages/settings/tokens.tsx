@@ -9,11 +9,10 @@ import { Card } from '../../kit/layout'
 import { Await, Empty, Notice } from '../../kit/notice'
 import { Table } from '../../kit/table'
 import { common } from '../../kit/text'
-import { toast } from '../../kit/toast'
 import { Failure, failureOf } from '../../lib/api'
 import { messages } from '../../lib/i18n'
 import type { Secret } from '../../lib/types.gen'
-import { addUser, change, useAccounts } from './accounts'
+import { addUser, change, confirmed, useAccounts } from './accounts'
 import { FirstUser, RoleNames, RolesField } from './fields'
 import { AddButton, type Closable, Confirm, Intro, useDialog, words } from './parts'
 
@@ -76,10 +75,11 @@ export function Tokens() {
   const users = useAccounts('users').data
   const [dialog, show] = useDialog()
   const [made, setMade] = useState<Made>()
+  const ownerOf = (s: Secret) => users?.find((u) => u.name === s.user)
   const forget = () => setMade(undefined)
   const actions = (s: Secret) => {
     const name = `${s.user} ${shortID(s)}`
-    const remove = () => change('DELETE secrets/{id}', { id: s.id }).then(() => toast(words.deleted(name)))
+    const remove = () => confirmed(change('DELETE secrets/{id}', { id: s.id }), words.deleted(name))
     return (
       <RowMenu of={name}>
         <Button
@@ -110,8 +110,16 @@ export function Tokens() {
               rowKey={(s) => s.id}
               empty={<Empty title={t.none} />}
               columns={[
-                { title: words.application, cell: (s) => <Text>{s.user}</Text> },
-                { title: words.roles, cell: (s) => <RoleNames of={users?.find((u) => u.name === s.user)?.roles} /> },
+                {
+                  title: words.application,
+                  cell: (s) => (
+                    <span class="row">
+                      <Text>{s.user}</Text>
+                      {ownerOf(s)?.disabled && <Badge tone="bad">{words.disabled}</Badge>}
+                    </span>
+                  ),
+                },
+                { title: words.roles, cell: (s) => <RoleNames of={ownerOf(s)} /> },
                 { title: 'ID', kind: 'fit', cell: (s) => <code>{shortID(s)}</code> },
                 { title: t.description, cell: (s) => <Text>{s.description}</Text> },
                 { title: t.made, kind: 'fit', cell: (s) => <Time at={s.made} /> },
@@ -160,8 +168,11 @@ function Add({ onMade, onClose }: Closable & { onMade: (made: Made) => void }) {
   const lifetimes = [30, 90, 365].map((days): [string, string] => [`${days * 24}h`, t.inDays(days)])
   const known = users?.find((u) => u.name === name)
   const submit = async () => {
-    if (!known) await addUser(name, '', roles, force).catch(ofApplication)
     const terms = { description: description || undefined, ttl: ttl || undefined }
+    if (!known) {
+      const { token = '' } = await addUser(name, { roles, force, token: terms }).catch(ofApplication)
+      return onMade({ name, secret: token, older: false })
+    }
     const { secret, id } = await (await change('POST secrets', { username: name, ...terms })).json()
     onMade({ name, secret, older: !id && !!(description || ttl) })
   }
@@ -171,7 +182,7 @@ function Add({ onMade, onClose }: Closable & { onMade: (made: Made) => void }) {
         <Input required value={name} onChange={setName} />
       </Field>
       {known ? (
-        <Facts of={[[words.roles, <RoleNames key="roles" of={known.roles} />]]} />
+        <Facts of={[[words.roles, <RoleNames key="roles" of={known} />]]} />
       ) : (
         <RolesField value={roles} onChange={setRoles} />
       )}

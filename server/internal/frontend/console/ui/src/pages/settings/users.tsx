@@ -12,8 +12,8 @@ import { toast, toastFailure } from '../../kit/toast'
 import { call, type Query } from '../../lib/api'
 import { messages } from '../../lib/i18n'
 import { loadSession, session } from '../../lib/session'
-import type { User } from '../../lib/types.gen'
-import { addUser, adminRole, change, grant, useAccounts, useProviders } from './accounts'
+import type { RolesChange, User } from '../../lib/types.gen'
+import { addUser, adminRole, change, changeRoles, confirmed, useAccounts, useProviders } from './accounts'
 import { FirstUser, RoleNames, RolesField } from './fields'
 import { AddButton, type Closable, Confirm, Intro, useDialog, words } from './parts'
 
@@ -23,7 +23,6 @@ const t = messages({
   none: ['No users yet', '还没有用户'],
   you: ['You', '当前用户'],
   active: ['Active', '正常'],
-  disabled: ['Disabled', '已禁用'],
   disable: ['Disable', '禁用'],
   enable: ['Enable', '启用'],
   setRoles: ['Change roles', '修改角色'],
@@ -31,6 +30,11 @@ const t = messages({
   password: ['Password', '密码'],
   setPassword: ['Set password', '设置密码'],
   rules: ['At least 10 characters, without the name or a common word.', '至少 10 个字符，不能包含用户名或常见词。'],
+  becomesPerson: ['This turns the application into a person', '此操作会将该应用变为人员账号'],
+  noTokens: [
+    'A person logs in with a password, and can have no token. This cannot be undone.',
+    '人员使用密码登录，不能拥有令牌。此操作无法撤销。',
+  ],
   logOut: ['End sessions', '结束会话'],
   loginsEnd: [
     'All sessions that were started with the password end. Tokens stay valid.',
@@ -57,10 +61,8 @@ const isSelf = (user: User) => user.name === session.get()?.user
 const update = (user: User, fields: Omit<Query<'PUT users/{user}'>, 'user'>) =>
   change('PUT users/{user}', { user: user.name, ...fields })
 
-async function toggle(user: User) {
-  await update(user, { disabled: !user.disabled })
-  toast(words.changed(user.name), () => update(user, { disabled: user.disabled }))
-}
+const toggle = (user: User) =>
+  confirmed(update(user, { disabled: !user.disabled }), words.changed(user.name), () => update(user, { disabled: user.disabled }))
 
 export function Users() {
   const list = useAccounts('users')
@@ -68,8 +70,8 @@ export function Users() {
   const [dialog, show] = useDialog()
   const actions = (user: User) => {
     const { name } = user
-    const logOut = () => update(user, { logout: true }).then(() => toast(t.loggedOut(name)))
-    const remove = () => change('DELETE users/{user}', { user: name }).then(() => toast(words.deleted(name)))
+    const logOut = () => confirmed(update(user, { logout: true }), t.loggedOut(name))
+    const remove = () => confirmed(change('DELETE users/{user}', { user: name }), words.deleted(name))
     return (
       <RowMenu of={name}>
         <Button writes onClick={show((p) => <ChangeRoles {...p} of={user} />)}>
@@ -140,11 +142,11 @@ export function Users() {
                     </span>
                   ),
                 },
-                { title: words.roles, cell: (u) => <RoleNames of={u.roles} />, watch: (u) => u.roles?.join() },
+                { title: words.roles, cell: (u) => <RoleNames of={u} />, watch: (u) => u.roles?.join() },
                 {
                   title: common.state,
                   kind: 'fit',
-                  cell: (u) => <Status tone={u.disabled ? 'idle' : 'good'}>{u.disabled ? t.disabled : t.active}</Status>,
+                  cell: (u) => <Status tone={u.disabled ? 'idle' : 'good'}>{u.disabled ? words.disabled : t.active}</Status>,
                   watch: (u) => u.disabled,
                 },
                 { title: common.actions, kind: 'actions', cell: actions },
@@ -160,7 +162,7 @@ export function Users() {
 
 function LogOutIdentity({ example, onClose }: Closable & { example: string }) {
   const [identity, setIdentity] = useState('')
-  const submit = () => call('DELETE sessions', { identity }).then(() => toast(t.loggedOut(identity)))
+  const submit = () => confirmed(call('DELETE sessions', { identity }), t.loggedOut(identity))
   return (
     <FormDialog danger title={t.logOutIdentity} action={t.logOut} onSubmit={submit} onClose={onClose}>
       <Field label={t.identity} hint={t.identityHint}>
@@ -184,7 +186,7 @@ function Add({ first, onClose }: Closable & { first: boolean }) {
   const [password, setPassword] = useState('')
   const [roles, setRoles] = useState(first ? [adminRole] : [])
   const [force, setForce] = useState(false)
-  const submit = () => addUser(name, password, roles, force).then(() => toast(words.created(name)))
+  const submit = () => addUser(name, { password, roles, force }).then(() => toast(words.created(name)))
   return (
     <FormDialog title={t.add} action={words.create} onSubmit={submit} onClose={onClose}>
       <Field label={common.name}>
@@ -199,11 +201,23 @@ function Add({ first, onClose }: Closable & { first: boolean }) {
 
 function SetPassword({ of, onClose }: Closable & { of: User }) {
   const [password, setPassword] = useState('')
-  const submit = () => update(of, { password }).then(() => toast(words.changed(of.name)))
+  const submit = () => confirmed(update(of, { password }), words.changed(of.name))
   return (
-    <FormDialog title={<Text>{`${t.setPassword}: ${of.name}`}</Text>} action={common.save} onSubmit={submit} onClose={onClose}>
+    <FormDialog
+      title={<Text>{`${t.setPassword}: ${of.name}`}</Text>}
+      action={common.save}
+      danger={!of.password}
+      onSubmit={submit}
+      onClose={onClose}
+    >
       <PasswordField value={password} onChange={setPassword} />
-      {of.password && <p>{t.loginsEnd}</p>}
+      {of.password ? (
+        <p>{t.loginsEnd}</p>
+      ) : (
+        <Notice tone="warn" title={t.becomesPerson}>
+          {t.noTokens}
+        </Notice>
+      )}
     </FormDialog>
   )
 }
@@ -211,23 +225,20 @@ function SetPassword({ of, onClose }: Closable & { of: User }) {
 function ChangeRoles({ of, onClose }: Closable & { of: User }) {
   const before = of.roles ?? []
   const [roles, setRoles] = useState(before)
-  const [held] = useState(new Set(before)) // follows each call, so that a second attempt makes only the missing ones
   const resigns = isSelf(of) && before.includes(adminRole) && !roles.includes(adminRole)
-  const apply = async (wanted: string[]) => {
-    // The role admin goes last, because each call needs it.
-    for (const role of new Set([...[...wanted, ...held].filter((role) => role !== adminRole), adminRole])) {
-      const on = wanted.includes(role)
-      if (on !== held.has(role)) await grant(of.name, role, on)
-      held[on ? 'add' : 'delete'](role)
-    }
-    if (isSelf(of)) await loadSession()
-  }
-  const submit = () => apply(roles).then(() => toast(words.changed(of.name), resigns ? undefined : () => apply(before)))
+  // Only the differences are sent, so that saving or undoing keeps what someone else has changed meanwhile.
+  const grant = roles.filter((role) => !before.includes(role))
+  const revoke = before.filter((role) => !roles.includes(role))
+  const apply = (change: RolesChange) =>
+    changeRoles(of.name, change).finally(() => isSelf(of) && loadSession().catch(toastFailure))
+  const undo = () => apply({ grant: revoke, revoke: grant })
+  const submit = () => confirmed(apply({ grant, revoke }), words.changed(of.name), resigns ? undefined : undo)
   return (
     <FormDialog
       title={<Text>{`${t.setRoles}: ${of.name}`}</Text>}
       action={common.save}
       danger={resigns}
+      disabled={!grant.length && !revoke.length}
       onSubmit={submit}
       onClose={onClose}
     >
