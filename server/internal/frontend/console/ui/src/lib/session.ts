@@ -48,7 +48,7 @@ function begin(next: Session) {
 
 export const logIn = (login: Login) => call('POST session', {}, login).then(begin)
 
-// A change of the password ends the session before its answer brings the next cookie.
+// A logout or a change of the password ends the session before its answer replaces the cookie.
 let renewal: Promise<unknown> | undefined
 
 export function changePassword(change: PasswordChange) {
@@ -62,12 +62,15 @@ export function changePassword(change: PasswordChange) {
 export const logoutFailure = atom<Failure | undefined>(undefined)
 
 export async function logOut() {
-  const failure = await call('DELETE session', {}).then(() => undefined, failureOf)
+  const ended = call('DELETE session', {}).then(() => undefined, failureOf)
+  renewal = ended
+  const failure = await ended
   logoutFailure.set(failure)
   logins++
   await readSession().then(accept, (error) => {
     if (!failure) throw error
   })
+  loginRequest.get()?.(false) // of calls that were refused during the logout
 }
 
 const answerTimeout = 5000

@@ -64,6 +64,7 @@ export function Content({ page }: { page: string }) {
   }
   return (
     <Page title={Shown ? t.forbidden : t.unknown}>
+      {Shown && <p class="muted">{t.ask}</p>}
       <div>{Shown ? <LogIn /> : <a href={href('overview')}>{t.start}</a>}</div>
     </Page>
   )

@@ -121,6 +121,7 @@ export function LoginDialog() {
     <Dialog title={ended ? t.ended : t.logIn} onClose={() => done(false)}>
       <div class="stack">
         {ended && <p>{t.kept}</p>}
+        <LogoutNotice />
         <LoginForm />
       </div>
     </Dialog>

@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { Button } from '../../kit/button'
 import { Dialog } from '../../kit/dialog'
 import { Badge, Text, Time } from '../../kit/display'
@@ -53,11 +53,21 @@ export function UndoMenuItem() {
   )
 }
 
-/** Shows the recent batches or the undo of one, while the URL asks for it. */
+/** Shows the recent batches or the undo of one. It takes the request out of the URL, so that Back does not repeat it. */
 export function UndoDialog() {
   const { namespace, params } = usePlace()
-  const batch = params.get('undo')
-  const close = () => setParams({ undo: undefined })
+  const asked = params.get('undo')
+  const [batch, setBatch] = useState<string>()
+  const close = () => setBatch(undefined)
+  useEffect(() => {
+    if (!asked) return
+    setBatch(asked)
+    setParams({ undo: undefined })
+  }, [asked])
+  useEffect(() => {
+    addEventListener('hashchange', close)
+    return () => removeEventListener('hashchange', close)
+  }, [])
   if (!batch) return null
   if (batch === recent) return <Recent namespace={namespace} onClose={close} />
   return <Undo key={batch} namespace={namespace} batch={batch} onClose={close} />
