@@ -197,3 +197,34 @@ func TestProviders_PeopleLogIn_AndAnAdministratorBindsThem(t *testing.T) {
 	anna.sees("Welcome to Rollcall")
 	require.NotContains(t, eval[string](anna, "JSON.stringify([localStorage, sessionStorage])"), "draft")
 }
+
+func TestProviders_OpenIDConnect_LoginBeginsAndEndsAtDifferentNodes(t *testing.T) {
+	t.Parallel()
+	issuer := providertest.NewIssuer(t)
+	front := startBalancer(t, "")
+	settings := providertest.File(t, issuer.People("corp", front.console))
+	c := integration.StartCluster(t, 3, integration.WithArgs("--providers-file", settings))
+	n := c.AwaitLeader(t)
+	front.serve(c.Running()...)
+	register(t, n, "orders", 8080, nil)
+	bindGroup(t, n, "PUT", "reader", "team-shop")
+	c.Settle(t)
+	issuer.SetPerson(providertest.Claims{"sub": "u1", "preferred_username": "anna", "groups": []string{"team-shop"}}, nil)
+
+	b := newTab(t, front.console)
+	b.visit("service?name=orders")
+	b.follow("Log in with corp", "127.0.0.1:8080")
+	require.False(t, b.offers("Drain"), "the group gives only the role reader")
+	front.mu.Lock()
+	began := front.began
+	finished := front.finished
+	front.mu.Unlock()
+	require.NotNil(t, finished)
+	require.NotSame(t, began, finished)
+
+	b.click("corp/anna")
+	b.click("Log out")
+	b.sees("Welcome to Rollcall")
+	b.reload()
+	b.sees("Log in with corp")
+}
