@@ -87,6 +87,7 @@ export interface Routes {
   'PATCH instances': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean }; body: Partial<InstanceChange>; result: InstanceResults }
   'PATCH namespaces': { query: { namespace: string }; body: Partial<NamespaceChange>; result: Namespace }
   'PATCH service': { query: { namespace?: string; group?: string; service?: string }; body: Partial<ServiceChange>; result: Service }
+  'PATCH user/roles': { query: { username: string }; body: Partial<RolesChange>; result: undefined }
   'POST appconfig/check': { query: {  }; body: Partial<SyntaxText>; result: SyntaxVerdict }
   'POST appconfig/merge': { query: {  }; body: Partial<MergeRequest>; result: MergeResult }
   'POST appconfig/restore': { query: { dataId: string; group: string; namespaceId?: string; groupName?: string; tenant?: string; version: number }; body: undefined; result: Blob }
@@ -97,6 +98,7 @@ export interface Routes {
   'POST configs/clone': { query: { namespace?: string; group?: string; dataId?: string; q?: string; app?: string; tag?: string; type?: string; gray?: boolean; configs?: string; partial?: boolean; to: string; as?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; plan?: string; diff?: boolean; showSecrets?: boolean; propose?: boolean }; body: undefined; result: Imported }
   'POST configs/import': { query: { namespace?: string; group?: string; dataId?: string; fromNamespace?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; plan?: string; diff?: boolean; showSecrets?: boolean; propose?: boolean; rollout?: boolean; minHealthy?: string; prune?: boolean; maxRemoved?: number; skipInvalid?: boolean; skipRefused?: boolean; forceConflicts?: boolean }; body: Blob; result: Imported }
   'POST configs/key': { query: {  }; body: undefined; result: undefined }
+  'POST configs/restore': { query: {  }; body: Partial<RemovedConfigs>; result: RestoredConfigs }
   'POST configs/search': { query: { namespace?: string; group?: string; dataId?: string; size?: number; after?: string }; body: Partial<ConfigSearch>; result: ConfigMatches }
   'POST configs/undo': { query: { batch: string; partial?: boolean; dryRun?: boolean; note?: string; plan?: string; diff?: boolean; propose?: boolean }; body: undefined; result: Imported }
   'POST configs/wait': { query: {  }; body: Partial<ConfigWait>; result: ConfigProgress }
@@ -104,7 +106,8 @@ export interface Routes {
   'POST drain': { query: {  }; body: undefined; result: Blob }
   'POST holders/wait': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; settle?: string }; body: Partial<Wait>; result: HoldersProgress }
   'POST instances': { query: { namespace?: string; group?: string; service?: string }; body: Partial<Registration>; result: InstanceResult }
-  'POST instances/drain': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean; wait?: string; settle?: string; for?: string; reason?: string; force?: boolean; keep?: boolean }; body: undefined; result: DrainResult }
+  'POST instances/drain': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean; wait?: string; settle?: string; for?: string; reason?: string; force?: boolean; keep?: boolean; whole?: boolean }; body: undefined; result: DrainResult }
+  'POST instances/steps': { query: {  }; body: Partial<InstanceSteps>; result: InstanceResults }
   'POST keys': { query: { now?: boolean }; body: undefined; result: Blob }
   'POST leave': { query: {  }; body: undefined; result: Blob }
   'POST namespaces': { query: { namespace: string }; body: Partial<NamespaceChange>; result: Namespace }
@@ -112,11 +115,13 @@ export interface Routes {
   'POST proposal/approve': { query: { id: string }; body: Partial<ProposalApproval>; result: ProposalReview }
   'POST proposal/reject': { query: { id: string }; body: Partial<ProposalRejection>; result: ProposalReview }
   'POST providers/test': { query: {  }; body: Partial<Login>; result: LoginTest }
+  'POST removals/wait': { query: {  }; body: undefined; result: undefined }
   'POST secrets': { query: { username: string; description?: string; ttl?: string }; body: undefined; result: NewSecret }
   'POST service/dismiss': { query: { namespace?: string; group?: string; service?: string }; body: undefined; result: undefined }
   'POST session': { query: {  }; body: Partial<Login>; result: Session }
   'POST session/start': { query: {  }; body: Partial<LoginStart>; result: PendingLogin }
   'POST snapshot': { query: { dryRun?: boolean; withoutSealed?: boolean }; body: Blob; result: Restored }
+  'POST user': { query: { username: string }; body: Partial<NewUser>; result: UserCreated }
   'POST users': { query: { username: string; password?: string; hash?: string; roles?: string; force?: boolean }; body: undefined; result: Blob }
   'POST webhooks/test': { query: {  }; body: Partial<WebhookTest>; result: ListOfWebhookResult }
   'PUT appconfig/syntax': { query: { namespace?: string }; body: Partial<SyntaxChange>; result: SyntaxSetting }
@@ -625,6 +630,7 @@ export interface ConfigReleaseChange {
   force?: boolean
   extends?: number
   base?: number
+  stops?: string
 }
 
 export interface ConfigReleaseChanged {
@@ -1084,6 +1090,19 @@ export interface InstanceResults {
   dryRun?: boolean
 }
 
+export interface InstanceStep {
+  instances: Array<StepInstance> | null
+  undrain?: boolean
+  change?: InstanceChange
+  drain?: StepDrain
+  deregister?: boolean
+}
+
+export interface InstanceSteps {
+  steps: Array<InstanceStep> | null
+  force?: boolean
+}
+
 export interface InstanceValues {
   weight: number
   enabled: boolean
@@ -1441,6 +1460,18 @@ export interface NewSecret {
   expires?: string
 }
 
+export interface NewToken {
+  description?: string
+  ttl?: string
+}
+
+export interface NewUser {
+  password?: string
+  roles?: Array<string>
+  token?: NewToken
+  force?: boolean
+}
+
 export interface NodeState {
   name: string
   address: string
@@ -1776,6 +1807,18 @@ export interface Registration {
   metadata?: Record<string, string>
 }
 
+export interface RemovedConfig {
+  namespace: string
+  group: string
+  dataId: string
+  number: number
+}
+
+export interface RemovedConfigs {
+  items: Array<RemovedConfig> | null
+  dryRun?: boolean
+}
+
 export interface Replica {
   node: string
   instances: number
@@ -1797,12 +1840,29 @@ export interface Restored {
   differences?: Array<BackupDifference>
 }
 
+export interface RestoredConfig {
+  namespace: string
+  group: string
+  dataId: string
+  error?: Error
+}
+
+export interface RestoredConfigs {
+  items: Array<RestoredConfig> | null
+  approvalRequired?: boolean
+}
+
 export interface Role {
   name: string
   rules: Array<Rule> | null
   builtIn?: string
   bindings?: Array<Binding>
   unknownNamespaces?: Array<UnknownNamespace>
+}
+
+export interface RolesChange {
+  grant?: Array<string>
+  revoke?: Array<string>
 }
 
 export interface Rollout {
@@ -1988,6 +2048,21 @@ export interface Step {
   actor?: string
 }
 
+export interface StepDrain {
+  for?: string
+  reason?: string
+  keep?: boolean
+}
+
+export interface StepInstance {
+  namespace: string
+  group: string
+  service: string
+  address: string
+  cluster: string
+  ifDrainedSince?: string
+}
+
 export interface Subscriber {
   client: string
   ip: string
@@ -2161,6 +2236,10 @@ export interface User {
   roles: Array<string> | null
   disabled: boolean
   password: boolean
+}
+
+export interface UserCreated {
+  token?: string
 }
 
 export interface Vertex {
