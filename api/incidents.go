@@ -75,7 +75,7 @@ type TimelineQuery struct {
 	Period string `query:"period"` // empty: PeriodHour
 }
 
-// Timeline shows the instances in traffic and the changes of a service during the last hour or day.
+// Timeline shows the healthy instances in traffic and the changes of a service during the last hour or day.
 type Timeline struct {
 	Start       time.Time        `json:"start"` // of the first bucket
 	Now         time.Time        `json:"now"`   // is within the last bucket
@@ -84,7 +84,7 @@ type Timeline struct {
 	Marks       []TimelineMark   `json:"marks"`   // the oldest first
 }
 
-// TimelineBucket has the numbers of instances in traffic during one step of a [Timeline].
+// TimelineBucket has the numbers of healthy instances in traffic during one step of a [Timeline].
 type TimelineBucket struct {
 	Low  int `json:"low"`
 	High int `json:"high"`

@@ -13,7 +13,8 @@ import (
 func incidentRoutes() []route {
 	return []route{
 		call(endpoint.GetTimeline, access.ReadService,
-			"Instances in traffic over an hour or a day, with publications, drains, restarts and new versions", showTimeline),
+			"Healthy instances in traffic over an hour or a day, with publications, drains, restarts and new versions",
+			showTimeline),
 		call(endpoint.ListServiceConfigs, access.ReadService,
 			"Configurations that the processes of a service listen to", listServiceConfigs),
 		call(endpoint.GetMap, access.ReadService,

@@ -27,11 +27,15 @@ type service struct {
 	Removal    string         // the cause of the removal of its last instance; empty: that is no outage
 	Ends       *legacyCrashes // only in a history of release 0.5.0
 
-	index    *departureIndex                  // see [service.indexed]
-	received []*publication                   // that are known to have reached an instance
+	// Fallback counts the instances that are in traffic only because too few are healthy. It fills the padding of the
+	// fields below.
+	Fallback uint16
+
 	gone     bool                             // it has no instances
 	called   bool                             // it has had callers at this node since it has gone
 	restarts int32                            // since it was counted
+	index    *departureIndex                  // see [service.indexed]
+	received []*publication                   // that are known to have reached an instance
 	written  time.Time                        // of its last change; zero: that is unknown
 	born     uptime                           // when this node first saw it
 	needed   uptime                           // when its outage last had instances, or callers at this node
@@ -185,8 +189,10 @@ func (t *Tracker) wasServing(c *change) bool {
 // countLocked records the present state of a service.
 func (t *Tracker) countLocked(k naming.ServiceKey, s *service) {
 	present, _ := t.router.Service(k)
-	now, count := time.Now(), len(inTraffic(&present))
-	s.Timeline.record(now, count, int(s.restarts))
+	now, before := time.Now(), s.healthy()
+	s.count(&present)
+	s.Timeline.record(now, before, s.healthy(), int(s.restarts))
+	count := s.Timeline.InTraffic
 	s.markVersions(&present, now)
 	for n := len(s.Departures) - 1; n >= 0 && s.Departures[n].Remaining == uncounted; n-- {
 		s.Departures[n].Remaining = count
@@ -208,6 +214,23 @@ func (t *Tracker) countLocked(k naming.ServiceKey, s *service) {
 		compactmap.Delete(&t.empty, k)
 	}
 }
+
+// count updates the numbers of instances in traffic.
+func (s *service) count(present *naming.Service) {
+	all := inTraffic(present)
+	fallback := 0
+	for _, i := range all {
+		if !traffic.Receives(i) {
+			fallback++
+		}
+	}
+	s.Timeline.InTraffic = len(all)
+	s.Fallback = clamp(fallback)
+}
+
+// healthy returns the number that the timeline shows. Protection keeps failed instances in traffic, and must not hide
+// their outage.
+func (s *service) healthy() int { return s.Timeline.InTraffic - int(s.Fallback) }
 
 // inTraffic returns the instances that callers choose. With protection they choose unhealthy ones too.
 // The caller must not modify the result.

@@ -29,7 +29,7 @@ func dayScale() scale  { return scale{15 * time.Minute, 96} }
 // slot numbers the steps. It wraps after 45 days, long after a bucket has expired.
 func (c scale) slot(t time.Time) uint16 { return uint16(t.UnixNano() / int64(c.step)) } //nolint:gosec // see above
 
-// bucket has the instances in traffic during one step. First is their number at its start.
+// bucket has the healthy instances in traffic during one step. First is their number at its start.
 type bucket struct{ Slot, First, Low, High, Restarts uint16 }
 
 // series has the buckets of the steps in which something has changed, the oldest first.
@@ -128,11 +128,11 @@ type timeline struct {
 	Marks     []mark
 }
 
-func (l *timeline) record(now time.Time, count, restarts int) {
-	if count != l.InTraffic || restarts > 0 {
-		l.Hour = l.Hour.record(hourScale(), now, l.InTraffic, count, restarts)
-		l.Day = l.Day.record(dayScale(), now, l.InTraffic, count, restarts)
-		l.InTraffic = count
+// record notes that the number of healthy instances in traffic has gone from before to count.
+func (l *timeline) record(now time.Time, before, count, restarts int) {
+	if count != before || restarts > 0 {
+		l.Hour = l.Hour.record(hourScale(), now, before, count, restarts)
+		l.Day = l.Day.record(dayScale(), now, before, count, restarts)
 	}
 }
 
@@ -157,14 +157,14 @@ type gap struct{ From, To time.Time }
 
 // Timeline returns the past of a service for a valid period. It has the publications that readable accepts.
 func (t *Tracker) Timeline(k naming.ServiceKey, period string, readable naming.Visibility) api.Timeline {
-	l, gaps := t.timelineOf(k)
+	l, healthy, gaps := t.timelineOf(k)
 	c, s, now := hourScale(), l.Hour, time.Now().UTC()
 	if period == api.PeriodDay {
 		c, s = dayScale(), l.Day
 	}
 	out := api.Timeline{
 		Start: now.Truncate(c.step).Add(time.Duration(1-c.length) * c.step), Now: now, StepSeconds: int(c.step.Seconds()),
-		Buckets: s.buckets(c, now, l.InTraffic), Marks: []api.TimelineMark{},
+		Buckets: s.buckets(c, now, healthy), Marks: []api.TimelineMark{},
 	}
 	for n := range out.Buckets {
 		from := out.Start.Add(time.Duration(n) * c.step)
@@ -183,16 +183,17 @@ func (t *Tracker) Timeline(k naming.ServiceKey, period string, readable naming.V
 	return out
 }
 
-// timelineOf returns a copy of a timeline, and the times that it does not cover.
-func (t *Tracker) timelineOf(k naming.ServiceKey) (l timeline, gaps []gap) {
+// timelineOf returns a copy of a timeline, its present count, and the times that it does not cover.
+func (t *Tracker) timelineOf(k naming.ServiceKey) (l timeline, healthy int, gaps []gap) {
 	t.lockCurrent()
 	defer t.mu.Unlock()
 	if t.began.IsZero() {
-		return l, []gap{{To: time.Now().Add(day)}}
+		return l, 0, []gap{{To: time.Now().Add(day)}}
 	}
 	if s := t.all[k]; s != nil {
 		l = s.Timeline
+		healthy = s.healthy()
 		l.Hour, l.Day, l.Marks = slices.Clone(l.Hour), slices.Clone(l.Day), slices.Clone(l.Marks)
 	}
-	return l, slices.Clone(t.gaps)
+	return l, healthy, slices.Clone(t.gaps)
 }

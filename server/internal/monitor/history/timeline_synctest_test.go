@@ -55,6 +55,23 @@ func TestTimeline_HasTheCountsOfEachStep(t *testing.T) {
 	})
 }
 
+func TestTimeline_ShowsAnOutageThatProtectionHidesFromCallers(t *testing.T) {
+	runUncalled(t, func(t *testing.T, f *fixture) {
+		settings := consistency.RecordKey{Collection: consistency.CollectionSettings, Service: orders()}
+		require.NoError(t, f.router.Direct().Set(t.Context(), settings, nil, naming.Settings{}))
+		f.register(1)
+		n1 := f.start("n1")
+		pass(time.Minute)
+		f.publish(orders(), "1", 0, at(1).With(func(i *naming.Instance) { i.Healthy = false }))
+		pass(35 * time.Second)
+		require.Equal(t, 1, n1.State(orders()).InTraffic)
+		require.Equal(t, []string{"1-1-1", "0-1-0"}, lastBuckets(n1, api.PeriodHour, 2))
+		f.register(1)
+		pass(time.Minute)
+		require.Equal(t, []string{"1-1-1", "0-1-1", "1-1-1"}, lastBuckets(n1, api.PeriodHour, 3))
+	})
+}
+
 func TestTimeline_MarksPublicationsDrainsAndNewVersions(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
 		n1 := f.start("n1")
@@ -219,7 +236,7 @@ func TestTimeline_OfTenThousandChangingServicesTakes30MB(t *testing.T) {
 		s := &service{Versions: []uint32{1, 2}}
 		for step := range 100 + 60 { // a day, and then its last hour
 			now := began.Add(time.Duration(min(step, 100))*dayScale().step + time.Duration(max(step-100, 0))*time.Minute)
-			s.Timeline.record(now, step+1, 1)
+			s.Timeline.record(now, step, step+1, 1)
 			s.Timeline.mark(now, mark{Kind: markPublication, Value: "shared"})
 		}
 		all[named(fmt.Sprint(n))] = s

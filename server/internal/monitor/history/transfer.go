@@ -214,7 +214,7 @@ func (t *Tracker) install(p *page, copied time.Time) {
 	for k, s := range t.all {
 		if p.Services[k] == nil { // its instances did not arrive just now
 			now, _ := t.router.Service(k)
-			s.Timeline.InTraffic = len(inTraffic(&now))
+			s.count(&now)
 		}
 	}
 }

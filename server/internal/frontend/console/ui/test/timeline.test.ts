@@ -49,3 +49,18 @@ test('restarts in adjacent buckets share a mark that leads to their events', () 
   assert.equal(marks.map((m) => m.text).join(), '5 restarts,1 restart')
   assert.match(decodeURIComponent(marks[0]?.link ?? ''), /service=orders&since=\S+10:02:00\S+&until=\S+10:04:00/)
 })
+
+test('the line is never above the lowest number of a bucket', () => {
+  const drawn = (present: number, ...buckets: (typeof steady)[]) =>
+    outline([steady, ...buckets], present, Infinity)
+      .steps.filter((s) => s.to > s.from)
+      .map((s) => `${s.from}-${s.to}:${s.count}`)
+      .join(' ')
+  const [fell, recovered] = [
+    { low: 0, high: 4, last: 0 },
+    { low: 0, high: 4, last: 4 },
+  ]
+  assert.equal(drawn(2.5, recovered, steady), '0-1:4 1-2:0 2-2.5:4')
+  assert.equal(drawn(3.5, fell, recovered, steady), '0-1:4 1-2:0 2-3:0 3-3.5:4')
+  assert.deepEqual(outline([steady, recovered], 1.75, Infinity).steps.at(-1), { from: 1.75, to: 1.75, before: 0, count: 4 })
+})

@@ -8,11 +8,11 @@ import type { Mark } from './marks'
 import { gaps, outline } from './steps'
 
 const t = messages({
-  title: ['Instances in traffic', '接收流量的实例'],
+  title: ['Healthy instances in traffic', '接收流量的健康实例'],
   now: ['now', '现在'],
   unobserved: ['Not observed', '无观测数据'],
   band: ['Lowest to highest', '最低至最高'],
-  count: [(n: string) => `${n} in traffic`, (n) => `${n} 个接收流量`],
+  count: [(n: string) => `${n} in traffic and healthy`, (n) => `${n} 个健康且接收流量`],
   range: [(low: string, high: string) => ` (${low} to ${high})`, (low, high) => `（${low} 至 ${high}）`],
 })
 

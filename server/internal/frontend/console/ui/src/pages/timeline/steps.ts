@@ -12,8 +12,8 @@ interface Step {
 
 /**
  * Returns the steps of the observed buckets up to the present, and the band of those whose number varied.
- * A bucket does not tell when its number changed. The step is at its end, or at the onset of a problem within it.
- * A loss in the present bucket or during a problem is at its start, so that the line claims no instances that are gone.
+ * A bucket does not tell when its number changed, so the line has its lowest number and claims no instance that was gone.
+ * It falls at the start of the bucket, or at the onset of a problem within it, and rises at the end.
  */
 export function outline(buckets: TimelineBucket[], present: number, onset: number) {
   const steps: Step[] = []
@@ -26,10 +26,12 @@ export function outline(buckets: TimelineBucket[], present: number, onset: numbe
     const to = Math.max(from, Math.min(from + 1, present))
     const failsHere = from <= onset && onset <= to
     const before = previous && !previous.unobserved ? previous.last : undefined
-    const first = from === born && !before ? high : (before ?? (failsHere ? high : last))
-    const lost = last < first && (to === present || onset < from)
-    const change = failsHere ? onset : lost ? from : to
-    steps.push({ from, to: change, count: first, before: before ?? first }, { from: change, to, count: last, before: first })
+    const begins = from === born && !before && low === 0
+    const lowest = begins ? last : low
+    const first = begins ? high : (before ?? (failsHere ? high : low))
+    const fall = failsHere ? onset : from
+    steps.push({ from, to: fall, count: first, before: before ?? first }, { from: fall, to, count: lowest, before: first })
+    if (last !== lowest) steps.push({ from: to, to, count: last, before: lowest })
     const explained = failsHere && high === first && low === last
     if (low < high && !explained) band.push({ from, to, low, high })
   })

@@ -14,7 +14,7 @@ import './timeline.css'
 
 const t = messages({
   title: ['Timeline', '时间线'],
-  about: ['Instances in traffic', '接收流量的实例数'],
+  about: ['Healthy instances in traffic', '接收流量的健康实例数'],
   period: ['Period', '时间范围'],
   hour: ['Hour', '1 小时'],
   day: ['Day', '1 天'],
