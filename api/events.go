@@ -13,6 +13,7 @@ const (
 	EventExpired        EventKind = "expired"         // its heartbeats stopped
 	EventConnectionLost EventKind = "connection-lost" // its gRPC connection ended
 	EventOrphanRemoved  EventKind = "orphan-removed"  // its node stopped, and its client did not return
+	EventUnresponsive   EventKind = "unresponsive"    // its node closed the gRPC connection of its silent client
 	EventHealthy        EventKind = "healthy"
 	EventUnhealthy      EventKind = "unhealthy"
 	EventDrained        EventKind = "drained"
@@ -63,7 +64,7 @@ const (
 func EventKinds() []EventKind {
 	return []EventKind{
 		EventRegistered, EventReplaced, EventDeregistered, EventExpired, EventConnectionLost, EventOrphanRemoved,
-		EventHealthy, EventUnhealthy, EventDrained, EventUndrained, EventChanged, EventOverrideEnded,
+		EventUnresponsive, EventHealthy, EventUnhealthy, EventDrained, EventUndrained, EventChanged, EventOverrideEnded,
 		EventCheckStarting, EventCheckDisputed, EventCheckUnreachable, EventCheckMisconfigured, EventCheckFlapping,
 		EventServiceCreated, EventServiceChanged, EventServiceRemoved, EventProtected, EventUnprotected,
 		EventPushFailed, EventPushDenied, EventSubscriberDropped, EventNodeJoined, EventNodeLost, EventNodeLeft, EventSkipped,

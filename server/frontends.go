@@ -58,6 +58,7 @@ func (n *Node) newGRPC(u *useCases) *grpcapi.Server {
 	cfg.Published, cfg.Closed = n.router.Store(true).Published, u.recipients.Closed
 	cfg.Admission, cfg.Timers, cfg.Restarted = n.admission, u.timers, u.ranBefore
 	cfg.Budget = n.budget
+	cfg.Silent = u.events.ClientSilent
 	cfg.Stagger = stagger.New(u.fanout, func() (string, time.Time) {
 		state := n.persistent.State()
 		return state.LeaderName, state.FirstElected

@@ -385,6 +385,7 @@ var catalog = map[string]string{
 	"event.push-failed":         "the subscriber refused a push or did not acknowledge it[; its agent is {agent}]",
 	"event.push-denied":         "the subscriber may not read the service, so the node sends it no list[; its agent is {agent}]",
 	"event.subscriber-dropped":  "the UDP subscriber stopped querying[; its agent is {agent}]",
+	"event.unresponsive":        "its client has not answered for {duration}, so the node has closed the connection",
 	"event.starting":            "starting until its health check passes",
 	"event.started":             "its health check has passed for the first time",
 	"event.started-unchecked":   "its health check is off, or can judge no instance of the service",

@@ -94,6 +94,7 @@ type conn struct {
 	early      *earlyReads                  // nil: none
 	evicted    bool                         // the server closes the connection of a client that is probably alive
 	frozen     bool                         // the server closes it because the client is silent, although its host answers
+	silentFor  time.Duration                // the silence for which the server closes it; zero: it does not
 	hungUp     bool                         // the client has ended its stream, but a proxy keeps the transport open
 	unservedAt time.Time                    // when a request was last refused because the node was not ready
 	closed     bool
@@ -288,6 +289,7 @@ func (c *conn) cleanUp() {
 	c.endRenderProblems()
 	c.server.forget(c, admitted)
 	c.server.log.Debug("connection ended", "conn", c.id, "services", len(services))
+	c.reportSilence(services)
 	c.server.clients.ConnectionLost(c.id, services, c.disconnect())
 }
 

@@ -392,6 +392,24 @@ func TestConn_ClosedWithoutAnAnswer(t *testing.T) {
 	})
 }
 
+func TestConn_ReportsOnlyTheInstancesOfASilentClient(t *testing.T) {
+	reportedCh := make(chan string, 2)
+	bubble(t, func(t *testing.T, n *node) {
+		killed, frozen := n.join(t), n.join(t)
+		killed.call(t, "InstanceRequest", named("killed")+registerA)
+		frozen.call(t, "InstanceRequest", named("frozen")+registerA)
+		require.NoError(t, killed.Close())
+		pass(time.Minute)
+		require.Len(t, reportedCh, 1)
+		require.Equal(t, "frozen 10s", <-reportedCh)
+	}, func(c *Config) {
+		c.Published = func(naming.ServiceKey, string) []*naming.Instance { return nil }
+		c.Silent = func(svc naming.ServiceKey, _ []*naming.Instance, silence time.Duration) {
+			reportedCh <- svc.Name + " " + silence.String()
+		}
+	})
+}
+
 func TestConn_SilentClientsAreAskedAtTheSameTime(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
 		pass(10 * ms)

@@ -79,6 +79,9 @@ type Config struct {
 	Published func(svc naming.ServiceKey, connection string) []*naming.Instance
 	// Closed receives each connection that was set up, when it has ended. Optional.
 	Closed func(callers.Session)
+	// Silent receives the instances of each connection that was closed because its client did not answer. Optional, and
+	// needs Published.
+	Silent func(svc naming.ServiceKey, instances []*naming.Instance, silence time.Duration)
 
 	RequireProxyProtocol bool // Proxies must name it
 	IdleTestedOnly       bool // Idle applies only to tested SDKs; other clients have the timeouts of Nacos

@@ -7,6 +7,7 @@ import (
 	"rollcall/internal/protocol/copies"
 	"rollcall/internal/system/socket"
 	"rollcall/internal/wire"
+	"rollcall/naming"
 	"rollcall/push"
 )
 
@@ -107,6 +108,7 @@ func (c *conn) checkSilence() {
 	switch {
 	case unanswered && (silent >= c.maxSilenceLocked() || c.hostFailedLocked()):
 		c.frozen = !c.hostFailedLocked()
+		c.silentFor = silent
 		c.closeLocked(fmt.Sprintf("no answer within %v", detect))
 	case silent <= idle-checkInterval:
 		c.askedAt = 0
@@ -115,5 +117,19 @@ func (c *conn) checkSilence() {
 		c.askedAt = now
 		c.sendLocked(wire.ClientDetection(c.server.cfg.IP, c.server.seq.Add(1)))
 		c.silence.Reset(detect)
+	}
+}
+
+// reportSilence passes the instances of a connection that has ended to Config.Silent, if checkSilence has closed it.
+func (c *conn) reportSilence(services []naming.ServiceKey) {
+	c.mu.Lock()
+	silence := c.silentFor
+	c.mu.Unlock()
+	cfg := &c.server.cfg
+	if silence == 0 || cfg.Silent == nil {
+		return
+	}
+	for _, svc := range services {
+		cfg.Silent(svc, cfg.Published(svc, c.id), silence)
 	}
 }

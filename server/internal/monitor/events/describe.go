@@ -37,10 +37,10 @@ func (l *Log) describe(it *item) *api.Event {
 			describeVerdict(&e, c)
 		}
 	case consistency.CollectionSettings:
-		describeSettings(&e, c)
+		describeSettings(&e, c, it.populated)
 	case consistency.CollectionClusters:
 		e.Kind, e.Cluster, e.Text = api.EventServiceChanged, c.Name, "settings of cluster "+c.Name
-		e.Old, e.New = difference(clusterFields(c.Old), clusterFields(c.New))
+		e.Old, e.New = difference(clusterFields(c.Old, it.kind), clusterFields(c.New, it.kind))
 		if e.Old == e.New && c.Cause == consistency.CauseNone && c.Source == consistency.SourceLive {
 			return nil // a node has encrypted the same credentials with another key
 		}
@@ -179,9 +179,15 @@ func describeVerdict(e *api.Event, c *consistency.Change) {
 	}
 }
 
-func describeSettings(e *api.Event, c *consistency.Change) {
-	e.Old, e.New = difference(flatten(c.Old), flatten(c.New))
+func describeSettings(e *api.Event, c *consistency.Change, populated bool) {
+	before, after := settingsFields(c.Old), settingsFields(c.New)
+	if populated { // its instances decide the kind
+		delete(before, "kind")
+		delete(after, "kind")
+	}
+	e.Old, e.New = difference(before, after)
 	switch {
+	case c.Old == nil && populated && e.New == "": // a check or an override needs the record, and has its own event
 	case c.Old == nil:
 		e.Kind = api.EventServiceCreated
 	case c.New == nil:

@@ -83,7 +83,7 @@ func TestLog_DescribesRecordsWithoutSecrets(t *testing.T) {
 		{settings, `{"protectThreshold":0.1}`, "service-changed|protectThreshold=0.5|protectThreshold=0.1|"},
 		{
 			clusters, `{"checkPort":80,"useInstancePort":true,"checker":{"type":"HTTP","password":"hunter2","headers":"Authorization:hunter2"}}`,
-			"service-changed|checker.type=TCP|checker.headers=****** checker.password=****** checker.type=HTTP|settings of cluster DEFAULT",
+			"service-changed|check=tcp|check=http header=****** password=******|settings of cluster DEFAULT",
 		},
 		{consistency.RecordKey{Collection: "users", Name: "anna"}, `{"hash":"hunter2"}`, ""},
 		{consistency.RecordKey{Collection: "other", Service: svc}, `hunter2`, ""},
@@ -100,6 +100,16 @@ func TestLog_DescribesRecordsWithoutSecrets(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, string(written), "service-removed")
 	require.NotContains(t, string(written), "hunter2")
+}
+
+func TestLog_TellsAFrozenClientFromAKilledOne(t *testing.T) {
+	n := alone(t)
+	i := naming.NewInstance("127.0.0.1", 80)
+	n.ClientSilent(key("orders"), []*naming.Instance{&i}, 24100*time.Millisecond)
+	got := n.all(t, api.EventQuery{Address: "127.0.0.1:80"})
+	require.Len(t, got, 1)
+	require.Equal(t, api.EventUnresponsive, got[0].Kind)
+	require.Equal(t, "its client has not answered for 24s, so the node has closed the connection", got[0].Text)
 }
 
 func TestLog_RecordsFactsOfTheNode(t *testing.T) {

@@ -2,12 +2,13 @@ package events
 
 import (
 	"encoding/json"
+	"fmt"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/tidwall/gjson"
-
+	"rollcall/api"
 	"rollcall/internal/text/printable"
 	"rollcall/naming"
 )
@@ -42,23 +43,6 @@ func difference(before, after fields) (from, to string) {
 	return side(before, after), side(after, before)
 }
 
-// flatten returns the fields of a JSON object that have a value.
-func flatten(object []byte) fields {
-	out := make(fields)
-	var walk func(prefix string, object gjson.Result)
-	walk = func(prefix string, object gjson.Result) {
-		for name, value := range object.Map() {
-			if value.IsObject() {
-				walk(prefix+name+".", value)
-			} else if value.Type != gjson.Null {
-				out[prefix+name] = value.String()
-			}
-		}
-	}
-	walk("", gjson.ParseBytes(object))
-	return out
-}
-
 func instanceFields(i *naming.Instance) fields {
 	out := overriddenFields(nil, &naming.Override{Weight: &i.Weight, Enabled: &i.Enabled, Metadata: i.Metadata})
 	out["healthy"], out["id"] = strconv.FormatBool(i.Healthy), i.ID
@@ -77,19 +61,81 @@ func overriddenFields(i *naming.Instance, c *naming.Override) fields {
 	if c.Enabled != nil {
 		out["enabled"] = strconv.FormatBool(*c.Enabled)
 	}
-	for name, value := range c.Metadata {
-		out["metadata."+name] = value
-	}
+	out.setMetadata(c.Metadata)
 	return out
 }
 
-// clusterFields returns the settings of a cluster without their credentials.
-func clusterFields(value []byte) fields {
+// set adds a field, unless its value is the zero value of its type.
+func set[T comparable](f fields, name string, value T) {
+	var zero T
+	if value != zero {
+		f[name] = fmt.Sprint(value)
+	}
+}
+
+func (f fields) setMetadata(metadata map[string]string) {
+	for name, value := range metadata {
+		f["metadata."+name] = value
+	}
+}
+
+// settingsFields returns the settings of a service that somebody has chosen; none for a missing record.
+func settingsFields(value []byte) fields {
+	out := make(fields)
+	var s naming.Settings
+	if json.Unmarshal(value, &s) != nil {
+		return out
+	}
+	kinds := map[naming.Kind]string{
+		naming.KindEphemeral: api.ServiceEphemeral, naming.KindPersistent: api.ServicePersistent,
+	}
+	set(out, "kind", kinds[s.Kind])
+	switch {
+	case !s.NoThreshold:
+		out["protectThreshold"] = strconv.FormatFloat(s.ProtectThreshold, 'g', -1, 64)
+	case s.Unprotected:
+		out["protectThreshold"] = "off"
+	}
+	set(out, "selector", s.Selector.Expression)
+	out.setMetadata(s.Metadata)
+	return out
+}
+
+// clusterFields returns the metadata of a cluster, and the check that applies to a service of a kind. The check has the
+// names and the notation of `rollcall checks set`, and no credentials.
+func clusterFields(value []byte, kind naming.Kind) fields {
+	ephemeral := kind == naming.KindEphemeral
 	cluster := new(naming.Cluster)
 	if json.Unmarshal(value, cluster) != nil {
 		cluster = naming.DefaultClusterSettings()
+		ephemeral = kind != naming.KindPersistent
 	}
-	cluster.Checker = cluster.Checker.Masked()
-	masked, _ := json.Marshal(cluster) // it has only texts and integers
-	return flatten(masked)
+	out := fields{"check": "none"}
+	out.setMetadata(cluster.Metadata)
+	if !cluster.Checks(ephemeral) {
+		return out
+	}
+	c := cluster.Checker.Masked()
+	out["check"] = strings.ToLower(c.Type)
+	if !cluster.UseInstancePort {
+		set(out, "port", cluster.CheckPort)
+	}
+	set(out, "interval", c.Interval)
+	set(out, "timeout", c.Timeout)
+	set(out, "rise", c.Rise)
+	set(out, "fall", c.Fall)
+	set(out, "strict", c.Strict)
+	set(out, "tls", c.TLS)
+	set(out, "server-name", c.ServerName)
+	set(out, "verify", c.Verify)
+	set(out, "path", c.Path)
+	set(out, "header", c.Headers)
+	if c.ExpectedCode != http.StatusOK {
+		set(out, "expected-code", c.ExpectedCode)
+	}
+	set(out, "grpc-service", c.Service)
+	set(out, "user", c.User)
+	set(out, "password", c.Password)
+	set(out, "command", c.Command)
+	return out
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"rollcall/api"
 	"rollcall/internal/problem/message"
@@ -38,6 +39,19 @@ func (l *Log) CheckNoticed(n checks.Notice) {
 	e.Actor = l.node
 	setMessage(&e, n.Result)
 	l.Record(e)
+}
+
+// ClientSilent records that this node has closed the connection of some instances, because their client had not
+// answered for some time. Their removal has the same cause as after a crash.
+func (l *Log) ClientSilent(svc naming.ServiceKey, instances []*naming.Instance, silence time.Duration) {
+	for _, i := range instances {
+		e := About(api.EventUnresponsive, svc)
+		e.Cluster = i.Cluster
+		e.Address = i.Key().Address()
+		e.Actor = l.node
+		say(&e, message.New("event.unresponsive", "duration", silence.Round(time.Second)))
+		l.Record(e)
+	}
 }
 
 // setMessage gives the event of a push or a check its message, and the text of that message. It shortens the value,

@@ -20,6 +20,8 @@ type item struct {
 	at        int64            // nanoseconds since 1970
 	heartbeat time.Time        // the last one before an expiry
 	published *naming.Instance // at the time of an override
+	kind      naming.Kind      // of the service, at the time of a change of its settings
+	populated bool             // the service had instances at that time
 	change    consistency.Change
 	fact      *api.Event // instead of the change
 }
@@ -59,8 +61,13 @@ func (l *Log) Watch(c consistency.Change) {
 	if c.Cause == consistency.CauseHeartbeatExpired { // the timer ends soon after the removal
 		it.heartbeat = l.heartbeats.LastHeartbeat(c.Service, c.Publisher)
 	}
-	if c.Collection == consistency.CollectionOverrides {
+	switch c.Collection {
+	case consistency.CollectionOverrides:
 		it.published = l.published(c.Service, c.Name)
+	case consistency.CollectionSettings, consistency.CollectionClusters:
+		stat, kind := l.stores.Stat(c.Service)
+		it.kind = kind
+		it.populated = stat.Instances > 0
 	}
 	l.queue.add(&it, c.After != nil && c.Cause == consistency.CauseRegistered, maxQueued)
 }

@@ -37,3 +37,11 @@ test('a publication stays apart from the batch before it', () => {
     ['config-changed 1', 'config-restored 50', 'config-changed 50'],
   )
 })
+
+test('a failure that lasts stays apart from those that have ended', () => {
+  const at = (k: number) => ({ service: 'a', address: `127.0.0.1:${k % 3}` })
+  const ended = times(6, (k) => [event(20 * k, 'unhealthy', at(k)), event(20 * k + 5, 'healthy', at(k))])
+  assert.deepEqual(rows(...ended, event(130, 'unhealthy', at(0))), ['unhealthy 1', 'healthy 6', 'unhealthy 6'])
+  const lasting = times(3, (k) => event(130 + k, 'unhealthy', at(k)))
+  assert.deepEqual(rows(...ended, ...lasting), ['unhealthy 3', 'healthy 6', 'unhealthy 6'])
+})

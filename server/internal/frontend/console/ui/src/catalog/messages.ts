@@ -358,6 +358,7 @@ export const templates: Record<string, string> = {
   'event.drained-until': '至 {until}[：{reason}]',
   'event.push-denied': '订阅者没有该服务的读权限，节点不向其发送实例列表[；SDK 为 {agent}]',
   'event.subscriber-dropped': 'UDP 订阅者已停止查询[；SDK 为 {agent}]',
+  'event.unresponsive': '客户端已 {duration:duration} 没有响应，节点因此关闭了连接',
   'event.starting': '启动中，等待通过健康检查',
   'event.started': '首次通过健康检查',
   'event.started-unchecked': '健康检查已关闭，或无法检查该服务的任何实例',

@@ -22,6 +22,18 @@ const kindOf = (e: Event) =>
   `${e.kind} ${e.cause} ${e.dataId || e.cause === 'operator request' ? e.actor : ''} ${e.dataId && e.text}`
 const newestFirst = (a: Event, b: Event) => at(b) - at(a)
 
+const failures = /^(unhealthy|expired|connection-lost|orphan-removed)$/
+const states = /^(healthy|registered|deregistered|replaced)$/
+
+/** Returns the failures that are the last known state of their instances. The events are newest first. */
+function lastingFailures(events: Event[]): Set<Event> {
+  const latest = new Map<string, Event>()
+  for (const e of events.toReversed()) {
+    if (e.address && (failures.test(e.kind) || states.test(e.kind))) latest.set(`${subjectOf(e)} ${e.cluster} ${e.address}`, e)
+  }
+  return new Set([...latest.values()].filter((e) => failures.test(e.kind)))
+}
+
 /** Joins folds that have the same key and follow each other within a gap, if there are enough of them. */
 function join(folds: Fold[], gapMs: (e: Event) => number, keyOf: (f: Fold) => string): Fold[] {
   const latest = new Map<string, { key: string; parts: Fold[]; n: number; since: number }>()
@@ -44,18 +56,21 @@ function join(folds: Fold[], gapMs: (e: Event) => number, keyOf: (f: Fold) => st
 
 /**
  * Folds what repeats in one service, such as a crash loop, and then what happens to many subjects at once, such as
- * the loss of a node. Versions of a configuration are folded only in such a burst.
+ * the loss of a node. Versions of a configuration are folded only in such a burst. A failure that lasts is never folded
+ * with one that has ended.
  */
 export function fold(events: Event[]): Fold[] {
+  const lasting = lastingFailures(events)
+  const classOf = (e: Event) => `${kindOf(e)} ${lasting.has(e)}`
   const single = events.map((e): Fold => ({ key: e.id, events: [e] }))
   const repeats = join(
     single,
     () => repeatMs,
-    ({ key, events: [e] }) => (e.dataId ? key : kindOf(e) + subjectOf(e)),
+    ({ key, events: [e] }) => (e.dataId ? key : classOf(e) + subjectOf(e)),
   )
   return join(
     repeats,
     (e) => (e.dataId ? batchMs : burstMs),
-    (f) => (at(f.events[0]) - at(oldest(f)) > burstMs ? f.key : kindOf(f.events[0])),
+    (f) => (at(f.events[0]) - at(oldest(f)) > burstMs ? f.key : classOf(f.events[0])),
   )
 }

@@ -7,6 +7,7 @@ export const kinds = messages({
   deregistered: ['Deregistered', '已注销'],
   expired: ['Expired', '过期移除'],
   'connection-lost': ['Connection lost', '断连移除'],
+  unresponsive: ['No answer', '无响应'],
   'orphan-removed': ['Lost with its node', '随节点移除'],
   healthy: ['Healthy', '健康'],
   unhealthy: ['Unhealthy', '不健康'],
@@ -19,7 +20,7 @@ export const kinds = messages({
   'check-unreachable': ['Check unreachable', '检查不可达'],
   'check-misconfigured': ['Check misconfigured', '检查配置有误'],
   'check-flapping': ['Check flapping', '检查结果抖动'],
-  'service-created': ['Service created', '服务已创建'],
+  'service-created': ['Service configured', '服务已设置'],
   'service-changed': ['Service changed', '服务已修改'],
   'service-removed': ['Service removed', '服务已删除'],
   protected: ['Protection began', '触发保护'],
@@ -64,7 +65,8 @@ export const causes = messages({
 
 /** The kinds by their subject, in the order of the filter. */
 export const families = {
-  instances: 'registered deregistered replaced expired connection-lost orphan-removed drained undrained changed override-ended',
+  instances:
+    'registered deregistered replaced expired unresponsive connection-lost orphan-removed drained undrained changed override-ended',
   health: 'healthy unhealthy check-starting check-disputed check-unreachable check-misconfigured check-flapping',
   services: 'service-created service-changed service-removed protected unprotected push-failed push-denied subscriber-dropped',
   configurations: 'config-created config-changed config-restored config-removed gray-published gray-stopped gray-promoted',
@@ -74,7 +76,7 @@ export const families = {
 const tones: [Tone, RegExp][] = [
   ['info', /^check-starting$/],
   ['bad', /^(expired|connection-lost|orphan-removed|node-lost)$/],
-  ['warn', /^(unhealthy|check-.*|protected|push-failed|push-denied)$/],
+  ['warn', /^(unhealthy|unresponsive|check-.*|protected|push-failed|push-denied)$/],
   ['good', /^(registered|healthy|undrained|unprotected|node-joined)$/],
   ['idle', /^(deregistered|replaced|skipped)$|-(removed|dropped|stopped|left)$/],
 ]
