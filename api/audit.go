@@ -30,6 +30,26 @@ type AuditLine struct {
 	// longer than 1,024 bytes, is a string.
 	Before json.RawMessage `json:"before,omitempty"`
 	After  json.RawMessage `json:"after,omitempty"`
+	// Readable has the same values in the notation of commands, if that differs: a duration is "2s", and the production
+	// mark of a namespace is true, false or "unmarked".
+	Readable *AuditValues `json:"readable,omitempty"`
+	// HistoryReplaced is set for a configuration if a later restore has replaced all histories. The numbers in the
+	// values can then belong to other versions.
+	HistoryReplaced bool `json:"historyReplaced,omitempty"`
+}
+
+// AuditValues are the values before and after a change.
+type AuditValues struct {
+	Before json.RawMessage `json:"before,omitempty"`
+	After  json.RawMessage `json:"after,omitempty"`
+}
+
+// Values returns the values of the line for people.
+func (l *AuditLine) Values() AuditValues {
+	if l.Readable != nil {
+		return *l.Readable
+	}
+	return AuditValues{l.Before, l.After}
 }
 
 // The kinds of an [AuditLine].
@@ -69,12 +89,13 @@ type AuditQuery struct {
 	Page
 	Since     time.Time `query:"since"`
 	Until     time.Time `query:"until"` // exclusive
-	Actor     string    `query:"actor"` // a user, PROVIDER/ID, an IP address, or user@address
+	Actor     string    `query:"actor"` // a user, PROVIDER/ID, an IP address, user@address, or anonymous
 	Kind      string    `query:"kind"`
 	Namespace string    `query:"namespace"` // with Service, empty stands for the default one, as does Group
 	Group     string    `query:"group"`
 	Service   string    `query:"service"`
 	Routine   *bool     `query:"routine"`
 	DataID    string    `query:"dataId"` // of a configuration; with the same defaults as Service
-	Text      string    `query:"q"`      // part of the name of a service, configuration or other changed thing, in any letter case
+	// Text is a part of the name of the changed thing, or of the application of a token, in any letter case.
+	Text string `query:"q"`
 }

@@ -32,10 +32,7 @@ func listAudit(q *request, query api.AuditQuery, _ none) (list api.List[api.Audi
 			return list, err
 		}
 	}
-	text := strings.ToLower(strings.TrimSpace(query.Text))
-	lines := slices.DeleteFunc(q.Backend.Audit.Lines(query), func(l api.AuditLine) bool {
-		return !q.mayRead(&l) || !strings.Contains(strings.ToLower(l.Service+" "+l.Name), text)
-	})
+	lines := slices.DeleteFunc(q.Backend.Audit.Lines(query), func(l api.AuditLine) bool { return !q.mayRead(&l) })
 	if kinds := api.AuditKinds(); len(lines) == 0 && query.Kind != "" && !slices.Contains(kinds, query.Kind) {
 		return list, badValue("kind", listKnown("kinds", kinds), "parameter kind is %q", web.Printable(query.Kind))
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -52,13 +53,38 @@ type Reader struct {
 // Lines returns the lines that match a query, oldest first. It ignores the page. Pass those that
 // are shown to [Reader.Reword].
 func (r Reader) Lines(q api.AuditQuery) []api.AuditLine {
+	q.Text = strings.ToLower(strings.TrimSpace(q.Text))
 	var out []api.AuditLine
-	for _, stored := range r.Store.Audit() {
-		if l := lineOf(stored); matches(q, &l) {
+	replaced := false
+	for _, stored := range slices.Backward(r.Store.Audit()) {
+		l := lineOf(stored)
+		if l.Kind == api.AuditRestore && !gjson.GetBytes(l.After, KeepsHistory).Bool() {
+			replaced = true
+		}
+		l.HistoryReplaced = replaced && l.Kind == api.AuditConfiguration
+		if matches(q, &l) {
 			out = append(out, l)
 		}
 	}
+	slices.Reverse(out)
 	return out
+}
+
+// KeepsHistory is the field of a restore's line that is true if the versions of configurations keep their numbers.
+const KeepsHistory = "keepsHistory"
+
+// namesOf returns the names under which a search finds a line, in lower case.
+func namesOf(l *api.AuditLine) string {
+	names := l.Service + " " + l.Name
+	if l.Kind == api.AuditToken {
+		names += " " + OwnerOf(l)
+	}
+	return strings.ToLower(names)
+}
+
+// OwnerOf returns the application of a line about a token.
+func OwnerOf(l *api.AuditLine) string {
+	return gjson.GetBytes(slices.Concat(l.After, l.Before), "user").String()
 }
 
 func matches(q api.AuditQuery, l *api.AuditLine) bool {
@@ -72,7 +98,11 @@ func matches(q api.AuditQuery, l *api.AuditLine) bool {
 	if !inPeriod {
 		return false
 	}
-	byActor := is(q.Actor, l.Actor) || byID || q.Actor == l.From || q.Actor == l.Actor+"@"+l.From
+	if q.Text != "" && !strings.Contains(namesOf(l), q.Text) {
+		return false
+	}
+	anonymous := !l.Verified && strings.EqualFold(strings.Trim(q.Actor, "()"), "anonymous")
+	byActor := is(q.Actor, l.Actor) || byID || anonymous || q.Actor == l.From || q.Actor == l.Actor+"@"+l.From
 	return byActor && is(q.Kind, l.Kind) &&
 		is(q.Namespace, l.Namespace) && is(q.Group, l.Group) && is(q.Service, l.Service) && (q.Routine == nil || *q.Routine == l.Routine) &&
 		(q.DataID == "" || l.Kind == api.AuditConfiguration && l.Name == q.DataID)

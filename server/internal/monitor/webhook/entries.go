@@ -41,7 +41,7 @@ func noticeOf(l *api.AuditLine) notice {
 	if l.Kind != api.AuditConfiguration {
 		d.Kind, d.Service, d.Name = l.Kind, l.Service, l.Name
 		if l.Kind == api.AuditToken { // its ID is a part of its hash
-			d.Name = gjson.GetBytes(slices.Concat(l.After, l.Before), "user").String()
+			d.Name = audit.OwnerOf(l)
 		}
 		d.Text = actorText(l) + " " + operatorText(l, d.Action, d.Name)
 		return n

@@ -161,19 +161,18 @@ func (r *Registry) ChangeNamespace(ctx context.Context, tx *consistency.Tx, id s
 		if record.Version == 0 {
 			return namespaceUnknown(n.ID)
 		}
+		stored := decodeNamespace(record)
 		var change mark
 		if marks {
-			change = decodeNamespace(record).changeTo(c.Production)
+			change = stored.changeTo(c.Production)
 		}
 		// The write is never empty, because only its condition shows that the record was current.
-		if change == (mark{}) && c.Name == nil && c.Description == nil {
-			change.Production = cmp.Or(c.Production, new(false))
-		}
+		name := cmp.Or(c.Name, &stored.Name)
 		return tx.Set(ctx, namespaceKey(n.ID), &record.Version, struct {
 			Name        *string `json:"name,omitempty"`
 			Description *string `json:"description,omitempty"`
 			mark
-		}{c.Name, c.Description, change})
+		}{name, c.Description, change})
 	})
 }
 

@@ -77,6 +77,7 @@ func (r *Registry) DeleteService(ctx context.Context, svc naming.ServiceKey) err
 	if err := naming.CheckKey(svc); err != nil {
 		return err
 	}
+	hadSettings := false
 	err := r.router.Decide(ctx, consistency.ServiceScope(svc), func(tx *consistency.Tx) error {
 		s, ok := r.Service(svc)
 		if !ok {
@@ -85,10 +86,14 @@ func (r *Registry) DeleteService(ctx context.Context, svc naming.ServiceKey) err
 		if len(s.Instances) > 0 {
 			return serviceError(naming.FaultServiceNotEmpty, naming.RuleConflict, "serviceName", svc, "still has instances: deregister them before you delete it")
 		}
+		hadSettings = hadSettings || r.router.Record(settingsKey(svc)).Version != 0
 		return r.deleteRecords(ctx, tx, svc)
 	})
 	if err != nil {
 		return err
+	}
+	if !hadSettings { // otherwise their removal has made the line
+		consistency.Audit(ctx, consistency.Note{Key: settingsKey(svc), Action: "deleted"})
 	}
 	r.empty.end(subject{service: svc})
 	r.index.changed(svc)

@@ -83,7 +83,7 @@ shown to administrators only. Without --namespace, --data-id and SERVICE, all na
 	f := c.Flags()
 	f.StringVar(&since, "since", "", "only changes from this time on: an age such as 15m, or a time such as 2030-01-02T15:04:05Z")
 	f.StringVar(&until, "until", "", "only changes before this age or time")
-	f.StringVar(&q.Actor, "actor", "", "only changes by this user, or from this IP address")
+	f.StringVar(&q.Actor, "actor", "", "only changes by this user, from this IP address, or by anonymous")
 	cli.StringFlag(f, input.Word, &q.Kind, "kind", "", "only this kind: "+strings.Join(api.AuditKinds(), ", "))
 	f.StringVar(&q.DataID, "data-id", "", "only changes of this configuration in --namespace and --group")
 	f.IntVar(&limit, "limit", 0, "only this number of the newest entries; 0: all")
@@ -190,7 +190,7 @@ func auditTable(t *cli.Tool) cli.Table[api.AuditLine] {
 		{Header: "CHANGE", Cell: func(l api.AuditLine) any { return l.Kind + " " + l.Action }},
 		{Header: "NAMESPACE", Omit: !t.AllNamespaces, Cell: func(l api.AuditLine) any { return cmp.Or(l.Namespace, "-") }},
 		{Header: "OF", Cell: func(l api.AuditLine) any { return auditTarget(t, &l) }},
-		{Header: "VALUES", Cell: func(l api.AuditLine) any { return auditValues(&l) }},
+		{Header: "VALUES", Cell: func(l api.AuditLine) any { return auditValues(l.Values()) }},
 	}
 }
 
@@ -207,7 +207,7 @@ func auditTarget(t *cli.Tool, l *api.AuditLine) string {
 	return cmp.Or(name, "-")
 }
 
-func auditValues(l *api.AuditLine) string {
+func auditValues(l api.AuditValues) string {
 	switch {
 	case l.Before == nil:
 		return string(l.After)

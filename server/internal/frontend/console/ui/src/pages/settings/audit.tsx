@@ -12,6 +12,7 @@ import { duration } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
 import { useQuery } from '../../lib/query'
 import { defaultGroup, usePlace } from '../../lib/router'
+import { operatorName } from '../../lib/session'
 import type { AuditLine } from '../../lib/types.gen'
 import { timeOf, timeTitle } from '../events/time'
 import { roleName } from './accounts'
@@ -92,6 +93,12 @@ const actions = messages({
 const hour = 3_600_000
 const option = (text: string): [string, string] => [text, text]
 
+/** Returns the name that the server has for an actor as the list shows it. */
+function storedActor(shown: string): string {
+  if (shown === t.anonymous) return 'anonymous'
+  return shown === common.operator ? operatorName : shown
+}
+
 export function Audit() {
   const { params } = usePlace()
   const [q = '', actor = '', kind = '', namespace = '', hours = '', operators = ''] = [
@@ -107,7 +114,7 @@ export function Audit() {
     () => (spans.includes(hours) ? new Date(Date.now() - Number(hours) * hour).toISOString() : undefined),
     [hours],
   )
-  const query = { q, actor, kind, namespace, since, routine: operators ? false : undefined, ...usePaging() }
+  const query = { q, actor: storedActor(actor), kind, namespace, since, routine: operators ? false : undefined, ...usePaging() }
   const list = useQuery('GET audit', query, { ...polled, keep: true })
   const known = useAtom(namespaces)?.map((n) => n.id) ?? []
   return (
@@ -195,6 +202,7 @@ export function Audit() {
 const subject = (l: AuditLine) =>
   [
     l.kind === 'role' ? roleName(l.name ?? '') : l.name,
+    l.kind === 'token' && ((l.after ?? l.before) as { user?: string } | undefined)?.user,
     l.service,
     l.cluster !== 'DEFAULT' && l.cluster,
     l.group !== defaultGroup && l.group,

@@ -4,10 +4,10 @@ import { may } from '../../lib/session'
 import type { AuditLine } from '../../lib/types.gen'
 
 /** Returns the link to the subject of an entry of the audit log, if it has a page that the user may read. */
-export function subjectLink({ kind, action, namespace = '', group = '', service, name = '', after }: AuditLine) {
+export function subjectLink({ kind, action, namespace = '', group = '', service, name = '', ...line }: AuditLine) {
   const gone = action === 'deleted' || action === 'removed'
   if (kind === 'configuration') {
-    const version = (after as { version?: number } | undefined)?.version
+    const version = line.historyReplaced ? undefined : (line.after as { version?: number } | undefined)?.version
     return may('configuration read', { namespace, group, name })
       ? configLink({ namespace, group, dataId: name }, { tab: 'history', b: version })
       : undefined

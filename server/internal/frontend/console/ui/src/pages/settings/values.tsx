@@ -1,5 +1,5 @@
 import { Text } from '../../kit/display'
-import { clock, duration } from '../../lib/format'
+import { clock } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
 import type { AuditLine } from '../../lib/types.gen'
 import { roleName } from './accounts'
@@ -13,6 +13,7 @@ const t = messages({
   removed: ['removed', '已移除'],
   hidden: ['set', '已设置'],
   ended: ['ended', '已结束'],
+  unmarked: ['unmarked', '未标记'],
 })
 
 /** By the last part of a path. A field that is newer than the console shows its path. */
@@ -20,7 +21,6 @@ const fields = messages({
   name: ['Name', '名称'],
   description: ['Description', '描述'],
   production: ['Production', '生产环境'],
-  quiet: ['Not production', '非生产环境'],
   syntax: ['Syntax check', '语法检查'],
   value: ['Value', '值'],
   user: ['User', '用户'],
@@ -41,9 +41,11 @@ const fields = messages({
   reason: ['Reason', '原因'],
   kind: ['Kind', '类型'],
   protectThreshold: ['Protection threshold', '保护阈值'],
+  unprotected: ['Protection off', '关闭保护'],
   'selector.type': ['Selector', '选择器'],
   expression: ['Selector expression', '选择器表达式'],
   'checker.type': ['Check', '检查类型'],
+  checksEphemeral: ['Check ephemeral instances', '检查临时实例'],
   checkPort: ['Check port', '检查端口'],
   useInstancePort: ['Check the port of the instance', '使用实例端口检查'],
   path: ['Path', '路径'],
@@ -74,6 +76,7 @@ const fields = messages({
   time: ['Time', '时间'],
   services: ['Services', '服务'],
   instances: ['Instances', '实例'],
+  keepsHistory: ['History kept', '保留历史版本'],
 })
 
 /** Bookkeeping of the server, and fields that only repeat the time, the actor or the version of their entry. */
@@ -91,10 +94,7 @@ function leaves(value: unknown, path = ''): [string, string][] {
 function readable(path: string, value: string): string {
   if (/^(time|(drained\.)?until)$/.test(path) && Date.parse(value) > 0) return clock(value)
   if (path === 'approvers') return roleName(value)
-  if (/^checker\.(interval|timeout)$/.test(path)) {
-    const ms = Number(value) / 1e6
-    return ms % 1000 ? `${ms} ms` : duration(ms)
-  }
+  if (path === 'production' && value === 'unmarked') return t.unmarked
   return value
 }
 
@@ -120,7 +120,8 @@ function describe(path: string, before: string | undefined, after: string | unde
 
 /** The fields that an entry of the audit has changed. */
 export function Values({ of }: { of: AuditLine }) {
-  const [before, after] = [new Map(leaves(of.before)), new Map(leaves(of.after))]
+  const values = of.readable ?? of
+  const [before, after] = [new Map(leaves(values.before)), new Map(leaves(values.after))]
   // A hidden value that has changed looks the same on both sides.
   const differs = (path: string) => before.get(path) !== after.get(path) || after.get(path) === '***'
   const tells = (path: string) =>
@@ -131,7 +132,8 @@ export function Values({ of }: { of: AuditLine }) {
   return (
     <div class="settings-lines">
       {paths.map((path) => {
-        const [label, from, to] = describe(path, before.get(path), after.get(path))
+        const name = of.kind === 'cluster' && path === 'ephemeral' ? 'checksEphemeral' : path
+        const [label, from, to] = describe(name, before.get(path), after.get(path))
         return (
           <div key={path}>
             <span class="muted">
