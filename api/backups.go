@@ -15,6 +15,9 @@ type Restored struct {
 	Foreign     bool `json:"foreign,omitempty"` // another cluster has saved the snapshot
 	// Drained are the persistent instances that a recovery drains, because the snapshot has their drains.
 	Drained []string `json:"drained,omitempty"`
+	// SkippedApprovals are the settings of the snapshot that name a role which no longer exists. Their namespaces keep
+	// the present setting.
+	SkippedApprovals []SkippedApproval `json:"skippedApprovals,omitempty"`
 	// Previous is the backup of the replaced data; nil in a dry run, and if the cluster had no data or loses none.
 	Previous *SavedBackup `json:"previous,omitempty"`
 	// Lacking are the nodes that have not confirmed a restore which replaces users. They may still accept the previous ones.
@@ -22,6 +25,32 @@ type Restored struct {
 	// Differences has the removed, the altered and then the added items, each by kind, and those with
 	// Grants first.
 	Differences []BackupDifference `json:"differences,omitzero"`
+}
+
+// SkippedApproval is the approval of a namespace in a snapshot.
+type SkippedApproval struct {
+	Namespace string `json:"namespace"`
+	Approvers string `json:"approvers"` // the role
+}
+
+// BackupFiles is the answer to GET /rollcall/v1/snapshots: the backups that one node has saved by itself.
+type BackupFiles struct {
+	Node      string       `json:"node"`
+	Directory string       `json:"directory"`
+	Items     []BackupFile `json:"items"` // the newest first
+}
+
+// BackupFile is a backup in [BackupFiles].
+type BackupFile struct {
+	Name     string    `json:"name"`
+	Occasion string    `json:"occasion"` // daily, before-restore or before-keys
+	Time     time.Time `json:"time"`     // when it was written
+	Bytes    int64     `json:"bytes"`
+}
+
+// BackupQuery names a file of [BackupFiles].
+type BackupQuery struct {
+	Name string `query:"name,required"`
 }
 
 // SavedBackup is a file in the backup directory of a node.
@@ -102,7 +131,7 @@ type Backup struct {
 	Secrets []string `json:"secrets"`
 }
 
-// BackupChange counts the records that a restore adds, removes, alters and keeps.
+// BackupChange counts the items of [Restored.Differences] by their action, and the other items of the snapshot.
 type BackupChange struct {
 	Added     int `json:"added"`
 	Removed   int `json:"removed"`

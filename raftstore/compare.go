@@ -31,6 +31,18 @@ func (s *Store) Differences(f *BackupFile) iter.Seq2[consistency.Record, consist
 	}
 }
 
+// Restorable returns everything that [Store.Differences] compares of a file. Its instances have no values.
+func (f *BackupFile) Restorable() iter.Seq[consistency.Record] {
+	return func(yield func(consistency.Record) bool) {
+		for _, d := range f.image.datums {
+			if !yield(consistency.Record{RecordKey: instanceKey(d)}) {
+				return
+			}
+		}
+		slices.Values(ofUsers(f.Content()))(yield)
+	}
+}
+
 // ofUsers returns a copy of records without those that the nodes write about their cluster.
 func ofUsers(records []consistency.Record) []consistency.Record {
 	return slices.DeleteFunc(withoutClusterRecords(records), func(r consistency.Record) bool {
@@ -61,9 +73,14 @@ func pairs[T any](before, after []T, key func(T) any) iter.Seq2[T, T] {
 	}
 }
 
+func instanceKey(d consistency.Datum) consistency.RecordKey {
+	name := d.Instance.Key().String()
+	return consistency.RecordKey{Collection: consistency.CollectionInstances, Service: d.Service, Name: name}
+}
+
 func instanceRecord(d consistency.Datum) (r consistency.Record) {
 	if i := d.Instance; i != nil {
-		r.Collection, r.Service, r.Name = consistency.CollectionInstances, d.Service, i.Key().String()
+		r.RecordKey = instanceKey(d)
 		r.Value, _ = json.Marshal(map[string]any{ // texts and booleans have no error
 			"id": i.ID, "weight": fmt.Sprint(i.Weight), "healthy": i.Healthy, "enabled": i.Enabled,
 			"metadata": fmt.Sprintf("%q", i.Metadata),
@@ -71,9 +88,6 @@ func instanceRecord(d consistency.Datum) (r consistency.Record) {
 	}
 	return r
 }
-
-// Compare counts the differences between the table and a file.
-func (s *Store) Compare(f *BackupFile) BackupChange { return s.compare(f.image) }
 
 // compare counts the differences between the table and an image.
 func (s *Store) compare(i *image) (c BackupChange) {

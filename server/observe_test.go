@@ -54,6 +54,8 @@ func TestObserveClients_ServesClientsAndEnforcesAdministration(t *testing.T) {
 		"GET /nacos/v1/cs/history?search=accurate&" + config,
 		"GET /nacos/v3/admin/cs/config?dataId=a&groupName=G",
 		"GET /rollcall/v1/snapshot",
+		"GET /rollcall/v1/snapshots",
+		"GET /rollcall/v1/snapshots/file?name=any",
 		"GET /rollcall/v1/configs/export",
 		"GET /rollcall/v1/audit",
 		"GET /metrics",

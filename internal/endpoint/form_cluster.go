@@ -18,6 +18,8 @@ var (
 var (
 	SaveSnapshot    = Form[SaveQuery, Backup]{Method: "GET", Path: "snapshot"}
 	RestoreSnapshot = Form[RestoreQuery, api.Restored]{Method: "POST", Path: "snapshot"}
+	ListBackups     = Endpoint[None, None, api.BackupFiles]{Method: "GET", Path: "snapshots"}
+	GetBackup       = Endpoint[api.BackupQuery, None, Backup]{Method: "GET", Path: "snapshots/file"}
 )
 
 // Endpoints for monitors, outside of [Prefix].

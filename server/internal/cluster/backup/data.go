@@ -2,7 +2,6 @@ package backup
 
 import (
 	"context"
-	"crypto/rand"
 	"io"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -27,6 +26,7 @@ type Data struct {
 	guard      *access.Guard
 	vault      *credentials.Vault
 	node       string
+	dir        string // of the backups
 	undo       fanout.Question[undoRequest, string]
 }
 
@@ -42,6 +42,7 @@ func NewData(node string, persistent *Store, cluster *peers.Cluster, vault *cred
 // Schedule returns the schedule that saves the data in a directory, also when any node asks for that before a restore.
 func (b *Data) Schedule(dir Directory, nodes *fanout.Nodes, metrics prometheus.Registerer, log *problem.Reporter) *Schedule {
 	s := New(b.node, dir, source{b}, metrics, log)
+	b.dir = dir.Path
 	b.undo = fanout.Register(nodes, "backup.before-restore", s.prepareRestore)
 	return s
 }
@@ -86,6 +87,10 @@ func (b *Data) Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (
 	if names := keys.Sealed.Configurations; len(names) > 0 { // the caches of clients may be their last copies
 		keys.Records = append(keys.Records, appconfig.Lost(names[0]))
 	}
+	var skipped []api.SkippedApproval
+	if kept != nil {
+		skipped = b.skipOrphanedApprovals(keys)
+	}
 	b.guard.KeepClosed(keys.BackupKeys)
 	file.SetContent(keys.Records)
 	drained, err := b.persistent.chooseDrains(file, kept == nil)
@@ -93,19 +98,20 @@ func (b *Data) Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (
 		return api.Restored{}, err
 	}
 	if author := consistency.AuthorOf(ctx); author.Auditor != nil {
-		file.Note(author, b.node, consistency.Note{
-			Key: consistency.RecordKey{Collection: consistency.CollectionBackups}, Action: "restored", ID: rand.Text(),
-			After: map[string]any{"cluster": described.Cluster, "index": described.Index, "time": described.Time, "services": described.Services, "instances": described.Instances},
-		})
+		file.Note(author, b.node, restoreNote(described, kept != nil))
 	}
 	restored := api.Restored{DryRun: o.DryRun, Snapshot: described, LeftOut: keys.Sealed, KeepsAccess: kept != nil}
 	restored.Drained = drained
+	restored.SkippedApprovals = skipped
 	restored.Foreign = file.Cluster != b.persistent.State().Cluster
 	if keys.Opened > 0 {
 		restored.Secret = b.network.Fingerprints()[0]
 	}
 	if err := b.preview(ctx, &restored, file.Clone(), keys); err != nil {
 		return api.Restored{}, err
+	}
+	if kept == nil {
+		b.noteReplaced(file, restored.Differences)
 	}
 	if !o.DryRun {
 		if restored.Previous, err = b.saveForUndo(ctx, file.Bytes, len(restored.Differences) > 0); err != nil {

@@ -27,57 +27,107 @@ func (b *Data) preview(ctx context.Context, out *api.Restored, f *raftstore.Back
 			return err
 		}
 	}
-	out.Change = api.BackupChange(b.persistent.Compare(f))
 	savedLegacyKey, _ := keys.Derive(appconfig.Collection)
-	out.Differences, err = b.differences(ctx, f, savedKey, savedLegacyKey, out.KeepsAccess)
-	return err
-}
-
-// differences lists the items that a file with some keys changes.
-func (b *Data) differences(
-	ctx context.Context, f *raftstore.BackupFile, savedKey, savedLegacyKey []byte, keepsAccess bool,
-) ([]api.BackupDifference, error) {
 	// A missing key makes the configurations that need it unreadable.
 	dataKey, _, _ := b.guard.DataKey()
 	legacyKey, _ := b.guard.Derive(appconfig.Collection)
-	describeConfig := appconfig.RestoreDescriber(dataKey, legacyKey, savedKey, savedLegacyKey)
+	c := comparison{
+		dataKey: dataKey, savedKey: savedKey, keepsAccess: out.KeepsAccess,
+		describeConfig: appconfig.RestoreDescriber(dataKey, legacyKey, savedKey, savedLegacyKey),
+	}
+	var changed map[consistency.RecordKey]bool
+	if out.Differences, changed, err = b.differences(ctx, f, c); err != nil {
+		return err
+	}
+	for _, d := range out.Differences {
+		switch d.Action {
+		case api.BackupAdded:
+			out.Change.Added++
+		case api.BackupRemoved:
+			out.Change.Removed++
+		default:
+			out.Change.Altered++
+		}
+	}
+	out.Change.Unchanged, err = c.countUnchanged(ctx, f, changed)
+	return err
+}
 
+// comparison describes records of the cluster and of a backup as the items that users know.
+type comparison struct {
+	dataKey, savedKey []byte
+	keepsAccess       bool
+	describeConfig    func(d *api.BackupDifference, before, after consistency.Record) (bool, error)
+}
+
+// describe returns the change of a record, and whether it changes an item. A missing record is zero.
+func (c comparison) describe(before, after consistency.Record) (d api.BackupDifference, listed bool, err error) {
+	before = credentials.Decrypted(before, c.dataKey)
+	after = credentials.Decrypted(after, c.savedKey)
+	d = differenceOf(before, after)
+	switch collection := cmp.Or(before.Collection, after.Collection); collection {
+	case consistency.CollectionClusters:
+		listed = !bytes.Equal(before.Value, after.Value) // otherwise only the key of the credentials differs
+	case consistency.CollectionDataKey: // a kept one only gains the key of the backup, until the contents are encrypted again
+		listed = !c.keepsAccess && access.DescribeRestore(&d, before, after)
+	case appconfig.CollectionVersions: // they are part of their configuration
+	case appconfig.CollectionProposed, proposal.CollectionProgress: // they are part of their proposal
+	case consistency.CollectionApproval, proposal.Collection:
+		proposal.DescribeRestore(&d, before, after)
+		listed = true
+	case appconfig.Collection:
+		listed, err = c.describeConfig(&d, before, after)
+	case "appconfig-seed", "withdrawals": // they describe no item that a user has made
+	default:
+		listed = !isBookkeeping(collection) && access.DescribeRestore(&d, before, after)
+	}
+	return d, listed, err
+}
+
+// countUnchanged counts the items of a file that are not among the changed ones. A record is an item if its restore
+// into an empty cluster would be listed.
+func (c comparison) countUnchanged(
+	ctx context.Context, f *raftstore.BackupFile, changed map[consistency.RecordKey]bool,
+) (count int, err error) {
+	for r := range f.Restorable() {
+		if err := ctx.Err(); err != nil {
+			return 0, err
+		}
+		if changed[r.RecordKey] {
+			continue
+		}
+		// An unreadable record that the restore leaves as it is does not stop it.
+		if _, listed, _ := c.describe(consistency.Record{}, r); listed {
+			count++
+		}
+	}
+	return count, nil
+}
+
+// differences lists the items that a file changes, and returns the keys of their records.
+func (b *Data) differences(
+	ctx context.Context, f *raftstore.BackupFile, c comparison,
+) ([]api.BackupDifference, map[consistency.RecordKey]bool, error) {
 	out := []api.BackupDifference{}
+	changed := make(map[consistency.RecordKey]bool)
 	for before, after := range b.persistent.Differences(f) {
 		if err := ctx.Err(); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		before = credentials.Decrypted(before, dataKey)
-		after = credentials.Decrypted(after, savedKey)
-		d, listed := differenceOf(before, after), false
-		switch cmp.Or(before.Collection, after.Collection) {
-		case consistency.CollectionClusters:
-			listed = !bytes.Equal(before.Value, after.Value) // otherwise only the key of the credentials differs
-		case consistency.CollectionDataKey: // a kept one only gains the key of the backup, until the contents are encrypted again
-			listed = !keepsAccess && access.DescribeRestore(&d, before, after)
-		case appconfig.CollectionVersions: // they are part of their configuration
-		case appconfig.CollectionProposed, proposal.CollectionProgress: // they are part of their proposal
-		case consistency.CollectionApproval, proposal.Collection:
-			proposal.DescribeRestore(&d, before, after)
-			listed = true
-		case appconfig.Collection:
-			var err error
-			if listed, err = describeConfig(&d, before, after); err != nil {
-				return nil, err
-			}
-		case "appconfig-seed", "withdrawals": // they describe no item that a user has made
-		default:
-			listed = !isBookkeeping(cmp.Or(before.Collection, after.Collection)) && access.DescribeRestore(&d, before, after)
+		d, listed, err := c.describe(before, after)
+		if err != nil {
+			return nil, nil, err
 		}
 		if listed {
 			out = append(out, d)
+			changed[cmp.Or(before.RecordKey, after.RecordKey)] = true
 		}
 	}
 	slices.SortFunc(out, func(a, b api.BackupDifference) int {
 		return cmp.Or(cmp.Compare(b.Action, a.Action), cmp.Compare(a.Kind, b.Kind),
 			min(len(b.Grants), 1)-min(len(a.Grants), 1), cmp.Compare(a.Name, b.Name))
 	})
-	return out, nil
+	return out, changed, nil
 }
 
 // differenceOf describes the change of any record. It shows no values, because they may be secrets.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"slices"
-	"time"
 
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
@@ -64,7 +63,7 @@ func (s *Store) continueHistory(file *raftstore.BackupFile) (dataKey []byte, err
 		saved.DataKey = present.DataKey
 		saved.Records = append(slices.Clip(saved.Records), s.Record(consistency.DataKeyRecord()))
 	}
-	author := appconfig.Write{Note: "restore of the snapshot of " + file.Time.UTC().Format(time.RFC3339)}
+	author := appconfig.Write{Note: effectText(file)}
 	author.User, author.From = file.Restorer()
 	records, notes, err := appconfig.ContinueHistory(present, saved, author)
 	if err != nil {

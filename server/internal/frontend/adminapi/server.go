@@ -85,6 +85,8 @@ type Operator interface {
 	Leave() error
 	Save(ctx context.Context, w io.Writer, stale bool) error
 	Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (api.Restored, error)
+	Backups() (api.BackupFiles, error)
+	CopyBackup(w io.Writer, name string) error
 	Checks(ctx context.Context, svc naming.ServiceKey) api.Checks
 }
 

@@ -27,6 +27,8 @@ func snapshotRoutes() []route {
 		formStyle(inQuery, endpoint.SaveSnapshot, access.Admin, "Save all persistent data", saveSnapshot),
 		formStyle(withBackup, endpoint.RestoreSnapshot, access.Admin,
 			"Replace all persistent data; the header "+api.BackupSecretHeader+" has the secret of the backup", restoreSnapshot),
+		call(endpoint.ListBackups, access.Admin, "The backups that this node has saved", listBackups),
+		call(endpoint.GetBackup, access.Admin, "Download a backup that this node has saved", getBackup),
 	}
 }
 
@@ -37,6 +39,12 @@ func saveSnapshot(q *request, query endpoint.SaveQuery) (endpoint.Backup, error)
 		problem.Passing(q.Backend.Log, "a snapshot was not sent completely", "err", err)
 	}
 	return "", err
+}
+
+func listBackups(q *request, _, _ none) (api.BackupFiles, error) { return q.Backend.Operator.Backups() }
+
+func getBackup(q *request, query api.BackupQuery, _ none) (endpoint.Backup, error) {
+	return "", q.Backend.Operator.CopyBackup(download{q}, query.Name)
 }
 
 // download is a response. Its header is sent with the first byte.

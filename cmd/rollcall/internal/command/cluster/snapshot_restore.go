@@ -69,10 +69,12 @@ change. --secret-file decrypts it, and the cluster encrypts the data with its ow
 				Previous    *api.SavedBackup       `json:"previous,omitempty"`
 				Differences []api.BackupDifference `json:"differences,omitzero"`
 				Drained     []string               `json:"drained,omitempty"`
+
+				SkippedApprovals []api.SkippedApproval `json:"skippedApprovals,omitempty"`
 			}
 			out := restored{
 				backupOf(args[0], done.Snapshot), done.DryRun, done.Change, done.Secret, done.LeftOut,
-				done.KeepsAccess, done.Previous, done.Differences, done.Drained,
+				done.KeepsAccess, done.Previous, done.Differences, done.Drained, done.SkippedApprovals,
 			}
 			err = t.Print(c.OutOrStdout(), out, func(w io.Writer) { restoredTable(w, t, args[0], done) })
 			if err == nil && len(done.Lacking) > 0 {
@@ -140,6 +142,10 @@ func restoredTable(w io.Writer, t *cli.Tool, path string, done api.Restored) {
 	}
 	for _, name := range done.LeftOut.Checks {
 		line(left, "credentials of the health check %s", name)
+	}
+	for _, a := range done.SkippedApprovals {
+		line(left, "approval in %s by the role %s, which no longer exists: the present setting stays",
+			a.Namespace, a.Approvers)
 	}
 	if done.LeftOut.Authority {
 		line(left, "the CA: clients with TLS need the new one from `rollcall ca`")
