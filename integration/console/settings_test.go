@@ -195,7 +195,7 @@ func TestSettings_SwitchAndBackupCanBeTakenBack(t *testing.T) {
 	b.click("Restore…")
 	b.fill("Type prod to confirm", "prod")
 	b.click("Restore")
-	b.sees("The backup is restored", "To undo this, restore")
+	b.sees("The backup is restored", "Preview undo")
 	require.False(t, switchOf(t, n).Changed)
 
 	b.click("Audit log")

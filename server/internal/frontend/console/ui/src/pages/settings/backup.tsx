@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import { useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 import { Button } from '../../kit/button'
 import { FormDialog } from '../../kit/dialog'
 import { Facts, Text, Time } from '../../kit/display'
@@ -16,8 +16,10 @@ import { messages } from '../../lib/i18n'
 import { useAction, useQuery } from '../../lib/query'
 import { loadSession } from '../../lib/session'
 import type { BackupChange, Restored } from '../../lib/types.gen'
+import { roleName } from './accounts'
 import { Differences } from './differences'
-import { type Closable, useDialog, words } from './parts'
+import { type Closable, polled, useDialog, words } from './parts'
+import { loadSaved, Saved } from './saved'
 
 const t = messages({
   saveTitle: ['Save a backup', '保存备份'],
@@ -52,9 +54,9 @@ const t = messages({
   change: ['A restore would', '恢复将会'],
   counts: [
     (c: BackupChange) =>
-      `add ${plural(c.added, 'record')}, remove ${number(c.removed)}, alter ${number(c.altered)} and keep ${number(c.unchanged)}`,
+      `add ${plural(c.added, 'item')}, remove ${number(c.removed)}, alter ${number(c.altered)} and keep ${number(c.unchanged)}`,
     (c) =>
-      `新增 ${number(c.added)} 条记录，删除 ${number(c.removed)} 条，修改 ${number(c.altered)} 条，保留 ${number(c.unchanged)} 条`,
+      `新增 ${number(c.added)} 项，删除 ${number(c.removed)} 项，修改 ${number(c.altered)} 项，保留 ${number(c.unchanged)} 项`,
   ],
   leftOut: ['This is left out', '以下内容将被跳过'],
   authority: ['the CA', '证书颁发机构'],
@@ -69,14 +71,28 @@ const t = messages({
     (nodes: string) => `The restore has not reached ${nodes}, where the previous users may keep their access until then.`,
     (nodes) => `恢复尚未到达 ${nodes}，在此之前原有用户可能仍可访问这些节点。`,
   ],
-  undo: [
+  approval: [
+    (namespace: string, role: string) => `the approval in ${namespace} by the removed role ${role}`,
+    (namespace, role) => `${namespace} 中由已删除角色 ${role} 负责的审批`,
+  ],
+  drained: ['These persistent instances are drained, as in the backup', '以下持久化实例将按备份保持摘流'],
+  undo: ['Preview undo', '预览撤销'],
+  undoElsewhere: [
     (file: string, node: string) => `To undo this, restore ${file} on node ${node}.`,
     (file, node) => `如需撤销，请恢复节点 ${node} 上的 ${file}。`,
   ],
   restore: ['Restore', '恢复'],
   consequence: [
-    'This replaces the configurations with their versions, the services and the namespaces of the whole cluster. The nodes first save a backup of the present data.',
-    '这将替换整个集群的配置（包括其版本）、服务和命名空间。各节点会先备份当前数据。',
+    'This replaces the configurations, the services and the namespaces of the whole cluster. The nodes first save a backup of the present data.',
+    '这将替换整个集群的配置、服务和命名空间。各节点会先备份当前数据。',
+  ],
+  keepsHistory: [
+    'Configurations that differ are published as new versions, and their history stays.',
+    '有差异的配置将发布为新版本，历史版本保持不变。',
+  ],
+  replacesHistory: [
+    'The history of all configurations is replaced by that of the backup.',
+    '所有配置的历史版本将被备份中的替换。',
   ],
   reach: [
     (n: number) => `This can reach all ${plural(n, 'connected client')}.`,
@@ -95,15 +111,6 @@ async function restore({ file, secret = '', withoutSealed }: Source, dryRun: boo
   const octets = String.fromCharCode(...new TextEncoder().encode(secret.trim())) // a header takes no other characters
   const headers = octets ? { 'Rollcall-Backup-Secret': octets } : undefined
   return (await request('POST snapshot', { dryRun, withoutSealed }, { body: file, headers })).json()
-}
-
-export function Backup() {
-  return (
-    <div class="columns settings-backup">
-      <Save />
-      <Restore />
-    </div>
-  )
 }
 
 function Save() {
@@ -140,12 +147,16 @@ function Save() {
   )
 }
 
-function Restore() {
+export function Backup() {
+  const saved = useQuery('GET snapshots', {}, polled)
+  const forms = useRef<HTMLDivElement>(null)
   const [source, setSource] = useState<Source>({})
   const [tried, setTried] = useState<{ source: Source; result: Restored }>()
   const [restored, setRestored] = useState<Restored>()
   const [dialog, show] = useDialog()
-  const { run, busy, failure } = useAction(async (source: Source) => {
+  // A name stands for a backup of the node.
+  const { run, busy, failure } = useAction(async (chosen: Source | string) => {
+    const source = typeof chosen === 'string' ? { file: await loadSaved(chosen) } : chosen
     setSource(source)
     setRestored(undefined)
     setTried(undefined)
@@ -153,7 +164,8 @@ function Restore() {
   })
   const result = tried?.source === source ? tried.result : undefined // only what was tried can be restored
   const { configurations = [], checks = [], authority, tokenKeys } = result?.leftOut ?? {}
-  const lost = [authority && t.authority, tokenKeys && t.loginKeys, ...configurations, ...checks.map(t.credentials)]
+  const approvals = result?.skippedApprovals?.map((a) => t.approval(a.namespace, roleName(a.approvers))) ?? []
+  const lost = [authority && t.authority, tokenKeys && t.loginKeys, ...configurations, ...checks.map(t.credentials), ...approvals]
     .filter(Boolean)
     .join(', ')
   const effect = result && (
@@ -162,7 +174,13 @@ function Restore() {
         <strong>{t.change}</strong> {t.counts(result.change)}
       </p>
       <p>{result.keepsAccess ? t.keepsAccess : t.replacesAccess}</p>
+      <p>{result.keepsAccess ? t.keepsHistory : t.replacesHistory}</p>
       <Differences of={result.differences ?? []} />
+      {result.drained && (
+        <Notice tone="warn" title={t.drained}>
+          <Text whole>{result.drained.join(', ')}</Text>
+        </Notice>
+      )}
       {lost && (
         <Notice tone="warn" title={t.leftOut}>
           <Text whole>{lost}</Text>
@@ -173,6 +191,7 @@ function Restore() {
   const submit = async () => {
     setRestored(await restore(source, false))
     setSource({})
+    saved.reload()
     await loadSession().catch(() => undefined)
   }
   const confirm = show((p) => (
@@ -180,7 +199,11 @@ function Restore() {
       {effect}
     </Confirm>
   ))
-  return (
+  const preview = (name: string) => {
+    forms.current?.lastElementChild?.scrollIntoView({ block: 'nearest' })
+    run(name)
+  }
+  const form = (
     <Card title={t.restoreTitle}>
       <Field label={t.file} hint={t.harmless}>
         <FileInput
@@ -215,16 +238,32 @@ function Restore() {
           </div>
         </>
       )}
-      {restored && (
-        <div role="status">
-          <Notice tone="good" title={t.restored}>
-            {restored.previous && <Text whole>{t.undo(restored.previous.file, restored.previous.node)}</Text>}
-          </Notice>
-          {restored.lacking && <Notice tone="bad" title={t.lacking(restored.lacking.join(', '))} />}
-        </div>
-      )}
+      {!source.file && <FailureNotice of={failure} />}
+      {restored && <Done of={restored} node={saved.data?.node} onUndo={preview} />}
       {dialog}
     </Card>
+  )
+  return (
+    <>
+      <div ref={forms} class="columns settings-backup">
+        <Save />
+        {form}
+      </div>
+      <Saved list={saved} onPreview={preview} />
+    </>
+  )
+}
+
+/** The result of a restore. The page can undo it if the serving node has saved the previous data. */
+function Done({ of: { previous, lacking }, node, onUndo }: { of: Restored; node?: string; onUndo: (name: string) => void }) {
+  const name = previous && previous.node === node && previous.file.split(/[/\\]/).at(-1)
+  return (
+    <div role="status">
+      <Notice tone="good" title={t.restored} actions={name && <Button onClick={() => onUndo(name)}>{t.undo}</Button>}>
+        {previous && !name && <Text whole>{t.undoElsewhere(previous.file, previous.node)}</Text>}
+      </Notice>
+      {lacking && <Notice tone="bad" title={t.lacking(lacking.join(', '))} />}
+    </div>
   )
 }
 
