@@ -395,7 +395,8 @@ func TestConn_ClosedWithoutAnAnswer(t *testing.T) {
 func TestConn_ReportsOnlyTheInstancesOfASilentClient(t *testing.T) {
 	reportedCh := make(chan string, 2)
 	bubble(t, func(t *testing.T, n *node) {
-		killed, frozen := n.join(t), n.join(t)
+		killed := n.join(t)
+		frozen := n.join(t)
 		killed.call(t, "InstanceRequest", named("killed")+registerA)
 		frozen.call(t, "InstanceRequest", named("frozen")+registerA)
 		require.NoError(t, killed.Close())

@@ -21,7 +21,8 @@ func (r Reader) Reword(l *api.AuditLine) {
 		l.After, _ = json.Marshal(r.SwitchDefault(l.Name)) //nolint:errchkjson // a string
 	}
 	l.Action = ActionOf(l)
-	before, after := objectOf(l.Before), objectOf(l.After)
+	before := objectOf(l.Before)
+	after := objectOf(l.After)
 	if l.Kind == api.AuditService {
 		before.nameKind()
 		after.nameKind()
@@ -123,7 +124,8 @@ func (o object) takeMark() string {
 
 // nameMarks shows a changed production mark as one field: true, false or "unmarked".
 func nameMarks(before, after object) {
-	was, is := before.takeMark(), after.takeMark()
+	was := before.takeMark()
+	is := after.takeMark()
 	if was == is {
 		return
 	}

@@ -180,7 +180,8 @@ func describeVerdict(e *api.Event, c *consistency.Change) {
 }
 
 func describeSettings(e *api.Event, c *consistency.Change, populated bool) {
-	before, after := settingsFields(c.Old), settingsFields(c.New)
+	before := settingsFields(c.Old)
+	after := settingsFields(c.New)
 	if populated { // its instances decide the kind
 		delete(before, "kind")
 		delete(after, "kind")

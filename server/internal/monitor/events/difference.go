@@ -3,7 +3,6 @@ package events
 import (
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -130,7 +129,8 @@ func clusterFields(value []byte, kind naming.Kind) fields {
 	set(out, "verify", c.Verify)
 	set(out, "path", c.Path)
 	set(out, "header", c.Headers)
-	if c.ExpectedCode != http.StatusOK {
+	const usualCode = 200
+	if c.ExpectedCode != usualCode {
 		set(out, "expected-code", c.ExpectedCode)
 	}
 	set(out, "grpc-service", c.Service)

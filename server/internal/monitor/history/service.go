@@ -189,7 +189,8 @@ func (t *Tracker) wasServing(c *change) bool {
 // countLocked records the present state of a service.
 func (t *Tracker) countLocked(k naming.ServiceKey, s *service) {
 	present, _ := t.router.Service(k)
-	now, before := time.Now(), s.healthy()
+	now := time.Now()
+	before := s.healthy()
 	s.count(&present)
 	s.Timeline.record(now, before, s.healthy(), int(s.restarts))
 	count := s.Timeline.InTraffic
