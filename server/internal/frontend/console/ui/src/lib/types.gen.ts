@@ -77,6 +77,8 @@ export interface Routes {
   'GET services': { query: { namespace?: string; group?: string; q?: string; state?: string; sort?: string; consistent?: boolean; size?: number; after?: string }; body: undefined; result: ServiceList }
   'GET session': { query: {  }; body: undefined; result: Session }
   'GET snapshot': { query: { stale?: boolean }; body: undefined; result: Blob }
+  'GET snapshots': { query: {  }; body: undefined; result: BackupFiles }
+  'GET snapshots/file': { query: { name: string }; body: undefined; result: Blob }
   'GET stream': { query: { topics: string; namespace?: string; clusters?: string }; body: undefined; result: Blob }
   'GET subscribers': { query: { namespace?: string; group?: string; service?: string; size?: number; after?: string; sort?: string }; body: undefined; result: ListOfSubscriber }
   'GET switches': { query: {  }; body: undefined; result: ListOfSwitch }
@@ -191,6 +193,13 @@ export interface AuditLine {
   name?: string
   before?: unknown
   after?: unknown
+  readable?: AuditValues
+  historyReplaced?: boolean
+}
+
+export interface AuditValues {
+  before?: unknown
+  after?: unknown
 }
 
 export interface Backup {
@@ -233,6 +242,19 @@ export interface BackupDifference {
   fields?: Array<string>
   grants?: Array<string>
   revokes?: Array<string>
+}
+
+export interface BackupFile {
+  name: string
+  occasion: string
+  time: string
+  bytes: number
+}
+
+export interface BackupFiles {
+  node: string
+  directory: string
+  items: Array<BackupFile> | null
 }
 
 export interface Baseline {
@@ -1835,6 +1857,7 @@ export interface Restored {
   keepsAccess: boolean
   foreign?: boolean
   drained?: Array<string>
+  skippedApprovals?: Array<SkippedApproval>
   previous?: SavedBackup
   lacking?: Array<string>
   differences?: Array<BackupDifference>
@@ -2034,6 +2057,11 @@ export interface Session {
   noUsers?: boolean
   noLeader?: boolean
   identity?: ProviderIdentity
+}
+
+export interface SkippedApproval {
+  namespace: string
+  approvers: string
 }
 
 export interface Step {
