@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-5PXVUHUT.js";import"./chunk-PQQMPSTZ.js";import"./chunk-CYKW22ID.js";import"./chunk-VYMQTBBR.js";import"./chunk-AJNGSEYZ.js";import"./chunk-Y5MQRHZQ.js";import"./chunk-6O5TV3D5.js";import"./chunk-INJVETH7.js";import"./chunk-JF7SDVM2.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

@@ -1,1 +1,0 @@
-import{a as f}from"./chunk-4WADBK42.js";import{O as i,ab as n,bb as a,u as r,w as e}from"./app.js";var s=i({nothing:["There is no configuration to export.","没有可导出的配置。"]});async function u(o){try{f(await(await e("GET configs/export",o)).blob(),`configs-${o.namespace}.zip`)}catch(t){r(t).body.code==="not-found"&&!o.configs?n(s.nothing):a(t)}}export{u as a};

@@ -1,1 +1,0 @@
-import{h as a}from"./chunk-JF7SDVM2.js";import{H as i,b as o,c as f,za as u}from"./app.js";function y({live:e,changed:c},m,b){let[n]=o(e),[t,l]=o(e),[r,s]=o(!1);return f(()=>{!r||e.number===t.number||(s(!1),m(e)?b():l(e))},[r,e.number]),{base:t,notice:t!==n&&i(u,{tone:"warn",title:a(n,t)}),onFailure(p){throw s(!0),c(),p}}}export{y as a};

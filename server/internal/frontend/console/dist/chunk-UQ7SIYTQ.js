@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-N7FS4WXD.js";import"./chunk-SAYQSK3C.js";import"./chunk-2FOMHQBK.js";import"./chunk-A3LY5EGU.js";import"./chunk-23XNSZSC.js";import"./chunk-Y5MQRHZQ.js";import"./chunk-6O5TV3D5.js";import"./chunk-INJVETH7.js";import"./chunk-NHOLHVN5.js";import"./chunk-JF7SDVM2.js";import"./app.js";export{o as Replace};
