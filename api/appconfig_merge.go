@@ -15,6 +15,8 @@ type MergeRequest struct {
 type MergeResult struct {
 	Content   string          `json:"content"`
 	Conflicts []MergeConflict `json:"conflicts"`
+	// ByLine is set if the format has keys, but a version is invalid or too large. The result is then not checked by key.
+	ByLine bool `json:"byLine,omitempty"`
 }
 
 // MergeConflict is a place that both sides have changed. A side without text has removed it, or does not have it.

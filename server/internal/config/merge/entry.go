@@ -27,6 +27,7 @@ type entry struct {
 	separator  string // follows each child but the last
 
 	isUnnamed bool // its name is no part of the keys below it, as that of a document
+	hasIndex  bool // the text of an item has its position, as in properties
 	indent    int  // of the children, in YAML
 	shift     int  // columns by which the entry has moved, and its children have yet to
 	// dash is the column, from 1, of the dash of a YAML item. Its first child has a space there.

@@ -37,11 +37,19 @@ func settingsOf(ctx context.Context, format, text string) (settings, bool) {
 		all.addTOML("", document, &budget)
 		return all, budget >= 0
 	}
-	properties, err := syntax.Flatten(ctx, format, text)
+	properties, err := syntax.Flatten(ctx, format, parsable(format, text))
 	for _, p := range properties {
 		all[p.Key] = setting{true, p.Value}
 	}
 	return all, err == nil
+}
+
+// parsable lets a parser of YAML read placeholders such as @project.version@. It moves no key to another line or column.
+func parsable(format, text string) string {
+	if format != "yaml" {
+		return text
+	}
+	return strings.ReplaceAll(text, "@", "＠")
 }
 
 // addTOML stops when the keys have used up a budget of bytes.
@@ -68,6 +76,7 @@ func (s settings) addTOML(key string, value any, budget *int) {
 type expectation struct {
 	settings  settings
 	contested []string // the sides have changed these keys differently
+	reshaped  []string // a side has added or removed these
 }
 
 func expectationOf(ctx context.Context, format string, v Versions) (e expectation, isReadable bool) {
@@ -86,6 +95,9 @@ func expectationOf(ctx context.Context, format string, v Versions) (e expectatio
 			e.settings[key] = merged
 			if !ok {
 				e.contested = append(e.contested, key)
+			}
+			if merged.isSet != versions[0][key].isSet {
+				e.reshaped = append(e.reshaped, key)
 			}
 		}
 	}

@@ -2,7 +2,7 @@ package merge
 
 import (
 	"fmt"
-	"strings"
+	"slices"
 )
 
 // items merges the children of a list.
@@ -26,11 +26,11 @@ func (m *merger) items(key string, base, mine, theirs []*entry, separator string
 		}
 		merged = append(merged, m.entry(fmt.Sprintf("%s[%d]", key, n), base[n], mine[n], theirs[n])...)
 	}
-	return append(merged, m.rest(key, base[n:], mine[n:], theirs[n:], separator)...)
+	return append(merged, m.rest(key, n, base[n:], mine[n:], theirs[n:], separator)...)
 }
 
-// rest merges the items whose positions, and so keys, a side has changed.
-func (m *merger) rest(key string, base, mine, theirs []*entry, separator string) []*entry {
+// rest merges the items from an index on, whose positions, and so keys, a side has changed.
+func (m *merger) rest(key string, index int, base, mine, theirs []*entry, separator string) []*entry {
 	baseText, myText, theirText := join(base, separator), join(mine, separator), join(theirs, separator)
 	isDoubted := m.doubted.touches(key)
 	switch {
@@ -39,16 +39,68 @@ func (m *merger) rest(key string, base, mine, theirs []*entry, separator string)
 	case !isDoubted && myText == baseText:
 		return theirs
 	}
-	byName := new(merger)
-	both := byName.members(key, base, mine, theirs)
 	nameOf := func(e *entry) string { return e.name }
 	isUnambiguous := hasDistinctNames(base, nameOf) && hasDistinctNames(mine, nameOf) && hasDistinctNames(theirs, nameOf)
-	// Without names, an item that both have edited looks like two new ones.
-	hasReplacements := replacesItem(base, mine) && replacesItem(base, theirs)
-	if len(byName.conflicts) > 0 || !isUnambiguous || hasReplacements {
+	// Items that contain their positions would need new ones.
+	isMovable := !slices.ContainsFunc(slices.Concat(mine, theirs), func(e *entry) bool { return e.hasIndex })
+	if !isUnambiguous || !isMovable {
+		return m.chooseEntries(key, mine, theirs, nil, separator)
+	}
+	old, my, their := byName(base), byName(mine), byName(theirs)
+	myShared := slices.DeleteFunc(slices.Clone(mine), func(e *entry) bool { return their[e.name] == nil })
+	theirShared := slices.DeleteFunc(slices.Clone(theirs), func(e *entry) bool { return my[e.name] == nil })
+	if !slices.EqualFunc(myShared, theirShared, func(a, b *entry) bool { return a.name == b.name }) {
+		reordering := new(merger)
+		both := reordering.members(key, base, mine, theirs)
+		if len(reordering.conflicts) > 0 {
+			both = nil
+		}
+		return m.chooseEntries(key, mine, theirs, both, separator)
+	}
+
+	// An item that both sides have replaced may be one that both have edited.
+	isReplaced := func(e *entry) bool { return my[e.name] == nil && their[e.name] == nil }
+	g := gaps{key: key, separator: separator, old: old, isDoubted: isDoubted, mayRepeat: slices.ContainsFunc(base, isReplaced)}
+	var merged []*entry
+	for _, shared := range myShared {
+		i, j := slices.Index(mine, shared), slices.Index(theirs, their[shared.name])
+		merged = append(merged, m.gap(g, mine[:i], theirs[:j])...)
+		index += i
+		itemKey := fmt.Sprintf("%s[%d]", key, index)
+		// The name shows which item this is, whatever the parser's keys say.
+		merged = append(merged, m.entryDoubting(keySet{}, itemKey, old[shared.name], shared, theirs[j])...)
+		index++
+		mine = mine[i+1:]
+		theirs = theirs[j+1:]
+	}
+	return append(merged, m.gap(g, mine, theirs)...)
+}
+
+// gaps describes the places of a list between the items that both sides have.
+type gaps struct {
+	key, separator string
+	old            map[string]*entry // the items of the base
+	isDoubted      bool
+	mayRepeat      bool // new items of the two sides may be versions of one
+}
+
+// gap merges items that the other side has removed, or has never had.
+func (m *merger) gap(g gaps, mine, theirs []*entry) []*entry {
+	isOld := func(e *entry) bool { return g.old[e.name] != nil }
+	isEdited := func(e *entry) bool { return isOld(e) && !sameWords(e.text(), g.old[e.name].text()) }
+	myNew, theirNew := slices.DeleteFunc(slices.Clone(mine), isOld), slices.DeleteFunc(slices.Clone(theirs), isOld)
+	both := slices.Concat(theirNew, myNew)
+	bothAdd := len(myNew) > 0 && len(theirNew) > 0
+	losesEdit := slices.ContainsFunc(slices.Concat(mine, theirs), isEdited)
+	needsDecision := bothAdd || losesEdit || g.isDoubted && len(mine)+len(theirs) > 0
+	if !needsDecision {
+		return both
+	}
+	isOneSide := slices.Equal(both, mine) || slices.Equal(both, theirs)
+	if losesEdit || isOneSide || bothAdd && g.mayRepeat {
 		both = nil
 	}
-	return m.chooseEntries(key, mine, theirs, both, separator)
+	return m.chooseEntries(g.key, mine, theirs, both, g.separator)
 }
 
 // firstMember names an item by its first key and value, such as the ID of a route; empty if it has none.
@@ -59,7 +111,7 @@ func firstMember(e *entry) string {
 	return wholeItem(e.children[0])
 }
 
-func wholeItem(e *entry) string { return strings.Join(strings.Fields(e.body), " ") }
+func wholeItem(e *entry) string { return withoutSpaces(e.body) }
 
 func hasDistinctNames(items []*entry, nameOf func(*entry) string) bool {
 	seen := map[string]bool{"": true}
@@ -83,12 +135,12 @@ func named(items []*entry, nameOf func(*entry) string) []*entry {
 	return copies
 }
 
-func namesOf(items []*entry) map[string]bool {
-	names := make(map[string]bool)
+func byName(items []*entry) map[string]*entry {
+	found := make(map[string]*entry)
 	for _, e := range items {
-		names[e.name] = true
+		found[e.name] = e
 	}
-	return names
+	return found
 }
 
 // keepsPositions reports whether a side has only edited or replaced items.
@@ -96,22 +148,11 @@ func keepsPositions(base, side []*entry) bool {
 	if len(side) != len(base) {
 		return false
 	}
-	old := namesOf(base)
+	old := byName(base)
 	for n, e := range side {
-		if e.name != base[n].name && old[e.name] {
+		if e.name != base[n].name && old[e.name] != nil {
 			return false
 		}
 	}
 	return true
-}
-
-// replacesItem reports whether a side lacks an item of the base.
-func replacesItem(base, side []*entry) bool {
-	kept := namesOf(side)
-	for _, e := range base {
-		if !kept[e.name] {
-			return true
-		}
-	}
-	return false
 }

@@ -30,6 +30,14 @@ func (m *merger) entry(key string, base, mine, theirs *entry) []*entry {
 	}}
 }
 
+// entryDoubting is [merger.entry] with other doubted keys.
+func (m *merger) entryDoubting(keys keySet, key string, base, mine, theirs *entry) []*entry {
+	outer := m.doubted
+	m.doubted = keys
+	defer func() { m.doubted = outer }()
+	return m.entry(key, base, mine, theirs)
+}
+
 func present(e *entry) []*entry {
 	if e == nil {
 		return nil
@@ -37,7 +45,10 @@ func present(e *entry) []*entry {
 	return []*entry{e}
 }
 
-func sameWords(a, b string) bool { return slices.Equal(strings.Fields(a), strings.Fields(b)) }
+// sameWords also ignores the spaces within a value. The check by key finds a change of those.
+func sameWords(a, b string) bool { return withoutSpaces(a) == withoutSpaces(b) }
+
+func withoutSpaces(text string) string { return strings.Join(strings.Fields(text), "") }
 
 // chooseEntries records a conflict between entries, and returns those of its choice. both may be nil.
 func (m *merger) chooseEntries(key string, mine, theirs, both []*entry, separator string) []*entry {
@@ -66,6 +77,12 @@ func (m *merger) body(key string, base, mine, theirs *entry) string {
 		return text
 	}
 	if mine.kind == value || mine.kind != theirs.kind {
+		if !m.doubted.touches(key) && sameWords(mine.body, base.body) {
+			return theirs.body
+		}
+		if !m.doubted.touches(key) && sameWords(theirs.body, base.body) {
+			return mine.body
+		}
 		m.contested = append(m.contested, key)
 		return m.choose(Conflict{Key: key, Mine: mine.body, Theirs: theirs.body})
 	}
@@ -103,11 +120,37 @@ func (m *merger) members(key string, base, mine, theirs []*entry) (merged []*ent
 	if slices.Equal(only(names[0], isOld), only(names[2], isOld)) { // they have moved nothing
 		leader = names[1]
 	}
+	scattered := scatteredLists(base, mine, theirs)
 	for _, name := range interleave(only(leader, isShared), isShared, names[2], names[1]) {
 		v := versions[name]
-		merged = append(merged, m.entry(cmp.Or(v[1], v[2]).keyIn(key), v[0], v[1], v[2])...)
+		e, doubted := cmp.Or(v[1], v[2]), m.doubted
+		if scattered[e.name] {
+			doubted = keySetOf([]string{e.keyIn(key)})
+		}
+		merged = append(merged, m.entryDoubting(doubted, e.keyIn(key), v[0], v[1], v[2])...)
 	}
 	return merged
+}
+
+// scatteredLists returns the names of the lists that both sides have changed, and whose items stand at several places of
+// a mapping. A change of one part can move the items of another.
+func scatteredLists(versions ...[]*entry) map[string]bool {
+	parts := make(map[string][3][]*entry)
+	for side, entries := range versions {
+		for _, e := range entries {
+			if e.kind == list {
+				p := parts[e.name]
+				p[side] = append(p[side], e)
+				parts[e.name] = p
+			}
+		}
+	}
+	scattered := make(map[string]bool)
+	for name, p := range parts {
+		_, isOneSided := oneSided(join(p[0], ""), join(p[1], ""), join(p[2], ""))
+		scattered[name] = !isOneSided && max(len(p[0]), len(p[1]), len(p[2])) > 1
+	}
+	return scattered
 }
 
 func only(names []string, keep func(string) bool) []string {

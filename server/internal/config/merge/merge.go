@@ -34,6 +34,7 @@ type Conflict struct {
 type Result struct {
 	Content   string
 	Conflicts []Conflict
+	IsByLine  bool // the format has keys, but a version is invalid or too large for them
 }
 
 // Merge combines the edits. format is that of syntax.FormatOf. choices is empty, or decides the conflicts that a call
@@ -57,7 +58,7 @@ func Merge(ctx context.Context, format string, v Versions, choices []Choice) (Re
 	if !keepsNewline {
 		content = strings.TrimSuffix(content, "\n")
 	}
-	return Result{content, m.conflicts}, nil
+	return Result{content, m.conflicts, m.isByLine}, nil
 }
 
 func (c Conflict) offers(choice Choice) bool {
@@ -73,8 +74,10 @@ func plan(ctx context.Context, format string, v Versions) strategy {
 		return func(*merger) string { return content }
 	}
 	outline, hasKeys := outlineOf(format)
-	// Keeping both texts could define a key twice.
-	byLine := func(m *merger) string { return m.lines("", v, !hasKeys) }
+	byLine := func(m *merger) string {
+		m.isByLine = hasKeys
+		return m.lines("", v, !hasKeys) // keeping both texts could define a key twice
+	}
 	want, isReadable := expectationOf(ctx, format, v)
 	if !isReadable {
 		return byLine
@@ -93,20 +96,22 @@ func plan(ctx context.Context, format string, v Versions) strategy {
 	first := new(merger)
 	wrong, isValid := want.check(ctx, format, byKey(keySet{})(first))
 	wrong = slices.DeleteFunc(wrong, keySetOf(first.contested).touches)
-	if len(wrong) == 0 {
-		if !isValid && len(first.contested) == 0 {
-			return asWhole
-		}
+	isExplained := isValid || len(first.contested) > 0
+	if len(wrong) == 0 && isExplained {
 		return byKey(keySet{})
 	}
-	doubting, second := byKey(keySetOf(wrong)), new(merger)
-	doubting(second)
-	// A key can be wrong although no side has changed its entry, if that is an alias.
-	contested := keySetOf(second.contested)
-	if slices.ContainsFunc(wrong, func(key string) bool { return !contested.touches(key) }) {
-		return asWhole
+	// The entries of the wrong keys are not the cause if those are aliases, or if the result is invalid. It is then
+	// usually an entry that one side has added or removed.
+	for _, doubted := range [][]string{wrong, slices.Concat(wrong, want.reshaped)} {
+		doubting, trial := byKey(keySetOf(doubted)), new(merger)
+		doubting(trial)
+		contested := keySetOf(trial.contested)
+		isUncontested := func(key string) bool { return !contested.touches(key) }
+		if len(trial.contested) > 0 && !slices.ContainsFunc(wrong, isUncontested) {
+			return doubting
+		}
 	}
-	return doubting
+	return asWhole
 }
 
 // outlineOf returns the function that divides a text of a format into entries. That returns nil if it cannot.
@@ -129,6 +134,7 @@ type merger struct {
 	choices []Choice
 	doubted keySet // a change of these keys is a conflict even if only one side has made it
 
+	isByLine  bool
 	conflicts []Conflict
 	contested []string // the keys of the conflicts that are about more than comments
 }

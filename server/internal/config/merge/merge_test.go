@@ -44,7 +44,12 @@ func TestMerge_CombinesSeparateChanges(t *testing.T) {
 		},
 		"a key before a new table": {"toml", "a = 1\n", "a = 1\nb = 1\n", "a = 1\n[t]\nc = 1\n", "a = 1\nb = 1\n[t]\nc = 1\n"},
 		"plain text":               {"", "a\nb\nc\n", "A\nb\nc\n", "a\nb\nC\n", "A\nb\nC\n"},
-		"invalid YAML":             {"yaml", "a: @x@\nb: 1\nc: 1\n", "a: @y@\nb: 1\nc: 1\n", "a: @x@\nb: 1\nc: 2\n", "a: @y@\nb: 1\nc: 2\n"},
+		"reformatted JSON":         {"json", `{"a":1,"b":1}`, "{\n  \"a\": 1,\n  \"b\": 2\n}", `{"a":3,"b":1}`, "{\n  \"a\":3,\n  \"b\": 2\n}"},
+		"an item of properties, and a new one": {
+			"properties", "r[0].id=a\nr[0].x=1\n", "r[0].id=a\nr[0].x=2\n", "r[0].id=a\nr[0].x=1\nr[1].id=b\n",
+			"r[0].id=a\nr[0].x=2\nr[1].id=b\n",
+		},
+		"placeholders": {"yaml", "a: @x@\nb: 1\n", "a: @y@\nb: 1\n", "a: @x@\nb: 2\n", "a: @y@\nb: 2\n"},
 	} {
 		got, err := Merge(t.Context(), x.format, Versions{x.base, x.mine, x.theirs}, nil)
 		require.NoError(t, err, name)
@@ -83,7 +88,7 @@ func TestMerge_AChoiceLosesOnlyWhatItsConflictShows(t *testing.T) {
 			"yaml",
 			Versions{"- id: a\n  x: 1\n", "- id: a\n  x: 2\n", "- id: b\n  x: 1\n- id: a\n  x: 1\n"},
 			[]string{""},
-			map[Choice]string{Both: "- id: b\n  x: 1\n- id: a\n  x: 2\n"},
+			map[Choice]string{Mine: "- id: a\n  x: 2\n", Theirs: "- id: b\n  x: 1\n- id: a\n  x: 2\n"},
 		},
 		"an edit of an item that was replaced": {
 			"yaml", Versions{"- id: a\n  x: 1\n", "- id: a\n  x: 2\n", "- id: b\n  x: 1\n"}, []string{"[0]"},
@@ -126,8 +131,32 @@ func TestMerge_AChoiceLosesOnlyWhatItsConflictShows(t *testing.T) {
 			map[Choice]string{Theirs: "a: &d 2\nb: *d\n"},
 		},
 		"a new alias of a removed anchor": {
-			"yaml", Versions{"a: &d 1\nz: 1\n", "z: 1\n", "a: &d 1\nz: 1\nb: *d\n"}, []string{""},
-			map[Choice]string{Mine: "z: 1\n"},
+			"yaml", Versions{"a: &d 1\nz: 1\n", "z: 2\n", "a: &d 1\nz: 1\nb: *d\n"}, []string{"a", "b"},
+			map[Choice]string{Mine: "z: 2\n", Theirs: "a: &d 1\nz: 2\nb: *d\n"},
+		},
+		"edits behind an edit of a removed item": {
+			"yaml",
+			Versions{
+				"- id: a\n  t: 1\n- id: b\n  t: 1\n- id: c\n  t: 1\n", "- id: a\n  t: 2\n- id: b\n  t: 1\n- id: c\n  t: 3\n",
+				"- id: b\n  t: 7\n- id: c\n  t: 1\n",
+			},
+			[]string{""},
+			map[Choice]string{
+				Mine: "- id: a\n  t: 2\n- id: b\n  t: 7\n- id: c\n  t: 3\n", Theirs: "- id: b\n  t: 7\n- id: c\n  t: 3\n",
+			},
+		},
+		"an edit of a renumbered item": {
+			"properties", Versions{"r[0].id=admin\n", "r[0].id=public\nr[1].id=admin\n", "r[0].id=admin\nr[0].f[0]=Auth\n"},
+			[]string{"r"}, map[Choice]string{Mine: "r[0].id=public\nr[1].id=admin\n"},
+		},
+		"the same at another place": {
+			"properties",
+			Versions{"r[0].id=admin\nz=1\n", "r[0].id=public\nr[1].id=admin\nz=1\n", "r[0].id=admin\nz=1\nr[0].f[0]=Auth\n"},
+			[]string{"r", "r"}, map[Choice]string{Mine: "r[0].id=public\nr[1].id=admin\nz=1\n"},
+		},
+		"an item behind a removed one": {
+			"properties", Versions{"h[0]=a\nh[1]=b\n", "h[0]=a\n", "h[0]=a\nh[1]=b\nh[2]=c\n"}, []string{"h"},
+			map[Choice]string{Mine: "h[0]=a\n"},
 		},
 		"both append a table": {
 			"toml", Versions{"[[r]]\nid = 1\n", "[[r]]\nid = 1\n[[r]]\nid = 2\n", "[[r]]\nid = 1\n[[r]]\nid = 3\n"}, []string{"r"},
@@ -154,6 +183,12 @@ func TestMerge_AChoiceLosesOnlyWhatItsConflictShows(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestMerge_SaysThatItCouldNotReadTheKeys(t *testing.T) {
+	got, err := Merge(t.Context(), "yaml", Versions{"a: [\nb: 1\nc: 1\n", "a: {\nb: 1\nc: 1\n", "a: [\nb: 1\nc: 2\n"}, nil)
+	require.NoError(t, err)
+	require.Equal(t, Result{Content: "a: {\nb: 1\nc: 2\n", IsByLine: true}, got)
 }
 
 func FuzzMerge(f *testing.F) {

@@ -59,15 +59,21 @@ func (s source) divide(e *entry, from, to int, starts []int, describe func(n int
 	}
 }
 
-// outlineDocuments divides a text before each line that separates two documents. Those are named by their profiles.
+// outlineDocuments divides a text before each line that separates two documents. Those are named by the conditions
+// under which Spring applies them.
 func outlineDocuments(
 	ctx context.Context, format string, s source, isSeparator func(line string) bool, outline func(*entry, source),
 ) *entry {
 	root := &entry{kind: mapping, body: s.text(0, len(s.lines))}
 	add := func(from, to int) {
 		document := &entry{body: s.text(from, to), isUnnamed: true}
-		if properties, _ := syntax.Flatten(ctx, format, document.body); len(properties) > 0 {
-			document.name = profilesOf(properties[0].Key)
+		properties, _ := syntax.Flatten(ctx, format, parsable(format, document.body))
+		for _, p := range properties {
+			key := strings.TrimPrefix(p.Key, profilesOf(p.Key))
+			isProfile := key == "spring.profiles" || strings.HasPrefix(key, "spring.profiles[")
+			if isProfile || strings.HasPrefix(key, "spring.config.activate.") {
+				document.name += p.Value + ","
+			}
 		}
 		outline(document, source{s.lines[from:to], s.commentMarks})
 		root.children = append(root.children, document)
@@ -82,4 +88,17 @@ func outlineDocuments(
 	}
 	add(from, len(s.lines))
 	return root
+}
+
+// splitBefore begins a new group at each element that passes a test against the first one of the present group.
+func splitBefore[T any](all []T, begins func(first, x T) bool) (groups [][]T) {
+	for _, x := range all {
+		last := len(groups) - 1
+		if last < 0 || begins(groups[last][0], x) {
+			groups = append(groups, []T{x})
+		} else {
+			groups[last] = append(groups[last], x)
+		}
+	}
+	return groups
 }

@@ -81,19 +81,6 @@ func groupTables(all []expression) [][]expression {
 	})
 }
 
-// splitBefore begins a new group at each expression that passes a test against the first one of the present group.
-func splitBefore(all []expression, begins func(first, x expression) bool) (groups [][]expression) {
-	for _, x := range all {
-		last := len(groups) - 1
-		if last < 0 || begins(groups[last][0], x) {
-			groups = append(groups, []expression{x})
-		} else {
-			groups[last] = append(groups[last], x)
-		}
-	}
-	return groups
-}
-
 func firstLines(groups [][]expression) (lines []int) {
 	for _, group := range groups {
 		lines = append(lines, group[0].line)

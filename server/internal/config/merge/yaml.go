@@ -16,7 +16,7 @@ func outlineYAML(ctx context.Context, text string) *entry {
 	isSeparator := func(line string) bool { return isIndicator(line, "---") }
 	return outlineDocuments(ctx, "yaml", source{linesOf(text), "#"}, isSeparator, func(e *entry, s source) {
 		var document yaml.Node
-		if yaml.Unmarshal([]byte(e.body), &document) == nil && len(document.Content) > 0 {
+		if yaml.Unmarshal([]byte(parsable("yaml", e.body)), &document) == nil && len(document.Content) > 0 {
 			s.lines = slices.Clone(s.lines) // the dashes of items are removed from them
 			s.outlineNode(e, document.Content[0], 0, len(s.lines))
 		}

@@ -26,6 +26,7 @@ func mergeContents(q *request, queue *parsing.Queue, r api.MergeRequest) (api.Me
 		return result, badValue("choices", "send the request without choices to get the conflicts", "%v", err)
 	}
 	result.Content = merged.Content
+	result.ByLine = merged.IsByLine
 	for _, c := range merged.Conflicts {
 		result.Conflicts = append(result.Conflicts, api.MergeConflict(c))
 	}

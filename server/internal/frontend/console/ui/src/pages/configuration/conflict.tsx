@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks'
 import { FormDialog } from '../../kit/dialog'
 import { Text, Time } from '../../kit/display'
 import { Chips } from '../../kit/form'
-import { Await } from '../../kit/notice'
+import { Await, Notice } from '../../kit/notice'
 import { call } from '../../lib/api'
 import { messages } from '../../lib/i18n'
 import { useLoad } from '../../lib/query'
@@ -19,6 +19,8 @@ const t = messages({
   keep: [(value: string) => `Keep mine: ${value}`, (value) => `保留我的：${value}`],
   take: [(value: string) => `Take theirs: ${value}`, (value) => `采用对方的：${value}`],
   places: [(n: number) => `Places that both have changed: ${n}`, (n) => `有 ${n} 处双方都修改过`],
+  byLine: ['This is merged by line, so review the result', '将按行合并，请检查合并结果'],
+  noKeys: ['A version has a syntax error, or is too large to compare by key.', '某个版本有语法错误，或因过大而无法按键比较。'],
   merge: ['Merge', '合并'],
   how: [
     'Merging adds their changes to your text, and publishes nothing. You can undo it.',
@@ -88,6 +90,11 @@ export function Conflict({ namespace, base, mine, theirs, onMerge, onClose }: Pr
       )}
       <h3>{t.mine}</h3>
       <Changes before={base} after={mine} />
+      {found.data?.byLine && (
+        <Notice tone="warn" title={t.byLine}>
+          {t.noKeys}
+        </Notice>
+      )}
       {version && (
         <Await query={found}>
           {() =>
