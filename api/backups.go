@@ -18,6 +18,8 @@ type Restored struct {
 	// SkippedApprovals are the settings of the snapshot that name a role which no longer exists. Their namespaces keep
 	// the present setting.
 	SkippedApprovals []SkippedApproval `json:"skippedApprovals,omitempty"`
+	// Plan identifies the Differences of a dry run; see [RestoreOptions].
+	Plan string `json:"plan,omitempty"`
 	// Previous is the backup of the replaced data; nil in a dry run, and if the cluster had no data or loses none.
 	Previous *SavedBackup `json:"previous,omitempty"`
 	// Lacking are the nodes that have not confirmed a restore which replaces users. They may still accept the previous ones.
@@ -83,6 +85,8 @@ type RestoreOptions struct {
 	SecretFile []byte
 	// WithoutSealed leaves out what no secret opens, instead of refusing the backup.
 	WithoutSealed bool
+	// Plan is [Restored].Plan of a dry run. The restore is refused if it would change other items. Empty: any.
+	Plan string
 }
 
 // BackupSecretHeader carries RestoreOptions.SecretFile, with commas between the secrets.

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"encoding/json"
 	"net/http"
 	"os"
@@ -131,6 +132,36 @@ func TestRestore_CountsTheItemsThatItLists(t *testing.T) {
 	planned := restoreInto(t, n, file, api.RestoreOptions{DryRun: true})
 	require.Len(t, planned.Differences, 3)
 	require.Equal(t, api.BackupChange{Added: 1, Removed: 1, Altered: 1, Unchanged: all - 2}, planned.Change)
+}
+
+func TestRestore_WithThePlanOfItsPreview_ChangesNothingElse(t *testing.T) {
+	t.Parallel()
+	n := runNode(t, nodeConfig(t))
+	const config = "/nacos/v1/cs/configs?group=DEFAULT_GROUP&dataId="
+	requireStatuses(t, n, 200, "POST "+config+"saved&content=a")
+	file := snapshotOf(t, n)
+	preview := func() api.RestoreOptions {
+		return api.RestoreOptions{Plan: restoreInto(t, n, file, api.RestoreOptions{DryRun: true}).Plan}
+	}
+	seen := preview()
+	requireStatuses(t, n, 200, "POST "+config+"later&content=a")
+	_, err := operatorOf(t, n).RestoreSnapshotWith(t.Context(), bytes.NewReader(file), seen)
+	require.ErrorContains(t, err, "nothing was restored")
+	requireStatuses(t, n, 200, "GET "+config+"later")
+	restoreInto(t, n, file, preview())
+	requireStatuses(t, n, 404, "GET "+config+"later")
+}
+
+func TestEvents_ShowNoReturnToTrafficForADeregistration(t *testing.T) {
+	t.Parallel()
+	n := runNode(t, nodeConfig(t))
+	requireStatuses(t, n, 200, "POST /nacos/v1/ns/instance?serviceName=db&ip=127.0.0.1&port=1&ephemeral=false")
+	changeJSON(t, n, "POST /rollcall/v1/instances/drain?service=db&address=127.0.0.1:1&wait=0s", "")
+	changeJSON(t, n, "DELETE /rollcall/v1/instances?service=db&address=127.0.0.1:1", "")
+	events, err := adminOf(t, n).Call(t.Context(), endpoint.ListEvents, api.EventQuery{Kind: "undrained,override-ended"}, nil)
+	require.NoError(t, err)
+	require.Len(t, events.Items, 1)
+	require.Equal(t, api.EventOverrideEnded, events.Items[0].Kind)
 }
 
 func TestRestore_BringsBackNoApprovalByARemovedRole(t *testing.T) {

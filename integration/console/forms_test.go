@@ -234,8 +234,8 @@ func TestForms_InstancesOfSeveralClusters_ChangeInOneRequest(t *testing.T) {
 	setWeights()
 	n.RequireTool(t, "instance", "set", "orders", "127.0.0.1:8081", "--weight", "5")
 	b.click("Undo")
-	b.sees("Not undone, because it has changed since: 127.0.0.1:8081")
-	weights(1, 5)
+	b.sees("Nothing was undone, because this has changed since: 127.0.0.1:8081")
+	weights(3, 5)
 }
 
 func TestForms_UndoDialog_StaysClosedAfterBack(t *testing.T) {

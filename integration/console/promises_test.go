@@ -122,7 +122,7 @@ func TestDrain_RefusedForANewState_WarnsBeforeTheNextAttempt(t *testing.T) {
 			b.until("the dialog is ready", func() bool { return b.offers("Cancel") && b.offers("Drain") })
 			n.RequireTool(t, "instance", "deregister", "orders", "127.0.0.2:8080")
 			b.click("Drain")
-			b.sees("its callers have come to need it")
+			b.sees("Nothing was changed, because callers need an instance: 127.0.0.1:8080")
 			b.click("Drain anyway")
 			b.sees("Callers have no working instance")
 
@@ -140,7 +140,7 @@ func TestDrain_TwiceInARow_IsOneChange(t *testing.T) {
 	b := open(t, n, "service?name=orders")
 	b.until("the page offers Drain", func() bool { return b.offers("Drain") })
 	eval[bool](b, `(real => (window.drains = 0, window.fetch = (url, init) => {
-		if (init?.method === 'POST' && url.includes('/instances/drain')) window.drains++
+		if (init?.method === 'POST' && /\/instances\/(drain|steps)/.test(url)) window.drains++
 		return real(url, init)
 	}, true))(fetch)`)
 

@@ -53,6 +53,14 @@ func TestBackup_RestoreOnThreeNodes_IsRecordedAndCanBeUndone(t *testing.T) {
 		"Remove · Configuration (1) public/DEFAULT_GROUP/added.yaml",
 		"Alter · Configuration (1) public/DEFAULT_GROUP/app.yaml")
 	b.check("backup-preview")
+
+	// The confirmation covers only what the preview has listed.
+	b.click("Restore…")
+	publish("later.yaml", "new: true")
+	b.fill("Type restore to confirm", "restore")
+	b.click("Restore")
+	b.sees("nothing was restored", "Remove · Configuration (2)", "later.yaml")
+	b.click("Cancel")
 	restore()
 	requireServed("pool: 1", http.StatusNotFound)
 	b.sees("Before a restore")
@@ -72,7 +80,7 @@ func TestBackup_RestoreOnThreeNodes_IsRecordedAndCanBeUndone(t *testing.T) {
 		return n.Do(t, "GET", "/rollcall/v1/snapshot", nil).Status == http.StatusOK
 	})
 	b.click("Preview undo")
-	b.sees("A restore would add 1 item, remove 0, alter 1")
+	b.sees("A restore would add 2 items, remove 0, alter 1")
 	restore()
 	requireServed("pool: 2", http.StatusOK)
 }

@@ -131,7 +131,7 @@ func TestShell_ProductionNamespace_IsMarkedAndRemembered(t *testing.T) {
 	_, err := chromedp.Call(b.ctx, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: "Asia/Kolkata"})
 	require.NoError(t, err)
 	b.click("Audit log")
-	b.sees("Namespace changed public Production: no → yes", "Reason: new disk", "Role added: reader", "UTC+5:30")
+	b.sees("Namespace changed public Production: unmarked → yes", "Reason: new disk", "Role added: reader", "UTC+5:30")
 	require.NotRegexp(t, `drained\.|stamp|madeMs|sealed|logins|roles\.`, b.text())
 	b.shoot("audit")
 

@@ -39,7 +39,7 @@ func (c *Client) RestoreSnapshot(ctx context.Context, r io.Reader, dryRun bool) 
 // RestoreSnapshotWith is [Client.RestoreSnapshot] for a snapshot that may be sealed with another secret than
 // that of the cluster. The secrets are sent in a header: use TLS, or a node on this machine.
 func (c *Client) RestoreSnapshotWith(ctx context.Context, r io.Reader, o api.RestoreOptions) (done api.Restored, err error) {
-	q := endpoint.RestoreQuery{DryRun: o.DryRun, WithoutSealed: o.WithoutSealed}
+	q := endpoint.RestoreQuery{DryRun: o.DryRun, WithoutSealed: o.WithoutSealed, Plan: o.Plan}
 	header := make(http.Header)
 	if o.SecretFile != nil {
 		header.Set(api.BackupSecretHeader, secretLines(o.SecretFile))

@@ -47,6 +47,7 @@ type SaveQuery struct {
 
 // RestoreQuery has the parameters of [RestoreSnapshot].
 type RestoreQuery struct {
-	DryRun        bool `query:"dryRun"`
-	WithoutSealed bool `query:"withoutSealed"`
+	DryRun        bool   `query:"dryRun"`
+	WithoutSealed bool   `query:"withoutSealed"`
+	Plan          string `query:"plan"`
 }

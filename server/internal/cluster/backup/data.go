@@ -110,6 +110,16 @@ func (b *Data) Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (
 	if err := b.preview(ctx, &restored, file.Clone(), keys); err != nil {
 		return api.Restored{}, err
 	}
+	if o.DryRun {
+		restored.Plan = planOf(restored.Differences)
+	}
+	if o.Plan != "" && o.Plan != planOf(restored.Differences) {
+		return api.Restored{}, &api.Error{
+			Code: api.CodeConflict, Reason: string(naming.RuleConflict), Field: "plan",
+			Text: "nothing was restored: the data has changed since the preview, so the restore would change other items",
+			Hint: "review the new preview, and confirm that one",
+		}
+	}
 	if kept == nil {
 		b.noteReplaced(file, restored.Differences)
 	}

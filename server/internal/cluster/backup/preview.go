@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -51,6 +53,15 @@ func (b *Data) preview(ctx context.Context, out *api.Restored, f *raftstore.Back
 	}
 	out.Change.Unchanged, err = c.countUnchanged(ctx, f, changed)
 	return err
+}
+
+// planOf returns a digest of the items that a restore changes.
+func planOf(differences []api.BackupDifference) string {
+	digest := sha256.New()
+	for _, d := range differences {
+		_, _ = fmt.Fprintf(digest, "%q\n", d) // a hash has no error
+	}
+	return fmt.Sprintf("%.8x", digest.Sum(nil))
 }
 
 // comparison describes records of the cluster and of a backup as the items that users know.

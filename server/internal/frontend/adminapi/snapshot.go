@@ -78,7 +78,7 @@ func backupLimit(memory int64) (limit int64, tooLarge error) {
 // restoreSnapshot replaces all persistent data by the body; with dryRun it reports what would
 // change.
 func restoreSnapshot(q *request, query endpoint.RestoreQuery) (api.Restored, error) {
-	options := api.RestoreOptions{DryRun: query.DryRun, WithoutSealed: query.WithoutSealed}
+	options := api.RestoreOptions{DryRun: query.DryRun, WithoutSealed: query.WithoutSealed, Plan: query.Plan}
 	for _, secrets := range q.Header.Values(api.BackupSecretHeader) {
 		options.SecretFile = append(options.SecretFile, strings.ReplaceAll(secrets, ",", "\n")+"\n"...)
 	}

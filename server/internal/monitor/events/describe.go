@@ -155,7 +155,7 @@ func describeOverride(e *api.Event, c *consistency.Change, published *naming.Ins
 		if !is.Until.IsZero() {
 			say(e, message.New("event.drained-until", "until", is.Until.UTC().Format(time.RFC3339), "reason", is.Reason))
 		}
-	case is == nil && was != nil:
+	case is == nil && was != nil && (published != nil || c.Cause != consistency.CauseOperator): // not by a deregistration
 		e.Kind = api.EventUndrained
 	case before.HasValues() && !after.HasValues():
 		e.Kind = api.EventOverrideEnded

@@ -50,7 +50,7 @@ change. --secret-file decrypts it, and the cluster encrypts the data with its ow
 				return err
 			}
 			if !t.Yes && !options.DryRun {
-				if err := confirmRestore(t, c, cl, args[0], content, options); err != nil {
+				if err := confirmRestore(t, c, cl, args[0], content, &options); err != nil {
 					return err
 				}
 			}
@@ -96,8 +96,10 @@ change. --secret-file decrypts it, and the cluster encrypts the data with its ow
 	return c
 }
 
-// confirmRestore shows a dry run, and asks whether to continue.
-func confirmRestore(t *cli.Tool, c *cobra.Command, cl *admin.Client, path string, file []byte, o api.RestoreOptions) error {
+// confirmRestore shows a dry run, and asks whether to continue. It binds the options to that plan.
+func confirmRestore(
+	t *cli.Tool, c *cobra.Command, cl *admin.Client, path string, file []byte, o *api.RestoreOptions,
+) error {
 	consequence := "This replaces all persistent data of the cluster of " + t.Server + " by " + path
 	switch {
 	case path == "-":
@@ -105,11 +107,13 @@ func confirmRestore(t *cli.Tool, c *cobra.Command, cl *admin.Client, path string
 	case !t.OnTerminal() || !t.Terminals.In:
 		return t.ConfirmFirst(c, consequence)
 	}
-	o.DryRun = true
-	preview, err := cl.RestoreSnapshotWith(c.Context(), bytes.NewReader(file), o)
+	dryRun := *o
+	dryRun.DryRun = true
+	preview, err := cl.RestoreSnapshotWith(c.Context(), bytes.NewReader(file), dryRun)
 	if err != nil {
 		return fmt.Errorf("restore %s: %w", path, err)
 	}
+	o.Plan = preview.Plan
 	table := tabwriter.NewWriter(c.ErrOrStderr(), 0, 4, 2, ' ', 0)
 	restoredTable(table, t, path, preview)
 	if err := table.Flush(); err != nil {

@@ -122,7 +122,7 @@ export interface Routes {
   'POST service/dismiss': { query: { namespace?: string; group?: string; service?: string }; body: undefined; result: undefined }
   'POST session': { query: {  }; body: Partial<Login>; result: Session }
   'POST session/start': { query: {  }; body: Partial<LoginStart>; result: PendingLogin }
-  'POST snapshot': { query: { dryRun?: boolean; withoutSealed?: boolean }; body: Blob; result: Restored }
+  'POST snapshot': { query: { dryRun?: boolean; withoutSealed?: boolean; plan?: string }; body: Blob; result: Restored }
   'POST user': { query: { username: string }; body: Partial<NewUser>; result: UserCreated }
   'POST users': { query: { username: string; password?: string; hash?: string; roles?: string; force?: boolean }; body: undefined; result: Blob }
   'POST webhooks/test': { query: {  }; body: Partial<WebhookTest>; result: ListOfWebhookResult }
@@ -1416,6 +1416,7 @@ export interface MergeRequest {
 export interface MergeResult {
   content: string
   conflicts: Array<MergeConflict> | null
+  byLine?: boolean
 }
 
 export interface Message {
@@ -1858,6 +1859,7 @@ export interface Restored {
   foreign?: boolean
   drained?: Array<string>
   skippedApprovals?: Array<SkippedApproval>
+  plan?: string
   previous?: SavedBackup
   lacking?: Array<string>
   differences?: Array<BackupDifference>

@@ -20,7 +20,10 @@ export const confirmations = messages({
     (who: string) => `${who} stays in traffic, because its callers have come to need it.`,
     (who) => `调用方现在需要 ${who}，因此它仍保持接收流量。`,
   ],
-  notUndone: [(who: string) => `Not undone, because it has changed since: ${who}`, (who) => `${who} 此后已有变化，因此未撤销`],
+  notUndone: [
+    (who: string) => `Nothing was undone, because this has changed since: ${who}`,
+    (who) => `${who} 此后已有变化，因此未做任何撤销`,
+  ],
   partly: [
     (done: number, left: string) => `Done for ${done}, but not for ${left}`,
     (done, left) => `已完成 ${done} 个，未完成：${left}`,
@@ -85,8 +88,8 @@ async function undo(of: Instance[], steps: () => InstanceStep[]) {
   })
 }
 
-/** Reports the instances that an undo has left out. */
-function reportLeft(all: Instance[], undone: Instance[]) {
+/** Refuses an undo unless it applies to all instances. */
+function requireAll(all: Instance[], undone: Instance[]) {
   const left = all.filter((i) => !undone.some((other) => sameInstance(i, other)))
   if (left.length) throw new Failure({ code: 'conflict', text: confirmations.notUndone(who(left)), hint: '' })
 }
@@ -132,13 +135,14 @@ export async function drain(list: Instance[], { force, ...options }: DrainOption
   const results = await apply([step(list, { drain: { ...options, keep: !list.some(isDrained) } }, true)], force)
   const drained = results.flatMap((r) => (!r.unchanged && r.instance) || [])
   toast(confirmations.drained(who(list)), async () => {
-    const own = (await reread(drained)).filter((now) => drained.some((i) => sameInstance(i, now) && sinceOf(i) === sinceOf(now)))
+    const still = (await reread(drained)).filter(isDrained) // the others need no undo
+    const own = still.filter((now) => drained.some((i) => sameInstance(i, now) && sinceOf(i) === sinceOf(now)))
+    requireAll(still.length ? still : drained, own)
     const revert = (now: Instance) => {
       const before = list.find((i) => sameInstance(i, now) && isDrained(i))
       return step([now], before ? { drain: drainOf(before) } : { undrain: true }, true)
     }
     await apply(own.map(revert))
-    reportLeft(drained, own)
   })
 }
 
@@ -186,11 +190,11 @@ export async function edit(list: Instance[], change: Edit) {
       const reverse = before && undoOf(change, before, now)
       return reverse ? [{ now, reverse }] : []
     })
-    await apply(reverses.map(({ now, reverse }) => step([now], { change: reverse })))
-    reportLeft(
+    requireAll(
       list,
       reverses.map(({ now }) => now),
     )
+    await apply(reverses.map(({ now, reverse }) => step([now], { change: reverse })))
   })
 }
 

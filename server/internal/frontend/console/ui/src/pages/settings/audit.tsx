@@ -76,7 +76,7 @@ const actions = messages({
   'set locally': ['set on one node', '已在单个节点设置'],
   'reset locally': ['reset on one node', '已在单个节点重置'],
   drained: ['drained', '已摘流'],
-  undrained: ['put back', '已恢复'],
+  undrained: ['drain ended', '摘流已结束'],
   left: ['left', '已退出'],
   promoted: ['promoted', '已转正'],
   'outage dismissed': ['outage dismissed', '故障提示已忽略'],

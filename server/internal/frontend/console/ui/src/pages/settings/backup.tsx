@@ -18,7 +18,7 @@ import { loadSession } from '../../lib/session'
 import type { BackupChange, Restored } from '../../lib/types.gen'
 import { roleName } from './accounts'
 import { Differences } from './differences'
-import { type Closable, polled, useDialog, words } from './parts'
+import { type Closable, polled, words } from './parts'
 import { loadSaved, Saved } from './saved'
 
 const t = messages({
@@ -107,10 +107,10 @@ interface Source {
   withoutSealed?: boolean
 }
 
-async function restore({ file, secret = '', withoutSealed }: Source, dryRun: boolean): Promise<Restored> {
+async function restore({ file, secret = '', withoutSealed }: Source, dryRun: boolean, plan?: string): Promise<Restored> {
   const octets = String.fromCharCode(...new TextEncoder().encode(secret.trim())) // a header takes no other characters
   const headers = octets ? { 'Rollcall-Backup-Secret': octets } : undefined
-  return (await request('POST snapshot', { dryRun, withoutSealed }, { body: file, headers })).json()
+  return (await request('POST snapshot', { dryRun, withoutSealed, plan }, { body: file, headers })).json()
 }
 
 function Save() {
@@ -153,7 +153,7 @@ export function Backup() {
   const [source, setSource] = useState<Source>({})
   const [tried, setTried] = useState<{ source: Source; result: Restored }>()
   const [restored, setRestored] = useState<Restored>()
-  const [dialog, show] = useDialog()
+  const [confirming, setConfirming] = useState(false)
   // A name stands for a backup of the node.
   const { run, busy, failure } = useAction(async (chosen: Source | string) => {
     const source = typeof chosen === 'string' ? { file: await loadSaved(chosen) } : chosen
@@ -188,17 +188,23 @@ export function Backup() {
       )}
     </>
   )
+  // After a refusal, the dialog shows the present plan, which the next attempt confirms.
+  const previewAgain = async (error: unknown): Promise<never> => {
+    if (failureOf(error).body.code === 'conflict') setTried({ source, result: await restore(source, true) })
+    throw error
+  }
   const submit = async () => {
-    setRestored(await restore(source, false))
+    setRestored(await restore(source, false, result?.plan).catch(previewAgain))
     setSource({})
     saved.reload()
     await loadSession().catch(() => undefined)
   }
-  const confirm = show((p) => (
-    <Confirm {...p} onSubmit={submit}>
+  const confirm = () => setConfirming(true)
+  const dialog = confirming && (
+    <Confirm onClose={() => setConfirming(false)} onSubmit={submit}>
       {effect}
     </Confirm>
-  ))
+  )
   const preview = (name: string) => {
     forms.current?.lastElementChild?.scrollIntoView({ block: 'nearest' })
     run(name)

@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-KPRVBRQS.js";import"./chunk-UI2436UA.js";import"./chunk-EPCTETHO.js";import"./chunk-DSEQFA3S.js";import"./chunk-NGI54THQ.js";import"./chunk-WWAAGO23.js";import"./chunk-EL4W5FLV.js";import"./chunk-GPLQQWMI.js";import"./chunk-ZTXIVVKF.js";import"./chunk-GYJJTIGO.js";import"./chunk-VFI36SNS.js";import"./app.js";export{o as Replace};

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-MDRUNUAL.js";import"./chunk-BXAM4H6A.js";import"./chunk-W2KB25OU.js";import"./chunk-ODHQKJIG.js";import"./chunk-2Q4NRQG5.js";import"./chunk-GPLQQWMI.js";import"./chunk-ZTXIVVKF.js";import"./chunk-GYJJTIGO.js";import"./chunk-VFI36SNS.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
