@@ -147,6 +147,7 @@ func TestRestore_WithThePlanOfItsPreview_ChangesNothingElse(t *testing.T) {
 	requireStatuses(t, n, 200, "POST "+config+"later&content=a")
 	_, err := operatorOf(t, n).RestoreSnapshotWith(t.Context(), bytes.NewReader(file), seen)
 	require.ErrorContains(t, err, "nothing was restored")
+	requireStatuses(t, n, 400, "POST /rollcall/v1/snapshot?plan=")
 	requireStatuses(t, n, 200, "GET "+config+"later")
 	restoreInto(t, n, file, preview())
 	requireStatuses(t, n, 404, "GET "+config+"later")

@@ -59,7 +59,7 @@ func TestBackup_RestoreOnThreeNodes_IsRecordedAndCanBeUndone(t *testing.T) {
 	publish("later.yaml", "new: true")
 	b.fill("Type restore to confirm", "restore")
 	b.click("Restore")
-	b.sees("nothing was restored", "Remove · Configuration (2)", "later.yaml")
+	b.sees("Nothing was restored", "Remove · Configuration (2)", "later.yaml")
 	b.click("Cancel")
 	restore()
 	requireServed("pool: 1", http.StatusNotFound)

@@ -59,7 +59,9 @@ func (b *Data) preview(ctx context.Context, out *api.Restored, f *raftstore.Back
 func planOf(differences []api.BackupDifference) string {
 	digest := sha256.New()
 	for _, d := range differences {
-		_, _ = fmt.Fprintf(digest, "%q\n", d) // a hash has no error
+		if d.Kind != api.AuditHealth { // checks change it at any time, and write it again after a restore
+			_, _ = fmt.Fprintf(digest, "%q\n", d) // a hash has no error
+		}
 	}
 	return fmt.Sprintf("%.8x", digest.Sum(nil))
 }

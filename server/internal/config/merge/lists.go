@@ -29,8 +29,8 @@ func (m *merger) items(key string, base, mine, theirs []*entry, separator string
 	return append(merged, m.rest(key, n, base[n:], mine[n:], theirs[n:], separator)...)
 }
 
-// rest merges the items from an index on, whose positions, and so keys, a side has changed.
-func (m *merger) rest(key string, index int, base, mine, theirs []*entry, separator string) []*entry {
+// rest merges the items from a position on, whose positions, and so keys, a side has changed.
+func (m *merger) rest(key string, position int, base, mine, theirs []*entry, separator string) []*entry {
 	baseText, myText, theirText := join(base, separator), join(mine, separator), join(theirs, separator)
 	isDoubted := m.doubted.touches(key)
 	switch {
@@ -52,10 +52,15 @@ func (m *merger) rest(key string, index int, base, mine, theirs []*entry, separa
 	if !slices.EqualFunc(myShared, theirShared, func(a, b *entry) bool { return a.name == b.name }) {
 		reordering := new(merger)
 		both := reordering.members(key, base, mine, theirs)
-		if len(reordering.conflicts) > 0 {
-			both = nil
+		if len(reordering.conflicts) == 0 {
+			return m.chooseEntries(key, mine, theirs, both, separator)
 		}
-		return m.chooseEntries(key, mine, theirs, both, separator)
+		// One conflict for all items would leave no choice that has the other edits of both sides.
+		for _, e := range mine {
+			e.kind = value // an item has no position that could name it, so its conflict shows all of it
+		}
+		defer m.doubt(keySet{})()
+		return m.members(key, base, mine, theirs)
 	}
 
 	// An item that both sides have replaced may be one that both have edited.
@@ -65,11 +70,11 @@ func (m *merger) rest(key string, index int, base, mine, theirs []*entry, separa
 	for _, shared := range myShared {
 		i, j := slices.Index(mine, shared), slices.Index(theirs, their[shared.name])
 		merged = append(merged, m.gap(g, mine[:i], theirs[:j])...)
-		index += i
-		itemKey := fmt.Sprintf("%s[%d]", key, index)
+		position += i
+		itemKey := fmt.Sprintf("%s[%d]", key, position)
 		// The name shows which item this is, whatever the parser's keys say.
 		merged = append(merged, m.entryDoubting(keySet{}, itemKey, old[shared.name], shared, theirs[j])...)
-		index++
+		position++
 		mine = mine[i+1:]
 		theirs = theirs[j+1:]
 	}
@@ -111,7 +116,7 @@ func firstMember(e *entry) string {
 	return wholeItem(e.children[0])
 }
 
-func wholeItem(e *entry) string { return withoutSpaces(e.body) }
+func wholeItem(e *entry) string { return withoutSpaces(withoutIndexes(e.body)) }
 
 func hasDistinctNames(items []*entry, nameOf func(*entry) string) bool {
 	seen := map[string]bool{"": true}
@@ -131,6 +136,7 @@ func named(items []*entry, nameOf func(*entry) string) []*entry {
 	for n, e := range items {
 		copies[n] = new(*e)
 		copies[n].name = nameOf(e)
+		copies[n].isUnnamed = true
 	}
 	return copies
 }

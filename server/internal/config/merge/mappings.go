@@ -32,10 +32,15 @@ func (m *merger) entry(key string, base, mine, theirs *entry) []*entry {
 
 // entryDoubting is [merger.entry] with other doubted keys.
 func (m *merger) entryDoubting(keys keySet, key string, base, mine, theirs *entry) []*entry {
+	defer m.doubt(keys)()
+	return m.entry(key, base, mine, theirs)
+}
+
+// doubt replaces the doubted keys until the returned function is called.
+func (m *merger) doubt(keys keySet) (restore func()) {
 	outer := m.doubted
 	m.doubted = keys
-	defer func() { m.doubted = outer }()
-	return m.entry(key, base, mine, theirs)
+	return func() { m.doubted = outer }
 }
 
 func present(e *entry) []*entry {

@@ -154,6 +154,20 @@ func TestMerge_AChoiceLosesOnlyWhatItsConflictShows(t *testing.T) {
 			Versions{"r[0].id=admin\nz=1\n", "r[0].id=public\nr[1].id=admin\nz=1\n", "r[0].id=admin\nz=1\nr[0].f[0]=Auth\n"},
 			[]string{"r", "r"}, map[Choice]string{Mine: "r[0].id=public\nr[1].id=admin\nz=1\n"},
 		},
+		"an edit of swapped items with indexes in YAML": {
+			"yaml",
+			Versions{
+				"r[0].id: a\nr[0].u: 1\nr[1].id: b\n", "r[0].id: b\nr[0].u: 1\nr[1].id: a\n", "r[0].id: a\nr[0].u: 5\nr[1].id: b\n",
+			},
+			[]string{"r"}, map[Choice]string{Theirs: "r[0].id: a\nr[0].u: 5\nr[1].id: b\n"},
+		},
+		"edits of a reordered list": {
+			"yaml",
+			Versions{
+				"- id: a\n  t: 1\n- id: b\n  t: 1\n", "- id: b\n  t: 2\n- id: a\n  t: 1\n", "- id: a\n  t: 3\n- id: b\n  t: 4\n",
+			},
+			[]string{""}, map[Choice]string{Mine: "- id: b\n  t: 2\n- id: a\n  t: 3\n"},
+		},
 		"an item behind a removed one": {
 			"properties", Versions{"h[0]=a\nh[1]=b\n", "h[0]=a\n", "h[0]=a\nh[1]=b\nh[2]=c\n"}, []string{"h"},
 			map[Choice]string{Mine: "h[0]=a\n"},

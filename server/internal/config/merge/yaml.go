@@ -53,6 +53,7 @@ func (s source) outlineNode(e *entry, node *yaml.Node, from, to int) {
 		child.name = node.Content[2*n].Value
 		s.outlineNode(child, node.Content[2*n+1], from, to)
 	})
+	e.children = withLists(e.children, e.indent)
 }
 
 func (s source) outlineSequence(e *entry, node *yaml.Node, from, to int) {

@@ -78,6 +78,9 @@ func backupLimit(memory int64) (limit int64, tooLarge error) {
 // restoreSnapshot replaces all persistent data by the body; with dryRun it reports what would
 // change.
 func restoreSnapshot(q *request, query endpoint.RestoreQuery) (api.Restored, error) {
+	if _, sent := q.Params["plan"]; sent && query.Plan == "" { // it probably comes from an unset variable
+		return api.Restored{}, missingValue("plan", "give it a value, or leave it out", "nothing was changed: plan is empty")
+	}
 	options := api.RestoreOptions{DryRun: query.DryRun, WithoutSealed: query.WithoutSealed, Plan: query.Plan}
 	for _, secrets := range q.Header.Values(api.BackupSecretHeader) {
 		options.SecretFile = append(options.SecretFile, strings.ReplaceAll(secrets, ",", "\n")+"\n"...)

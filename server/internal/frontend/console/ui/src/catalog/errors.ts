@@ -285,6 +285,7 @@ export const errors: Record<string, Wording> = {
     'Version {value} was published in the meantime, and this would discard it. Nothing was changed.',
     '期间已发布版本 {value}，此操作会将其覆盖，因此未做任何修改。',
   ],
+  'POST snapshot conflict.plan': '预览之后数据已发生变化，因此未执行恢复。请查看新的预览后再确认。',
   'PATCH config conflict': changed,
   'DELETE config conflict': changed,
   'POST config/restore conflict': changed,

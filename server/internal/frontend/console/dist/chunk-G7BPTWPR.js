@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-DB2CSYXQ.js";import"./chunk-EWS7D5TE.js";import"./chunk-WS6TYPHG.js";import"./chunk-7663LKL2.js";import"./chunk-OE44F2KR.js";import"./chunk-IO67XWWC.js";import"./chunk-T7Q3LGJM.js";import"./chunk-MP6II2HP.js";import"./chunk-KVZD5OHN.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

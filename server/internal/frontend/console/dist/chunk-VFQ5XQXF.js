@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-E3VNZZWY.js";import"./chunk-2NSC4TYL.js";import"./chunk-6I2PUMN2.js";import"./chunk-NUARNKG7.js";import"./chunk-5FYIQPEG.js";import"./chunk-QXQ6QUK5.js";import"./chunk-A6EBMGYZ.js";import"./chunk-IO67XWWC.js";import"./chunk-T7Q3LGJM.js";import"./chunk-MP6II2HP.js";import"./chunk-KVZD5OHN.js";import"./app.js";export{o as Replace};
