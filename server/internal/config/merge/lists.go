@@ -66,14 +66,18 @@ func (m *merger) rest(key string, position int, base, mine, theirs []*entry, sep
 	// An item that both sides have replaced may be one that both have edited.
 	isReplaced := func(e *entry) bool { return my[e.name] == nil && their[e.name] == nil }
 	g := gaps{key: key, separator: separator, old: old, isDoubted: isDoubted, mayRepeat: slices.ContainsFunc(base, isReplaced)}
+	// The name shows which item this is, so only the gaps are doubted. Without any, both sides have the same positions.
+	var doubted keySet
+	if len(mine) == len(myShared) && len(theirs) == len(myShared) {
+		doubted = m.doubted
+	}
 	var merged []*entry
 	for _, shared := range myShared {
 		i, j := slices.Index(mine, shared), slices.Index(theirs, their[shared.name])
 		merged = append(merged, m.gap(g, mine[:i], theirs[:j])...)
 		position += i
 		itemKey := fmt.Sprintf("%s[%d]", key, position)
-		// The name shows which item this is, whatever the parser's keys say.
-		merged = append(merged, m.entryDoubting(keySet{}, itemKey, old[shared.name], shared, theirs[j])...)
+		merged = append(merged, m.entryDoubting(doubted, itemKey, old[shared.name], shared, theirs[j])...)
 		position++
 		mine = mine[i+1:]
 		theirs = theirs[j+1:]
