@@ -159,7 +159,8 @@ func TestEvents_ShowNoReturnToTrafficForADeregistration(t *testing.T) {
 	requireStatuses(t, n, 200, "POST /nacos/v1/ns/instance?serviceName=db&ip=127.0.0.1&port=1&ephemeral=false")
 	changeJSON(t, n, "POST /rollcall/v1/instances/drain?service=db&address=127.0.0.1:1&wait=0s", "")
 	changeJSON(t, n, "DELETE /rollcall/v1/instances?service=db&address=127.0.0.1:1", "")
-	events, err := adminOf(t, n).Call(t.Context(), endpoint.ListEvents, api.EventQuery{Kind: "undrained,override-ended"}, nil)
+	query := api.EventQuery{Kind: "undrained,override-ended"}
+	events, err := adminOf(t, n).Call(t.Context(), endpoint.ListEvents, query, nil)
 	require.NoError(t, err)
 	require.Len(t, events.Items, 1)
 	require.Equal(t, api.EventOverrideEnded, events.Items[0].Kind)

@@ -27,10 +27,10 @@ func (b *tab) replaceText(content string) {
 	b.sees("Not published")
 }
 
-// mergeVersion merges a version into the draft, with the choice of its conflict if there is one.
-func (b *tab) mergeVersion(version int, choice ...string) {
+// mergeSecondVersion merges version 2 into the draft, with the choice of its conflict if there is one.
+func (b *tab) mergeSecondVersion(choice ...string) {
 	b.t.Helper()
-	b.sees(fmt.Sprintf("has published version %d in the meantime", version))
+	b.sees("has published version 2 in the meantime")
 	b.click("Compare and merge")
 	for _, button := range choice {
 		b.sees("Places that both have changed: 1")
@@ -57,7 +57,7 @@ func TestMerge_DropsNoDeletion(t *testing.T) {
 	b := open(t, n, appPage)
 	b.replaceText("host: db1\nallowAnonymous: true\npool: 10\ntimeout: 60\n")
 	setAppYAML(t, n, "host: db1\npool: 10\ntimeout: 30\n")
-	b.mergeVersion(2)
+	b.mergeSecondVersion()
 	b.sees("Merged.")
 	b.publishDraft(3)
 	require.Equal(t, "host: db1\npool: 10\ntimeout: 60\n", appYAML(t, n).Content)
@@ -70,7 +70,7 @@ func TestMerge_LeavesUntouchedLinesWhole(t *testing.T) {
 	b := open(t, n, appPage)
 	b.replaceText("host: db1\nport: 3306\ntimeout: 30")
 	setAppYAML(t, n, "\nregion: eu\nzone: a\nhost: db1\nport: 3306\ntimeout: 30")
-	b.mergeVersion(2)
+	b.mergeSecondVersion()
 	b.sees("Merged.")
 	b.publishDraft(3)
 	require.Equal(t, "region: eu\nzone: a\nhost: db1\nport: 3306\ntimeout: 30", appYAML(t, n).Content)
@@ -137,7 +137,10 @@ func TestMerge_OfEachReportedCase_HasTheChangesOfBothByKey(t *testing.T) {
 			"appended.yaml", "orders:\n  url: o\nlegacy:\n  url: l\n", "orders:\n  url: o\n",
 			"orders:\n  url: o\nlegacy:\n  url: l\n  readonly: true\n", []string{"Keep mine"}, "orders:\n  url: o\n",
 		},
-		{"three.properties", "a=1\nb=1\nc=1\n", "a=2\nb=2\nc=1\n", "a=1\nb=3\nc=3\n", []string{"Keep mine"}, "a=2\nb=2\nc=3\n"},
+		{
+			"three.properties", "a=1\nb=1\nc=1\n", "a=2\nb=2\nc=1\n", "a=1\nb=3\nc=3\n", []string{"Keep mine"},
+			"a=2\nb=2\nc=3\n",
+		},
 		{
 			"twice.properties", "a=1\r\nb=1\r\n", "a=1\ntimeout=5\nb=1\n", "a=1\r\nb=1\r\ntimeout=9\r\n", []string{"Keep mine"},
 			"a=1\r\ntimeout=5\r\nb=1\r\n",
@@ -150,7 +153,7 @@ func TestMerge_OfEachReportedCase_HasTheChangesOfBothByKey(t *testing.T) {
 		b.editorHas(strings.TrimSpace(strings.SplitN(x.base, "\n", 2)[0]))
 		b.replaceText(x.mine)
 		storeConfig(t, n, x.dataID, x.theirs, params)
-		b.mergeVersion(2, x.choice...)
+		b.mergeSecondVersion(x.choice...)
 		b.sees("Merged.")
 		b.publishDraft(3)
 		require.Equal(t, x.want, n.RequireTool(t, "appconfig", "get", x.dataID), x.dataID)
@@ -164,12 +167,12 @@ func TestMerge_CanBeUndone_AlsoIfNothingOfTheDraftIsLeft(t *testing.T) {
 	b := open(t, n, appPage)
 	b.replaceText("a: mine\nb: 1\n")
 	setAppYAML(t, n, "a: theirs\nb: 2\n")
-	b.mergeVersion(2, "Take theirs")
+	b.mergeSecondVersion("Take theirs")
 	b.sees("Your changes are discarded")
 	b.click("Undo")
 	b.editorHas("a: mine", "b: 1")
 
-	b.mergeVersion(2, "Keep mine")
+	b.mergeSecondVersion("Keep mine")
 	b.editorHas("a: mine", "b: 2")
 	b.reload()
 	b.click("Undo the merge")

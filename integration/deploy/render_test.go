@@ -42,9 +42,9 @@ func ordersProvider(tb testing.TB, nodes []*Node, instances ...naming.Instance) 
 	return c
 }
 
-// callSteadily sends requests to a proxy until the test ends, and fails it for each that is not served. One caller makes a
-// connection for each request, and one keeps its connection. The others open theirs long before they use them, as
-// browsers and pools do. Those reach a worker from before the reload, and need the retries of the recipe.
+// callSteadily sends requests to a proxy until the test ends, and fails it for each that is not served. One caller
+// makes a connection for each request, and one keeps its connection. The others open theirs long before they use
+// them, as browsers and pools do. Those reach a worker from before the reload, and need the retries of the recipe.
 func callSteadily(t *testing.T, e *external.Edge) {
 	t.Helper()
 	dialEarly := func(ctx context.Context, network, address string) (net.Conn, error) {

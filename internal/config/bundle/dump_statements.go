@@ -372,8 +372,8 @@ func (s *script) upsert() {
 		return
 	}
 	if !takesContent || computed != "" {
-		s.fail(ErrUnreadable, line, "this ON DUPLICATE KEY UPDATE cannot be applied: it must set %.64[1]s = VALUES(%.64[1]s). "+
-			"Correct it, or remove the clause", cmp.Or(computed, "content"))
+		s.fail(ErrUnreadable, line, "this ON DUPLICATE KEY UPDATE cannot be applied: "+
+			"it must set %.64[1]s = VALUES(%.64[1]s). Correct it, or remove the clause", cmp.Or(computed, "content"))
 	}
 }
 

@@ -7,8 +7,8 @@ import (
 	"rollcall/internal/config/jsoncomment"
 )
 
-// maskJSON masks the values below the suggestive keys of a JSON text, up to its first syntax error. The lines of JSON do
-// not show its structure: a value can stand on the line after its key, and any indentation is valid.
+// maskJSON masks the values below the suggestive keys of a JSON text, up to its first syntax error. The lines of JSON
+// do not show its structure: a value can stand on the line after its key, and any indentation is valid.
 func maskJSON(content string) string {
 	text := strings.TrimPrefix(content, "\uFEFF")
 	code := jsoncomment.BlankBytes(text)

@@ -48,7 +48,8 @@ func TestLines_MasksAPasswordInEveryNotation(t *testing.T) {
 		"<p>\n <name>db.Password</name>\n <value>Kettle</value>\n</p>", "- AddRequestHeader=X-Api-Key, Kettle\n",
 		`<springProperty source="db.password" defaultValue="Kettle"/>`, "cmd=mysql --password Kettle\n",
 		"url: https://hooks.slack.com/services/T0/B0/Kettle\n",
-		"{\"password\":\n \"Kettle\"}", "{\"secret\": { // 一\n \"a\": \"Kettle\"}}", "{\"tokens\": [\n \"a\",\n \"Kettle\"]}",
+		"{\"password\":\n \"Kettle\"}", "{\"secret\": { // 一\n \"a\": \"Kettle\"}}",
+		"{\"tokens\": [\n \"a\",\n \"Kettle\"]}",
 		"{\n \"secret\":\n {\n  \"a\": \"Kettle\"\n }\n}", "\ufeff[{\n\"密码\":\n[\n\"Kettle\"]}]",
 		"-----BEGIN RSA PRIVATE KEY-----\nKettle\n-----END RSA PRIVATE KEY-----\n",
 	} {

@@ -81,8 +81,8 @@ func (l *list) without(gone []naming.InstanceKey) *list {
 	return rest
 }
 
-// written returns the instances that are in a content. Neither test suffices alone: a template can ask for an address only
-// to compare it, and the content can have an address for another service.
+// written returns the instances that are in a content. Neither test suffices alone: a template can ask for an address
+// only to compare it, and the content can have an address for another service.
 func (l *list) written(words map[string]bool) []naming.InstanceKey {
 	var byAddress, byIP []naming.InstanceKey
 	for n, i := range l.shown {

@@ -24,7 +24,8 @@
 //   - Templates get only functions that read the registry. A library of functions would give them the environment.
 //   - A drain must not empty the file, and a template can leave out instances with an if. So the renderer reports the
 //     selections of the template, and also looks for the addresses in the result; see dependencies.go.
-//   - An empty list is rendered, unless no service is known; see names.go. The previous list would send traffic to a drained instance.
+//   - An empty list is rendered, unless no service is known; see names.go. The previous list would send traffic to a
+//     drained instance.
 //
 // # Goroutines
 //

@@ -14,8 +14,8 @@ import (
 	"rollcall/naming"
 )
 
-// A service is known if a server has it, or if the file was made from it before. A service that has lost all its instances
-// therefore gives an empty list, while a mistyped name does not replace a working file.
+// A service is known if a server has it, or if the file was made from it before. A service that has lost all its
+// instances therefore gives an empty list, while a mistyped name does not replace a working file.
 
 // exists reports whether a service without instances is known.
 func (in *inputs) exists(ctx context.Context, key naming.ServiceKey) (bool, error) {

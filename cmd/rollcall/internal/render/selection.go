@@ -37,7 +37,8 @@ func parseArguments(arguments []any) (groups []string, s applied.Selection, err 
 		}
 	}
 	if size := len(s.Clusters) + len(s.Selector); size > applied.MaxSelectionBytes {
-		return nil, s, fmt.Errorf("the cluster and the selector have %d bytes: the limit is %d", size, applied.MaxSelectionBytes)
+		return nil, s, fmt.Errorf("the cluster and the selector have %d bytes: the limit is %d",
+			size, applied.MaxSelectionBytes)
 	}
 	return groups, s, nil
 }

@@ -81,7 +81,8 @@ func (c comparison) describe(before, after consistency.Record) (d api.BackupDiff
 	switch collection := cmp.Or(before.Collection, after.Collection); collection {
 	case consistency.CollectionClusters:
 		listed = !bytes.Equal(before.Value, after.Value) // otherwise only the key of the credentials differs
-	case consistency.CollectionDataKey: // a kept one only gains the key of the backup, until the contents are encrypted again
+	case consistency.CollectionDataKey:
+		// A kept one only gains the key of the backup, until the contents are encrypted again.
 		listed = !c.keepsAccess && access.DescribeRestore(&d, before, after)
 	case appconfig.CollectionVersions: // they are part of their configuration
 	case appconfig.CollectionProposed, proposal.CollectionProgress: // they are part of their proposal

@@ -6,8 +6,8 @@
 // are matched by name, so equal lines in different sections cannot be confused, and a conflict is as small as the key
 // that both sides have changed. A value in the brackets of YAML or TOML is one entry.
 //
-// The items of a list are matched by position for as long as no side has added, removed or moved one. After that they are
-// matched by their first key, or else by their text. If such items repeat, the rest of the list is one conflict.
+// The items of a list are matched by position for as long as no side has added, removed or moved one. After that they
+// are matched by their first key, or else by their text. If such items repeat, the rest of the list is one conflict.
 //
 // The result is then read with the parser of its format, and must have exactly the changes of both sides. That can
 // fail through an alias, or a key with two spellings. The entries of such keys become conflicts too.

@@ -44,7 +44,8 @@ func settingsOf(ctx context.Context, format, text string) (settings, bool) {
 	return all, err == nil
 }
 
-// parsable lets a parser of YAML read placeholders such as @project.version@. It moves no key to another line or column.
+// parsable lets a parser of YAML read placeholders such as @project.version@. It moves no key to another line or
+// column.
 func parsable(format, text string) string {
 	if format != "yaml" {
 		return text

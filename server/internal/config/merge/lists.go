@@ -65,7 +65,8 @@ func (m *merger) rest(key string, position int, base, mine, theirs []*entry, sep
 
 	// An item that both sides have replaced may be one that both have edited.
 	isReplaced := func(e *entry) bool { return my[e.name] == nil && their[e.name] == nil }
-	g := gaps{key: key, separator: separator, old: old, isDoubted: isDoubted, mayRepeat: slices.ContainsFunc(base, isReplaced)}
+	g := gaps{key: key, separator: separator, old: old, isDoubted: isDoubted}
+	g.mayRepeat = slices.ContainsFunc(base, isReplaced)
 	// The name shows which item this is, so only the gaps are doubted. Without any, both sides have the same positions.
 	var doubted keySet
 	if len(mine) == len(myShared) && len(theirs) == len(myShared) {

@@ -137,8 +137,8 @@ func (m *merger) members(key string, base, mine, theirs []*entry) (merged []*ent
 	return merged
 }
 
-// scatteredLists returns the names of the lists that both sides have changed, and whose items stand at several places of
-// a mapping. A change of one part can move the items of another.
+// scatteredLists returns the names of the lists that both sides have changed, and whose items stand at several places
+// of a mapping. A change of one part can move the items of another.
 func scatteredLists(versions ...[]*entry) map[string]bool {
 	parts := make(map[string][3][]*entry)
 	for side, entries := range versions {

@@ -22,11 +22,13 @@ func TestMerge_CombinesSeparateChanges(t *testing.T) {
 		},
 		"a comment and its value": {"yaml", "# old\na: 1\n", "# new\na: 1\n", "# old\na: 2\n", "# new\na: 2\n"},
 		"another indentation": {
-			"yaml", "a:\n  b: 1\n  c:\n    d: 1\n", "a:\n    b: 2\n    c:\n        d: 1\n", "a:\n  b: 1\n  c:\n    d: 1\n    e: 1\n",
+			"yaml", "a:\n  b: 1\n  c:\n    d: 1\n", "a:\n    b: 2\n    c:\n        d: 1\n",
+			"a:\n  b: 1\n  c:\n    d: 1\n    e: 1\n",
 			"a:\n    b: 2\n    c:\n        d: 1\n        e: 1\n",
 		},
 		"two keys of one item": {
-			"yaml", "r:\n- id: a\n  x: 1\n  y: 1\n", "r:\n- id: a\n  x: 2\n  y: 1\n", "r:\n- id: a\n  x: 1\n  y: 2\n- id: b\n",
+			"yaml", "r:\n- id: a\n  x: 1\n  y: 1\n", "r:\n- id: a\n  x: 2\n  y: 1\n",
+			"r:\n- id: a\n  x: 1\n  y: 2\n- id: b\n",
 			"r:\n- id: a\n  x: 2\n  y: 2\n- id: b\n",
 		},
 		"profiles": {
@@ -35,16 +37,21 @@ func TestMerge_CombinesSeparateChanges(t *testing.T) {
 			"a: 1\n---\nspring.profiles: dev\na: 1\n---\nspring.profiles: prod\na: 2\n",
 		},
 		"commas and comments": {
-			"json", "{\n  \"a\": 1 // 一\n}\n", "{\n  \"a\": 1, // 一\n  \"b\": 1\n}\n", "{\n  \"a\": 2, // 一\n  \"c\": 1\n}\n",
+			"json", "{\n  \"a\": 1 // 一\n}\n", "{\n  \"a\": 1, // 一\n  \"b\": 1\n}\n",
+			"{\n  \"a\": 2, // 一\n  \"c\": 1\n}\n",
 			"{\n  \"a\": 2, // 一\n  \"c\": 1,\n  \"b\": 1\n}\n",
 		},
 		"one line": {"json", `{"a":1,"b":1,"c":1}`, `{"b":2,"c":1}`, `{"a":1,"b":1}`, `{"b":2}`},
 		"a continued line": {
 			"properties", "a=1,\\\n  b=2\nb=1\n", "a=1,\\\n  b=3\nb=1\n", "a=1,\\\n  b=2\nb=4\n", "a=1,\\\n  b=3\nb=4\n",
 		},
-		"a key before a new table": {"toml", "a = 1\n", "a = 1\nb = 1\n", "a = 1\n[t]\nc = 1\n", "a = 1\nb = 1\n[t]\nc = 1\n"},
-		"plain text":               {"", "a\nb\nc\n", "A\nb\nc\n", "a\nb\nC\n", "A\nb\nC\n"},
-		"reformatted JSON":         {"json", `{"a":1,"b":1}`, "{\n  \"a\": 1,\n  \"b\": 2\n}", `{"a":3,"b":1}`, "{\n  \"a\":3,\n  \"b\": 2\n}"},
+		"a key before a new table": {
+			"toml", "a = 1\n", "a = 1\nb = 1\n", "a = 1\n[t]\nc = 1\n", "a = 1\nb = 1\n[t]\nc = 1\n",
+		},
+		"plain text": {"", "a\nb\nc\n", "A\nb\nc\n", "a\nb\nC\n", "A\nb\nC\n"},
+		"reformatted JSON": {
+			"json", `{"a":1,"b":1}`, "{\n  \"a\": 1,\n  \"b\": 2\n}", `{"a":3,"b":1}`, "{\n  \"a\":3,\n  \"b\": 2\n}",
+		},
 		"an item of properties, and a new one": {
 			"properties", "r[0].id=a\nr[0].x=1\n", "r[0].id=a\nr[0].x=2\n", "r[0].id=a\nr[0].x=1\nr[1].id=b\n",
 			"r[0].id=a\nr[0].x=2\nr[1].id=b\n",
@@ -77,7 +84,9 @@ func TestMerge_AChoiceLosesOnlyWhatItsConflictShows(t *testing.T) {
 		},
 		"both append a route with the same filters": {
 			"yaml",
-			Versions{"r:\n- id: a\n  x: 1\n", "r:\n- id: a\n  x: 1\n- id: b\n" + filters, "r:\n- id: a\n  x: 2\n- id: c\n" + filters},
+			Versions{
+				"r:\n- id: a\n  x: 1\n", "r:\n- id: a\n  x: 1\n- id: b\n" + filters, "r:\n- id: a\n  x: 2\n- id: c\n" + filters,
+			},
 			[]string{"r"},
 			map[Choice]string{
 				Mine: "r:\n- id: a\n  x: 2\n- id: b\n" + filters,
@@ -109,7 +118,10 @@ func TestMerge_AChoiceLosesOnlyWhatItsConflictShows(t *testing.T) {
 		},
 		"an addition to a removed section": {
 			"yaml",
-			Versions{"orders:\n  url: o\nlegacy:\n  url: l\n", "orders:\n  url: o\n", "orders:\n  url: o\nlegacy:\n  url: l\n  ro: true\n"},
+			Versions{
+				"orders:\n  url: o\nlegacy:\n  url: l\n", "orders:\n  url: o\n",
+				"orders:\n  url: o\nlegacy:\n  url: l\n  ro: true\n",
+			},
 			[]string{"legacy"},
 			map[Choice]string{Mine: "orders:\n  url: o\n"},
 		},
@@ -123,7 +135,8 @@ func TestMerge_AChoiceLosesOnlyWhatItsConflictShows(t *testing.T) {
 			map[Choice]string{Mine: "a=1\ntimeout=5\nb=1\nc=1\n", Theirs: "a=1\ntimeout=9\nb=1\nc=1\n"},
 		},
 		"one key in two spellings": {
-			"yaml", Versions{"a:\n  x: 1\nz: 1\n", "a:\n  x: 1\n  b: 1\nz: 2\n", "a:\n  x: 3\nz: 1\na.b: 2\n"}, []string{"a.b", "a.b"},
+			"yaml", Versions{"a:\n  x: 1\nz: 1\n", "a:\n  x: 1\n  b: 1\nz: 2\n", "a:\n  x: 3\nz: 1\na.b: 2\n"},
+			[]string{"a.b", "a.b"},
 			map[Choice]string{Mine: "a:\n  x: 3\n  b: 1\nz: 2\n", Theirs: "a:\n  x: 3\nz: 2\na.b: 2\n"},
 		},
 		"a new alias of a changed anchor": {
@@ -151,20 +164,24 @@ func TestMerge_AChoiceLosesOnlyWhatItsConflictShows(t *testing.T) {
 		},
 		"the same at another place": {
 			"properties",
-			Versions{"r[0].id=admin\nz=1\n", "r[0].id=public\nr[1].id=admin\nz=1\n", "r[0].id=admin\nz=1\nr[0].f[0]=Auth\n"},
+			Versions{
+				"r[0].id=admin\nz=1\n", "r[0].id=public\nr[1].id=admin\nz=1\n", "r[0].id=admin\nz=1\nr[0].f[0]=Auth\n",
+			},
 			[]string{"r", "r"}, map[Choice]string{Mine: "r[0].id=public\nr[1].id=admin\nz=1\n"},
 		},
 		"an edit of swapped items with indexes in YAML": {
 			"yaml",
 			Versions{
-				"r[0].id: a\nr[0].u: 1\nr[1].id: b\n", "r[0].id: b\nr[0].u: 1\nr[1].id: a\n", "r[0].id: a\nr[0].u: 5\nr[1].id: b\n",
+				"r[0].id: a\nr[0].u: 1\nr[1].id: b\n", "r[0].id: b\nr[0].u: 1\nr[1].id: a\n",
+				"r[0].id: a\nr[0].u: 5\nr[1].id: b\n",
 			},
 			[]string{"r"}, map[Choice]string{Theirs: "r[0].id: a\nr[0].u: 5\nr[1].id: b\n"},
 		},
 		"edits of a reordered list": {
 			"yaml",
 			Versions{
-				"- id: a\n  t: 1\n- id: b\n  t: 1\n", "- id: b\n  t: 2\n- id: a\n  t: 1\n", "- id: a\n  t: 3\n- id: b\n  t: 4\n",
+				"- id: a\n  t: 1\n- id: b\n  t: 1\n", "- id: b\n  t: 2\n- id: a\n  t: 1\n",
+				"- id: a\n  t: 3\n- id: b\n  t: 4\n",
 			},
 			[]string{""}, map[Choice]string{Mine: "- id: b\n  t: 2\n- id: a\n  t: 3\n"},
 		},
@@ -173,13 +190,16 @@ func TestMerge_AChoiceLosesOnlyWhatItsConflictShows(t *testing.T) {
 			map[Choice]string{Mine: "h[0]=a\n"},
 		},
 		"both append a table": {
-			"toml", Versions{"[[r]]\nid = 1\n", "[[r]]\nid = 1\n[[r]]\nid = 2\n", "[[r]]\nid = 1\n[[r]]\nid = 3\n"}, []string{"r"},
+			"toml", Versions{"[[r]]\nid = 1\n", "[[r]]\nid = 1\n[[r]]\nid = 2\n", "[[r]]\nid = 1\n[[r]]\nid = 3\n"},
+			[]string{"r"},
 			map[Choice]string{Both: "[[r]]\nid = 1\n[[r]]\nid = 3\n[[r]]\nid = 2\n"},
 		},
 		"neighbouring lines of a text": {
 			"", Versions{"a\nb\n", "A\nb\n", "a\nB\n"}, []string{""}, map[Choice]string{Mine: "A\nb\n", Theirs: "a\nB\n"},
 		},
-		"both append to a text": {"", Versions{"a\n", "a\nb\n", "a\nc\n"}, []string{""}, map[Choice]string{Both: "a\nc\nb\n"}},
+		"both append to a text": {
+			"", Versions{"a\n", "a\nb\n", "a\nc\n"}, []string{""}, map[Choice]string{Both: "a\nc\nb\n"},
+		},
 	} {
 		found, err := Merge(t.Context(), x.format, x.Versions, nil)
 		require.NoError(t, err, name)
@@ -200,7 +220,8 @@ func TestMerge_AChoiceLosesOnlyWhatItsConflictShows(t *testing.T) {
 }
 
 func TestMerge_SaysThatItCouldNotReadTheKeys(t *testing.T) {
-	got, err := Merge(t.Context(), "yaml", Versions{"a: [\nb: 1\nc: 1\n", "a: {\nb: 1\nc: 1\n", "a: [\nb: 1\nc: 2\n"}, nil)
+	got, err := Merge(t.Context(), "yaml", Versions{"a: [\nb: 1\nc: 1\n", "a: {\nb: 1\nc: 1\n",
+		"a: [\nb: 1\nc: 2\n"}, nil)
 	require.NoError(t, err)
 	require.Equal(t, Result{Content: "a: {\nb: 1\nc: 2\n", IsByLine: true}, got)
 }

@@ -33,7 +33,8 @@ type field struct {
 }
 
 func newGroup(name string, random *rand.Rand) group {
-	return group{name, random.IntN(4) == 0, []field{{"enabled", 1}, {"timeout", 30 * (1 + random.IntN(2))}, {"retries", 3}}}
+	comment := random.IntN(4) == 0
+	return group{name, comment, []field{{"enabled", 1}, {"timeout", 30 * (1 + random.IntN(2))}, {"retries", 3}}}
 }
 
 func newModel(random *rand.Rand) (m model) {

@@ -13,7 +13,9 @@ func (q *Queue) Flatten(ctx context.Context, format, content string) ([]syntax.P
 }
 
 // Merge returns the result of [merge.Merge]. It waits as [Queue.Check] does, and also fails with [ErrBusy].
-func (q *Queue) Merge(ctx context.Context, format string, v merge.Versions, choices []merge.Choice) (merge.Result, error) {
+func (q *Queue) Merge(
+	ctx context.Context, format string, v merge.Versions, choices []merge.Choice,
+) (merge.Result, error) {
 	size := len(v.Base) + len(v.Mine) + len(v.Theirs)
 	return inTurn(ctx, q, size, func() (merge.Result, error) { return merge.Merge(ctx, format, v, choices) })
 }
