@@ -115,7 +115,8 @@ func TestMerge_OfEachReportedCase_HasTheChangesOfBothByKey(t *testing.T) {
 	list := func(ids ...string) string {
 		return "[\n  {\n    \"id\": " + strings.Join(ids, "\n  },\n  {\n    \"id\": ") + "\n  }\n]\n"
 	}
-	orders, billing := section("orders", true, 30, 3), section("billing", true, 30, 3)
+	orders := section("orders", true, 30, 3)
+	billing := section("billing", true, 30, 3)
 	search := section("search", true, 30, 3)
 	b := open(t, n, "configurations")
 	for _, x := range []struct {
@@ -130,19 +131,24 @@ func TestMerge_OfEachReportedCase_HasTheChangesOfBothByKey(t *testing.T) {
 		},
 		{
 			"removed.yaml", section("orders", true, 60, 3) + billing, section("orders", false, 60, 3) + billing,
-			section("billing", true, 60, 3), []string{"Keep mine"},
+			section("billing", true, 60, 3),
+			[]string{"Keep mine"},
 			section("orders", false, 60, 3) + section("billing", true, 60, 3),
 		},
 		{
 			"appended.yaml", "orders:\n  url: o\nlegacy:\n  url: l\n", "orders:\n  url: o\n",
-			"orders:\n  url: o\nlegacy:\n  url: l\n  readonly: true\n", []string{"Keep mine"}, "orders:\n  url: o\n",
+			"orders:\n  url: o\nlegacy:\n  url: l\n  readonly: true\n",
+			[]string{"Keep mine"},
+			"orders:\n  url: o\n",
 		},
 		{
-			"three.properties", "a=1\nb=1\nc=1\n", "a=2\nb=2\nc=1\n", "a=1\nb=3\nc=3\n", []string{"Keep mine"},
+			"three.properties", "a=1\nb=1\nc=1\n", "a=2\nb=2\nc=1\n", "a=1\nb=3\nc=3\n",
+			[]string{"Keep mine"},
 			"a=2\nb=2\nc=3\n",
 		},
 		{
-			"twice.properties", "a=1\r\nb=1\r\n", "a=1\ntimeout=5\nb=1\n", "a=1\r\nb=1\r\ntimeout=9\r\n", []string{"Keep mine"},
+			"twice.properties", "a=1\r\nb=1\r\n", "a=1\ntimeout=5\nb=1\n", "a=1\r\nb=1\r\ntimeout=9\r\n",
+			[]string{"Keep mine"},
 			"a=1\r\ntimeout=5\r\nb=1\r\n",
 		},
 	} {

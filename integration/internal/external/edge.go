@@ -33,8 +33,8 @@ func Recipe(tb testing.TB, name string) string {
 
 // Edge is the directory of a proxy and its renderer.
 type Edge struct {
-	tb      testing.TB
-	dir     string
+	tb  testing.TB
+	dir string
 	// Address is a port of the proxy without retries, so that they cannot hide a request to a stopped instance.
 	Address string
 	// RecipeAddress is one that is set up as in the manual.

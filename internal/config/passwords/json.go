@@ -23,7 +23,8 @@ func maskJSON(content string) string {
 		if err != nil {
 			return out.String() + text[copied:]
 		}
-		depth, raw := decoder.StackDepth(), text[start:decoder.InputOffset()]
+		depth := decoder.StackDepth()
+		raw := text[start:decoder.InputOffset()]
 		parent, tokens := decoder.StackIndex(depth)
 		switch kind := token.Kind(); {
 		case kind == '{' || kind == '[':

@@ -37,7 +37,8 @@ func (v *view) reportDependencies(t *Template, content []byte, isLoaded bool) {
 // partlyWritten returns the instances in a content, for the lists of which it has only a part. For the others, the
 // selections are better: they also cover the instances that the file does not have yet.
 func (v *view) partlyWritten(content []byte) map[naming.ServiceKey][]naming.InstanceKey {
-	words, parts := wordsOf(content), make(map[naming.ServiceKey][]naming.InstanceKey)
+	words := wordsOf(content)
+	parts := make(map[naming.ServiceKey][]naming.InstanceKey)
 	for key, l := range v.lists {
 		written := l.written(words)
 		isComplete := len(written) == len(l.selected()) && len(l.usable) == len(l.inTraffic)
@@ -56,13 +57,16 @@ func (v *view) substitutes(
 		return nil
 	}
 	trial := v.inputs.view()
-	trial.contents, trial.listings, trial.used = v.contents, v.listings, slices.Clone(v.used)
+	trial.contents = v.contents
+	trial.listings = v.listings
+	trial.used = slices.Clone(v.used)
 	trial.isClosed = true
 	for key, l := range v.lists {
 		trial.lists[key] = l.without(gone[key])
 	}
 	content, _ := t.execute(context.Background(), trial) // after an error, the file would have no substitute
-	words, found := wordsOf(content), make(map[naming.ServiceKey][]naming.InstanceKey)
+	words := wordsOf(content)
+	found := make(map[naming.ServiceKey][]naming.InstanceKey)
 	for key := range gone {
 		found[key] = trial.lists[key].written(words)
 	}

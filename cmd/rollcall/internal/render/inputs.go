@@ -155,7 +155,8 @@ func (in *inputs) listing(ctx context.Context, pattern naming.ServiceKey) (*list
 		watch.Close()
 		return nil, context.Cause(ctx)
 	}
-	l.close, in.listings[pattern] = watch.Close, l
+	l.close = watch.Close
+	in.listings[pattern] = l
 	return l, nil
 }
 

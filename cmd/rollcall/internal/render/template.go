@@ -94,7 +94,7 @@ func (f *functions) instances(name string, arguments ...any) ([]Instance, error)
 	}
 	if err != nil {
 		f.failure = cmp.Or(f.failure, err)
-		return nil, nil //nolint:nilerr // the template goes on; see functions
+		return nil, nil // the template goes on; see functions
 	}
 	return l.selectFrom(selection)
 }

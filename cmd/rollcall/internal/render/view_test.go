@@ -22,7 +22,8 @@ func (r *reports) Unapplied(naming.ServiceKey)                           { r.may
 
 func TestView_FailingReloadsHoldEveryInstance_InBoundedMemory(t *testing.T) {
 	const size = 100
-	key, told := naming.ServiceKey{Name: "orders"}, new(reports)
+	key := naming.ServiceKey{Name: "orders"}
+	told := new(reports)
 	in := newInputs(Config{}, sources{}, nil)
 	in.hooks = told
 	in.services[key] = new(service)

@@ -15,7 +15,8 @@ func BenchmarkMerge(b *testing.B) {
 			for n := range sections {
 				base.sections = append(base.sections, newGroup(fmt.Sprint("s", n), random))
 			}
-			mine, theirs := model{sections: base.sections[1:]}, model{sections: slices.Clone(base.sections)}
+			mine := model{sections: base.sections[1:]}
+			theirs := model{sections: slices.Clone(base.sections)}
 			theirs.sections[sections-1].fields = []field{{"timeout", 90}}
 			v := Versions{base.text(format), mine.text(format), theirs.text(format)}
 			b.Run(fmt.Sprint(format, "/", sections), func(b *testing.B) {

@@ -66,7 +66,8 @@ func (s *jsonSource) readValue(e *entry, start int) {
 	e.head = s.text[start:s.offset()]
 	gap := s.text[s.offset():s.next()]
 	for s.err == nil && !strings.HasPrefix(s.code[s.next():], "}") && !strings.HasPrefix(s.code[s.next():], "]") {
-		child, childStart := &entry{before: gap}, s.next()
+		child := &entry{before: gap}
+		childStart := s.next()
 		if e.kind == mapping {
 			s.readToken()
 			_ = json.Unmarshal([]byte(s.text[childStart:max(childStart, s.offset())]), &child.name) // readToken fails too

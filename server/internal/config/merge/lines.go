@@ -28,7 +28,9 @@ func linesOf(text string) []string { return slices.Collect(strings.Lines(text)) 
 
 // hunk merges the lines between two anchors.
 func (m *merger) hunk(key string, versions [3][]string, offersBoth bool) string {
-	base, mine, theirs := strings.Join(versions[0], ""), strings.Join(versions[1], ""), strings.Join(versions[2], "")
+	base := strings.Join(versions[0], "")
+	mine := strings.Join(versions[1], "")
+	theirs := strings.Join(versions[2], "")
 	if text, ok := oneSided(base, mine, theirs); ok {
 		return text
 	}
@@ -50,7 +52,8 @@ func anchorsOf(versions [3][]string) []string {
 			counts[line] = count
 		}
 	}
-	base, isChanged := versions[0], make(map[string]bool)
+	base := versions[0]
+	isChanged := make(map[string]bool)
 	for _, side := range versions[1:] {
 		for _, d := range lcs.DiffLines(base, side) {
 			for _, line := range base[d.Start:d.End] {

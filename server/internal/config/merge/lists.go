@@ -13,7 +13,9 @@ func (m *merger) items(key string, base, mine, theirs []*entry, separator string
 	if byFirstMember {
 		nameOf = firstMember
 	}
-	base, mine, theirs = named(base, nameOf), named(mine, nameOf), named(theirs, nameOf)
+	base = named(base, nameOf)
+	mine = named(mine, nameOf)
+	theirs = named(theirs, nameOf)
 	inPlace := keepsPositions(base, mine) && keepsPositions(base, theirs)
 	n := 0
 	for ; n < min(len(base), len(mine), len(theirs)); n++ {
@@ -31,7 +33,9 @@ func (m *merger) items(key string, base, mine, theirs []*entry, separator string
 
 // rest merges the items from a position on, whose positions, and so keys, a side has changed.
 func (m *merger) rest(key string, position int, base, mine, theirs []*entry, separator string) []*entry {
-	baseText, myText, theirText := join(base, separator), join(mine, separator), join(theirs, separator)
+	baseText := join(base, separator)
+	myText := join(mine, separator)
+	theirText := join(theirs, separator)
 	isDoubted := m.doubted.touches(key)
 	switch {
 	case myText == theirText, !isDoubted && theirText == baseText:
@@ -46,7 +50,9 @@ func (m *merger) rest(key string, position int, base, mine, theirs []*entry, sep
 	if !isUnambiguous || !isMovable {
 		return m.chooseEntries(key, mine, theirs, nil, separator)
 	}
-	old, my, their := byName(base), byName(mine), byName(theirs)
+	old := byName(base)
+	my := byName(mine)
+	their := byName(theirs)
 	myShared := slices.DeleteFunc(slices.Clone(mine), func(e *entry) bool { return their[e.name] == nil })
 	theirShared := slices.DeleteFunc(slices.Clone(theirs), func(e *entry) bool { return my[e.name] == nil })
 	if !slices.EqualFunc(myShared, theirShared, func(a, b *entry) bool { return a.name == b.name }) {
@@ -74,7 +80,8 @@ func (m *merger) rest(key string, position int, base, mine, theirs []*entry, sep
 	}
 	var merged []*entry
 	for _, shared := range myShared {
-		i, j := slices.Index(mine, shared), slices.Index(theirs, their[shared.name])
+		i := slices.Index(mine, shared)
+		j := slices.Index(theirs, their[shared.name])
 		merged = append(merged, m.gap(g, mine[:i], theirs[:j])...)
 		position += i
 		itemKey := fmt.Sprintf("%s[%d]", key, position)
@@ -98,16 +105,17 @@ type gaps struct {
 func (m *merger) gap(g gaps, mine, theirs []*entry) []*entry {
 	isOld := func(e *entry) bool { return g.old[e.name] != nil }
 	isEdited := func(e *entry) bool { return isOld(e) && !sameWords(e.text(), g.old[e.name].text()) }
-	myNew, theirNew := slices.DeleteFunc(slices.Clone(mine), isOld), slices.DeleteFunc(slices.Clone(theirs), isOld)
+	myNew := slices.DeleteFunc(slices.Clone(mine), isOld)
+	theirNew := slices.DeleteFunc(slices.Clone(theirs), isOld)
 	both := slices.Concat(theirNew, myNew)
 	bothAdd := len(myNew) > 0 && len(theirNew) > 0
 	losesEdit := slices.ContainsFunc(slices.Concat(mine, theirs), isEdited)
-	needsDecision := bothAdd || losesEdit || g.isDoubted && len(mine)+len(theirs) > 0
+	needsDecision := bothAdd || losesEdit || (g.isDoubted && len(mine)+len(theirs) > 0)
 	if !needsDecision {
 		return both
 	}
 	isOneSide := slices.Equal(both, mine) || slices.Equal(both, theirs)
-	if losesEdit || isOneSide || bothAdd && g.mayRepeat {
+	if losesEdit || isOneSide || (bothAdd && g.mayRepeat) {
 		both = nil
 	}
 	return m.chooseEntries(g.key, mine, theirs, both, g.separator)

@@ -78,7 +78,7 @@ func (m *merger) comments(key, base, mine, theirs string) string {
 
 func (m *merger) body(key string, base, mine, theirs *entry) string {
 	text, isOneSided := oneSided(base.body, mine.body, theirs.body)
-	if mine.body == theirs.body || isOneSided && !m.doubted.touches(key) {
+	if mine.body == theirs.body || (isOneSided && !m.doubted.touches(key)) {
 		return text
 	}
 	if mine.kind == value || mine.kind != theirs.kind {
@@ -128,7 +128,8 @@ func (m *merger) members(key string, base, mine, theirs []*entry) (merged []*ent
 	scattered := scatteredLists(base, mine, theirs)
 	for _, name := range interleave(only(leader, isShared), isShared, names[2], names[1]) {
 		v := versions[name]
-		e, doubted := cmp.Or(v[1], v[2]), m.doubted
+		e := cmp.Or(v[1], v[2])
+		doubted := m.doubted
 		if scattered[e.name] {
 			doubted = keySetOf([]string{e.keyIn(key)})
 		}

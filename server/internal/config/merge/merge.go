@@ -62,7 +62,7 @@ func Merge(ctx context.Context, format string, v Versions, choices []Choice) (Re
 }
 
 func (c Conflict) offers(choice Choice) bool {
-	return choice == Mine || choice == Theirs || choice == Both && c.Both != ""
+	return choice == Mine || choice == Theirs || (choice == Both && c.Both != "")
 }
 
 // strategy returns the merged content. Its conflicts do not depend on the choices.
@@ -83,7 +83,9 @@ func plan(ctx context.Context, format string, v Versions) strategy {
 		return byLine
 	}
 	asWhole := func(m *merger) string { return m.choose(Conflict{Mine: v.Mine, Theirs: v.Theirs}) }
-	base, mine, theirs := outline(ctx, v.Base), outline(ctx, v.Mine), outline(ctx, v.Theirs)
+	base := outline(ctx, v.Base)
+	mine := outline(ctx, v.Mine)
+	theirs := outline(ctx, v.Theirs)
 	if base == nil || mine == nil || theirs == nil {
 		return asWhole
 	}
@@ -103,7 +105,8 @@ func plan(ctx context.Context, format string, v Versions) strategy {
 	// The entries of the wrong keys are not the cause if those are aliases, or if the result is invalid. It is then
 	// usually an entry that one side has added or removed.
 	for _, doubted := range [][]string{wrong, slices.Concat(wrong, want.reshaped)} {
-		doubting, trial := byKey(keySetOf(doubted)), new(merger)
+		doubting := byKey(keySetOf(doubted))
+		trial := new(merger)
 		doubting(trial)
 		contested := keySetOf(trial.contested)
 		isUncontested := func(key string) bool { return !contested.touches(key) }

@@ -100,7 +100,9 @@ func TestMerge_AChoiceLosesOnlyWhatItsConflictShows(t *testing.T) {
 			map[Choice]string{Mine: "- id: a\n  x: 2\n", Theirs: "- id: b\n  x: 1\n- id: a\n  x: 2\n"},
 		},
 		"an edit of an item that was replaced": {
-			"yaml", Versions{"- id: a\n  x: 1\n", "- id: a\n  x: 2\n", "- id: b\n  x: 1\n"}, []string{"[0]"},
+			"yaml",
+			Versions{"- id: a\n  x: 1\n", "- id: a\n  x: 2\n", "- id: b\n  x: 1\n"},
+			[]string{"[0]"},
 			map[Choice]string{Mine: "- id: a\n  x: 2\n", Theirs: "- id: b\n  x: 1\n"},
 		},
 		"an edit of a removed section": {
@@ -126,25 +128,33 @@ func TestMerge_AChoiceLosesOnlyWhatItsConflictShows(t *testing.T) {
 			map[Choice]string{Mine: "orders:\n  url: o\n"},
 		},
 		"one of three lines": {
-			"properties", Versions{"a=1\nb=1\nc=1\n", "a=2\nb=2\nc=1\n", "a=1\nb=3\nc=3\n"}, []string{"b"},
+			"properties",
+			Versions{"a=1\nb=1\nc=1\n", "a=2\nb=2\nc=1\n", "a=1\nb=3\nc=3\n"},
+			[]string{"b"},
 			map[Choice]string{Mine: "a=2\nb=2\nc=3\n", Theirs: "a=2\nb=3\nc=3\n"},
 		},
 		"one key at two places": {
-			"properties", Versions{"a=1\nb=1\nc=1\n", "a=1\ntimeout=5\nb=1\nc=1\n", "a=1\nb=1\nc=1\ntimeout=9\n"},
+			"properties",
+			Versions{"a=1\nb=1\nc=1\n", "a=1\ntimeout=5\nb=1\nc=1\n", "a=1\nb=1\nc=1\ntimeout=9\n"},
 			[]string{"timeout"},
 			map[Choice]string{Mine: "a=1\ntimeout=5\nb=1\nc=1\n", Theirs: "a=1\ntimeout=9\nb=1\nc=1\n"},
 		},
 		"one key in two spellings": {
-			"yaml", Versions{"a:\n  x: 1\nz: 1\n", "a:\n  x: 1\n  b: 1\nz: 2\n", "a:\n  x: 3\nz: 1\na.b: 2\n"},
+			"yaml",
+			Versions{"a:\n  x: 1\nz: 1\n", "a:\n  x: 1\n  b: 1\nz: 2\n", "a:\n  x: 3\nz: 1\na.b: 2\n"},
 			[]string{"a.b", "a.b"},
 			map[Choice]string{Mine: "a:\n  x: 3\n  b: 1\nz: 2\n", Theirs: "a:\n  x: 3\nz: 2\na.b: 2\n"},
 		},
 		"a new alias of a changed anchor": {
-			"yaml", Versions{"a: &d 1\n", "a: &d 2\n", "a: &d 1\nb: *d\n"}, []string{"b"},
+			"yaml",
+			Versions{"a: &d 1\n", "a: &d 2\n", "a: &d 1\nb: *d\n"},
+			[]string{"b"},
 			map[Choice]string{Theirs: "a: &d 2\nb: *d\n"},
 		},
 		"a new alias of a removed anchor": {
-			"yaml", Versions{"a: &d 1\nz: 1\n", "z: 2\n", "a: &d 1\nz: 1\nb: *d\n"}, []string{"a", "b"},
+			"yaml",
+			Versions{"a: &d 1\nz: 1\n", "z: 2\n", "a: &d 1\nz: 1\nb: *d\n"},
+			[]string{"a", "b"},
 			map[Choice]string{Mine: "z: 2\n", Theirs: "a: &d 1\nz: 2\nb: *d\n"},
 		},
 		"edits behind an edit of a removed item": {
@@ -159,15 +169,18 @@ func TestMerge_AChoiceLosesOnlyWhatItsConflictShows(t *testing.T) {
 			},
 		},
 		"an edit of a renumbered item": {
-			"properties", Versions{"r[0].id=admin\n", "r[0].id=public\nr[1].id=admin\n", "r[0].id=admin\nr[0].f[0]=Auth\n"},
-			[]string{"r"}, map[Choice]string{Mine: "r[0].id=public\nr[1].id=admin\n"},
+			"properties",
+			Versions{"r[0].id=admin\n", "r[0].id=public\nr[1].id=admin\n", "r[0].id=admin\nr[0].f[0]=Auth\n"},
+			[]string{"r"},
+			map[Choice]string{Mine: "r[0].id=public\nr[1].id=admin\n"},
 		},
 		"the same at another place": {
 			"properties",
 			Versions{
 				"r[0].id=admin\nz=1\n", "r[0].id=public\nr[1].id=admin\nz=1\n", "r[0].id=admin\nz=1\nr[0].f[0]=Auth\n",
 			},
-			[]string{"r", "r"}, map[Choice]string{Mine: "r[0].id=public\nr[1].id=admin\nz=1\n"},
+			[]string{"r", "r"},
+			map[Choice]string{Mine: "r[0].id=public\nr[1].id=admin\nz=1\n"},
 		},
 		"an edit of swapped items with indexes in YAML": {
 			"yaml",
@@ -175,7 +188,8 @@ func TestMerge_AChoiceLosesOnlyWhatItsConflictShows(t *testing.T) {
 				"r[0].id: a\nr[0].u: 1\nr[1].id: b\n", "r[0].id: b\nr[0].u: 1\nr[1].id: a\n",
 				"r[0].id: a\nr[0].u: 5\nr[1].id: b\n",
 			},
-			[]string{"r"}, map[Choice]string{Theirs: "r[0].id: a\nr[0].u: 5\nr[1].id: b\n"},
+			[]string{"r"},
+			map[Choice]string{Theirs: "r[0].id: a\nr[0].u: 5\nr[1].id: b\n"},
 		},
 		"edits of a reordered list": {
 			"yaml",
@@ -183,14 +197,18 @@ func TestMerge_AChoiceLosesOnlyWhatItsConflictShows(t *testing.T) {
 				"- id: a\n  t: 1\n- id: b\n  t: 1\n", "- id: b\n  t: 2\n- id: a\n  t: 1\n",
 				"- id: a\n  t: 3\n- id: b\n  t: 4\n",
 			},
-			[]string{""}, map[Choice]string{Mine: "- id: b\n  t: 2\n- id: a\n  t: 3\n"},
+			[]string{""},
+			map[Choice]string{Mine: "- id: b\n  t: 2\n- id: a\n  t: 3\n"},
 		},
 		"an item behind a removed one": {
-			"properties", Versions{"h[0]=a\nh[1]=b\n", "h[0]=a\n", "h[0]=a\nh[1]=b\nh[2]=c\n"}, []string{"h"},
+			"properties",
+			Versions{"h[0]=a\nh[1]=b\n", "h[0]=a\n", "h[0]=a\nh[1]=b\nh[2]=c\n"},
+			[]string{"h"},
 			map[Choice]string{Mine: "h[0]=a\n"},
 		},
 		"both append a table": {
-			"toml", Versions{"[[r]]\nid = 1\n", "[[r]]\nid = 1\n[[r]]\nid = 2\n", "[[r]]\nid = 1\n[[r]]\nid = 3\n"},
+			"toml",
+			Versions{"[[r]]\nid = 1\n", "[[r]]\nid = 1\n[[r]]\nid = 2\n", "[[r]]\nid = 1\n[[r]]\nid = 3\n"},
 			[]string{"r"},
 			map[Choice]string{Both: "[[r]]\nid = 1\n[[r]]\nid = 3\n[[r]]\nid = 2\n"},
 		},
@@ -220,8 +238,10 @@ func TestMerge_AChoiceLosesOnlyWhatItsConflictShows(t *testing.T) {
 }
 
 func TestMerge_SaysThatItCouldNotReadTheKeys(t *testing.T) {
-	got, err := Merge(t.Context(), "yaml", Versions{"a: [\nb: 1\nc: 1\n", "a: {\nb: 1\nc: 1\n",
-		"a: [\nb: 1\nc: 2\n"}, nil)
+	got, err := Merge(t.Context(), "yaml", Versions{
+		"a: [\nb: 1\nc: 1\n", "a: {\nb: 1\nc: 1\n",
+		"a: [\nb: 1\nc: 2\n",
+	}, nil)
 	require.NoError(t, err)
 	require.Equal(t, Result{Content: "a: {\nb: 1\nc: 2\n", IsByLine: true}, got)
 }

@@ -78,7 +78,8 @@ func outlineDocuments(
 		outline(document, source{s.lines[from:to], s.commentMarks})
 		root.children = append(root.children, document)
 	}
-	from, hasContent := 0, false
+	from := 0
+	hasContent := false
 	for n, line := range s.lines {
 		if isSeparator(line) && hasContent {
 			add(from, n)

@@ -61,7 +61,8 @@ func (m model) edited(random *rand.Rand) model {
 }
 
 func editGroups(groups []group, random *rand.Rand) []group {
-	name, action := fmt.Sprint("new", random.IntN(3)), random.IntN(8)
+	name := fmt.Sprint("new", random.IntN(3))
+	action := random.IntN(8)
 	if len(groups) == 0 || action == 0 {
 		if slices.ContainsFunc(groups, func(g group) bool { return g.name == name }) {
 			return groups
@@ -213,7 +214,8 @@ func randomVersions(seed uint64) (base, mine, theirs model) {
 
 // Each result without a conflict is proved by key here, so it needs no comparison with Git.
 func TestMerge_AgreesWithTheMergeByKey(t *testing.T) {
-	total, clean := cases(1000, 30_000), uint64(0)
+	total := cases(1000, 30_000)
+	clean := uint64(0)
 	for seed := range total {
 		format := []string{"yaml", "json", "properties", "toml"}[seed%4]
 		base, mine, theirs := randomVersions(seed)

@@ -49,7 +49,8 @@ func outlineTOML(_ context.Context, text string) *entry {
 func expressionsOf(text string) (all []expression, ok bool) {
 	var parser unstable.Parser
 	parser.Reset([]byte(text))
-	line, counted := 0, 0
+	line := 0
+	counted := 0
 	for parser.NextExpression() {
 		node := parser.Expression()
 		var parts []string

@@ -44,7 +44,8 @@ func (q *Queue) Check(ctx context.Context, format, content string) (*syntax.Erro
 
 // inTurn parses some bytes once their lane has room.
 func inTurn[T any](ctx context.Context, q *Queue, bytes int, parse func() (T, error)) (none T, _ error) {
-	l, size := q.small, int64(bytes)
+	l := q.small
+	size := int64(bytes)
 	if size > syntax.LargeText {
 		l = q.large
 	}

@@ -33,7 +33,9 @@ func (g guard) harmOf(i item) harm { return g.kept[serviceInstance{i.service, i.
 
 func (g guard) keeps(i item) bool { return g.harmOf(i) != harmless }
 
-func (g guard) spareOf(i item) *naming.InstanceKey { return g.spares[serviceInstance{i.service, i.key()}] }
+func (g guard) spareOf(i item) *naming.InstanceKey {
+	return g.spares[serviceInstance{i.service, i.key()}]
+}
 
 // newGuard decides which instances of the plan must stay in traffic.
 func (p *Plan) newGuard(ctx context.Context) guard {

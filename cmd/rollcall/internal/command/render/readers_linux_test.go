@@ -71,7 +71,8 @@ func TestRender_GivesAllListsOneScale_AndEachInstanceAName(t *testing.T) {
 
 func TestRender_WarnsIfTheScaleOfTheFileDistortsAService(t *testing.T) {
 	f := start(t)
-	canary, large := at(2), at(3)
+	canary := at(2)
+	large := at(3)
 	canary.Weight = 0.1
 	large.Weight = 1000
 	f.register(at(1), canary)
