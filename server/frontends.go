@@ -52,7 +52,7 @@ func (n *Node) newNacosFrontEnds(u *useCases, levels *process.LogLevels) *nacosF
 }
 
 func (n *Node) newGRPC(u *useCases) *grpcapi.Server {
-	gate := access.NewGate(n.guard, n.registry, grpcapi.Backend{Registry: n.registry, Configs: n.configs})
+	gate := access.NewGate(n.guard, n.registry, grpcapi.Backend{Registry: n.registry, Configs: n.configs, AI: n.ai})
 	cfg := n.cfg.grpc(u.tls)
 	cfg.Links = links.NewBoard(u.fanout)
 	cfg.Published, cfg.Closed = n.router.Store(true).Published, u.recipients.Closed
@@ -68,7 +68,9 @@ func (n *Node) newGRPC(u *useCases) *grpcapi.Server {
 
 // newNacosHTTP makes the Nacos HTTP API, with its pushes over UDP.
 func (n *Node) newNacosHTTP(u *useCases, op operator, listeners *delivery.Directory) *httpapi.Server {
-	gate := access.NewGate(n.guard, n.registry, httpapi.Backend{Registry: n.registry, Operator: op, Configs: n.configs, Listeners: listeners})
+	gate := access.NewGate(n.guard, n.registry, httpapi.Backend{
+		Registry: n.registry, Operator: op, Configs: n.configs, Listeners: listeners, AI: n.ai,
+	})
 	cfg := httpapi.Config{Version: n.version, Port: n.http.Addr().(*net.TCPAddr).Port, Console: n.cfg.consoleOnMainPort()}
 	cfg.Admission = n.admission
 	return httpapi.New(cfg, n.udp, gate, n.registry, u.push, n.guard, n.metrics, n.log)

@@ -18,6 +18,7 @@ import (
 	"rollcall/internal/problem"
 	"rollcall/raftstore"
 	"rollcall/server/internal/access"
+	"rollcall/server/internal/ai"
 	"rollcall/server/internal/cluster/peers"
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/transfer"
@@ -51,6 +52,7 @@ type Node struct {
 	drain       presence.DrainState
 	registry    *registry.Registry
 	configs     *appconfig.Store
+	ai          *ai.Catalog
 	seed        *transfer.Seed
 	dns         *dnsapi.Server   // nil: DNS is off
 	lifecycle   *peers.Lifecycle // nil on a standalone node
@@ -135,7 +137,9 @@ func (n *Node) connect(u *useCases, d *diagnosis) {
 	u.ephemeral.Listen(u.checker.EphemeralChanged)
 	u.ephemeral.ListenStarting(u.checker.Starts)
 	u.persistent.Listen(n.configs.Changed)
+	u.persistent.Listen(n.ai.Changed)
 	n.guard.ListenKeys(n.configs.Reload)
+	n.guard.ListenKeys(n.ai.Reload)
 	n.guard.ListenKeys(u.checker.Moved)
 	n.guard.ListenKeys(u.vault.Wake)
 	n.registry.Listen(u.viewers.Changed)

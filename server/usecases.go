@@ -7,6 +7,7 @@ import (
 	"rollcall/push"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/access/provider"
+	"rollcall/server/internal/ai"
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/transfer"
 	"rollcall/server/internal/monitor/audit"
@@ -67,6 +68,7 @@ func (n *Node) newUseCases(s *stores) (_ *useCases, err error) {
 	u.events.NodeStarted(n.cfg.Node, s.boot)
 
 	n.configs = appconfig.New(n.router, n.guard, n.cfg.appConfig(), n.log, n.metrics)
+	n.ai = ai.New(n.configs, n.registry)
 	u.recipients = recipients.NewLog(n.cfg.Node)
 	return u, nil
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/ai/layout"
 	"rollcall/naming"
 )
 
@@ -13,6 +14,7 @@ import (
 const (
 	KindNaming = "naming"
 	KindConfig = "config"
+	KindAI     = "ai" // an MCP server or an agent, with its configurations and its services
 )
 
 // Rule allows actions on the services or configurations that match. In each part, * stands for any text.
@@ -29,7 +31,7 @@ func ParseRule(resource, action string) (Rule, error) {
 	}
 	_, rest, _ := strings.Cut(resource, ":")
 	r.namespace = NamespaceOf(resource)
-	for _, kind := range [...]string{KindNaming, KindConfig} {
+	for _, kind := range [...]string{KindNaming, KindConfig, KindAI} {
 		if group, name, ok := strings.Cut(rest, ":"+kind+"/"); ok && group != "" && name != "" {
 			r.group, r.kind, r.name = group, kind, name
 			return r, nil
@@ -37,8 +39,9 @@ func ParseRule(resource, action string) (Rule, error) {
 	}
 	var whole bool
 	if r.group, whole = strings.CutSuffix(rest, ":*"); !whole || r.group == "" {
-		return r, invalid("resource", "resource is '"+naming.Clip(resource)+"': it must be NAMESPACE:GROUP:naming/SERVICE or "+
-			"NAMESPACE:GROUP:config/DATAID with * for any text, such as shop:*:* or public:DEFAULT_GROUP:naming/orders")
+		return r, invalid("resource", "resource is '"+naming.Clip(resource)+"': it must be NAMESPACE:GROUP:naming/SERVICE, "+
+			"NAMESPACE:GROUP:config/DATAID or NAMESPACE:*:ai/NAME with * for any text, "+
+			"such as shop:*:* or public:DEFAULT_GROUP:naming/orders")
 	}
 	r.kind, r.name = "*", "*"
 	return r, nil
@@ -64,10 +67,31 @@ func CheckNamespaceOf(resource string) error {
 // Covers reports whether the rule allows reading or writing a resource. An empty part of the key
 // means any, and a key with * is covered if everything that it can match is.
 func (r *Rule) Covers(kind string, k naming.ServiceKey, write bool) bool {
+	if r.kind == KindAI && kind != KindAI {
+		k, ok := asAI(kind, k)
+		return ok && r.Covers(KindAI, k, write)
+	}
+	if k.Group == layout.Subjects { // another rule must cover the configurations themselves
+		return false
+	}
 	return (write && r.write || !write && r.read) && (r.kind == "*" || r.kind == kind) &&
 		(k.Namespace == "" || naming.Matches(r.namespace, k.Namespace)) &&
 		(k.Group == "" || naming.Matches(r.group, k.Group)) &&
 		(k.Name == "" || naming.Matches(r.name, k.Name))
+}
+
+// asAI returns the server or the agent that a service or a [layout.Subject] belongs to. As in Nacos, its group is the
+// default one, unless it has an ordinary service.
+func asAI(kind string, k naming.ServiceKey) (_ naming.ServiceKey, ok bool) {
+	ok = k.Name == "" || k.Group == layout.Subjects
+	if kind == KindNaming && !ok {
+		k.Name, ok = layout.Owner(k)
+	}
+	switch k.Group {
+	case layout.Subjects, layout.ServerEndpoints, layout.AgentEndpoints:
+		k.Group = naming.DefaultGroup
+	}
+	return k, ok
 }
 
 // Describe is the reverse of ParseRule.

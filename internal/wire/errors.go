@@ -32,6 +32,16 @@ const (
 	CodeTooManyMatches   = 50311
 )
 
+// Result codes of the AI registry.
+const (
+	CodeServerUnknown        = 50000
+	CodeServerVersionUnknown = 50001
+	CodeServerVersionExists  = 50002
+	CodeServerServiceUnknown = 50003
+	CodeAgentUnknown         = 50100
+	CodeAgentVersionUnknown  = 50101
+)
+
 var codeMessages = map[int]string{ //nolint:gochecknoglobals // a constant table
 	CodeSuccess:          "success",
 	CodeParameterMissing: "parameter missing",
@@ -61,6 +71,13 @@ var codeMessages = map[int]string{ //nolint:gochecknoglobals // a constant table
 	CodeAbsent:           "API function disabled.",
 	CodeTooManyPatterns:  "fuzzy watch pattern over limit",
 	CodeTooManyMatches:   "fuzzy watch pattern matched count over limit",
+
+	CodeServerUnknown:        "MCP server not found",
+	CodeServerVersionUnknown: "MCP server version not found",
+	CodeServerVersionExists:  "MCP server version has existed",
+	CodeServerServiceUnknown: "MCP server ref endpoint service not found",
+	CodeAgentUnknown:         "Agent not found",
+	CodeAgentVersionUnknown:  "Agent version not found",
 }
 
 // CodeMessage returns the text of a result code.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"rollcall/internal/account"
+	"rollcall/internal/ai/layout"
 	"rollcall/internal/text/printable"
 	"rollcall/naming"
 )
@@ -35,6 +36,8 @@ func scopeText(c *Caller, a Attempt, asked naming.ServiceKey) string {
 	shown := func(part string) string { return printable.Text(naming.Clip(cmp.Or(part, "*"))) }
 	switch k := a.Service; {
 	case k.Namespace == "":
+	case k.Group == layout.Subjects: // the caller has sent the name
+		return fmt.Sprintf(" on %s:*:%s/%s", shown(k.Namespace), account.KindAI, shown(k.Name))
 	case k.Name != "" && (k == asked || c.May(read, k)):
 		return fmt.Sprintf(" on %s:%s:%s/%s", shown(k.Namespace), shown(k.Group), kind, shown(k.Name))
 	case k.Namespace == cmp.Or(asked.Namespace, naming.DefaultNamespace):

@@ -113,11 +113,26 @@ func (s *Store) complete(d *draft, w Write) error {
 	if err := cmp.Or(d.checkHarm(w), d.checkStaged(w), d.setAlias(w)); err != nil {
 		return err
 	}
-	if err := s.authorize(d, w); err != nil {
+	if err := cmp.Or(s.authorize(d, w), s.requireOthers(d, w)); err != nil {
 		return err
 	}
 	if w.continues && w.stage != nil {
 		return d.require(w.stage)
 	}
 	return d.stage(w)
+}
+
+// requireOthers checks [Write.IfOthers], and makes the write conditional on the heads that it has read.
+func (s *Store) requireOthers(d *draft, w Write) error {
+	for k, number := range w.IfOthers {
+		c, err := s.load(k)
+		if err != nil {
+			return err
+		}
+		if c.Live.Find("").Number != number {
+			return ErrChanged
+		}
+		d.with = append(d.with, consistency.Update{RecordKey: c.record.RecordKey, IfVersion: &c.record.Version})
+	}
+	return nil
 }

@@ -56,7 +56,6 @@ const (
 	maxID      = 256
 	maxGroup   = 128
 	maxTags    = 5
-	maxTag     = 64
 	maxDataKey = 4 << 10 // it has to fit into the headers that proxies and clients accept
 	maxAuthor  = 256     // a client without a login names it itself
 )
@@ -82,6 +81,9 @@ func tooMuch(fault naming.Fault, rule naming.Rule, field, what string, limit int
 	err.Fault, err.Rule, err.Detail = fault, rule, strconv.Itoa(limit)
 	return err
 }
+
+// MaxTag is the limit of one of [Config.Tags], in characters.
+const MaxTag = 64
 
 // CheckKey refuses names that clients cannot use.
 func CheckKey(k naming.ServiceKey) error {
@@ -125,14 +127,15 @@ func (c *Config) check() error {
 		return err
 	}
 	tags := strings.Count(attribute.WithSecret(c.Tags, false), ",") + 1
+	isLong := func(tag string) bool { return utf8.RuneCountInString(tag) > MaxTag }
 	described := utf8.RuneCountInString(c.Description)
 	switch {
 	case described > attribute.MaxDescription:
 		return tooMuch(naming.FaultValue, naming.RuleLength, "desc", fmt.Sprint(described, " characters"), attribute.MaxDescription)
 	case tags > maxTags:
 		return tooMuch(naming.FaultValue, naming.RuleCount, "config_tags", fmt.Sprint(tags, " tags"), maxTags)
-	case slices.ContainsFunc(strings.Split(c.Tags, ","), func(t string) bool { return utf8.RuneCountInString(t) > maxTag }):
-		return tooMuch(naming.FaultValue, naming.RuleLength, "config_tags", "a tag with too many characters", maxTag)
+	case slices.ContainsFunc(strings.Split(c.Tags, ","), isLong):
+		return tooMuch(naming.FaultValue, naming.RuleLength, "config_tags", "a tag with too many characters", MaxTag)
 	case !c.KeyFitsHeader():
 		return invalidValue("encryptedDataKey",
 			"must have at most %d bytes and no control characters, and has %d bytes. Encode it as Base64 on one line", maxDataKey, len(c.DataKey))

@@ -23,12 +23,20 @@ type entry struct {
 // Changed is a listener of the records. It runs on the goroutine of the state machine, so it only queues the
 // name of the record.
 func (s *Store) Changed(e consistency.ServiceChanged) {
-	switch {
-	case e.Collection == Collection && e.Record != "":
+	switch k, concerned := ChangedKey(e); {
+	case k != naming.ServiceKey{}:
 		s.enqueue(e.Record)
-	case e.Collection == Collection, e.Collection == consistency.CollectionDataKey:
+	case concerned:
 		s.Reload()
 	}
+}
+
+// ChangedKey returns the configuration that a notice of the records concerns; zero if it may concern any.
+func ChangedKey(e consistency.ServiceChanged) (k naming.ServiceKey, concerned bool) {
+	if e.Collection == Collection && e.Record != "" {
+		return keyOf(e.Record), true
+	}
+	return k, e.Collection == Collection || e.Collection == consistency.CollectionDataKey
 }
 
 // pending has the names of the heads that have changed and are not in the index yet, each once.

@@ -28,6 +28,8 @@ type Write struct {
 	IfMD5 string
 	// IfNumber does the same unless the live version has this number, or is absent if it is 0.
 	IfNumber *int64
+	// IfOthers does the same for the main contents of other configurations, up to the moment of the write.
+	IfOthers map[naming.ServiceKey]int64
 	// IfRelease makes a stop or a promotion fail with [ErrReleaseChanged] unless the gray release has this number.
 	IfRelease *int64
 	// Base is what the author has seen; nil: the last write wins.

@@ -165,6 +165,23 @@ func (s *Store) Get(ctx context.Context, k naming.ServiceKey) (*Version, error) 
 	return s.find(ctx, k, func(c *snapshot) (*Version, error) { return c.served(c.Live.Choose(new(Client)), true) })
 }
 
+// GetCached is [Store.Get] for a content that clients read often. It stays in the cache.
+func (s *Store) GetCached(ctx context.Context, k naming.ServiceKey) (*Version, error) {
+	return s.find(ctx, k, func(c *snapshot) (*Version, error) {
+		c.hot = true
+		return c.version(c.Live.Find("").Number, true)
+	})
+}
+
+// Certain returns nil once this node may say that something does not exist: it has every acknowledged write, and the
+// cluster has lost no data.
+func (s *Store) Certain(ctx context.Context) error {
+	if err := s.certain(ctx); err != nil {
+		return err
+	}
+	return s.refuseIfLost(ctx)
+}
+
 // GetFor is [Store.Get] for a client, which a gray release may match. A release has the type of the main content.
 // The content stays in the cache for further clients. While the data may be lost, the result is an error.
 func (s *Store) GetFor(ctx context.Context, k naming.ServiceKey, client Client) (*Version, error) {

@@ -30,7 +30,7 @@ func (s *Server) answerInTurn(ctx context.Context, c *call) *wire.Payload {
 	if writes && s.cfg.Timers.HasBacklog() {
 		arrival = s.cfg.Timers.AwaitBacklog(caller)
 	}
-	ephemeral := c.payload.Type == wire.TypeInstance || c.payload.Type == wire.TypeBatchInstance
+	ephemeral := changesEphemeral(c.payload.Type)
 	abandoned := writes && !ephemeral && socket.HungUp(c.raw) // it could undo a later write at another node
 	admitted := ctx.Err() == nil && !abandoned && s.cfg.Admission.Request(ctx, c.from)
 	switch {
@@ -61,6 +61,9 @@ func (s *Server) answerInTurn(ctx context.Context, c *call) *wire.Payload {
 func mayDeregister(p *wire.Payload) bool {
 	if p.Type == wire.TypeBatchInstance {
 		return true
+	}
+	if changesEndpoints(p.Type) {
+		return bytes.Contains(p.JSON(), []byte(wire.DeregisterEndpoint))
 	}
 	return changesInstances(p.Type) && bytes.Contains(p.JSON(), []byte(wire.DeregisterInstance))
 }

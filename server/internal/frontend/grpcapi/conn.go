@@ -104,6 +104,8 @@ type conn struct {
 
 	out []*wire.Payload // messages other than pushes; the connection is closed if there are too many
 
+	endpoints map[naming.ServiceKey]serverEndpoint // of MCP servers, by their services; nil: none
+
 	// The writer of the stream waits for nothing else, since each further channel costs time for each push.
 	wakeCh chan struct{} // capacity 1
 	stall  stallTimer
@@ -141,7 +143,7 @@ func (c *conn) register(setup *wire.ConnectionSetupRequest, client push.Client) 
 	c.isServer = setup.Labels["source"] == "cluster"
 	// Old clients name no module.
 	module, named := setup.Labels["module"]
-	c.naming = !named || module == wire.ModuleNaming
+	c.naming = !named || module == wire.ModuleNaming || module == wire.ModuleAI
 	if c.naming {
 		policy := c.server.engine.GRPC()
 		policy.Spacing = c.sdkLocked().PushSpacing

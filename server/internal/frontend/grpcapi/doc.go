@@ -33,8 +33,8 @@
 //
 // # Missing features
 //
-// A tested SDK learns in its setup that there are no locks and no AI registry. Requests and connections for them, and
-// requests of an unknown type, raise a notice for the operator; see unserved.go.
+// A tested SDK learns in its setup that there are no locks, and no drafts of MCP servers. Requests for those and for
+// prompts, connections for locks, and requests of an unknown type raise a notice for the operator; see unserved.go.
 //
 // # Proxies
 //

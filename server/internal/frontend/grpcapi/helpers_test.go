@@ -27,6 +27,7 @@ import (
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/access"
+	"rollcall/server/internal/ai"
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/service/presence"
 	"rollcall/server/internal/service/registry"
@@ -39,6 +40,7 @@ const ms = time.Millisecond
 // of a standalone node, the persistent one is a fake.
 type node struct {
 	configs *appconfig.Store
+	ai      *ai.Catalog
 	*Server
 	registry   *interrupted
 	persistent *storetest.Fake
@@ -156,8 +158,11 @@ func serve(t *testing.T, cfg Config, l net.Listener) *node {
 	guard := access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", log), log, nil)
 	n.configs = appconfig.New(router, guard, appconfig.DefaultLimits(), log, nil)
 	n.persistent.Listen(n.configs.Changed)
+	n.ai = ai.New(n.configs, n.registry)
+	n.persistent.Listen(n.ai.Changed)
 	runtest.Start(t, n.configs.Run)
-	n.Server = New(cfg, l, access.NewGate(guard, n.registry, Backend{n.registry, n.configs}), n.registry, n.engine, guard, log, n.metrics)
+	gate := access.NewGate(guard, n.registry, Backend{n.registry, n.configs, n.ai})
+	n.Server = New(cfg, l, gate, n.registry, n.engine, guard, log, n.metrics)
 	runtest.Start(t, wheel.Run)
 	tracker.Connect(n.Ask)
 	require.NoError(t, ephemeral.Start(tracker))
@@ -296,5 +301,6 @@ func (n *node) counter(t *testing.T, name string) int {
 func (n *node) useGuard(guard *access.Guard) {
 	n.mu.Lock() // reviewAccess takes it before it reads the guard
 	defer n.mu.Unlock()
-	n.guard, n.gate = guard, access.NewGate(guard, n.registry, Backend{n.registry, n.configs})
+	n.guard = guard
+	n.gate = access.NewGate(guard, n.registry, Backend{n.registry, n.configs, n.ai})
 }

@@ -12,7 +12,11 @@ import (
 )
 
 func changesInstances(typ string) bool {
-	return typ == wire.TypeInstance || typ == wire.TypeBatchInstance || typ == wire.TypePersistentInstance
+	return changesEphemeral(typ) || typ == wire.TypePersistentInstance
+}
+
+func changesEphemeral(typ string) bool {
+	return typ == wire.TypeInstance || typ == wire.TypeBatchInstance || changesEndpoints(typ)
 }
 
 // reportRegistration reports the result of a request about instances. It reads the request again, because a
@@ -29,11 +33,15 @@ func (c *call) reportRegistration(answer *wire.Payload) {
 		From: c.from, Agent: c.agent(), Connection: c.id, Replaces: c.payload.Type != wire.TypePersistentInstance,
 	}
 	r.Service.Group = cmp.Or(r.Service.Group, naming.DefaultGroup) // where people look for it
+	if changesEndpoints(c.payload.Type) {
+		r.Service, r.Instance = endpointIn(c.payload)
+	}
+	deregisters := q.Type == wire.DeregisterInstance || q.Type == wire.DeregisterEndpoint
 	switch {
 	case c.accepted:
 		r.End(c.server.log)
 	case errors.Is(c.failure, errGone) && c.isClosed(): // nobody was refused
-	case q.Type != wire.DeregisterInstance && !c.isLink(): // a link reports what it leaves out
+	case !deregisters && !c.isLink(): // a link reports what it leaves out
 		c.hadRefusal.Store(true)
 		r.Report(c.server.log, cmp.Or(c.failure, errorIn(answer)), c.pass.Allow)
 		c.endRefusalsIfClosed()

@@ -21,6 +21,7 @@ import (
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/access"
+	"rollcall/server/internal/ai"
 	"rollcall/server/internal/cluster/stagger"
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/monitor/callers"
@@ -49,6 +50,7 @@ type Registry interface {
 type Backend struct {
 	Registry Registry
 	Configs  *appconfig.Store
+	AI       *ai.Catalog
 }
 
 // Clients is the part of the registry that follows connections, which outlive their requests.

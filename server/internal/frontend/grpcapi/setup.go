@@ -16,6 +16,9 @@ import (
 // abilityFuzzyWatch covers services and configurations. Every SDK for Nacos 3 lists it.
 const abilityFuzzyWatch = "fuzzyWatch"
 
+// abilityMCP is listed by every SDK that knows MCP servers or agents.
+const abilityMCP = "mcp"
+
 // maxLabels bounds the labels of a connection. Lists and waits read them again for each of its listeners.
 const maxLabels = 1000
 
@@ -63,7 +66,10 @@ func (c *conn) handleSetup(p *wire.Payload) {
 func abilitiesFor(client map[string]wire.Bool, tested bool) (present, lacking []string) {
 	if _, nacos3 := client[abilityFuzzyWatch]; nacos3 && tested {
 		present = []string{abilityFuzzyWatch}
-		lacking = []string{"lock", "mcp", "mcpDraftRelease", "agent", "agentCardV1", "radV1", "radWatchV1"}
+		lacking = []string{"lock", "mcpDraftRelease", "radV1", "radWatchV1"}
+	}
+	if client[abilityMCP].Value { // an SDK refuses every call about them unless it learns this
+		present = append(present, abilityMCP, "agent", "agentCardV1")
 	}
 	for _, name := range []string{
 		naming.MetaStart, applied.Name, copies.ReportAbility, clienthook.TokenRequest, clienthook.RenderRequest, copies.Ability,

@@ -94,6 +94,14 @@ func (s *Server) requestTypes() map[string]requestType {
 		copies.ReportRequest:        {permission: access.Publish, serve: s.linkReport, answer: copies.ReportAnswer},
 		copies.CoverageRequest:      {permission: access.Publish, serve: s.linkCoverage, answer: copies.CoverageAnswer},
 		copies.ArrivalsRequest:      {permission: access.Publish, serve: s.linkArrivals, answer: copies.ArrivalsAnswer},
+
+		wire.TypeServerQuery:    s.forAI(access.ReadConfig, queryServer, wire.TypeServerQueryAnswer),
+		wire.TypeServerRelease:  s.forAI(access.WriteConfig, releaseServer, wire.TypeServerReleaseAnswer),
+		wire.TypeServerEndpoint: s.forAI(access.Publish, changeServerEndpoint, wire.TypeServerEndpointAnswer),
+		wire.TypeCardQuery:      s.forAI(access.ReadConfig, queryCard, wire.TypeCardQueryAnswer),
+		wire.TypeCardRelease:    s.forAI(access.WriteConfig, releaseCard, wire.TypeCardReleaseAnswer),
+		wire.TypeAgentEndpoint:  s.forAI(access.Publish, changeAgentEndpoints, wire.TypeAgentEndpointAnswer),
+		wire.TypeAgentEndpoints: s.forAI(access.Publish, changeAgentEndpoints, wire.TypeAgentEndpointAnswer),
 	}
 }
 

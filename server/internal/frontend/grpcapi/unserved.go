@@ -27,11 +27,8 @@ func unservedType(typ string) (api unserved.API, answer string) {
 	switch typ {
 	case "LockOperationRequest":
 		return unserved.Locks, own
-	case "QueryMcpServerRequest", "ReleaseMcpServerRequest", "McpServerEndpointRequest", "QueryAgentCardRequest",
-		"ReleaseAgentCardRequest", "AgentEndpointRequest", "QueryPromptRequest":
+	case "QueryPromptRequest", wire.TypeServerRelease: // the release of a draft
 		return unserved.AIRegistry, own
-	case "BatchAgentEndpointRequest":
-		return unserved.AIRegistry, "AgentEndpointResponse"
 	}
 	return unserved.UnknownRequest, ""
 }
@@ -42,13 +39,7 @@ func (c *conn) reportUnservedModule() {
 	c.mu.Lock()
 	setup := c.setup
 	c.mu.Unlock()
-	if setup == nil {
-		return
-	}
-	switch setup.Labels["module"] {
-	case "ai":
-		c.reportUnserved(unserved.AIRegistry, "")
-	case "lock":
+	if setup != nil && setup.Labels["module"] == "lock" {
 		c.reportUnserved(unserved.Locks, "")
 	}
 }

@@ -12,11 +12,10 @@ import (
 
 func TestUnserved_RequestIsRefusedInItsOwnTypeAndReported(t *testing.T) {
 	for typ, want := range map[string]struct{ answer, api string }{
-		"QueryPromptRequest":        {`QueryPromptResponse {"resultCode":500,"errorCode":501`, "the AI registry"},
-		"BatchAgentEndpointRequest": {`AgentEndpointResponse {"resultCode":500,"errorCode":501`, "the AI registry"},
-		"LockOperationRequest":      {`LockOperationResponse {"resultCode":500,"errorCode":501`, "the locks"},
-		"QueryPrompt":               {`ErrorResponse {"resultCode":500,"errorCode":302`, "an unknown gRPC request"},
-		"FutureRequest":             {`ErrorResponse {"resultCode":500,"errorCode":302`, "an unknown gRPC request"},
+		"QueryPromptRequest":   {`QueryPromptResponse {"resultCode":500,"errorCode":501`, "the prompts"},
+		"LockOperationRequest": {`LockOperationResponse {"resultCode":500,"errorCode":501`, "the locks"},
+		"QueryPrompt":          {`ErrorResponse {"resultCode":500,"errorCode":302`, "an unknown gRPC request"},
+		"FutureRequest":        {`ErrorResponse {"resultCode":500,"errorCode":302`, "an unknown gRPC request"},
 	} {
 		bubble(t, func(t *testing.T, n *node) {
 			c := n.join(t)
@@ -34,7 +33,7 @@ func TestUnserved_RequestIsRefusedInItsOwnTypeAndReported(t *testing.T) {
 }
 
 func TestUnserved_ConnectionOfAMissingModuleIsReportedWhileItLasts(t *testing.T) {
-	for module, api := range map[string]string{"ai": "the AI registry", "lock": "the locks"} {
+	for module, api := range map[string]string{"lock": "the locks"} {
 		bubble(t, func(t *testing.T, n *node) {
 			n.joinWith(t, javaSDK, "config").call(t, wire.TypeHealthCheck, "{}")
 			require.Empty(t, problemtest.Find(n.status(), "api-unserved"))

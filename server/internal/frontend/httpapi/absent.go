@@ -48,8 +48,8 @@ const (
 		"Check the nodes with rollcall status"
 	configLogs  = "Rollcall has no separate logs for configurations. Set the level of a log with PUT /nacos/v3/admin/ns/ops/log"
 	consoleGray = "The console API has no gray releases by label. Send the request to " + grayPath
-	visibility  = "Rollcall has no AI resources whose visibility could be granted. " +
-		"Give access to services and configurations with /nacos/v3/auth/permission"
+	visibility  = "Rollcall has no owners or scopes of AI resources. " +
+		"Give access to NAMESPACE:*:ai/NAME with /nacos/v3/auth/permission"
 	configuration = "Rollcall has no endpoint with this path. Look up the endpoints for configurations in /openapi.yaml"
 	plugins       = "Rollcall has no plugins: its features are built in. See their settings with rollcall server --help"
 )

@@ -27,6 +27,7 @@ import (
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/access"
+	"rollcall/server/internal/ai"
 	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/config/appconfig"
@@ -147,7 +148,9 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 	n.persistent.Listen(configs.Changed)
 	runtest.Start(t, configs.Run)
 	transit := confirm.NewTransit(confirm.Undisturbed("n1"))
-	n.backend = Backend{n.registry, o, configs, delivery.New(fanout.New("n1", nil), configs, router, transit)}
+	catalog := ai.New(configs, n.registry)
+	n.persistent.Listen(catalog.Changed)
+	n.backend = Backend{n.registry, o, configs, delivery.New(fanout.New("n1", nil), configs, router, transit), catalog}
 	n.listener, cfg.Port = l, l.Addr().(*net.TCPAddr).Port
 	n.Server = New(cfg, socket, access.NewGate(n.guard, n.registry, n.backend), n.registry, n.engine, n.guard, n.metrics, log)
 	n.port = web.New(web.Config{ShutdownTimeout: wait}, l, log, n.FrontEnd())

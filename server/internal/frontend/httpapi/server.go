@@ -16,6 +16,7 @@ import (
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/access"
+	"rollcall/server/internal/ai"
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/config/transfer"
@@ -79,6 +80,7 @@ type Backend struct {
 	Operator  Operator
 	Configs   *appconfig.Store
 	Listeners *delivery.Directory
+	AI        *ai.Catalog
 }
 
 // Operator has the calls of operators that concern nodes instead of services. Packages peers

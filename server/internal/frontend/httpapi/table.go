@@ -58,7 +58,7 @@ func (s *Server) table() []group {
 	selectorTypes := []string{"label", "none"}
 	const consoles = "/nacos/v3/console/ /v3/console/"
 	const read, write, publish, see, operate = access.ReadService, access.WriteService, access.Publish, access.ReadOperator, access.WriteOperator
-	return []group{
+	return append([]group{
 		{pages, "/", []route{
 			{"GET", "nacos/actuator/prometheus", see, metrics, "Metrics for Prometheus", ""},
 			{"GET", "nacos", access.Open, redirect, "Redirects to /nacos/", ""},
@@ -396,7 +396,7 @@ func (s *Server) table() []group {
 		// Connections of gRPC clients. In v2, calls that change something are GET, too.
 		{bareV2, "/nacos/v2/core/loader/", s.loader("GET")},
 		{singleV2, "/nacos/v3/admin/core/loader/", s.loader("POST")},
-	}
+	}, s.aiRoutes(formV2)...)
 }
 
 func (s *Server) loader(change string) []route {

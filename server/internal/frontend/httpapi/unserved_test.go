@@ -11,17 +11,17 @@ import (
 
 func TestUnserved_ClientAndOperatorLearnWhatIsMissing(t *testing.T) {
 	for request, api := range map[string]string{
-		"POST /nacos/v3/admin/ai/mcp":          "the AI registry of Nacos",
-		"GET /nacos/v3/client/ai/capabilities": "the AI registry of Nacos",
-		"GET /v3/console/ai/skills/list":       "the AI registry of Nacos",
-		"POST /eureka/apps/BILLING":            "the Eureka API",
-		"GET /eureka//apps/delta":              "the Eureka API",
-		"PUT /nacos/eureka/v2/apps/BILLING/1":  "the Eureka API",
-		"GET /apps/":                           "the Eureka API",
-		"PUT /v1/agent/service/register":       "the Consul API",
-		"GET /v1/query":                        "the Consul API",
-		"GET /v1/kv/config/application/":       "the Consul API",
-		"GET /nacos/v1/health/service/orders":  "the Consul API",
+		"POST /nacos/v3/admin/ai/mcp/draft":   "the prompts, skills and drafts of Nacos",
+		"GET /nacos/v3/client/ai/prompt":      "the prompts, skills and drafts of Nacos",
+		"GET /v3/console/ai/skills/list":      "the prompts, skills and drafts of Nacos",
+		"POST /eureka/apps/BILLING":           "the Eureka API",
+		"GET /eureka//apps/delta":             "the Eureka API",
+		"PUT /nacos/eureka/v2/apps/BILLING/1": "the Eureka API",
+		"GET /apps/":                          "the Eureka API",
+		"PUT /v1/agent/service/register":      "the Consul API",
+		"GET /v1/query":                       "the Consul API",
+		"GET /v1/kv/config/application/":      "the Consul API",
+		"GET /nacos/v1/health/service/orders": "the Consul API",
 	} {
 		n := start(t)
 		for range 2 {

@@ -9,6 +9,7 @@ import (
 	"rollcall/internal/config/approval"
 	"rollcall/internal/wire"
 	"rollcall/naming"
+	"rollcall/server/internal/ai"
 )
 
 // Answer describes the answer to a failed request. A handler whose route answers differently from
@@ -67,8 +68,12 @@ func Refusal(err error) Answer {
 		out.unapproved = e
 	}
 	var invalid *naming.InvalidError
+	var ofAI *ai.Error
 	switch {
 	case errors.As(err, &out):
+	case errors.As(err, &ofAI):
+		out.Status = aiReasons[ofAI.Reason].status
+		out.Code = aiReasons[ofAI.Reason].code
 	case errors.As(err, &invalid):
 		out.Status, out.Code, out.Param = http.StatusBadRequest, wire.CodeParameterInvalid, invalid.Fault == naming.FaultParam
 		if f, ok := faults[invalid.Fault]; ok {

@@ -106,6 +106,7 @@ func (p Params) Audited(parameters []Parameter) map[string]string {
 		case !given:
 		case strings.Contains(lower, "password"), lower == "hash", lower == "healthchecker", lower == "content", lower == "encrypteddatakey",
 			lower == "config_detail", lower == "configdetail", strings.Contains(lower, "md5"), lower == "listening-configs",
+			strings.HasSuffix(lower, "specification"), lower == "agentcard",
 			(lower == "metadata" || lower == "instances" || lower == "beat") && naming.LooksSecret("", value):
 			out[parameter.Name] = "***"
 		default:

@@ -16,7 +16,7 @@ type API string
 
 // The missing APIs.
 const (
-	AIRegistry     API = "the AI registry of Nacos"
+	AIRegistry     API = "the prompts, skills and drafts of Nacos"
 	Locks          API = "the locks of Nacos"
 	Eureka         API = "the Eureka API"
 	Consul         API = "the Consul API"

@@ -1,0 +1,185 @@
+package ai
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"regexp"
+	"strings"
+	"uuid"
+
+	"rollcall/internal/ai/layout"
+	"rollcall/naming"
+	"rollcall/server/internal/access"
+)
+
+// protocolStdio is the protocol of a server that its caller starts. It has no endpoints.
+const protocolStdio = "stdio"
+
+var serverName = textRule{ //nolint:gochecknoglobals // a constant
+	regexp.MustCompile(`^[\w./-]{1,128}$`), "at most 128 ASCII letters, digits and the signs _ - . /", naming.FaultParam,
+}
+
+// serverKind is the [kind] of MCP servers.
+type serverKind struct{}
+
+func (serverKind) group() string { return layout.ServerIndexes }
+
+func (serverKind) indexKey(namespace string, index Object) naming.ServiceKey {
+	return layout.ServerIndex(namespace, index.Text("id"))
+}
+
+func (serverKind) defaultKey(namespace, name string) naming.ServiceKey {
+	return layout.ServerIndex(namespace, defaultID(namespace, name))
+}
+
+// defaultID derives a UUID of version 8 from a name, as in appendix B.2 of RFC 9562.
+func defaultID(namespace, name string) string {
+	sum := sha256.Sum256([]byte(namespace + "/" + name))
+	id := uuid.UUID(sum[:16])
+	id[6] = id[6]&0x0f | 0x80
+	id[8] = id[8]&0x3f | 0x80
+	return id.String()
+}
+
+func (serverKind) withVersions(namespace string, index Object, versions []Object, latest string) Object {
+	listed := Entry{Versions: marked(versions, "is_latest", latest)}
+	index = index.without("toolsDescriptionRef", "resourceDescriptionRef")
+	index.set("namespaceId", namespace)
+	index.set("versionDetails", listed.Versions)
+	index.set("latestPublishedVersion", latest)
+	index.set("version", latest)
+	index.set("versionDetail", listed.Version(latest))
+	return index
+}
+
+func (serverKind) notFound(namespace, name, version string) error {
+	if version == "" {
+		return refuse(NoServer, "MCP server %q not found in namespace %s: release it first", name, namespace)
+	}
+	return refuse(NoServerVersion,
+		"MCP server %q in namespace %s has no version %q: release it, or ask for the latest one",
+		name, namespace, naming.Clip(version))
+}
+
+// ServerRef names a server by its name or its ID.
+type ServerRef struct {
+	Namespace, Name, ID string
+	Version             string // empty: the latest one, or in a removal all
+}
+
+// resolve returns the name of a server.
+func (c *Catalog) resolve(ctx context.Context, who Caller, p access.Permission, ref ServerRef) (string, error) {
+	if ref.ID == "" {
+		return ref.Name, serverName.check("mcpName", ref.Name)
+	}
+	e, err := c.servers.decode(ctx, layout.ServerIndex(ref.Namespace, ref.ID))
+	switch {
+	case err != nil:
+		return "", err
+	case e == nil:
+		return "", serverKind{}.notFound(ref.Namespace, naming.Clip(ref.ID), "")
+	case ref.Name != "" && ref.Name != e.Name:
+		return "", refuse(Conflict, "the ID %s is not that of the MCP server %q: leave the ID out",
+			ref.ID, naming.Clip(ref.Name))
+	case !who.may(p, e.key, e.Name): // the refusal must not tell the name
+		return e.Name, who.Pass.Require(p, e.key)
+	}
+	return e.Name, nil
+}
+
+// Server is a version of an MCP server.
+type Server struct {
+	*Entry
+	Description Object // as it is stored
+	Detail      Object // of the version, from [Entry.Versions]
+	// Backends are the instances in traffic. Frontends are what callers use in their place, such as a gateway.
+	Backends, Frontends []Endpoint
+}
+
+// Server returns a version of a server without its tools and resources.
+func (c *Catalog) Server(ctx context.Context, who Caller, ref ServerRef) (*Server, error) {
+	s, err := c.describeServer(ctx, who, ref)
+	if err != nil {
+		return nil, err
+	}
+	return s, c.addEndpoints(who, s)
+}
+
+// describeServer is [Catalog.Server] without the endpoints.
+func (c *Catalog) describeServer(ctx context.Context, who Caller, ref ServerRef) (*Server, error) {
+	name, err := c.resolve(ctx, who, access.ReadConfig, ref)
+	if err != nil {
+		return nil, err
+	}
+	e, version, err := c.servers.find(ctx, who, ref.Namespace, name, ref.Version)
+	if err != nil {
+		return nil, err
+	}
+	s := &Server{Entry: e, Detail: e.Version(version)}
+	s.Description, err = c.read(ctx, who, e, s.partKey(layout.Servers))
+	if err == nil && s.Description == nil {
+		err = s.damaged(layout.Servers)
+	}
+	return s, err
+}
+
+func (s *Server) partKey(group string) naming.ServiceKey {
+	return layout.ServerPart(s.Namespace, group, s.Index.Text("id"), s.Detail.Text("version"))
+}
+
+func (s *Server) damaged(group string) error {
+	return refuse(NoServerVersion, "the configuration %s of the MCP server %q is missing, or is not a JSON object: "+
+		"roll it back, or release the version again", s.partKey(group), s.Name)
+}
+
+// Local reports whether callers start the server themselves.
+func (s *Server) Local() bool { return isLocal(s.Description) }
+
+func isLocal(description Object) bool {
+	return strings.EqualFold(description.Text("protocol"), protocolStdio)
+}
+
+// optionalPart is a part of a version besides its description.
+type optionalPart struct {
+	group      string
+	ref        string // the member of the description that has its data ID
+	member     string // of [Catalog.ServerDetail]
+	capability string
+}
+
+func optionalParts() [2]optionalPart {
+	return [...]optionalPart{
+		{layout.ServerTools, "toolsDescriptionRef", "toolSpec", "TOOL"},
+		{layout.ServerResources, "resourceDescriptionRef", "resourceSpec", "RESOURCE"},
+	}
+}
+
+// ServerDetail returns a version with its tools, its resources and its endpoints, in the form of Nacos.
+func (c *Catalog) ServerDetail(ctx context.Context, who Caller, ref ServerRef) (Object, error) {
+	s, err := c.Server(ctx, who, ref)
+	if err != nil {
+		return nil, err
+	}
+	detail := s.Description.without()
+	for _, p := range optionalParts() {
+		if !detail.has(p.ref) {
+			continue
+		}
+		content, err := c.read(ctx, who, s.Entry, s.partKey(p.group))
+		if content == nil {
+			return nil, cmp.Or(err, s.damaged(p.group))
+		}
+		detail.set(p.member, content)
+		delete(detail, p.ref)
+	}
+	detail.set("namespaceId", s.Namespace)
+	detail["version"] = s.Detail["version"]
+	detail.set("versionDetail", s.Detail)
+	detail["allVersions"] = s.Index["versionDetails"]
+	if !s.Local() {
+		detail.set("backendEndpoints", s.Backends)
+		detail.set("frontendEndpoints", s.Frontends)
+	}
+	return detail, nil
+}
