@@ -45,6 +45,21 @@
 // A plain refusal (a status or a code without a body) must carry a text; a 405
 // must carry Allow.
 //
+// # MCP servers and agents
+//
+// The groups ai-grpc and ai-http are of Nacos 3.3.2, with nacos.ai.a2a.compatibility.mode=LEGACY,
+// nacos.ai.mcp.registry.enabled=true, and after its switch to LIFECYCLE_MANAGED. The models of nacos-client 3.2.1
+// and nacos-sdk-python 3.2.0 encoded the valid requests over gRPC. Steps with the base `registry` went to the port of
+// the MCP registry; Rollcall serves them on its HTTP port. These rules apply to both groups (isAI):
+//
+//   - A refusal must have the recorded status or type, and the recorded code. Its text is free.
+//   - The content of a configuration is compared as JSON, and a pointer of a reading may lead into it.
+//   - Over HTTP, Nacos writes null for each member of its Java models that has no value. Rollcall does not model
+//     descriptions, so such a member may be absent, unless a client needs it (isRequired).
+//   - The content type of JSON has no charset, as in Nacos 3.0.3.
+//
+// `${uuid:1}` is the ID of the first server of a scenario.
+//
 // # What is out of reach
 //
 // testdata/reach.json lists groups and scenarios that the server does not serve

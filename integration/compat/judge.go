@@ -119,7 +119,8 @@ func (p *Player) bodyDifferences(step Step, e Expected, got answer) []Difference
 		if !got.hasJSON {
 			return []Difference{{"", show(e.JSON), "no JSON: " + shorten(strconv.Quote(string(got.body)), 400)}}
 		}
-		return Matcher{Names: p.names, Partial: step.Partial, Exact: p.unknown, Twin: e.Twin}.JSON(e.JSON, got.json)
+		matcher := Matcher{Names: p.names, Partial: step.Partial, Exact: p.unknown, Twin: e.Twin, AI: e.AI}
+		return matcher.JSON(e.JSON, got.json)
 	}
 	if wanted, ok := p.names.MatchText(e.Text, string(got.body)); !ok {
 		return []Difference{{"body", shorten(strconv.Quote(wanted), 400), shorten(strconv.Quote(string(got.body)), 400)}}

@@ -40,6 +40,8 @@ type Matcher struct {
 	Lean bool
 	// Exact: a list has exactly the recorded keys. It overrides Lean.
 	Exact bool
+	// AI: the content of a configuration is compared as JSON, and most members that are null may be absent.
+	AI bool
 	// Twin is the other version's answer to the same request, or nil. Keys that
 	// it has may stand in the answer too.
 	Twin any
@@ -164,6 +166,10 @@ func (w *walk) compareString(at place, want string, got any) {
 		w.differ(at, show(want), show(got))
 		return
 	}
+	if w.AI && at.key == "content" {
+		w.compareDocument(at, want, text)
+		return
+	}
 	if wanted, ok := w.Names.MatchText(want, text); !ok {
 		w.differ(at, show(wanted), show(got))
 	}
@@ -191,6 +197,9 @@ func (w *walk) compareObject(at place, want map[string]any, got any) {
 	for _, key := range slices.Sorted(maps.Keys(want)) {
 		filled, ok := w.keyIn(key, object, known)
 		known[filled] = true
+		if !ok && w.AI && want[key] == nil && !isRequired(at, key) {
+			continue
+		}
 		if !ok {
 			if want[key] != "${javaText}" && (w.Exact || !w.Lean || !isDerived(at, key)) {
 				w.differ(at.member(filled), show(want[key]), absent)
@@ -283,7 +292,7 @@ func (w *walk) compareArray(at place, want []any, got any) {
 func isSet(at place, want []any) bool {
 	switch at.key {
 	case "hosts", "ips", "updated", "doms", "services", "serviceNames", "instances", "clusters",
-		"subscribers", "pageItems", "serviceList", "list", "contexts":
+		"subscribers", "pageItems", "serviceList", "list", "contexts", "backendEndpoints":
 		return true
 	case "data":
 		return !slices.ContainsFunc(want, isNamespace)

@@ -104,6 +104,7 @@ type Expected struct {
 	ContentType *string // nil: open
 	Headers     map[string]string
 	Compressed  bool
+	AI          bool // see Matcher
 
 	// One of these fields describes the body.
 	Any     bool
@@ -171,6 +172,9 @@ func NewScript(all []Recording, r Readings, group, version string, scenario Scen
 		judged, err := judge(all, r, script, reading.Steps[strconv.Itoa(i+1)], i, step, twins)
 		if err != nil {
 			return Script{}, fmt.Errorf("%s: step %d: %w", script.Name(), i+1, err)
+		}
+		if isAI(group) {
+			judged.forAI()
 		}
 		script.steps = append(script.steps, judged)
 	}
@@ -468,6 +472,8 @@ func edit(v any, parts []string, value any, remove bool) (any, error) {
 		}
 		v[i], err = edit(v[i], rest, value, remove)
 		return v, err
+	case string:
+		return editDocument(v, parts, value, remove)
 	}
 	return nil, fmt.Errorf("nothing at %q", part)
 }
