@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -47,6 +48,9 @@ type guardedWrite struct {
 
 func guardedWrites() []guardedWrite {
 	const clones = `[{"cfgId":ID,"dataId":"NAME.copy"}]`
+	const server = `{"name":"shared%s","version":"2","protocol":"stdio"}`
+	const card = `{"name":"shared%s","version":"2","url":"u","preferredTransport":"t","protocolVersion":"1"}`
+	query := func(format, suffix string) string { return url.QueryEscape(fmt.Sprintf(format, suffix)) }
 	return []guardedWrite{
 		{"POST /nacos/v1/cs/configs?content=new", "", isRefused},
 		{"POST /nacos/v1/cs/configs?content=new&tag=blue", "", isRefused},
@@ -77,6 +81,15 @@ func guardedWrites() []guardedWrite {
 		{"PUT /v3/config/metadata?desc=new", "", isRefused},
 		{"POST /v3/config/import?policy=OVERWRITE", "FORM", isRefused},
 		{"POST /v3/config/clone?targetNamespaceId=prod", clones, isRefused},
+
+		{"POST /v3/mcp?serverSpecification=" + query(server, "-new"), "", isRefused},
+		{"PUT /v3/mcp?serverSpecification=" + query(server, ""), "", isRefused},
+		{"DELETE /v3/mcp?mcpName=shared", "", isRefused},
+		{"POST /v3/a2a?agentCard=" + query(card, "-new"), "", isRefused},
+		{"PUT /v3/a2a?agentCard=" + query(card, ""), "", isRefused},
+		{"DELETE /v3/a2a?agentName=shared", "", isRefused},
+		{wire.TypeServerRelease, `"namespaceId":"prod","serverSpecification":` + fmt.Sprintf(server, ""), isRefused},
+		{wire.TypeCardRelease, `"namespaceId":"prod","agentCard":` + fmt.Sprintf(card, ""), isRefused},
 
 		{"PATCH /rollcall/v1/config", `{"content":"new"}`, isRefused},
 		{"PATCH /rollcall/v1/config", `{"content":"new","force":true}`, isRefused},
@@ -110,7 +123,9 @@ func guardedWrites() []guardedWrite {
 // route without a case, and for a case without a route. Package grpcapi checks the list of its request types.
 func routedWrites(t *testing.T) (all []guardedWrite) {
 	t.Helper()
-	v3, cases, used := regexp.MustCompile(`(/nacos)?/v3/\w+/cs/`), guardedWrites(), map[string]bool{}
+	v3 := regexp.MustCompile(`(/nacos)?/v3/\w+/(cs|ai)/`)
+	cases := guardedWrites()
+	used := map[string]bool{}
 	for _, r := range slices.Concat(new(httpapi.Server).FrontEnd().Routes, adminapi.New(nil).Routes) {
 		if r.Permission != access.WriteConfig {
 			continue
@@ -177,7 +192,7 @@ func (g *guardedNode) try(t *testing.T, token string, c guardedWrite, k naming.S
 		names = "&namespace=prod"
 	case strings.Contains(target, "/appconfig"):
 		names = "&namespaceId=prod&group=G&dataId=" + k.Name
-	case strings.Contains(target, "/cs/"):
+	case strings.Contains(target, "/cs/"), strings.Contains(target, "/ai/"):
 		names += "&tenant=prod&namespaceId=prod&groupName=G"
 	}
 	a := attempt{method: method, target: target + names, body: fill(c.body)}
@@ -242,6 +257,12 @@ func startGuardedNode(t *testing.T, auth string, cases []guardedWrite) (g *guard
 		}
 		keys = append(keys, k)
 	}
+	for _, c := range guardedWrites() { // the server and the agent that other cases change
+		if target, ok := strings.CutPrefix(c.request, "PUT /v3/"); ok && strings.Contains(target, "shared") {
+			first := strings.Replace(target, url.QueryEscape(`"2"`), url.QueryEscape(`"1"`), 1)
+			require.Regexp(t, "^200 ", g.try(t, g.token, guardedWrite{request: "POST /nacos/v3/admin/ai/" + first}, shared))
+		}
+	}
 	g.batch = g.importFile(t, "imported", "").Batch
 	on := guardedWrite{request: "PATCH /rollcall/v1/namespaces?", body: `{"approvers":"ops"}`}
 	require.Regexp(t, "^200 ", g.try(t, g.admin, on, shared))
@@ -298,7 +319,8 @@ func (g *guardedNode) requireNoChange(t *testing.T, c guardedWrite, k naming.Ser
 // unapproved returns the number of writes in the report of refused callers that lacked approval.
 func (g *guardedNode) unapproved() (count int) {
 	for _, r := range g.guard.Report() {
-		if r.Reason == "approval required" && strings.Contains(r.Service, "shared") {
+		ofCase := strings.Contains(r.Service, "shared") || strings.Contains(r.Service, "-mcp-")
+		if r.Reason == "approval required" && ofCase {
 			count += r.Count
 		}
 	}

@@ -17,6 +17,7 @@ func TestRequestTypes_ThatWriteConfigurations_HaveACaseForApproval(t *testing.T)
 			writers = append(writers, typ)
 		}
 	}
-	require.ElementsMatch(t, []string{wire.TypeConfigPublish, wire.TypeConfigRemove}, writers,
+	covered := []string{wire.TypeConfigPublish, wire.TypeConfigRemove, wire.TypeServerRelease, wire.TypeCardRelease}
+	require.ElementsMatch(t, covered, writers,
 		"add a case to guardedWrites in package server, and then the type to this list")
 }

@@ -125,12 +125,14 @@ func TestConn_StreamHeadersNeedNoMessage(t *testing.T) {
 
 func TestConn_SetupAckOnlyForClientsWithAbilities(t *testing.T) {
 	const persistent = `{"supportPersistentInstanceByGrpc":true}`
-	const fuzzy = `{"supportPersistentInstanceByGrpc":true,"fuzzyWatch":true,"lock":false,"mcp":false,` +
-		`"mcpDraftRelease":false,"agent":false,"agentCardV1":false,"radV1":false,"radWatchV1":false}`
+	const fuzzy = `{"supportPersistentInstanceByGrpc":true,"fuzzyWatch":true,"lock":false,` +
+		`"mcpDraftRelease":false,"radV1":false,"radWatchV1":false}`
+	const withAI = `{"supportPersistentInstanceByGrpc":true,"mcp":true,"agent":true,"agentCardV1":true}`
 	for setup, want := range map[string]string{ // the server's abilities; empty: none are told
 		`{"labels":{"module":"naming"},"abilityTable":{"fuzzyWatch":true,"lock":true}}`: persistent,
 		`{"clientVersion":"Nacos-Go-Client:v2.3.5","abilityTable":{"fuzzyWatch":true}}`: fuzzy,
 		`{"labels":{"module":"naming"},"abilityTable":{"lock":true}}`:                   persistent,
+		`{"labels":{"module":"ai"},"abilityTable":{"mcp":true,"agent":true}}`:           withAI,
 		`{"labels":{"module":"naming"},"abilityTable":{}}`:                              persistent,
 		`{"labels":{"module":"naming"},"abilityTable":null}`:                            "",
 		namingSetup: "",

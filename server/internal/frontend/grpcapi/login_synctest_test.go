@@ -68,6 +68,16 @@ func TestCalls_NeedPermission(t *testing.T) {
 			wire.TypeConfigFuzzyWatch: `,"groupKeyPattern":"public>>g>>*","watchType":"WATCH"}`,
 			copies.CoverageRequest:    "}", copies.ArrivalsRequest: `,"instances":[]}`, clienthook.RenderRequest: "}",
 		}
+		const endpoint = `{"version":"1","address":"127.0.0.1","port":80}`
+		const ofAI = `,"mcpName":"a","agentName":"a","type":"registerEndpoint","address":"127.0.0.1","port":80,` +
+			`"endpoint":` + endpoint + `,"serverSpecification":{"name":"a","version":"1"},` +
+			`"agentCard":{"name":"a","version":"1","url":"u","preferredTransport":"t","protocolVersion":"1"}}`
+		for _, typ := range []string{
+			wire.TypeServerQuery, wire.TypeServerRelease, wire.TypeServerEndpoint,
+			wire.TypeCardQuery, wire.TypeCardRelease, wire.TypeAgentEndpoint, wire.TypeAgentEndpoints,
+		} {
+			requests[typ] = ofAI
+		}
 		withoutService := []string{wire.TypeServiceList, copies.ReportRequest, copies.CoverageRequest, clienthook.RenderRequest}
 		for typ, request := range n.requests {
 			if request.permission == access.Open {

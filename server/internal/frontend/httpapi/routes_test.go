@@ -39,7 +39,7 @@ func TestRoutes_TrailingSlashIsIgnoredInV1AndV2(t *testing.T) {
 		for method := range methods {
 			request := method + " " + strings.NewReplacer("{", "", "}", "").Replace(path)
 			want := []int{http.StatusNotFound, http.StatusGone}
-			if !isV3(path) && path != "/nacos/index.html" && path != "/nacos/serverlist" {
+			if isNacos(path) && !isV3(path) && path != "/nacos/index.html" && path != "/nacos/serverlist" {
 				want = []int{n.do(t, request, nil, nil).status}
 			}
 			require.Contains(t, want, n.do(t, request+"/", nil, nil).status, request)
