@@ -34,6 +34,7 @@ const (
 	isEqual              // it sends the live content as SDKs do, and writes no version
 	isForbidden          // it approves a proposal, as its author or without the role
 	withdraws            // a proposal, which publishes nothing
+	isConflict           // it restores a removed configuration that exists again
 )
 
 func (o outcome) writes() bool { return o == stopsRelease || o == rollsBack }
@@ -103,6 +104,10 @@ func guardedWrites() []guardedWrite {
 		{"POST /rollcall/v1/configs/import?policy=overwrite", "ZIP", isRefused},
 		{"POST /rollcall/v1/configs/clone?configs=G/NAME&to=prod&as=G/NAME.copy", "", isRefused},
 		{"DELETE /rollcall/v1/configs?configs=G/NAME", "", isRefused},
+		{
+			"POST /rollcall/v1/configs/restore",
+			`{"items":[{"namespace":"prod","group":"G","dataId":"NAME","number":1}]}`, isConflict,
+		},
 		{"POST /rollcall/v1/configs/undo?batch=BATCH", "", isRefused}, // it would remove a configuration
 		{"DELETE /rollcall/v1/appconfig", "", isRefused},
 		{"POST /rollcall/v1/appconfig/restore?version=2", "", isRefused},
@@ -186,7 +191,8 @@ func (g *guardedNode) try(t *testing.T, token string, c guardedWrite, k naming.S
 	}
 	names := "&namespace=prod&group=G&dataId=" + k.Name
 	switch {
-	case strings.Contains(target, "/undo"), strings.Contains(target, "/proposal/"):
+	case strings.Contains(target, "/undo"), strings.Contains(target, "/configs/restore"),
+		strings.Contains(target, "/proposal/"):
 		names = ""
 	case strings.Contains(target, "/rollcall/v1/configs"), strings.Contains(target, "/namespaces"):
 		names = "&namespace=prod"
@@ -303,6 +309,7 @@ func (g *guardedNode) requireNoChange(t *testing.T, c guardedWrite, k naming.Ser
 	for caller, token := range callers {
 		want := map[outcome]string{
 			isRefused: `^400 .*approval.*[Pp]ropose`, isEqual: "^200 ", isForbidden: "^403 ", withdraws: "^200 ",
+			isConflict: "^409 ",
 		}[c.want]
 		if token == "" && strings.Contains(c.request, "/proposal/") {
 			want = "^40[13] "
@@ -319,7 +326,7 @@ func (g *guardedNode) requireNoChange(t *testing.T, c guardedWrite, k naming.Ser
 // unapproved returns the number of writes in the report of refused callers that lacked approval.
 func (g *guardedNode) unapproved() (count int) {
 	for _, r := range g.guard.Report() {
-		ofCase := strings.Contains(r.Service, "shared") || strings.Contains(r.Service, "-mcp-")
+		ofCase := strings.Contains(r.Service, "shared") || strings.Contains(r.Service, "mcp-")
 		if r.Reason == "approval required" && ofCase {
 			count += r.Count
 		}

@@ -238,7 +238,8 @@ const (
 )
 
 func badEndpoints() []badEndpoint {
-	return slices.Concat(badEndpointsV1(), badEndpointsV2(), badEndpointsV3(), badEndpointsCore(), badEndpointsConsole(), badEndpointsAuth(), badEndpointsConfig())
+	return slices.Concat(badEndpointsV1(), badEndpointsV2(), badEndpointsV3(), badEndpointsCore(), badEndpointsConsole(),
+		badEndpointsAuth(), badEndpointsConfig(), badEndpointsAI())
 }
 
 // badParam is one parameter of an endpoint.

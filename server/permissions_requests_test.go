@@ -75,6 +75,7 @@ const plainValues = `namespace=NS&namespaceId=NS&tenant=NS&customNamespaceId=NS&
 	`ip=127.0.0.7&port=80&address=127.0.0.7:80&clusterName=DEFAULT&weight=9&enabled=true&metadata=` + lasting + `&pageNo=1&pageSize=100&` +
 	`protectThreshold=0&healthChecker={"type":"NONE"}&useInstancePort4Check=true&wait=20s&settle=0s&force=true&username=bert&password=&` +
 	`content=new&text=content&rule={"tag":"new"}&body.position=1&body.configs=[{"namespace":"NS","group":"GROUP","dataId":"NAME"}]&` +
+	`mcpName=NAME&agentName=NAME&serverName=NAME&` +
 	`with=copy&field=group&grayName=east&grayRuleExp=zone=east&grayVersion=1.0.0&` +
 	`items=[{"namespace":"NS","group":"GROUP","dataId":"NAME","number":1}]&` +
 	`steps=[{"instances":[` + stepInstance + `],"change":{"weight":9}}]&` +
@@ -134,6 +135,8 @@ grayName=tag_b
 addresses=127.0.0.0/8&labels=
 beta=true
 search=blur
+search=blur&mcpName=ex
+search=blur&agentName=ex
 search=blur&config_detail=content-b
 configDetail=*content-b*
 appName=b

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
 
+	"rollcall/internal/ai/layout"
 	"rollcall/internal/wire"
 	"rollcall/naming"
 )
@@ -40,6 +41,7 @@ func TestOpenAPI_RestrictedUser_LearnsNothingOfUnreadableData(t *testing.T) {
 		"only writes":         {"w shop:*:*"},
 		"only services":       {"rw shop:OPEN:naming/*"},
 		"only configurations": {"rw shop:OPEN:config/*", "r copy:OPEN:config/*"},
+		"one MCP server":      {"r shop:*:ai/orders"},
 		"writes more":         {"r shop:OPEN:*", "w shop:*:*", "w copy:*:*"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -122,12 +124,13 @@ func requireServed(t *testing.T, statuses map[string]map[string]bool) {
 	neverServed := regexp.MustCompile(strings.Join([]string{
 		`^(POST|DELETE) .*/service$|/dismiss$`,         // all services have instances
 		`^PUT .*/health(/instance)?$|^P.*/checks/\w+$`, // they are ephemeral
-		`/mute$`,            // no service has a warning; see TestMute_WriterOfAService_SeesAndMutesOnlyItsProblems
-		`/session/start$`,   // the nodes have no provider
-		`/config/rollout$`,  // no ID can be guessed; see TestRollout_IsShownToThoseWhoReadItsConfigurations
-		`/configs/undo$`,    // no ID can be guessed; package adminapi tests its permissions
-		`/configs/restore$`, // the configurations exist; see TestRestoreRemoved_OneExistsAgain_RestoresNone
-		`^GET .*/baseline$`, // no user reads a whole namespace
+		`/mute$`,                    // no service has a warning; see TestMute_WriterOfAService_SeesAndMutesOnlyItsProblems
+		`/session/start$`,           // the nodes have no provider
+		`/config/rollout$`,          // no ID can be guessed; see TestRollout_IsShownToThoseWhoReadItsConfigurations
+		`/configs/undo$`,            // no ID can be guessed; package adminapi tests its permissions
+		`/configs/restore$`,         // the configurations exist; see TestRestoreRemoved_OneExistsAgain_RestoresNone
+		`^(POST|PUT|DELETE) .*/ai/`, // see TestPermissions_OneRuleCoversOnlyTheOwnServer
+		`^GET .*/baseline$`,         // no user reads a whole namespace
 		`/v3/.*/(history|beta)$|/(session|login|password)$|/\{file}$`, // the test has no such row, release, password or file
 	}, "|"))
 	for e, seen := range statuses {
@@ -204,7 +207,12 @@ func (p *worldPair) compareEndpoints(t *testing.T, endpoints []*describedEndpoin
 	for _, writes := range []bool{false, true} {
 		for _, e := range endpoints {
 			for _, a := range e.attempts {
-				if a.writes() == writes && (a.method == "GET" || !revealsExistence(p.a.user, a.key)) && (a.plain || p.worthGuessing(e)) {
+				target := a.key
+				if strings.Contains(e.path, "/ai/") {
+					target.Group = layout.Servers
+				}
+				hidden := a.method == "GET" || !revealsExistence(p.a.user, target)
+				if a.writes() == writes && hidden && (a.plain || p.worthGuessing(e)) {
 					p.exchange(t, e.String(), a)
 				}
 			}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"testing"
@@ -100,11 +101,26 @@ func startWorld(t *testing.T, user restricted, second bool, port int) *world {
 			require.NoError(t, err)
 		}
 	}
+	w.storeAI(t, "orders")
+	if second {
+		w.storeAI(t, "extra")
+	}
 	w.connectClient(t)
 	w.awaitCount(t, 1)
 	w.conn = connectRawCaller(t, w.Node)
 	go acknowledgePushes(w.conn)
 	return w
+}
+
+// storeAI stores an MCP server and an agent.
+func (w *world) storeAI(t *testing.T, name string) {
+	t.Helper()
+	const both = `{"name":%q,"version":"1","protocol":"stdio","url":"u","preferredTransport":"t","protocolVersion":"1"}`
+	description := url.QueryEscape(fmt.Sprintf(both, name))
+	for _, target := range []string{"mcp?serverSpecification=", "a2a?agentCard="} {
+		a := attempt{method: "POST", target: "/nacos/v3/admin/ai/" + target + description + "&namespaceId=shop"}
+		require.Regexp(t, "^200 ", w.send(t, w.admin, a))
+	}
 }
 
 // addProposals stores proposals that the user's role approves, and turns approval off again.

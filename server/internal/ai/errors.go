@@ -38,7 +38,7 @@ func invalid(field, format string, args ...any) error {
 }
 
 func missing(field string) error {
-	return &naming.InvalidError{Fault: naming.FaultMissing, Field: field, Text: field + " is missing: it is required"}
+	return &naming.InvalidError{Fault: naming.FaultMissing, Field: field, Text: field + " is missing: give it a value"}
 }
 
 // textRule restricts a name or a version.

@@ -73,17 +73,22 @@ func (c *Catalog) resolve(ctx context.Context, who Caller, p access.Permission, 
 	if ref.ID == "" {
 		return ref.Name, serverName.check("mcpName", ref.Name)
 	}
-	e, err := c.servers.decode(ctx, layout.ServerIndex(ref.Namespace, ref.ID))
-	switch {
-	case err != nil:
+	k := layout.ServerIndex(ref.Namespace, ref.ID)
+	e, err := c.servers.decode(ctx, k)
+	if err != nil {
 		return "", err
+	}
+	if e == nil || !who.may(p, k, e.Name) { // the refusal must tell neither the name, nor whether the server exists
+		if err := who.Pass.Require(p, k); err != nil {
+			return "", err
+		}
+	}
+	switch {
 	case e == nil:
 		return "", serverKind{}.notFound(ref.Namespace, naming.Clip(ref.ID), "")
 	case ref.Name != "" && ref.Name != e.Name:
 		return "", refuse(Conflict, "the ID %s is not that of the MCP server %q: leave the ID out",
 			ref.ID, naming.Clip(ref.Name))
-	case !who.may(p, e.key, e.Name): // the refusal must not tell the name
-		return e.Name, who.Pass.Require(p, e.key)
 	}
 	return e.Name, nil
 }
@@ -121,7 +126,18 @@ func (c *Catalog) describeServer(ctx context.Context, who Caller, ref ServerRef)
 	if err == nil && s.Description == nil {
 		err = s.damaged(layout.Servers)
 	}
+	useNamespace(s.Description, s.Namespace)
 	return s, err
+}
+
+// useNamespace corrects a description that was cloned from another namespace. Its callers would otherwise get the
+// instances of that one, such as staging in production.
+func useNamespace(description Object, namespace string) {
+	remote := description.Object("remoteServerConfig")
+	ref := remote.Object("serviceRef")
+	if ref != nil && ref.Text("namespaceId") != namespace {
+		description.set("remoteServerConfig", remote.with("serviceRef", ref.with("namespaceId", namespace)))
+	}
 }
 
 func (s *Server) partKey(group string) naming.ServiceKey {

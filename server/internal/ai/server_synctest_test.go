@@ -188,6 +188,26 @@ func TestServer_HasTheInstancesInTraffic(t *testing.T) {
 	})
 }
 
+func TestServer_ClonedIntoAnotherNamespaceHasItsServiceThere(t *testing.T) {
+	bubble(t, func(t *testing.T, c *cluster) {
+		w := release(t, "weather", "1", "x")
+		w.Ref.Namespace = "staging"
+		c.write(t, w)
+		all := appconfig.Filter{Namespace: "staging", Visible: naming.AllVisible()}
+		all.Content = func(string) bool { return true }
+		for config, err := range c.a.configs.All(t.Context(), all, naming.ServiceKey{}) {
+			require.NoError(t, err)
+			config.Namespace = public
+			c.publish(t, config.ServiceKey, config.Content)
+		}
+		svc, err := c.a.ServiceOf(t.Context(), c.admin, weather())
+		require.NoError(t, err)
+		require.Equal(t, layout.ServerService(public, "weather", "1"), svc)
+		c.store.interrupt(0, crash)
+		c.write(t, release(t, "weather", "1", "x"))
+	})
+}
+
 func TestPermissions_OneRuleCoversOnlyTheOwnServer(t *testing.T) {
 	bubble(t, func(t *testing.T, c *cluster) {
 		otherID := c.write(t, release(t, "weather2", "1", "private"))
@@ -216,6 +236,8 @@ func TestPermissions_OneRuleCoversOnlyTheOwnServer(t *testing.T) {
 		requireDenied(write(release(t, "unknown", "1", "x")))
 		requireDenied(read(ServerRef{Namespace: public, Name: "unknown"}))
 		requireDenied(c.a.RemoveServer(t.Context(), app, ServerRef{Namespace: public, ID: otherID}))
+		requireDenied(read(ServerRef{Namespace: public, ID: defaultID(public, "unknown")}))
+		requireDenied(read(ServerRef{Namespace: public, Name: "weather", ID: otherID}))
 		err := read(ServerRef{Namespace: public, ID: otherID})
 		requireDenied(err)
 		require.NotContains(t, err.Error(), "weather2")

@@ -158,7 +158,9 @@ func (d *serverDraft) parts(id string, detail Object) []part {
 		key: layout.ServerPart(d.Ref.Namespace, layout.Servers, id, d.version), content: description, tags: serverMark,
 		// Each replica of a server has another time of release.
 		keeps: func(stored Object) bool {
-			return description.without("versionDetail").equal(stored.without("versionDetail", "namespaceId"))
+			stored = stored.without("versionDetail", "namespaceId")
+			useNamespace(stored, d.Ref.Namespace)
+			return description.without("versionDetail").equal(stored)
 		},
 	}
 	return slices.Concat(present, []part{main}, absent)
