@@ -99,7 +99,7 @@ type AgentWrite struct {
 	Mode      Mode
 	Namespace string
 	Card      Object
-	Source    string // [FromCard] or [FromService]; empty: that of the agent, or FromCard for a new one
+	Source    string // [FromCard] or [FromService]; empty: that of the version or the agent, or else FromCard
 	Latest    bool   // the first version always is
 }
 
@@ -136,18 +136,22 @@ const (
 func (ch change) writeAgent(ctx context.Context, w AgentWrite) error {
 	e := ch.entry
 	version := w.Card.Text("version")
-	card := w.Card.with("registrationType", cmp.Or(w.Source, e.Index.Text("registrationType"), FromCard))
-	parts := []part{{key: layout.AgentCard(e.Namespace, e.Name, version), content: card, tags: cardMark}}
+	k := layout.AgentCard(e.Namespace, e.Name, version)
+	stored, err := ch.stored(ctx, k)
+	if err != nil {
+		return err
+	}
+	source := cmp.Or(w.Source, stored.Text("registrationType"), e.Index.Text("registrationType"), FromCard)
+	card := w.Card.with("registrationType", source)
+	parts := []part{{key: k, content: card, tags: cardMark}}
 	parts[0].replaces = func(stored Object) bool { return stored.Text("name") == e.Name }
 	if err := ch.check(ctx, parts); err != nil {
 		return err
 	}
 	versions := e.Versions
 	listed := e.Version(version) != nil
-	if listed && w.Mode == Release {
-		if stored, err := ch.stored(ctx, parts[0].key); stored != nil || err != nil {
-			return err
-		}
+	if listed && w.Mode == Release && stored != nil {
+		return nil
 	}
 	if !listed {
 		detail := Object{"version": encode(version), "createdAt": encode(now()), "updatedAt": encode(now())}

@@ -108,6 +108,11 @@ type scopeList struct {
 func normalizeSecurity(card Object) error {
 	var flat []map[string][]string
 	var nested []requirement
+	// The Java SDK 3.2 writes the member of 1.0 in the form of 0.3.
+	if len(member[[]map[string][]string](card, "securityRequirements")) > 0 {
+		card["security"] = card["securityRequirements"]
+		delete(card, "securityRequirements")
+	}
 	switch {
 	case card.has("securityRequirements"):
 		err := json.Unmarshal(card["securityRequirements"], &nested, json.RejectUnknownMembers(true))

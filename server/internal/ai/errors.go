@@ -59,6 +59,14 @@ func (r textRule) check(field, value string) error {
 	return &naming.InvalidError{Fault: r.fault, Field: field, Text: text}
 }
 
+// checkMember is check for a member of a server's description. Nacos counts a missing one as an invalid description.
+func (r textRule) checkMember(field, value string) error {
+	if value == "" {
+		return invalid(field, "is missing: give it a value")
+	}
+	return r.check(field, value)
+}
+
 // versionRule keeps a version fit for a data ID.
 var versionRule = textRule{ //nolint:gochecknoglobals // a constant
 	regexp.MustCompile(`^[\w.:-]{1,64}$`), "at most 64 ASCII letters, digits and the signs _ - . :", naming.FaultValue,

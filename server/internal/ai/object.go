@@ -30,8 +30,11 @@ func ParseObject(field string, text []byte) (Object, error) {
 // Text returns a member that is a string.
 func (o Object) Text(name string) string { return member[string](o, name) }
 
-// Object returns a member that is an object.
-func (o Object) Object(name string) Object { return member[Object](o, name) }
+// Object returns a member that is an object, without its null members.
+func (o Object) Object(name string) Object {
+	inner, _ := ParseObject(name, o[name])
+	return inner
+}
 
 // Objects returns a member that is a list of objects.
 func (o Object) Objects(name string) []Object { return member[[]Object](o, name) }

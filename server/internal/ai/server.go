@@ -85,12 +85,25 @@ func (c *Catalog) resolve(ctx context.Context, who Caller, p access.Permission, 
 	}
 	switch {
 	case e == nil:
-		return "", serverKind{}.notFound(ref.Namespace, naming.Clip(ref.ID), "")
+		return "", c.unknownID(ctx, ref)
 	case ref.Name != "" && ref.Name != e.Name:
-		return "", refuse(Conflict, "the ID %s is not that of the MCP server %q: leave the ID out",
-			ref.ID, naming.Clip(ref.Name))
+		return "", otherID(ref)
 	}
 	return e.Name, nil
+}
+
+// unknownID returns the error for an ID that no server has.
+func (c *Catalog) unknownID(ctx context.Context, ref ServerRef) error {
+	named, err := c.servers.local(ctx, ref.Namespace, ref.Name)
+	if named != nil {
+		return otherID(ref)
+	}
+	return cmp.Or(err, checkID("mcpId", ref.ID), serverKind{}.notFound(ref.Namespace, ref.ID, ""))
+}
+
+func otherID(ref ServerRef) error {
+	return invalid("mcpId", "is %q, which is not the ID of the MCP server %q: leave the ID out",
+		naming.Clip(ref.ID), naming.Clip(ref.Name))
 }
 
 // Server is a version of an MCP server.

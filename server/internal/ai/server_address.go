@@ -89,12 +89,14 @@ func (c *Catalog) registerAddress(ctx context.Context, d serverDraft) error {
 	svc := d.ownService()
 	err := c.registry.CreateService(ctx, svc, naming.Settings{
 		Kind: naming.KindOf(false), Metadata: map[string]string{addressMark: "true"},
+		Selector: naming.Selector{Type: "none"},
 	})
 	if e, ok := errors.AsType[*naming.InvalidError](err); ok && e.Fault == naming.FaultServiceExists {
 		err = nil
 	}
 	if stored, _ := c.registry.Service(svc); err == nil && stored.Clusters[d.address.Cluster] == nil {
-		unchecked := naming.Cluster{UseInstancePort: true, Checker: naming.Checker{Type: naming.CheckNone}}
+		unchecked := *naming.DefaultClusterSettings()
+		unchecked.Checker = naming.Checker{Type: naming.CheckNone}
 		err = c.registry.UpdateCluster(ctx, svc, d.address.Cluster, unchecked, naming.TLSChoice{})
 	}
 	if err == nil && !c.hasAddress(d) {

@@ -55,15 +55,19 @@ func (c *Catalog) draftServer(ctx context.Context, who Caller, w ServerWrite) (d
 	}
 	d.ServerWrite = w
 	detail := w.Description.Object("versionDetail")
-	d.version = cmp.Or(detail.Text("version"), w.Description.Text("version"))
+	d.version = detail.Text("version")
+	if w.Mode != Release {
+		d.version = cmp.Or(d.version, w.Description.Text("version"))
+	}
 	d.Latest = w.Latest || (w.Mode == Release && member[bool](detail, "is_latest"))
 	d.Ref.Name = cmp.Or(w.Description.Text("name"), w.Ref.Name)
 	d.Ref.ID = cmp.Or(w.Description.Text("id"), w.Ref.ID)
 	if w.Mode == Update {
 		d.Ref.Name, err = c.resolve(ctx, who, access.WriteConfig, d.Ref)
 	}
-	err = cmp.Or(err, serverName.check("serverSpecification.name", d.Ref.Name),
-		versionRule.check("serverSpecification.versionDetail.version", d.version), checkID(d.Ref.ID))
+	err = cmp.Or(err, serverName.checkMember("serverSpecification.name", d.Ref.Name),
+		versionRule.checkMember("serverSpecification.versionDetail.version", d.version),
+		checkID("serverSpecification.id", d.Ref.ID))
 	if err != nil {
 		return d, err
 	}
@@ -106,13 +110,13 @@ func (w *ServerWrite) checkShapes() error {
 }
 
 // checkID accepts only the usual form of a UUID. With its fixed length, no data ID can belong to two servers.
-func checkID(id string) error {
+func checkID(field, id string) error {
 	_, err := uuid.Parse(id)
 	isUUID := err == nil && len(id) == len(uuid.Nil().String())
 	if id == "" || isUUID {
 		return nil
 	}
-	return invalid("serverSpecification.id", "is %q: it must be a UUID. Leave it out to get one", naming.Clip(id))
+	return invalid(field, "is %q: it must be a UUID, or be left out", naming.Clip(id))
 }
 
 // completeOptionalParts gives the tools and the resources the members that the SDKs expect, and drops empty resources.
@@ -139,6 +143,10 @@ func (d *serverDraft) completeOptionalParts() {
 // the removal of the others, so that a replaced version can be read at each step.
 func (d *serverDraft) parts(id string, detail Object) []part {
 	description := d.Description.with("id", id)
+	detail = detail.without("is_latest") // only the index keeps it current, so it stays as it was sent
+	if sent := d.Description.Object("versionDetail"); sent.has("is_latest") {
+		detail.set("is_latest", member[bool](sent, "is_latest"))
+	}
 	description.set("versionDetail", detail)
 	var present, absent []part
 	var capabilities []string
@@ -230,7 +238,7 @@ func (c *Catalog) serverToWrite(ctx context.Context, who Caller, d serverDraft) 
 	case exists && d.Mode == Create:
 		return nil, "", refuse(Conflict, "the MCP server %q exists already: update it, or choose another name", e.Name)
 	case exists && d.Ref.ID != "" && d.Ref.ID != id:
-		return nil, "", refuse(Conflict, "the MCP server %q has the ID %s, not %s: leave the ID out", e.Name, id, d.Ref.ID)
+		return nil, "", otherID(d.Ref)
 	case exists:
 		return e, id, nil
 	case d.Mode == Update:

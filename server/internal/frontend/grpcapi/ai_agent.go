@@ -8,6 +8,7 @@ import (
 	"rollcall/internal/wire"
 	"rollcall/naming"
 	"rollcall/server/internal/ai"
+	"rollcall/server/internal/frontend/nacos"
 )
 
 func queryCard(ctx context.Context, c *call, q *wire.AIRequest) (*wire.Payload, error) {
@@ -19,7 +20,7 @@ func queryCard(ctx context.Context, c *call, q *wire.AIRequest) (*wire.Payload, 
 	if err != nil {
 		return nil, err
 	}
-	return wire.Done(c.answer, "agentCardDetailInfo", card.JSON()), nil
+	return wire.Done(c.answer, "agentCardDetailInfo", nacos.Card(card, c.client.Agent)), nil
 }
 
 // isSwapped reports whether a query has its version and its registration type in each other's place, as those of the

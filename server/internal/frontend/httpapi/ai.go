@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"cmp"
+	"errors"
 	"strings"
 
 	"rollcall/api"
@@ -28,7 +29,7 @@ func (s *Server) aiRoutes(v3 dialect) []group {
 	capabilities := object("schemaVersion", 1, "capabilities",
 		object("mcp", false, "radV1", false, "skill", false, "prompt", false, "agentSpec", false))
 	return []group{
-		{v3, "/nacos/v3/admin/ai/ /nacos/v3/console/ai/ /v3/console/ai/", []route{
+		{v3, "/nacos/v3/admin/ai/ /nacos/v3/console/ai/ /v3/console/ai/", withCodes([]route{
 			{"GET", "mcp/list", read, s.servers, "Search for MCP servers", "mcpName" + search},
 			{"GET", "mcp", read, s.server, "A version of an MCP server, with its tools and endpoints", server},
 			{"POST", "mcp", write, s.createServer, "Create an MCP server", specification},
@@ -40,18 +41,34 @@ func (s *Server) aiRoutes(v3 dialect) []group {
 			{"POST", "a2a", write, s.writeAgent(ai.Create), "Create an agent", card},
 			{"PUT", "a2a", write, s.writeAgent(ai.Update), "Add or replace a version of an agent", card + " setAsLatest"},
 			{"DELETE", "a2a", write, s.removeAgent, "Remove an agent, or one version", agent + " version"},
-		}},
-		{v3, "/nacos/v3/client/ai/", []route{
-			{"GET", "mcp", read, s.server, "A version of an MCP server", "mcpName! namespaceId version"},
+		})},
+		{v3, "/nacos/v3/client/ai/", withCodes([]route{
+			{"GET", "mcp", read, s.serverForClient, "A version of an MCP server", "mcpName! namespaceId version"},
 			// The Java SDK asks before its first call about an agent, also if it uses gRPC.
 			{"GET", "capabilities", access.Open, succeed(capabilities), "Parts that are served over HTTP alone: none", ""},
-		}},
+		})},
 		{dialect{results: line, errors: line, missing: missingField}, "/v0.1/", []route{
 			{"GET", "servers", read, s.listedServers, "MCP servers, for editors", "search limit cursor namespaceId"},
 			{"GET", "servers/{serverName}/versions", read, s.listedVersions, "Versions of an MCP server", "namespaceId"},
 			{"GET", "servers/{serverName}/versions/{version}", read, s.listedVersion, "One version, or latest", "namespaceId"},
 		}},
 	}
+}
+
+// withCodes makes some routes refuse a malformed name with a code, as Nacos 3.3 does, and not in plain text.
+func withCodes(routes []route) []route {
+	for n, r := range routes {
+		routes[n].serve = func(q *request) (any, error) {
+			result, err := r.serve(q)
+			if e, ok := errors.AsType[*naming.InvalidError](err); ok && e.Fault == naming.FaultParam {
+				answer := nacos.Refusal(err)
+				answer.Param = false
+				return nil, answer
+			}
+			return result, err
+		}
+	}
+	return routes
 }
 
 // aiCaller returns the client for the catalog. A program that asks again and again is a poller, as with lists.
@@ -105,6 +122,15 @@ func (s *Server) server(q *request) (any, error) {
 	return raw(withNulls(detail, "protocol", "description", "remoteServerConfig", "backendEndpoints").JSON()), nil
 }
 
+// serverForClient has one code for a missing server and a missing version.
+func (s *Server) serverForClient(q *request) (any, error) {
+	detail, err := s.server(q)
+	if e, ok := errors.AsType[*ai.Error](err); ok && e.Reason == ai.NoServerVersion {
+		return nil, &ai.Error{Reason: ai.NoServer, Text: e.Text}
+	}
+	return detail, err
+}
+
 // withNulls adds the members that an object lacks.
 func withNulls(o ai.Object, names ...string) ai.Object {
 	for _, name := range names {
@@ -128,11 +154,7 @@ func (s *Server) createServer(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	id, err := q.pass.Backend.AI.WriteServer(q.Context(), s.aiCaller(q), w)
-	if q.isConsole() {
-		return "ok", err
-	}
-	return id, err
+	return q.pass.Backend.AI.WriteServer(q.Context(), s.aiCaller(q), w)
 }
 
 func (s *Server) updateServer(q *request) (any, error) {
@@ -155,6 +177,9 @@ func (s *Server) removeServer(q *request) (any, error) {
 }
 
 func (s *Server) agents(q *request) (any, error) {
+	if q.Word("search") == "" {
+		return nil, web.BadValue("search", "", "accurate or blur")
+	}
 	query, err := q.aiQuery("agentName")
 	if err != nil {
 		return nil, err
@@ -176,7 +201,7 @@ func (s *Server) agentVersions(q *request) (any, error) {
 
 func (s *Server) card(q *request) (any, error) {
 	card, err := q.pass.Backend.AI.Card(q.Context(), s.aiCaller(q), q.agentRef(), q.Word("registrationType"))
-	return raw(card.JSON()), err
+	return raw(nacos.Card(card, web.Agent(q.Request))), err
 }
 
 func (s *Server) writeAgent(mode ai.Mode) handler {

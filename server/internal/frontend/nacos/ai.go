@@ -6,6 +6,7 @@ import (
 
 	"rollcall/internal/wire"
 	"rollcall/server/internal/ai"
+	"rollcall/server/internal/request/agent"
 )
 
 var aiReasons = map[ai.Reason]struct{ status, code int }{ //nolint:gochecknoglobals // a constant table
@@ -16,6 +17,14 @@ var aiReasons = map[ai.Reason]struct{ status, code int }{ //nolint:gochecknoglob
 	ai.NoAgentVersion:  {http.StatusNotFound, wire.CodeAgentVersionUnknown},
 	ai.VersionExists:   {http.StatusConflict, wire.CodeServerVersionExists},
 	ai.Conflict:        {http.StatusConflict, wire.CodeConflict},
+}
+
+// Card encodes the card of an agent for a client with a user agent. It may modify the card.
+func Card(card ai.Object, userAgent string) []byte {
+	if agent.Of(userAgent).FailsOnSecurityRequirements {
+		delete(card, "securityRequirements") // the member security says the same
+	}
+	return card.JSON()
 }
 
 // ServerWrite decodes the four specifications with which a client describes a version of an MCP server.

@@ -28,6 +28,8 @@ type SDK struct {
 	TrustsReads bool
 	// RenewsListeners is set if it lists all its listeners again within every ListensWithin.
 	RenewsListeners bool
+	// FailsOnSecurityRequirements is set if it may be unable to decode that member of an agent card in A2A 1.0.
+	FailsOnSecurityRequirements bool
 
 	// PushesDelayQueries is set if it does not query a list for as long as UDP pushes keep it current.
 	PushesDelayQueries bool
@@ -96,6 +98,7 @@ func Of(agent string) SDK {
 			NeedsDismissal: true, ConnectsWithin: 5 * s, SubscribesWithin: 5 * s, ListensWithin: 5 * s,
 			NoticesCloseWithin: 2 * s, // a busy JVM needs over half a second to reconnect
 		}
+		sdk.FailsOnSecurityRequirements = v.in(version{3, 2}, version{3, 3, 2})
 		if v.in(version{2, 0, 4}, version{4}) {
 			sdk.FirstList, sdk.Move, sdk.Rebalanced = NamelessResponse, ByTargetedRequest, true
 			sdk.NeedsSubscription = v.before(version{2, 5})
