@@ -18,6 +18,8 @@ type Namespace struct {
 	Instances      int  `json:"instances"`
 	MetadataBytes  int  `json:"metadataBytes"`
 	Configurations int  `json:"configurations"`
+	MCPServers     int  `json:"mcpServers,omitempty"`
+	Agents         int  `json:"agents,omitempty"`
 	// Limit names the flag of the limit that the namespace is closest to, such as limit-services.
 	// LimitUsed is the used part of it, from 0 to 1. Both are absent without limits or usage.
 	Limit     string  `json:"limit,omitempty"`

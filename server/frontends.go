@@ -95,6 +95,7 @@ func (n *Node) newBackend(u *useCases, f *nacosFrontEnds, d *diagnosis) *adminap
 		Baselines:     baseline.Store{Router: n.router},
 		Instances:     d.instances,
 		Configs:       n.configs,
+		AI:            n.ai,
 		Listeners:     f.listeners,
 		Proposals:     proposal.New(n.router, n.configs, f.listeners, n.guard, n.log),
 		Rollouts:      n.newRollouts(u, f, d),

@@ -119,6 +119,7 @@ func fieldName(parameter string) string {
 	return cmp.Or(map[string]string{
 		"namespaceId": "namespace", "namespaceId/tenant": "namespace", "namespaceShowName": "name", "namespaceDesc": "description",
 		"serviceName": "service", "groupName": "group", "clusterName": "cluster", "Metadata": "metadata", "version": "position",
+		"mcpName": "name", "agentName": "name",
 	}[parameter], parameter)
 }
 

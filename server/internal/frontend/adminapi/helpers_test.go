@@ -31,6 +31,7 @@ import (
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/access"
+	"rollcall/server/internal/ai"
 	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/config/appconfig"
@@ -175,6 +176,8 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	transit := confirm.NewTransit(confirm.Undisturbed("n1"))
 	n.backend = &Backend{Registry: reg, Configs: configs, Listeners: delivery.New(fanout.New("n1", nil), configs, router, transit), Accounts: guard, Operator: o, Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: "1.2.3", Log: log}
 	n.backend.Router = router
+	n.backend.AI = ai.New(configs, reg)
+	router.Listen(n.backend.AI.Changed)
 	n.backend.Proposals = proposal.New(router, configs, n.backend.Listeners, guard, log)
 	checker := checks.New(checks.Config{Node: "n1", Rate: 100, InFlight: 10, Loopback: true}, n.persistent, ephemeral, vault,
 		checks.Alone{}, wheel, reg.Switches, guard.Last, log, metrics)

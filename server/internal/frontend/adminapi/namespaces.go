@@ -65,6 +65,10 @@ func (q *request) describeNamespace(id string, configs map[string]int) (api.Name
 	n.Services += q.countExpiredInOutage(id)
 	setting := q.Backend.Proposals.Setting(id)
 	n.Approvers, n.ApprovalExcept = setting.Approvers, setting.Except
+	if configs[id] > 0 {
+		n.MCPServers = q.countAI(q.Backend.AI.Servers, id)
+		n.Agents = q.countAI(q.Backend.AI.Agents, id)
+	}
 	lists := q.Backend.Accounts.MentionedConfigs(q.Caller(), id)
 	if configs[id] == 0 || lists.ShowsAll() {
 		n.Configurations = configs[id]

@@ -35,6 +35,8 @@ func (q *request) markPartial(result any) {
 		r.Partial = q.Params["dataId"] == "" && q.lacks(configs, inDefault)
 	case *api.List[api.Proposal]:
 		r.Partial = q.lacks(configs, inDefault)
+	case *api.List[api.AIEntry]:
+		r.Partial = q.lacks(configs, inDefault)
 	case *api.List[api.ConfigListener]:
 		r.Partial = q.lacks(configs, inDefault) || !q.Identifies(access.WriteConfig, q.scope(inDefault))
 	case *api.List[api.ServiceConfig]:

@@ -13,6 +13,7 @@ import (
 	"rollcall/internal/problem"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
+	"rollcall/server/internal/ai"
 	"rollcall/server/internal/cluster/rotation"
 	"rollcall/server/internal/config/appconfig"
 	"rollcall/server/internal/config/baseline"
@@ -44,6 +45,7 @@ type Backend struct {
 	Baselines     baseline.Store
 	Instances     *instances.Directory
 	Configs       *appconfig.Store
+	AI            *ai.Catalog
 	Listeners     *delivery.Directory
 	Proposals     *proposal.Store
 	Rollouts      *rollout.Runner

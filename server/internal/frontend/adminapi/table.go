@@ -42,5 +42,6 @@ func table() []route {
 		undoRoutes(),
 		proposalRoutes(),
 		webhookRoutes(),
+		aiRoutes(),
 	)
 }
