@@ -399,8 +399,8 @@ export const errors: Record<string, Wording> = {
     '密码至少 10 个字符（其中至少 6 个互不相同），最多 72 字节；不能包含用户名，也不能包含 `password`、`admin`、`nacos`、`12345` 等常见词。',
   ],
   'invalid.resource': [
-    'Write the resource as `NAMESPACE:GROUP:naming/SERVICE`, with `*` for any text, such as `shop:*:*`.',
-    '资源的格式为 `命名空间:分组:naming/服务名`，`*` 表示任意文本，例如 `shop:*:*`。',
+    'Write the resource as `NAMESPACE:GROUP:naming/SERVICE` or `NAMESPACE:*:ai/NAME`, with `*` for any text, such as `shop:*:*`.',
+    '资源的格式为 `命名空间:分组:naming/服务名` 或 `命名空间:*:ai/名称`，`*` 表示任意文本，例如 `shop:*:*`。',
   ],
   'DELETE secrets/{id} invalid.id': ['The token no longer exists.', '该令牌已不存在。'],
 

@@ -129,21 +129,36 @@ export function may(permission: Permission, resource: Resource = {}): boolean {
   return !kind || (present.rules ?? []).some((rule) => covers(rule, kind, permission.endsWith('write') ? 'w' : 'r', resource))
 }
 
-/** Returns the patterns of a rule. Its kind is naming, config, or empty for both. */
+/** Returns the patterns of a rule. Its kind is naming, config, ai, or empty for all. */
 export function scopeOf(rule: Rule) {
   const [, namespace, group = '', kind = '', name = '*'] =
-    /^([^:]*):(.*?):(?:(naming|config)\/(.+)|\*)$/s.exec(rule.resource) ?? []
+    /^([^:]*):(.*?):(?:(naming|config|ai)\/(.+)|\*)$/s.exec(rule.resource) ?? []
   return { namespace: namespace || 'public', group, kind, name }
 }
 
 function covers(rule: Rule, kind: string, action: string, resource: Resource): boolean {
   const { namespace, group, kind: ruleKind, name } = scopeOf(rule)
+  // The rule of an MCP server or an agent covers its services. It opens none of its configurations.
+  const owned = ruleKind === 'ai' && kind === 'naming' && ownerOf(resource)
+  const subject = owned || ((ruleKind || kind) === kind && resource)
   return (
+    !!subject &&
     rule.action.includes(action) &&
-    (ruleKind || kind) === kind &&
     matches(namespace, resource.namespace) &&
-    matches(group, resource.group) &&
-    matches(name, resource.name)
+    matches(group, subject.group) &&
+    matches(name, subject.name)
+  )
+}
+
+/** Returns the MCP server or the agent that a service NAME::VERSION belongs to, as package account does. */
+function ownerOf({ group, name }: Resource): Resource | false {
+  const [owner = '', version] = name?.split('::') ?? []
+  const encoded = group === 'agent-endpoints' && /^____:(.*)/.exec(owner)?.[1]
+  return (
+    (!name || version !== undefined) && {
+      group: group?.replace(/^(mcp|agent)-endpoints$/, 'DEFAULT_GROUP'),
+      name: encoded ? encoded.replace(/_(\d{3})/g, (_, code) => String.fromCharCode(code)) : owner,
+    }
   )
 }
 

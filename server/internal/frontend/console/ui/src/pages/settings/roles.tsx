@@ -28,6 +28,7 @@ const t = messages({
   may: ['Access', '权限'],
   kind: ['Applies to', '资源类型'],
   both: ['Services and configurations', '服务和配置'],
+  ai: ['MCP servers and agents', 'MCP 服务器和智能体'],
   r: ['Read', '只读'],
   w: ['Write', '只写'],
   rw: ['Read and write', '读写'],
@@ -50,7 +51,7 @@ const t = messages({
   ],
 })
 
-const kindName = (kind: string) => (kind ? (kind === 'naming' ? words.services : words.configurations) : t.both)
+const kindName = (kind: string) => ({ naming: words.services, config: words.configurations, ai: t.ai })[kind] ?? t.both
 const allow = (role: string, rule: Rule, on: boolean) => change(`${on ? 'PUT' : 'DELETE'} roles/{role}`, { role, ...rule })
 
 export function Roles() {
@@ -189,8 +190,9 @@ function AddRule({ to, taken, onClose }: Closable & { to?: string; taken?: strin
   const [group, setGroup] = useState('*')
   const [name, setName] = useState('*')
   const exists = taken?.includes(role)
+  const grouped = kind !== 'ai'
   const submit = async () => {
-    await allow(role, { action, resource: `${namespace}:${group}:${kind ? `${kind}/${name}` : '*'}` }, true)
+    await allow(role, { action, resource: `${namespace}:${grouped ? group : '*'}:${kind ? `${kind}/${name}` : '*'}` }, true)
     toast(to ? words.changed(role) : words.created(role))
   }
   return (
@@ -210,14 +212,16 @@ function AddRule({ to, taken, onClose }: Closable & { to?: string; taken?: strin
         <Select value={action} onChange={setAction} options={['r', 'rw', 'w'].map((a) => [a, translate(t, a)])} />
       </Field>
       <Field label={t.kind}>
-        <Select value={kind} onChange={setKind} options={['', 'naming', 'config'].map((k) => [k, kindName(k)])} />
+        <Select value={kind} onChange={setKind} options={['', 'naming', 'config', 'ai'].map((k) => [k, kindName(k)])} />
       </Field>
       <Field label={common.namespace} hint={t.wildcard}>
         <Input required mono value={namespace} onChange={setNamespace} />
       </Field>
-      <Field label={common.group}>
-        <Input required mono value={group} onChange={setGroup} />
-      </Field>
+      {grouped && (
+        <Field label={common.group}>
+          <Input required mono value={group} onChange={setGroup} />
+        </Field>
+      )}
       {kind && (
         <Field label={common.name}>
           <Input required mono value={name} onChange={setName} />
