@@ -50,7 +50,6 @@ func keycloakRealm(t *testing.T, server, consoleURL string) (corp, issuer string
 		text, _ := io.ReadAll(response.Body)
 		require.Less(t, response.StatusCode, 300, "%s", text)
 	}
-	type object = map[string]any
 	user := func(name, group string) object {
 		return object{
 			"username": name, "enabled": true, "email": name + "@example.com", "firstName": name, "lastName": "Test",

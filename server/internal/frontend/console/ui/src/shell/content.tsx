@@ -28,7 +28,7 @@ const t = messages({
 })
 
 /** The pages that show only what is in their namespace. */
-const inNamespace = ['services', 'service', 'configurations', 'configuration', 'comparison']
+const inNamespace = ['services', 'service', 'configurations', 'configuration', 'comparison', 'ai']
 const mostOffers = 5
 
 /** The page of the URL, if the user may see it. Only a list whose link has no namespace moves to another one. */

@@ -13,7 +13,7 @@ import { Help } from './help'
 
 import { UserMenu } from './login'
 import { NamespaceMenu } from './namespaces'
-import { sectionLink, sectionOf, sections, titles } from './pages'
+import { offeredSections, sectionLink, sectionOf, titles } from './pages'
 import { HeaderSearch } from './search'
 
 const t = messages({
@@ -33,7 +33,7 @@ export function Header() {
   const present = sectionOf(page)
   const { production } = useNamespace(namespace)
   const chosen = useAtom(theme)
-  const allowed = sections.filter((s) => s.allowed())
+  const allowed = offeredSections()
   return (
     <header class={classes('top', production && 'production')}>
       <div class="bar">

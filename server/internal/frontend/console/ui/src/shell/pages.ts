@@ -1,5 +1,6 @@
 import type { ComponentType } from 'preact'
 import { lazy } from '../kit/lazy'
+import { namespaces } from '../kit/namespace'
 import { messages } from '../lib/i18n'
 import { href, place } from '../lib/router'
 import { may, type Resource } from '../lib/session'
@@ -10,6 +11,7 @@ import { ServicePage } from '../pages/service/service'
 import { ServicesPage } from '../pages/services/services'
 
 // Loaded on demand. The pages that help during a failure are not: the node may no longer serve their code.
+const AIPage = lazy(() => import('../pages/ai/ai').then((m) => m.AIPage))
 const ClientsPage = lazy(() => import('../pages/clients/clients').then((m) => m.ClientsPage))
 const ComparisonPage = lazy(() => import('../pages/configurations/comparison').then((m) => m.ComparisonPage))
 const ConfigurationPage = lazy(() => import('../pages/configuration/configuration').then((m) => m.ConfigurationPage))
@@ -23,6 +25,7 @@ export const sectionNames = {
   overview: ['Overview', '概览'],
   services: ['Services', '服务'],
   configurations: ['Configurations', '配置'],
+  ai: ['MCP and agents', 'MCP 与智能体'],
   clients: ['Clients', '客户端'],
   events: ['Events', '事件'],
   nodes: ['Nodes', '节点'],
@@ -38,11 +41,15 @@ export interface Section {
   key?: string
   /** Without a resource: in any namespace. */
   allowed: (where?: Resource) => boolean
+  /** Reports whether the navigation has it. Without this, it has each one that is allowed. */
+  used?: () => boolean
   /** By their names in the URL. The entry leads to the one with its own name. */
   pages: Record<string, ComponentType>
 }
 
 const HostPage = lazy(() => import('../pages/host/host').then((m) => m.HostPage))
+
+const readsAny = (where?: Resource) => may('service read', where) || may('configuration read', where)
 
 export const sections: Section[] = [
   {
@@ -71,6 +78,12 @@ export const sections: Section[] = [
     },
   },
   {
+    name: 'ai',
+    allowed: readsAny,
+    used: () => !!namespaces.get()?.some((n) => n.id === place.get().namespace && (n.mcpServers || n.agents)),
+    pages: { ai: AIPage },
+  },
+  {
     name: 'clients',
     key: 'l',
     allowed: () => may('operator read'),
@@ -79,7 +92,7 @@ export const sections: Section[] = [
   {
     name: 'events',
     key: 'e',
-    allowed: (where) => may('service read', where) || may('configuration read', where),
+    allowed: readsAny,
     pages: { events: EventsPage },
   },
   {
@@ -94,6 +107,9 @@ export const sections: Section[] = [
     pages: { settings: SettingsPage },
   },
 ]
+
+/** Returns the entries of the navigation. */
+export const offeredSections = () => sections.filter((s) => s.allowed() && (s.used?.() ?? true))
 
 /** Returns the section of a page. Of several, it prefers one that the user may read. */
 export function sectionOf(page: string) {

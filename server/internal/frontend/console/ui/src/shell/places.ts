@@ -2,7 +2,7 @@ import { language } from '../lib/i18n'
 import { nearest } from '../lib/nearest'
 import { href, type Params } from '../lib/router'
 import { may, type Permission } from '../lib/session'
-import { sectionLink, sectionNames, sections, titles } from './pages'
+import { offeredSections, sectionLink, sectionNames, titles } from './pages'
 
 // The page of the settings is loaded on demand, so its own list of tabs is not at hand.
 const settingsTabs: [tab: string, needs: Permission, en: string, zh: string][] = [
@@ -26,7 +26,7 @@ const configViews: [page: string, params: Params, needs: Permission, en: string,
 export function findPages(text: string): { name: string; link: string; within: string; misspelled: boolean }[] {
   const typed = text.toLowerCase()
   const all = [
-    ...sections.filter((s) => s.allowed()).map((s) => ({ names: sectionNames[s.name], link: sectionLink(s), within: '' })),
+    ...offeredSections().map((s) => ({ names: sectionNames[s.name], link: sectionLink(s), within: '' })),
     ...settingsTabs.flatMap(([tab, needs, ...names]) =>
       may(needs) ? { names, link: href('settings', { tab }), within: titles.settings } : [],
     ),
