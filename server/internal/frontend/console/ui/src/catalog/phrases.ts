@@ -27,7 +27,7 @@ export const words = {
  */
 export const phrases: Record<string, string> = {
   // The APIs that Rollcall does not serve.
-  'the AI registry of Nacos': 'Nacos 的 AI 注册中心',
+  'the prompts, skills and drafts of Nacos': 'Nacos 的提示词、技能和草稿',
   'the locks of Nacos': 'Nacos 的分布式锁',
   'the Eureka API': 'Eureka API',
   'the Consul API': 'Consul API',
