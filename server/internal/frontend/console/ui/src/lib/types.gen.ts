@@ -22,6 +22,10 @@ export interface Routes {
   'DELETE users/{user}': { query: { user: string }; body: undefined; result: Blob }
   'DELETE users/{user}/roles/{role}': { query: { user: string; role: string }; body: undefined; result: Blob }
   'GET activity': { query: {  }; body: undefined; result: Activity }
+  'GET ai/agent': { query: { namespace?: string; name: string; version?: string; showContent?: boolean; showSecrets?: boolean }; body: undefined; result: AIVersion }
+  'GET ai/agents': { query: { namespace?: string; q?: string; size?: number; after?: string }; body: undefined; result: ListOfAIEntry }
+  'GET ai/server': { query: { namespace?: string; name: string; version?: string; showContent?: boolean; showSecrets?: boolean }; body: undefined; result: AIVersion }
+  'GET ai/servers': { query: { namespace?: string; q?: string; size?: number; after?: string }; body: undefined; result: ListOfAIEntry }
   'GET appconfig': { query: { namespaceId?: string }; body: undefined; result: Configs }
   'GET appconfig/syntax': { query: { namespace?: string }; body: undefined; result: SyntaxSetting }
   'GET appconfig/versions': { query: { dataId: string; group: string; namespaceId?: string; groupName?: string; tenant?: string }; body: undefined; result: Configs }
@@ -137,6 +141,48 @@ export interface Routes {
   'PUT switches': { query: { name: string }; body: Partial<SwitchChange>; result: Switch }
   'PUT users/{user}': { query: { user: string; password?: string; hash?: string; logout?: boolean; disabled?: boolean }; body: undefined; result: Blob }
   'PUT users/{user}/roles/{role}': { query: { user: string; role: string }; body: undefined; result: Blob }
+}
+
+export interface AIEndpoint {
+  url: string
+  source: string
+}
+
+export interface AIEntry {
+  name: string
+  latest: string
+  versions: number
+  protocol?: string
+  description?: string
+  secret?: boolean
+}
+
+export interface AIRelease {
+  version: string
+  released?: string
+}
+
+export interface AITool {
+  name: string
+  description?: string
+  disabled?: boolean
+}
+
+export interface AIVersion {
+  name: string
+  version: string
+  latest: string
+  versions: Array<AIRelease> | null
+  configs: Array<ConfigName> | null
+  concealed?: boolean
+  protocol?: string
+  description?: string
+  tools?: Array<AITool>
+  services?: Array<ServiceName>
+  endpoints?: Array<AIEndpoint>
+  endpointsHidden?: boolean
+  client?: string
+  masked?: boolean
 }
 
 export interface Activity {
@@ -1155,6 +1201,15 @@ export interface Limits {
   metadataMB: number
 }
 
+export interface ListOfAIEntry {
+  items: Array<AIEntry> | null
+  total: number
+  next?: string
+  missing?: Array<string>
+  partial?: boolean
+  clientsHidden?: boolean
+}
+
 export interface ListOfAddressOverride {
   items: Array<AddressOverride> | null
   total: number
@@ -1452,6 +1507,8 @@ export interface Namespace {
   instances: number
   metadataBytes: number
   configurations: number
+  mcpServers?: number
+  agents?: number
   limit?: string
   limitUsed?: number
 }
