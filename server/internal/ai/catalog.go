@@ -59,6 +59,7 @@ func (c *Catalog) Reload() {
 // Pass checks the permissions of a request; see [access.Pass].
 type Pass interface {
 	Caller() *access.Caller
+	Has(p access.Permission, k naming.ServiceKey) bool
 	Require(p access.Permission, k naming.ServiceKey) error
 }
 
@@ -73,12 +74,12 @@ type Caller struct {
 
 // may reports whether the caller has a permission for a configuration of the server or the agent with a name.
 func (who Caller) may(p access.Permission, k naming.ServiceKey, name string) bool {
-	return who.Pass.Caller().May(p, k) || who.Pass.Caller().May(p, layout.Subject(k.Namespace, name))
+	return who.Pass.Has(p, k) || who.Pass.Has(p, layout.Subject(k.Namespace, name))
 }
 
 // require is may with an error, which suggests the rule for the name.
 func (who Caller) require(p access.Permission, k naming.ServiceKey, name string) error {
-	if who.Pass.Caller().May(p, k) {
+	if who.Pass.Caller().May(p, k) { // a refusal that is only observed must still be reported
 		return nil
 	}
 	return who.Pass.Require(p, layout.Subject(k.Namespace, name))
@@ -111,7 +112,7 @@ func (x *indexes) list(ctx context.Context, who Caller, q Query) ([]*Entry, erro
 		all = inNamespace(all, q.Namespace)
 		group.Namespace = q.Namespace
 	}
-	if q.Name == "" && who.Pass.Caller().May(access.ReadConfig, group) { // a page then costs what it holds
+	if q.Name == "" && who.Pass.Has(access.ReadConfig, group) { // a page then costs what it holds
 		return all, nil
 	}
 	pattern := "*" + strings.ToLower(q.Name) + "*"

@@ -33,7 +33,7 @@ const exempt: Record<string, string> = {
   'pages/service/changes.ts harmOf': 'is a dry run',
   'pages/service/drainform.tsx ChangeDrain': 'changes the reason and the end of a drain, whose instances have no traffic',
   'pages/settings/backup.tsx Save': 'is a dry run',
-  'pages/settings/backup.tsx Restore': 'restores only through Confirm, which has the guard',
+  'pages/settings/backup.tsx Backup': 'restores only through Confirm, which has the guard',
 }
 
 const guards = /\bdamage[=:]|\buseGuard\(|\bisGuarded\(|\bchange\(\{|<PlanDialog\b|<Transfer\b/
