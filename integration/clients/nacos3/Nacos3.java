@@ -46,8 +46,6 @@ public class Nacos3 {
             case "watch" -> watch(name);
             case "watch-services" -> watchServices(name);
             case "watch-group" -> watchGroup(name);
-            case "mcp" -> ai().getMcpServer(name);
-            case "agent" -> ai().getAgentCard(name);
             case "prompt" -> ai().getPrompt(name);
             default -> throw new IllegalArgumentException(command);
         };
