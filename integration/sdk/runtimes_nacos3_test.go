@@ -128,12 +128,12 @@ func TestRuntimes_Nacos3FuzzyWatchOfServices(t *testing.T) {
 	requireEverywhere("ADD_SERVICE")
 }
 
-func TestRuntimes_Nacos3LearnsThatTheAIRegistryIsMissing(t *testing.T) {
+func TestRuntimes_Nacos3LearnsThatPromptsAreMissing(t *testing.T) {
 	Alone(t)
 	program, n := installNacos3(t), StartNode(t)
 	p := program.Start(t, &Cluster{Nodes: []*Node{n}}, t.TempDir())
-	for _, command := range []string{"prompt", "mcp", "agent", "prompt"} {
-		require.Regexp(t, "does not (support|serve)", p.Result(t, command+" weather"), command)
+	for range 4 { // a refusal must not make the SDK give up its connection
+		require.Regexp(t, "does not (support|serve)", p.Result(t, "prompt weather"))
 	}
-	require.Regexp(t, `client 127\.0\.0\.1 \(Nacos-Java-Client.* the AI registry`, n.RequireTool(t, "status"))
+	require.Regexp(t, `client 127\.0\.0\.1 \(Nacos-Java-Client.* the prompts`, n.RequireTool(t, "status"))
 }
