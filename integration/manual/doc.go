@@ -5,7 +5,8 @@
 //
 // The pages are docs/*.md and docs/*/*.md. They are selected by file name, which must be unique; docs/README.md is
 // selected as index, and the reference for a page of docs/operate as reference-NAME. Translations below docs are not
-// run: a test in docs requires that they have the same commands. The tutorial needs Java and Maven.
+// run: a test in docs requires that they have the same commands. The tutorial needs Java and Maven, and
+// mcp.md needs Python.
 //
 // Each page gets one bash in an empty directory, which is also its home, on a host named n1 that has only
 // loopback addresses and its own processes. The commands run in the order of the page.

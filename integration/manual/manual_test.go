@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/integration/internal/external"
 )
 
 // patience is the time for one step, on a busy machine as well.
@@ -115,6 +117,11 @@ func startPage(t *testing.T, binary, root, name string) *shell {
 	own := filepath.Join(root, "integration", "manual", "testdata", strings.TrimSuffix(name, "md")+"sh")
 	sh.do(t, step{command: fmt.Sprintf(`ip link set lo up && hostname n1 &&
 		. "$REPOSITORY/integration/manual/testdata/prelude.sh" && if [ -e %q ]; then . %[1]q; fi`, own)})
+	if name == "mcp.md" { // installs outside the page, which has no network
+		work := t.TempDir()
+		external.InstallClientIn(t, work, filepath.Join(root, "integration", "clients", "mcp-wrapper"), "1.1.0")
+		sh.do(t, step{command: fmt.Sprintf(". %q/venv/bin/activate", work)})
+	}
 	return sh
 }
 
