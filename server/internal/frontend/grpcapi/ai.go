@@ -2,7 +2,6 @@ package grpcapi
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -70,7 +69,7 @@ func changesEndpoints(typ string) bool {
 // endpointIn returns the service and the address that a request about an endpoint names, as far as it is readable.
 func endpointIn(p *wire.Payload) (svc naming.ServiceKey, address string) {
 	var q wire.AIRequest
-	_ = json.Unmarshal(p.JSON(), &q)
+	_ = wire.UnmarshalRequest(p.JSON(), &q)
 	e := ai.AgentEndpoint{Version: string(q.Version), Address: string(q.Address), Port: int(q.Port)}
 	svc = layout.ServerService(q.Namespace(), string(q.ServerName), e.Version)
 	if all := agentEndpointsOf(&q); len(all) > 0 {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"strings"
+	"time"
 
 	"rollcall/api"
 	"rollcall/naming"
@@ -75,10 +76,26 @@ func withCodes(routes []route) []route {
 func (s *Server) aiCaller(q *request) ai.Caller {
 	who := ai.Caller{Pass: q.pass, Author: q.configWrite()}
 	client := push.Client{IP: addressOf(q.RemoteAddr), Agent: web.Agent(q.Request)}
-	if !strings.HasPrefix(client.Agent, "Rollcall:") { // the command line calls no instance
-		who.Polled = func(list *naming.ServiceInfo) { s.udp.engine.Polled(client, api.TransportHTTP, list) }
+	if strings.HasPrefix(client.Agent, "Rollcall:") { // the command line calls no instance
+		return who
+	}
+	who.Polled = func(list *naming.ServiceInfo) {
+		kept := naming.ServiceInfo{Key: list.Key, CacheMs: max(list.CacheMs, pollInterval(client.Agent).Milliseconds())}
+		s.udp.engine.Polled(client, api.TransportHTTP, &kept)
 	}
 	return who
+}
+
+// pollInterval returns how long a program keeps the endpoints of a query by default; 0 if that is not known.
+// A drain would otherwise end before its next query.
+func pollInterval(agent string) time.Duration {
+	switch {
+	case strings.HasPrefix(agent, "python-httpx"): // nacos-mcp-router
+		return time.Minute
+	case strings.Contains(agent, "Java"): // Spring AI Alibaba
+		return 30 * time.Second
+	}
+	return 0
 }
 
 func (q *request) aiNamespace() string { return cmp.Or(q.Word("namespaceId"), naming.DefaultNamespace) }

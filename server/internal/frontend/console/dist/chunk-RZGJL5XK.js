@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-Z4HKK7TD.js";import"./chunk-66LA7FIR.js";import"./chunk-ZBKHZFMD.js";import"./chunk-JMPXNO2E.js";import"./chunk-YYEBTU3L.js";import"./chunk-TTIODVWC.js";import"./chunk-6TSCJQBE.js";import"./chunk-7OSQFFD4.js";import"./chunk-5CUC7RNV.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-2EUCOMI6.js";import"./chunk-HL6LKK2R.js";import"./chunk-EGHMHDP3.js";import"./chunk-UU3FF4KJ.js";import"./chunk-AFF2PDYM.js";import"./chunk-DUKQHVTR.js";import"./chunk-J3FH2MLH.js";import"./chunk-TTIODVWC.js";import"./chunk-6TSCJQBE.js";import"./chunk-7OSQFFD4.js";import"./chunk-5CUC7RNV.js";import"./app.js";export{o as Replace};
