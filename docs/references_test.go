@@ -29,6 +29,7 @@ func TestReferences_BrokenOnesAreFound(t *testing.T) {
 		{"a/a.go", "// See protocol/twice.md.", ""},
 		{"a/a.yaml", "helm.sh/resource-policy: keep", ""},
 		{"docs/page.md", "[twice](twice.md)", ""},
+		{"a/testdata/TestRecorded_A/1.txt", `{"dataId": "none.md"}`, ""},
 		{"a/a.go", "// See none.md.", "none.md does not exist"},
 		{"a/a.go", "/* See a/b.go. */", "a/b.go does not exist"},
 		{"a/a.go", "// See twice.md.", "twice.md is ambiguous"},
@@ -128,7 +129,8 @@ func sourceFiles(t *testing.T, tree fs.FS) (files []string) {
 
 // prose returns the part of a file that can hold references: the comments of Go, and all of other text.
 func prose(name string, content []byte) string {
-	if bytes.IndexByte(content, 0) >= 0 {
+	isRecording := strings.Contains(name, "/testdata/TestRecorded") // names the files of a Nacos server
+	if isRecording || bytes.IndexByte(content, 0) >= 0 {
 		return ""
 	}
 	if path.Ext(name) == ".go" {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"slices"
+	"strings"
 
 	"rollcall/api"
 )
@@ -48,7 +50,24 @@ func (c *Client) Accounts(ctx context.Context) (a Accounts, err error) {
 	}
 	err = readAccounts(ctx, c, "permission", &a.Permissions)
 	a.V3 = c.dialect() == v3
+	a.dropGrants()
 	return a, err
+}
+
+// dropGrants removes the roles in which Nacos 3.3 stores who else may use the AI resources of an owner. They permit
+// nothing without an ordinary rule, and Rollcall has no owners.
+func (a *Accounts) dropGrants() {
+	const grantRole = "__nacos_vis__."
+	for n, r := range slices.Backward(a.Roles) {
+		if strings.HasPrefix(r.Name, grantRole) {
+			a.Roles = slices.Delete(a.Roles, n, n+1)
+		}
+	}
+	for n, p := range slices.Backward(a.Permissions) {
+		if strings.HasPrefix(p.Role, grantRole) {
+			a.Permissions = slices.Delete(a.Permissions, n, n+1)
+		}
+	}
 }
 
 func readAccounts[T comparable](ctx context.Context, c *Client, kind string, into *[]T) error {

@@ -12,6 +12,9 @@ import (
 	"rollcall/naming"
 )
 
+// internalNamespace has the markers with which Nacos 3.3 converts its own data.
+const internalNamespace = "_nacos_internal_"
+
 // Namespace is a created namespace.
 type Namespace struct {
 	ID          string `json:"namespace"`
@@ -94,7 +97,9 @@ func (c *Client) NamespacesOfConfigs(ctx context.Context) (ids []string, err err
 	type row struct{ Tenant, NamespaceID, Group, GroupName, DataID string }
 	rows, err := searchConfigs[row](c.call, c.dialect(), "blur", "*", "").all(ctx, itself)
 	for _, r := range rows {
-		ids = append(ids, cmp.Or(r.Tenant, r.NamespaceID))
+		if r.NamespaceID != internalNamespace {
+			ids = append(ids, cmp.Or(r.Tenant, r.NamespaceID))
+		}
 	}
 	return distinct(ids), err
 }

@@ -1,6 +1,7 @@
 package nacos_test
 
 import (
+	"errors"
 	"net/http"
 	"net/url"
 	"testing"
@@ -46,6 +47,18 @@ func change(t *testing.T, s *nacostest.Server, k naming.ServiceKey, content stri
 	require.NoError(t, adminOf(s.URL).CallNacos(t.Context(), method, path, form, nil))
 }
 
+// requireChanged requires that a long poll finds a change, or tells that the version has no long polls.
+func requireChanged(t *testing.T, s *nacostest.Server, r *nacos.Reader, known stamps, k naming.ServiceKey) {
+	t.Helper()
+	changed, err := r.Changed(t.Context(), known)
+	if s.Version >= "3.2" {
+		require.ErrorIs(t, err, errors.ErrUnsupported)
+		return
+	}
+	require.NoError(t, err)
+	require.Equal(t, []naming.ServiceKey{k}, changed)
+}
+
 func adminOf(address string) *admin.Client { return must(admin.New(address, "", "test")) }
 
 func TestRecorded_RepeatedList_HasNoContents(t *testing.T) {
@@ -60,7 +73,7 @@ func TestRecorded_RepeatedList_HasNoContents(t *testing.T) {
 		s.Sent()
 		known := must(r.List(ctx))
 		change(t, s, b, "2")
-		require.Equal(t, []naming.ServiceKey{b}, must(r.Changed(ctx, known)))
+		requireChanged(t, s, r, known, b)
 		require.Equal(t, stamps{a: sum("large"), b: sum("2")}, must(r.List(ctx)))
 		require.NotContains(t, s.Sent(), "large")
 
@@ -91,7 +104,7 @@ func TestRecorded_TenantPublic(t *testing.T) {
 		known := must(r.List(ctx))
 		require.Equal(t, stamps{k: sum("1")}, known)
 		require.NoError(t, r.CompareAndSet(ctx, k, text("2"), sum("1")))
-		require.Equal(t, []naming.ServiceKey{k}, must(r.Changed(ctx, known)))
+		requireChanged(t, s, r, known, k)
 		require.Equal(t, "2", must(r.Read(ctx, k)).Content)
 		if s.Version != "2.2.3" { // the others have one tenant
 			return

@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"net/netip"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -34,10 +35,16 @@ type Server struct {
 // Run runs a subtest for each version.
 func Run(t *testing.T, test func(*testing.T, *Server)) {
 	t.Helper()
-	versions, record := []string{"2.2.3", "2.5.1", "3.0.3"}, strings.Fields(os.Getenv("ROLLCALL_RECORD"))
+	RunWith(t, []string{"2.2.3", "2.5.1", "3.0.3", "3.3.2"}, test)
+}
+
+// RunWith runs a subtest for each of some versions. A suffix can tell the settings of the server.
+func RunWith(t *testing.T, versions []string, test func(*testing.T, *Server)) {
+	t.Helper()
+	record := strings.Fields(os.Getenv("ROLLCALL_RECORD"))
 	if len(record) > 0 {
 		require.Len(t, record, 3, "ROLLCALL_RECORD has a version, an address and a token")
-		versions = record[:1]
+		versions = slices.DeleteFunc(slices.Clone(versions), func(version string) bool { return version != record[0] })
 	}
 	for _, version := range versions {
 		t.Run(version, func(t *testing.T) {

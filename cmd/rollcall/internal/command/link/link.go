@@ -170,6 +170,9 @@ func (o *command) compare(c *cobra.Command, configs linkconfig.Config, there *ad
 	}
 	r.Clients = o.remainingClients(c.Context(), there) // before the comparison opens its own connections
 	var err error
+	if configs.Follow {
+		o.cfg.Unpublished = linkconfig.Unpublished(there)
+	}
 	r.Comparison, err = link.Check(c.Context(), o.cfg)
 	if err == nil {
 		r.Configs, err = linkconfig.Check(c.Context(), configs, r.Namespaces, o.cfg.Interval*3/2)

@@ -18,9 +18,9 @@ import (
 )
 
 const help = `Copy all stored data from a running Nacos server, or back to it: namespaces, users and roles,
-configurations, the settings and health checks of services, persistent instances, and the overrides of
-ephemeral instances. The command can be repeated, and removes nothing. With --namespace it copies only
-that namespace, and no users. Run it as an administrator of both servers.
+configurations, published MCP servers and agents, the settings and health checks of services, persistent
+instances, and the overrides of ephemeral instances. The command can be repeated, and removes nothing.
+With --namespace it copies only that namespace, and no users. Run it as an administrator of both servers.
 
 It then reads both servers again and compares them. It lists each difference with its fix, and exits with
 1 if something is different or could not be checked. --dry-run only compares, and exits with 1 if a run
@@ -35,7 +35,8 @@ which metadata an operator has set: name those keys with --override-metadata. No
 copies of a link.
 
 --to also replaces the configurations of Nacos, except those that were changed there: see --replace-config.
-Passwords, secrets of health checks, encrypted configurations, gray releases and drains cannot be copied back.`
+Passwords, secrets of health checks, encrypted configurations, gray releases and drains cannot be copied back.
+Neither can MCP servers and agents, if the target is Nacos 3.3.`
 
 // options are the options of migrate.
 type options struct {

@@ -21,6 +21,7 @@ func TestRecorded_Migrate(t *testing.T) {
 		require.Equal(t, copied(plan), copied(done))
 		require.Contains(t, text, "such as 127.0.0.2:1; move them by a restart")
 
+		require.NotContains(t, to.OK("appconfig", "list"), "nacos_internal", "3.3 has markers of its own there")
 		require.Equal(t, "2", to.OK("appconfig", "get", "own", "--group", "G"), "2.2.3 has it under the tenant public")
 		require.Equal(t, "large", to.OK("appconfig", "get", "a", "--group", "G", "-n", "ghost"))
 		metadata := map[string]string{"a": "1"}

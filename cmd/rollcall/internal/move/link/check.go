@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"rollcall/internal/problem"
 	"rollcall/internal/system/pause"
 	"rollcall/naming"
 )
@@ -67,7 +68,7 @@ func Check(ctx context.Context, cfg Config) (result Comparison, err error) {
 			if lastGood = now; v.pending {
 				continue
 			}
-			result = l.compare(v)
+			result = l.compare(ctx, v)
 			if lasting == nil {
 				since = now
 			}
@@ -92,13 +93,16 @@ func Check(ctx context.Context, cfg Config) (result Comparison, err error) {
 	return result, err
 }
 
-func (l *link) compare(v *survey) Comparison {
+func (l *link) compare(ctx context.Context, v *survey) Comparison {
+	unpublished := func(k naming.ServiceKey) bool { return l.cfg.Unpublished != nil && l.cfg.Unpublished(ctx, k) }
 	c := Comparison{
 		Services: v.Services, RegisteredThere: v.Registered[There], RegisteredHere: v.Registered[Here],
 		Differences: []Difference{}, LeftOut: []string{},
 	}
 	for _, f := range v.leftOut {
-		c.LeftOut = append(c.LeftOut, f.line)
+		if f.kind != problem.LinkPersistent || !unpublished(f.about.Key) {
+			c.LeftOut = append(c.LeftOut, f.line)
+		}
 	}
 	for _, n := range l.allNamespaces() {
 		c.Namespaces = append(c.Namespaces, n.id)
@@ -113,7 +117,11 @@ func (l *link) compare(v *survey) Comparison {
 		c.CopiesHere += len(lists[Here].where((*naming.Instance).IsCopy))
 		c.CopiesThere += len(lists[There].where((*naming.Instance).IsCopy))
 		for _, i := range lists[Here].with(lists[There]) {
-			if kind, text := l.rules.difference(lists, i.Key()); kind != "" {
+			kind, text := l.rules.difference(lists, i.Key())
+			if kind == KindPersistent && unpublished(s.key) {
+				continue
+			}
+			if kind != "" {
 				address := i.Key().Address()
 				c.Differences = append(c.Differences, Difference{
 					Namespace: s.key.Namespace, Group: s.key.Group, Service: s.key.Name, Cluster: i.Cluster, Address: address,

@@ -39,6 +39,8 @@ type Config struct {
 
 	// NewTask returns further work for a namespace; nil: there is none.
 	NewTask func(namespace string) Task
+	// Unpublished selects the services whose persistent instances [Check] does not compare; nil: none.
+	Unpublished func(context.Context, naming.ServiceKey) bool
 	// Problems holds the conditions of one link and its tasks.
 	Problems *problem.Table
 	// Print prints a line about progress. A fault is a condition, which reaches it through [Lines]. The text may come
@@ -69,6 +71,8 @@ type Task interface {
 	// BeforeCopy is called with new and changed copies before they are first sent to a side. ctx ends after 2 s.
 	// The call delays only this service. The instances must not be changed.
 	BeforeCopy(ctx context.Context, svc naming.ServiceKey, copies []*naming.Instance, to Side)
+	// Unpublished reports whether the persistent instances of a service are meant to stay there. It must not block.
+	Unpublished(svc naming.ServiceKey) bool
 }
 
 // ErrStarting is the reason why a link or a [Task] is not ready before its first pass.

@@ -358,6 +358,8 @@ type slowTask struct {
 
 func (k *slowTask) Ready() error { return nil }
 
+func (k *slowTask) Unpublished(svc naming.ServiceKey) bool { return svc.Name == "draft" }
+
 func (k *slowTask) Run(ctx context.Context) error {
 	select {
 	case err := <-k.fail:

@@ -143,7 +143,8 @@ func (s *service) survey(v *survey) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	v.Services++
-	if s.leftOut {
+	unpublished := s.task != nil && s.task.Unpublished(s.key)
+	if s.leftOut && !unpublished {
 		line := s.link.nameOf(s.key) + " (persistent, and the sides differ; run rollcall migrate)"
 		v.leftOut = append(v.leftOut, fault{problem.LinkPersistent, problem.Service(s.key), line, []any{"name", s.key.Name}})
 	}

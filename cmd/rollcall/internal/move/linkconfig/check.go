@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"rollcall/cmd/rollcall/internal/move/link"
+	"rollcall/cmd/rollcall/internal/move/published"
 	"rollcall/internal/admin"
+	"rollcall/internal/ai/layout"
 	"rollcall/internal/protocol/quirks"
 	"rollcall/internal/system/pause"
 	"rollcall/naming"
@@ -33,6 +35,7 @@ func Check(ctx context.Context, cfg Config, namespaces []string, lasting time.Du
 	}
 	byNamespace := make(map[string]readers)
 	var keys []naming.ServiceKey
+	var omitted []Difference
 	for _, namespace := range namespaces {
 		r := cfg.newReaders(admins, namespace)
 		if !cfg.Follow {
@@ -43,21 +46,59 @@ func Check(ctx context.Context, cfg Config, namespaces []string, lasting time.Du
 			return nil, fmt.Errorf("namespace %s: %w", namespace, explain(err))
 		}
 		maps.DeleteFunc(stamps, func(k naming.ServiceKey, s [2]string) bool {
-			return same(s) || quirks.WrittenByDubbo(k) && !quirks.IsDubboMapping(k)
+			return same(s) || r[link.There].Skips(k) || quirks.WrittenByDubbo(k) && !quirks.IsDubboMapping(k)
 		})
+		omitted = append(omitted, obstacles(namespace, r[link.There].Omissions())...)
 		byNamespace[namespace], keys = r, slices.AppendSeq(keys, maps.Keys(stamps))
 	}
 	slices.SortFunc(keys, naming.ServiceKey.Compare)
 	differences, err := cfg.compare(ctx, byNamespace, keys)
 	if err != nil || len(differences) == 0 {
-		return differences, err
+		return append(differences, omitted...), err
 	}
 	pause.For(ctx, lasting)
 	keys = keys[:0]
 	for _, d := range differences {
 		keys = append(keys, naming.ServiceKey{Namespace: d.Namespace, Group: d.Group, Name: d.DataID})
 	}
-	return cfg.compare(ctx, byNamespace, keys)
+	differences, err = cfg.compare(ctx, byNamespace, keys)
+	return append(differences, omitted...), err
+}
+
+// Unpublished returns the function for [link.Config.Unpublished]. It selects the fixed addresses of the MCP servers
+// that Nacos does not publish, and lists each namespace at most once. [Check] reports the failure of a list.
+func Unpublished(there *admin.Client) func(context.Context, naming.ServiceKey) bool {
+	byNamespace := make(map[string]*published.Reader)
+	return func(ctx context.Context, k naming.ServiceKey) bool {
+		if k.Group != layout.ServerEndpoints {
+			return false
+		}
+		if byNamespace[k.Namespace] == nil {
+			byNamespace[k.Namespace] = published.NewReader(there, k.Namespace)
+			_, _ = byNamespace[k.Namespace].List(ctx)
+		}
+		return byNamespace[k.Namespace].Unpublished()(k)
+	}
+}
+
+// obstacles returns the AI resources that only the clients there get.
+func obstacles(namespace string, omissions []published.Omission) (all []Difference) {
+	for _, o := range omissions {
+		if o.Obstacle {
+			text := o.Name + " of namespace " + namespace + ": left out: " + o.Text
+			all = append(all, Difference{namespace, o.Key.Group, o.Key.Name, text})
+		}
+	}
+	return all
+}
+
+// releasedHere reports whether a difference is a version of an MCP server or an agent that was released after its
+// move from Nacos. It must not keep the move from its end.
+func (r readers) releasedHere(ctx context.Context, k naming.ServiceKey, both [2]admin.NacosConfig) bool {
+	there := both[link.There].Content
+	isNew := there == "" && !r[link.There].Withholds(k)
+	isAhead := isNew || published.Extends(both[link.Here].Content, there)
+	return isAhead && r[link.Here].IsPart(k) && !r[link.There].IsRollcall(ctx)
 }
 
 func (c Config) compare(ctx context.Context, byNamespace map[string]readers, keys []naming.ServiceKey) ([]Difference, error) {
@@ -70,6 +111,9 @@ func (c Config) compare(ctx context.Context, byNamespace map[string]readers, key
 			text = err.Error()
 		} else if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, explain(err))
+		}
+		if err == nil && byNamespace[k.Namespace].releasedHere(ctx, k, both) {
+			continue
 		}
 		if text != "" {
 			differences = append(differences, Difference{k.Namespace, k.Group, k.Name, name + ": " + text})

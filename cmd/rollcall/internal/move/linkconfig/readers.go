@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"rollcall/cmd/rollcall/internal/move/link"
+	"rollcall/cmd/rollcall/internal/move/published"
 	"rollcall/internal/admin"
 	"rollcall/naming"
 )
@@ -15,20 +16,20 @@ type readers [2]reader
 
 // reader reaches one side. Errors have its address, because both sites show them, and "here" is wrong at one.
 type reader struct {
-	*admin.NacosReader
+	*published.Reader
 	address string
 }
 
 func (c Config) newReaders(admins [2]*admin.Client, namespace string) readers {
 	return readers{
-		link.Here:  {admins[link.Here].NacosReader(namespace), c.Here},
-		link.There: {admins[link.There].NacosReader(namespace), c.there()},
+		link.Here:  {published.NewReader(admins[link.Here], namespace), c.Here},
+		link.There: {published.NewReader(admins[link.There], namespace), c.there()},
 	}
 }
 
 func (r readers) inGroup(group string) readers {
 	for side := range r {
-		r[side].NacosReader = r[side].InGroup(group)
+		r[side].Reader = r[side].InGroup(group)
 	}
 	return r
 }

@@ -58,11 +58,12 @@ type Task struct {
 	// Used by the goroutine for Dubbo only.
 	merged map[naming.ServiceKey]merged
 
-	mu        sync.Mutex
-	readers   readers
-	missing   map[metadata]wait // not yet copied
-	dubboErr  error
-	followErr error
+	mu          sync.Mutex
+	readers     readers
+	missing     map[metadata]wait // not yet copied
+	dubboErr    error
+	followErr   error
+	unpublished func(naming.ServiceKey) bool // nil: there was no list
 }
 
 // NewTask returns the task of a namespace.
@@ -155,6 +156,7 @@ func (t *Task) follow(ctx context.Context) {
 				return err
 			}
 			f = i.Follower()
+			t.setUnpublished(i)
 			done()
 		}
 		for ctx.Err() == nil {
@@ -164,10 +166,24 @@ func (t *Task) follow(ctx context.Context) {
 			if err := f.Review(ctx, admins[link.There]); err != nil {
 				return err
 			}
+			t.setUnpublished(i)
 			done()
 		}
 		return nil
 	})
+}
+
+func (t *Task) setUnpublished(i *nacosimport.Importer) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.unpublished = i.Source().Unpublished()
+}
+
+// Unpublished reports whether a service has the fixed address of an MCP server that Nacos does not publish.
+func (t *Task) Unpublished(svc naming.ServiceKey) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.unpublished != nil && t.unpublished(svc)
 }
 
 // catchUp is the first round of an importer.

@@ -11,6 +11,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/move/nacosimport"
+	"rollcall/cmd/rollcall/internal/move/published"
 	"rollcall/internal/admin"
 	"rollcall/internal/endpoint"
 	"rollcall/internal/protocol/quirks"
@@ -37,6 +38,8 @@ func (r *run) importConfigs(ctx context.Context, namespace string) {
 		r.report.Findings = append(r.report.Findings, Finding{Subject: s, Result: ResultDifferent, Text: fmt.Sprintf(format, args...), Fix: configFix})
 	})
 	i.DryRun, i.Follows = !r.writing, true
+	i.Omit = func(o published.Omission) { r.omit(namespace, o) }
+	r.configs = i.Source()
 	keys, err := i.Outdated(ctx)
 	if err == nil {
 		err = i.NameReleases(ctx, r.Nacos, keys)
@@ -64,6 +67,12 @@ func (r *run) importConfigs(ctx context.Context, namespace string) {
 		c.Different += result.NotCopied + result.Gray
 	})
 	r.countImport(s, result.Copied)
+	if r.writing {
+		return
+	}
+	if err := r.findNamesakes(ctx, namespace, i.Source()); err != nil {
+		r.unreadable(s, err)
+	}
 }
 
 // countImport records how many subjects an importer has written, or would write.
@@ -113,7 +122,8 @@ func withApplications(k naming.ServiceKey, have, want string) string {
 // returnConfigs replaces the configurations of Nacos with those of Rollcall.
 func (r *run) returnConfigs(ctx context.Context, namespace string) {
 	all := Subject{Kind: kindConfigs, Namespace: namespace}
-	from, to := r.Rollcall.NacosReader(namespace), r.Nacos.NacosReader(namespace)
+	from, to := published.NewReader(r.Rollcall, namespace), published.NewReader(r.Nacos, namespace)
+	r.configs = to
 	keys, err := from.List(ctx)
 	if err != nil {
 		r.unreadable(all, err)
@@ -124,8 +134,17 @@ func (r *run) returnConfigs(ctx context.Context, namespace string) {
 		r.unreadable(all, err)
 		return
 	}
+	hasLifecycle, err := r.findUnreturned(ctx, namespace, from, to)
+	if err != nil {
+		r.unreadable(all, err)
+		return
+	}
+	if hasLifecycle {
+		maps.DeleteFunc(keys, func(k naming.ServiceKey, _ string) bool { return from.IsPart(k) })
+		maps.DeleteFunc(existing, func(k naming.ServiceKey, _ string) bool { return to.IsPart(k) })
+	}
 	each(ctx, r, "configurations", slices.Collect(maps.Keys(keys)), func(k naming.ServiceKey) {
-		if err := r.returnConfig(ctx, from, to, k); err != nil {
+		if err := r.returnConfig(ctx, from.NacosReader, to.NacosReader, k); err != nil {
 			r.unreadable(configSubject(k), err)
 		}
 	})

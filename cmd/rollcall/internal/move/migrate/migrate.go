@@ -11,6 +11,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/move/published"
 	"rollcall/consistency"
 	"rollcall/internal/admin"
 	"rollcall/internal/endpoint"
@@ -59,6 +60,7 @@ type run struct {
 	writing   bool
 	repeating bool                 // the pass follows one that has written the same subjects
 	baselines map[string]*baseline // by namespace
+	configs   *published.Reader    // of Nacos, in the present namespace
 
 	mu      sync.Mutex
 	report  *Report           // of the current pass

@@ -15,6 +15,7 @@ const (
 	kindInstances  = "persistent instances"
 	kindOverrides  = "overrides"
 	kindRunning    = "running instances" // are not copied; equal: Rollcall would accept it
+	kindAI         = "AI resources"      // are counted as configurations
 	kindClients    = "clients"           // has only notices
 )
 
@@ -80,6 +81,9 @@ func newReport() *Report {
 }
 
 func (r *Report) count(kind string) *Count {
+	if kind == kindAI {
+		kind = kindConfigs
+	}
 	return &r.Counts[slices.IndexFunc(r.Counts, func(c Count) bool { return c.Kind == kind })]
 }
 

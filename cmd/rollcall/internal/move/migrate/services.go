@@ -23,6 +23,8 @@ func (r *run) syncServices(ctx context.Context, namespace string, only map[strin
 		r.unreadable(Subject{Kind: kindServices, Namespace: namespace}, err)
 		return
 	}
+	keys = slices.DeleteFunc(keys, r.configs.Unpublished())
+	targetKeys = slices.DeleteFunc(targetKeys, r.configs.Unpublished())
 	listed := make(map[naming.ServiceKey]bool)
 	for _, k := range targetKeys {
 		listed[k] = true
@@ -86,6 +88,7 @@ func (r *run) syncService(ctx context.Context, k naming.ServiceKey, listed bool)
 	}
 	r.checkAdmission(want, have)
 	r.findRemoved(want, have)
+	r.noteAgentEndpoints(want)
 	switch {
 	case len(want.copies) > 0 && len(want.instances) == 0 && !want.configured(): // only a link has created it at the source
 		return r.syncOverrides(ctx, want, have)

@@ -16,7 +16,7 @@ import (
 )
 
 var (
-	nacosResource = regexp.MustCompile(`^[^:]*:.+:(\*|(naming|config)/.+)$`)
+	nacosResource = regexp.MustCompile(`^[^:]*:.+:(\*|(naming|config|ai)/.+)$`)
 	// A comma would divide the name in a list of roles.
 	notOfRoleName = regexp.MustCompile(`[,:/\pZ\pC]`)
 )
@@ -104,7 +104,8 @@ func unusableRule(r api.Rule, v3 bool) string {
 		return "it is a regular expression, and here only * stands for other text"
 	case !nacosResource.MatchString(r.Resource) || strings.TrimSpace(r.Resource) != r.Resource ||
 		!slices.Contains([]string{"r", "w", "rw"}, r.Action):
-		return "it must be r, w or rw on NAMESPACE:GROUP:*, NAMESPACE:GROUP:naming/NAME or NAMESPACE:GROUP:config/NAME"
+		return "it must be r, w or rw on NAMESPACE:GROUP:* or NAMESPACE:GROUP:KIND/NAME, " +
+			"where KIND is naming, config or ai"
 	case !v3 && naming.Matches(namespace, naming.DefaultNamespace) && !naming.Matches(namespace, ""):
 		return "it would cover the namespace public, which it does not in Nacos 2.x"
 	}

@@ -15,9 +15,10 @@ import (
 
 // The sources of an importer's conditions. The name of a gray release follows sourceRelease.
 const (
-	sourceCopy    = "copy"
-	sourceOrphan  = "orphan"
-	sourceRelease = "release "
+	sourceCopy     = "copy"
+	sourceOrphan   = "orphan"
+	sourceOmission = "omission"
+	sourceRelease  = "release "
 )
 
 // report reports something that is left out; a nil line means that it no longer is. A link sets a condition. Any

@@ -40,6 +40,12 @@ func (h history) state() state {
 	return state{h.versions[0].MD5, len(h.releases)}
 }
 
+// isAheadOf reports whether the last copy has a checksum, and was changed here since.
+func (h history) isAheadOf(sum string) bool {
+	n := slices.IndexFunc(h.versions, Imported)
+	return n > 0 && sum != "" && h.versions[n].MD5 == sum && h.versions[0].MD5 != ""
+}
+
 // history reads the history of a configuration here. Only an import that follows needs it.
 func (i *Importer) history(ctx context.Context, k naming.ServiceKey) (h history, err error) {
 	if !i.Follows {
@@ -91,7 +97,7 @@ func (i *Importer) replaceable(
 	}
 	// The history of the source decides: it must have had the content here more recently than an older one.
 	decides := func(sum string) bool { return sum == here.MD5 || isOlder(sum) }
-	sum, found, err := nacos.FindPrevious(ctx, i.from, k, decides)
+	sum, found, err := nacos.FindPrevious(ctx, i.from.NacosReader, k, decides)
 	return found && sum == here.MD5, err
 }
 
@@ -107,7 +113,7 @@ func (i *Importer) lastCopy(ctx context.Context, k naming.ServiceKey) (string, e
 	if last.MD5 == "" || i.wrote(last) {
 		return last.MD5, nil
 	}
-	sum, _, err := nacos.FindPrevious(ctx, i.from, k, func(sum string) bool { return sum == last.MD5 })
+	sum, _, err := nacos.FindPrevious(ctx, i.from.NacosReader, k, func(sum string) bool { return sum == last.MD5 })
 	if errors.Is(err, admin.ErrConfigRefused) {
 		return "", nil
 	}

@@ -12,6 +12,9 @@
 // A namespace can have copies from several sources, so a copy from an unknown address is removed only if this source
 // has had its content.
 //
+// An MCP server or an agent that has moved from Nacos adds its next version to the index here. That is no conflict
+// while the index at Nacos stays the same.
+//
 // # Goroutines
 //
 // Each round of an import copies in [importWorkers] goroutines, and waits for them. Only [sourceReaders] of them

@@ -104,7 +104,7 @@ func (f *Follower) round(ctx context.Context) error {
 		if err := f.listHere(ctx); err != nil {
 			return err
 		}
-		unchanged := func(k naming.ServiceKey) bool { return !f.changedHere(k) }
+		unchanged := func(k naming.ServiceKey) bool { return !f.changedHere(k) || f.leftToLists(k) }
 		return f.CopyAll(ctx, slices.DeleteFunc(slices.Collect(maps.Keys(f.known)), unchanged))
 	}
 	before, keys := f.changes, f.poll(ctx)
@@ -124,6 +124,10 @@ func (f *Follower) round(ctx context.Context) error {
 	return nil
 }
 
+// leftToLists reports whether a configuration is copied only after a list. Only a list tells whether a server or an
+// agent is still published, and finds the parts of a new version before its index.
+func (f *Follower) leftToLists(k naming.ServiceKey) bool { return f.from.IsPart(k) || f.skips(k) }
+
 // due returns the time of the next list at either side.
 func (f *Follower) due() time.Time {
 	return slices.MinFunc([]time.Time{f.nextList, f.listedHereAt.Add(herePause)}, time.Time.Compare)
@@ -137,7 +141,7 @@ func (f *Follower) poll(ctx context.Context) []naming.ServiceKey {
 	for k, c := range f.known {
 		// One name that Nacos refuses would fail the whole poll.
 		refused := c.fault != "" && !c.conflict
-		if !refused && c.rereads < maxRereads {
+		if !refused && c.rereads < maxRereads && !f.leftToLists(k) {
 			sums[k] = c.sum
 		}
 	}

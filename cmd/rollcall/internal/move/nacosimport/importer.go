@@ -16,6 +16,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/move/published"
 	"rollcall/internal/admin"
 	"rollcall/internal/config/contents"
 	"rollcall/internal/endpoint"
@@ -38,12 +39,14 @@ type Importer struct {
 	Skip func(naming.ServiceKey) bool
 	// Log takes what is left out as the conditions of a link; nil: it is printed.
 	Log *problem.Reporter
+	// Omit takes each AI resource that is left out; nil: it is printed.
+	Omit func(published.Omission)
 
 	Listed   int // configurations of all groups in the last list
 	Gone     int // known configurations that the last list lacks
 	Releases int // that NameReleases has named
 
-	from      *admin.NacosReader
+	from      *published.Reader
 	readers   *semaphore.Weighted
 	to        *admin.Client
 	namespace string
@@ -54,6 +57,8 @@ type Importer struct {
 	here         map[naming.ServiceKey]api.ConfigState // the last list here; nil: unknown
 	listedHereAt time.Time
 	ownAt        map[naming.ServiceKey]int64 // the number of a version here that is known to be no copy
+
+	omissions map[published.Omission]bool // of the last list
 
 	readApproval sync.Once
 	approval     cli.Approval // only in a dry run
@@ -84,9 +89,16 @@ func (i *Importer) AddAddress(server string) {
 }
 
 // Use replaces the clients, to continue at other nodes after a failure. The next round must begin with a list.
-func (i *Importer) Use(from, to *admin.Client) { i.from, i.to = from.NacosReader(i.namespace), to }
+func (i *Importer) Use(from, to *admin.Client) {
+	i.from, i.to = published.NewReader(from, i.namespace), to
+}
 
-func (i *Importer) skips(k naming.ServiceKey) bool { return i.Skip != nil && i.Skip(k) }
+// Source returns the reader of the source, which describes the last list.
+func (i *Importer) Source() *published.Reader { return i.from }
+
+func (i *Importer) skips(k naming.ServiceKey) bool {
+	return i.from.Skips(k) || i.Skip != nil && i.Skip(k)
+}
 
 // imported is the result of the import of one configuration.
 type imported struct {
@@ -158,6 +170,20 @@ func (i *Importer) NameReleases(ctx context.Context, source *admin.Client, liste
 
 // CopyAll is one round. It stops at the first error that concerns more than one configuration.
 func (i *Importer) CopyAll(ctx context.Context, keys []naming.ServiceKey) error {
+	var steps [published.Steps][]naming.ServiceKey
+	for _, k := range keys {
+		step := i.from.Step(k)
+		steps[step] = append(steps[step], k)
+	}
+	for _, step := range steps {
+		if err := i.copyConcurrently(ctx, step); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (i *Importer) copyConcurrently(ctx context.Context, keys []naming.ServiceKey) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	var wg sync.WaitGroup
@@ -255,6 +281,8 @@ func (i *Importer) attempt(ctx context.Context, k naming.ServiceKey, was importe
 		return now, nil
 	case from.Content == "" && base == "": // the import removes only copies; the next list adopts one of another run
 		return now, nil
+	case i.from.IsIndexOfNacos(k) && h.isAheadOf(now.sum): // a server or an agent has moved, and was released here
+		return now, nil
 	case len(h.versions) > 0 && !quirks.IsDubboMapping(k):
 		if ok, err := i.replaceable(ctx, k, h, was, now.sum); !ok {
 			now.conflict = err == nil
@@ -342,6 +370,11 @@ func (i *Importer) Result(all int) Result {
 		}
 		if c.beta != "" {
 			r.Gray++
+		}
+	}
+	for o := range i.omissions {
+		if o.Obstacle {
+			r.NotCopied++
 		}
 	}
 	return r

@@ -1,6 +1,7 @@
 package nacosimport
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -25,6 +26,7 @@ func (i *Importer) Outdated(ctx context.Context) ([]naming.ServiceKey, error) {
 	}
 	maps.DeleteFunc(listed, func(k naming.ServiceKey, _ string) bool { return i.skips(k) })
 	i.Listed = len(listed)
+	i.nameOmissions()
 	if err := i.adopt(ctx, listed); err != nil {
 		return nil, err
 	}
@@ -44,7 +46,9 @@ func (i *Importer) Outdated(ctx context.Context) ([]naming.ServiceKey, error) {
 			return stamp != "" && stamp == c.stamp
 		}
 	})
-	return slices.SortedFunc(maps.Keys(listed), naming.ServiceKey.Compare), nil
+	return slices.SortedFunc(maps.Keys(listed), func(a, b naming.ServiceKey) int {
+		return cmp.Or(i.from.Step(a)-i.from.Step(b), a.Compare(b))
+	}), nil
 }
 
 // listHere reads the checksums of the configurations here.
@@ -109,9 +113,14 @@ func (i *Importer) adopt(ctx context.Context, listed map[naming.ServiceKey]strin
 // addGone adds the known configurations that a list of Nacos lacks, so that their removal is copied. If most are
 // gone at once, Nacos has more likely lost its database, and the import forgets them instead.
 func (i *Importer) addGone(listed map[naming.ServiceKey]string) {
+	for k := range i.known {
+		if i.from.Withholds(k) && !i.skips(k) { // Nacos has not lost it
+			listed[k] = ""
+		}
+	}
 	gone := slices.DeleteFunc(slices.Collect(maps.Keys(i.known)), func(k naming.ServiceKey) bool {
 		_, found := listed[k]
-		return found
+		return found || i.skips(k)
 	})
 	mostAreGone := 2*len(gone) > len(i.known)
 	singleRemoval := len(gone) == 1 && !i.known[gone[0]].adopted
@@ -130,5 +139,5 @@ func (i *Importer) addGone(listed map[naming.ServiceKey]string) {
 	for _, k := range gone {
 		listed[k] = ""
 	}
-	i.Gone = len(gone)
+	i.Gone = len(listed) - i.Listed
 }

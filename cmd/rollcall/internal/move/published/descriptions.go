@@ -1,0 +1,99 @@
+package published
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"rollcall/internal/ai/layout"
+	"rollcall/naming"
+)
+
+// description has the members of an index, or of the version of a server, that identify it.
+type description struct {
+	ID, Name       string
+	VersionDetail  struct{ Version string }   // of a version
+	VersionDetails []struct{ Version string } // of an index
+
+	stamp string
+}
+
+// parse returns the zero value for a content that is no description.
+func parse(content []byte) (d description) {
+	if json.Unmarshal(content, &d) != nil {
+		return description{}
+	}
+	return d
+}
+
+func (d description) versions() (all []string) {
+	for _, v := range d.VersionDetails {
+		all = append(all, v.Version)
+	}
+	return all
+}
+
+// describe returns the stored parts of a group that have a name, in the order of their keys.
+func (r *Reader) describe(ctx context.Context, s *selection, group string) (all []description, err error) {
+	if r.descriptions == nil {
+		r.descriptions = make(map[naming.ServiceKey]description)
+	}
+	maps.DeleteFunc(r.descriptions, func(k naming.ServiceKey, d description) bool { return d.stamp != s.stored[k] })
+	for _, k := range slices.SortedFunc(maps.Keys(s.stored), naming.ServiceKey.Compare) {
+		if k.Group != group || !s.parts[k] {
+			continue
+		}
+		d, known := r.descriptions[k]
+		if !known {
+			c, err := r.NacosReader.Read(ctx, k)
+			if err != nil {
+				return nil, err
+			}
+			d = parse([]byte(c.Content))
+			d.stamp = c.Stamp
+			r.descriptions[k] = d
+		}
+		if d.Name != "" {
+			all = append(all, d)
+		}
+	}
+	return all, nil
+}
+
+// Entry is a published MCP server or agent.
+type Entry struct {
+	Name     string // for people, with its kind
+	Index    naming.ServiceKey
+	Versions []string
+}
+
+// Entries reads the listed indexes.
+func (r *Reader) Entries(ctx context.Context) (all []Entry, err error) {
+	for k := range r.last.listed {
+		if !r.IsPart(k) || !isIndex(k) {
+			continue
+		}
+		c, err := r.Read(ctx, k)
+		if err != nil {
+			return nil, err
+		}
+		d := parse([]byte(c.Content))
+		e := Entry{Name: serverName(d.Name), Index: k, Versions: d.versions()}
+		if k.Group == layout.AgentIndexes {
+			e.Name = agentName(d.Name)
+		}
+		if d.Name != "" {
+			all = append(all, e)
+		}
+	}
+	return all, nil
+}
+
+// Extends reports whether the content of an index has all versions of another one, and more.
+func Extends(index, other string) bool {
+	have := parse([]byte(index)).versions()
+	want := parse([]byte(other)).versions()
+	isMissing := func(version string) bool { return !slices.Contains(have, version) }
+	return len(have) > len(want) && !slices.ContainsFunc(want, isMissing)
+}
