@@ -113,7 +113,8 @@ func shapeOf(name string) (shape, bool) {
 	case "isoTime":
 		return shape{`[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(?:\.[0-9]+)?(?:Z|[-+][0-9]{2}:?[0-9]{2})`, "2025-06-01T08:30:00.000+00:00", false, false}, true
 	case "uuid":
-		return shape{`[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}`, "01234567-89ab-cdef-0123-456789abcdef", false, named}, true
+		const pattern = `[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}`
+		return shape{pattern, "01234567-89ab-cdef-0123-456789abcdef", false, named}, true
 	case "md5":
 		return shape{`[0-9a-f]{32}`, "0123456789abcdef0123456789abcdef", false, false}, true
 	case "configId", "nid":

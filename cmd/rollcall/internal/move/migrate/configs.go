@@ -122,7 +122,8 @@ func withApplications(k naming.ServiceKey, have, want string) string {
 // returnConfigs replaces the configurations of Nacos with those of Rollcall.
 func (r *run) returnConfigs(ctx context.Context, namespace string) {
 	all := Subject{Kind: kindConfigs, Namespace: namespace}
-	from, to := published.NewReader(r.Rollcall, namespace), published.NewReader(r.Nacos, namespace)
+	from := published.NewReader(r.Rollcall, namespace)
+	to := published.NewReader(r.Nacos, namespace)
 	r.configs = to
 	keys, err := from.List(ctx)
 	if err != nil {

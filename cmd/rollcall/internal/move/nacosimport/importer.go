@@ -90,7 +90,8 @@ func (i *Importer) AddAddress(server string) {
 
 // Use replaces the clients, to continue at other nodes after a failure. The next round must begin with a list.
 func (i *Importer) Use(from, to *admin.Client) {
-	i.from, i.to = published.NewReader(from, i.namespace), to
+	i.from = published.NewReader(from, i.namespace)
+	i.to = to
 }
 
 // Source returns the reader of the source, which describes the last list.
