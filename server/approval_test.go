@@ -49,7 +49,7 @@ type guardedWrite struct {
 
 func guardedWrites() []guardedWrite {
 	const clones = `[{"cfgId":ID,"dataId":"NAME.copy"}]`
-	const server = `{"name":"shared%s","version":"2","protocol":"stdio"}`
+	const server = `{"name":"shared%s","versionDetail":{"version":"2"},"protocol":"stdio"}`
 	const card = `{"name":"shared%s","version":"2","url":"u","preferredTransport":"t","protocolVersion":"1"}`
 	query := func(format, suffix string) string { return url.QueryEscape(fmt.Sprintf(format, suffix)) }
 	return []guardedWrite{

@@ -137,6 +137,8 @@ beta=true
 search=blur
 search=blur&mcpName=ex
 search=blur&agentName=ex
+name=NAME&version=1
+name=NAME&version=1&showContent=true&showSecrets=true
 search=blur&config_detail=content-b
 configDetail=*content-b*
 appName=b

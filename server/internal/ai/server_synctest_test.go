@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
@@ -99,15 +98,17 @@ func TestRemove_SparesAVersionThatIsReleasedAgainMeanwhile(t *testing.T) {
 func TestRelease_ReplicasOfSeveralVersionsAllSucceed(t *testing.T) {
 	bubble(t, func(t *testing.T, c *cluster) {
 		var wg sync.WaitGroup
-		for n := range 20 {
+		var ids [20]string
+		var errs [20]error
+		for n := range ids {
 			w := release(t, "weather", fmt.Sprint(n%3), "same")
-			wg.Go(func() {
-				id, err := []*Catalog{c.a, c.b}[n%2].WriteServer(t.Context(), c.admin, w)
-				assert.NoError(t, err)
-				assert.Equal(t, defaultID(public, "weather"), id)
-			})
+			wg.Go(func() { ids[n], errs[n] = []*Catalog{c.a, c.b}[n%2].WriteServer(t.Context(), c.admin, w) })
 		}
 		wg.Wait()
+		for n, id := range ids {
+			require.NoError(t, errs[n])
+			require.Equal(t, defaultID(public, "weather"), id)
+		}
 		require.Len(t, c.words(t), 3)
 	})
 }

@@ -65,7 +65,7 @@ func (c catalog) release(b releaseBody) {
 // server releases a version with some more members.
 func (c catalog) server(name, version, members string) {
 	c.t.Helper()
-	c.release(releaseBody{Server: fmt.Sprintf(`{"name":%q,"version":%q,%s}`, name, version, members)})
+	c.release(releaseBody{Server: fmt.Sprintf(`{"name":%q,"versionDetail":{"version":%q},%s}`, name, version, members)})
 }
 
 func (c catalog) instance(svc naming.ServiceKey, ip string, enabled bool) {
@@ -124,7 +124,7 @@ func TestAI_Server_HasItsVersionsToolsAndEndpointsInTraffic(t *testing.T) {
 	t.Parallel()
 	c := startCatalog(t)
 	c.release(releaseBody{
-		Server: `{"name":"weather","version":"1",` + streamable + `}`,
+		Server: `{"name":"weather","versionDetail":{"version":"1"},` + streamable + `}`,
 		Tools:  `{"tools":[{"name":"now","description":"Today"},{"name":"old"}],"toolsMeta":{"old":{"enabled":false}}}`,
 	})
 	c.server("weather", "2", streamable)
@@ -228,7 +228,8 @@ func TestAI_SecretConfiguration_IsShownOnlyOnRequest(t *testing.T) {
 			c := startCatalog(t)
 			c.release(releaseBody{Card: tripCard})
 			c.release(releaseBody{
-				Server: `{"name":"weather","version":"1",` + streamable + `}`, Tools: `{"tools":[{"name":"now"}]}`,
+				Server: `{"name":"weather","versionDetail":{"version":"1"},` + streamable + `}`,
+				Tools:  `{"tools":[{"name":"now"}]}`,
 			})
 			list := "ai/servers"
 			one := "ai/server?name=weather"

@@ -46,7 +46,8 @@ func Check(ctx context.Context, cfg Config, namespaces []string, lasting time.Du
 			return nil, fmt.Errorf("namespace %s: %w", namespace, explain(err))
 		}
 		maps.DeleteFunc(stamps, func(k naming.ServiceKey, s [2]string) bool {
-			return same(s) || r[link.There].Skips(k) || quirks.WrittenByDubbo(k) && !quirks.IsDubboMapping(k)
+			isDubboMetadata := quirks.WrittenByDubbo(k) && !quirks.IsDubboMapping(k)
+			return same(s) || r[link.There].Skips(k) || isDubboMetadata
 		})
 		omitted = append(omitted, obstacles(namespace, r[link.There].Omissions())...)
 		byNamespace[namespace], keys = r, slices.AppendSeq(keys, maps.Keys(stamps))

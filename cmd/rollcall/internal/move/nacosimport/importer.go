@@ -98,7 +98,7 @@ func (i *Importer) Use(from, to *admin.Client) {
 func (i *Importer) Source() *published.Reader { return i.from }
 
 func (i *Importer) skips(k naming.ServiceKey) bool {
-	return i.from.Skips(k) || i.Skip != nil && i.Skip(k)
+	return i.from.Skips(k) || (i.Skip != nil && i.Skip(k))
 }
 
 // imported is the result of the import of one configuration.

@@ -158,7 +158,7 @@ func (r *Reader) Skips(k naming.ServiceKey) bool {
 	_, stored := r.last.stored[k]
 	mayBeAgent := !stored && (k.Group == layout.AgentIndexes || k.Group == layout.AgentCards)
 	mayBePart := r.last.parts[k] || mayBeAgent
-	return isInternal(k) || r.last.undecided && mayBePart
+	return isInternal(k) || (r.last.undecided && mayBePart)
 }
 
 // Unpublished returns a function that selects the services with the fixed addresses of those versions of MCP servers
@@ -166,7 +166,7 @@ func (r *Reader) Skips(k naming.ServiceKey) bool {
 func (r *Reader) Unpublished() func(naming.ServiceKey) bool {
 	services := r.last.services
 	isUnknown := r.last.undecided || r.last.stored == nil
-	return func(k naming.ServiceKey) bool { return services[k] || isUnknown && k.Group == layout.ServerEndpoints }
+	return func(k naming.ServiceKey) bool { return services[k] || (isUnknown && k.Group == layout.ServerEndpoints) }
 }
 
 // The steps in which configurations are copied, so that an index never lists a version whose parts are missing.
