@@ -3,6 +3,7 @@
 package approval
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -48,11 +49,14 @@ func Exempt(k naming.ServiceKey, except string) bool {
 type RequiredError struct {
 	Namespace, Approvers string
 	Config               naming.ServiceKey
+	// Advice is the next step for a change that cannot be proposed as it is; empty: it can.
+	Advice string
 }
 
 func (e *RequiredError) Error() string {
-	return fmt.Sprintf("changes in %s need approval by a member of %s. Propose the change in the Rollcall console, "+
-		"or add --propose and --note to the rollcall command", e.Namespace, e.Approvers)
+	const propose = "Propose the change in the Rollcall console, or add --propose and --note to the rollcall command"
+	advice := cmp.Or(e.Advice, propose)
+	return fmt.Sprintf("changes in %s need approval by a member of %s. %s", e.Namespace, e.Approvers, advice)
 }
 
 // Unwrap returns the [*naming.InvalidError].

@@ -38,6 +38,7 @@ var (
 
 	// These match the parts of an entry such as <property name="password" value="x"/>.
 	nameField  = regexp.MustCompile(`\b(?:name|key|source)["']?\s*[:=]\s*["']?([\w.-]+)`)
+	secretFlag = regexp.MustCompile(`"isSecret"\s*:\s*true`) // of an input of an MCP server
 	entryName  = regexp.MustCompile(`^"[\w.-]*"(?:\s+value=|\s*>)`)
 	valueField = regexp.MustCompile(`((?:\bv|V)alue["']?\s*[:=]\s*|<value>|"\s*>)(` + quoted + `|[^<]+)`)
 )
@@ -72,8 +73,11 @@ func maskValue(suggestiveKey bool, key, value string) string {
 	return maskInner(value)
 }
 
-// namesCredential reports whether a text has a field such as name="password".
+// namesCredential reports whether a text has a field such as name="password", or says that a value is secret.
 func namesCredential(text string) bool {
+	if secretFlag.MatchString(text) {
+		return true
+	}
 	for _, m := range nameField.FindAllStringSubmatch(text, -1) {
 		if isSuggestive(m[1]) && !describing.MatchString(m[1]) {
 			return true

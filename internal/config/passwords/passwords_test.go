@@ -36,6 +36,7 @@ func TestLines_MasksAPasswordInEveryNotation(t *testing.T) {
 		"db.password=a\\\nKettle\n", "a=1\rpwd=Kettle\r", "export DB_PASS=Kettle\n", "数据库.密码=Kettle\n",
 		`{"a":1,"password":"Kettle"}`, "{\n  \"apiKey\":\"Kettle\",\n}", `{"a": "{\"token\":\"Kettle\"}"}`,
 		"{\n \"tokens\": [\n  \"Kettle\"\n ]\n}", "[credentials]\ndb = \"Kettle\"\n", "key = \"\"\"\nKettle\n\"\"\"\n",
+		`{"name":"PAT","value":"Kettle","isSecret":true}`, `{"isSecret":true,"name":"PAT","value":"Kettle"}`,
 		"<password>Kettle</password>", "<password>\n  Kettle\n</password>", `<db user="a" password="Kettle"/>`,
 		`<property name="password" value="Kettle"/>`, "url: redis://:Kettle@cache\n", "redis://a:Kettle@cache\n",
 		"url=jdbc:mysql://db/a?password=a&Kettle\n", "a: ${DB_PASSWORD:Kettle}\n", "header: Bearer Kettle\n",

@@ -22,6 +22,14 @@ var agentName = textRule{ //nolint:gochecknoglobals // a constant
 	regexp.MustCompile(`^[ -~]{1,64}$`), "at most 64 printable ASCII characters", naming.FaultParam,
 }
 
+// checkNewAgentName also refuses a name whose service NAME::VERSION the rule for a shorter name would cover.
+func checkNewAgentName(field, name string) error {
+	if strings.Contains(name+":", "::") {
+		return invalid(field, "is %q: it must not contain :: or end with a colon", naming.Clip(name))
+	}
+	return agentName.check(field, name)
+}
+
 // agentKind is the [kind] of A2A agents.
 type agentKind struct{}
 
@@ -40,6 +48,12 @@ func (agentKind) withVersions(_ string, index Object, versions []Object, latest 
 	index.set("latestPublishedVersion", latest)
 	return index
 }
+
+func (agentKind) dependent(k naming.ServiceKey) (naming.ServiceKey, bool) {
+	return k, k.Group == layout.AgentIndexes
+}
+
+func (agentKind) row(e *Entry, _ func(naming.ServiceKey) Object) Object { return e.Index }
 
 func (agentKind) notFound(namespace, name, version string) error {
 	if version == "" {
@@ -144,6 +158,7 @@ func (ch change) writeAgent(ctx context.Context, w AgentWrite) error {
 	source := cmp.Or(w.Source, stored.Text("registrationType"), e.Index.Text("registrationType"), FromCard)
 	card := w.Card.with("registrationType", source)
 	parts := []part{{key: k, content: card, tags: cardMark}}
+	parts[0].secret = stored == nil && ch.configs.IsSecret(layout.AgentCard(e.Namespace, e.Name, e.Latest))
 	parts[0].replaces = func(stored Object) bool { return stored.Text("name") == e.Name }
 	if err := ch.check(ctx, parts); err != nil {
 		return err
@@ -211,7 +226,10 @@ func (ch change) removeAgent(ctx context.Context, version string) error {
 	index := e.Index
 	latest := e.Latest
 	if version == latest {
-		latest = kept[len(kept)-1].Text("version")
+		candidates := successors(kept, func(version string) bool {
+			return ch.hasTraffic(layout.AgentService(e.Namespace, e.Name, version))
+		})
+		latest = candidates[len(candidates)-1].Text("version")
 		card, err := ch.stored(ctx, layout.AgentCard(e.Namespace, e.Name, latest))
 		if err != nil {
 			return err

@@ -31,7 +31,7 @@ func AgentInstances(
 		return svc, nil, missing("endpoint")
 	}
 	version := endpoints[0].Version
-	if err := cmp.Or(agentName.check("agentName", name), versionRule.check("endpoint.version", version)); err != nil {
+	if err := cmp.Or(checkNewAgentName("agentName", name), versionRule.check("endpoint.version", version)); err != nil {
 		return svc, nil, err
 	}
 	for _, e := range endpoints {

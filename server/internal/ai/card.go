@@ -35,7 +35,8 @@ func normalizeCard(card Object) (Object, error) {
 		jsontext.KindTrue: {"supportsAuthenticatedExtendedCard"},
 	}
 	err := cmp.Or(members.check("agentCard", card),
-		agentName.check("agentCard.name", card.Text("name")), versionRule.check("agentCard.version", card.Text("version")))
+		checkNewAgentName("agentCard.name", card.Text("name")),
+		versionRule.check("agentCard.version", card.Text("version")))
 	if err != nil {
 		return nil, err
 	}

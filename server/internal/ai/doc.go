@@ -12,6 +12,8 @@
 //
 //   - A version exists if its index lists it. A release writes the index last, and a removal writes it first. So a
 //     crash leaves at most parts that nobody sees, and that the next release replaces.
+//   - A fixed address is registered after its version is listed, and before that replaces another as the latest one.
+//   - The index of a server has none of the members that can hold credentials.
 //   - Each write of a part is conditional on the index, and that of the index on the parts. So two releases of one
 //     version with different contents never mix.
 //   - A release of what is there already succeeds without a write, also without a quorum.

@@ -17,6 +17,10 @@ type kind interface {
 	defaultKey(namespace, name string) naming.ServiceKey
 	// withVersions returns a copy of an index that lists some versions.
 	withVersions(namespace string, index Object, versions []Object, latest string) Object
+	// dependent returns the index whose row depends on a configuration, and whether there is one.
+	dependent(k naming.ServiceKey) (naming.ServiceKey, bool)
+	// row returns the element of a list for an entry. public returns a part, or nil if it is missing or secret.
+	row(e *Entry, public func(naming.ServiceKey) Object) Object
 	// notFound returns the error for a name, or for one of its versions if that is not empty.
 	notFound(namespace, name, version string) error
 }
@@ -27,7 +31,7 @@ type Entry struct {
 	Latest          string   // a version
 	Versions        []Object // in the order of their release; the member version has the name
 	Index           Object
-	Encoded         []byte // the index, so that a list encodes nothing
+	Encoded         []byte // its row, so that a list encodes nothing
 
 	key       naming.ServiceKey
 	number    int64 // of the configuration's version; 0: it does not exist yet
@@ -46,7 +50,6 @@ func newEntry(of kind, k naming.ServiceKey, index Object) *Entry {
 	}
 	e.Index = of.withVersions(k.Namespace, index, e.Versions, e.Latest)
 	e.Versions = e.Index.Objects("versionDetails")
-	e.Encoded = e.Index.JSON()
 	return e
 }
 

@@ -33,7 +33,8 @@ type staleKeys struct {
 // changed notes a change of a configuration, or of all if the key is zero.
 func (x *indexes) changed(k naming.ServiceKey) {
 	all := k == naming.ServiceKey{}
-	if !all && k.Group != x.kind.group() {
+	k, concerned := x.kind.dependent(k)
+	if !all && !concerned {
 		return
 	}
 	x.stale.mu.Lock()
@@ -88,21 +89,45 @@ func (x *indexes) loadLocked(ctx context.Context) error {
 // decodeLocked replaces the entries with some that it keeps, and those of some keys.
 func (x *indexes) decodeLocked(ctx context.Context, entries []*Entry, keys []naming.ServiceKey) error {
 	for _, k := range keys {
-		// Get would ask the leader about a removed one. The store reports one that it cannot read as a problem.
-		if live, _, _ := x.configs.Live(k); live.Find("").Number == 0 {
+		if !x.isLive(k) {
 			continue
 		}
 		e, err := x.decode(ctx, k)
 		if err != nil {
 			return err
 		}
-		if e != nil {
-			entries = append(entries, e)
+		if e == nil {
+			continue
 		}
+		if e.Encoded, err = x.encodeRow(ctx, e); err != nil {
+			return err
+		}
+		entries = append(entries, e)
 	}
 	slices.SortFunc(entries, (*Entry).compare)
 	x.sorted = entries
 	return nil
+}
+
+// isLive reports whether this node can read a configuration. Get would ask the leader about a removed one. The store
+// reports one that it cannot read as a problem.
+func (x *indexes) isLive(k naming.ServiceKey) bool {
+	live, _, _ := x.configs.Live(k)
+	return live.Find("").Number != 0
+}
+
+func (x *indexes) encodeRow(ctx context.Context, e *Entry) (_ []byte, err error) {
+	row := x.kind.row(e, func(k naming.ServiceKey) Object {
+		if !x.isLive(k) || x.configs.IsSecret(k) {
+			return nil
+		}
+		var v *appconfig.Version
+		if v, err = x.configs.Get(ctx, k); v == nil {
+			return nil
+		}
+		return parseStored(v.Content)
+	})
+	return row.JSON(), err
 }
 
 // decode reads an index from the store; nil if the configuration is none.

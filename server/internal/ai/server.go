@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"maps"
 	"regexp"
 	"strings"
 	"uuid"
@@ -33,6 +34,9 @@ func (serverKind) defaultKey(namespace, name string) naming.ServiceKey {
 	return layout.ServerIndex(namespace, defaultID(namespace, name))
 }
 
+// idLength is the length of a UUID in its usual form.
+const idLength = 36
+
 // defaultID derives a UUID of version 8 from a name, as in appendix B.2 of RFC 9562.
 func defaultID(namespace, name string) string {
 	sum := sha256.Sum256([]byte(namespace + "/" + name))
@@ -44,13 +48,38 @@ func defaultID(namespace, name string) string {
 
 func (serverKind) withVersions(namespace string, index Object, versions []Object, latest string) Object {
 	listed := Entry{Versions: marked(versions, "is_latest", latest)}
-	index = index.without("toolsDescriptionRef", "resourceDescriptionRef")
+	// These can have credentials, of which the index must keep no copy when the description is marked as secret.
+	index = index.without("toolsDescriptionRef", "resourceDescriptionRef", "localServerConfig", "packages")
+	if remote := index.Object("remoteServerConfig"); len(remote.Objects("frontEndpointConfigList")) > 0 {
+		index.set("remoteServerConfig", remote.without("frontEndpointConfigList"))
+	}
 	index.set("namespaceId", namespace)
 	index.set("versionDetails", listed.Versions)
 	index.set("latestPublishedVersion", latest)
 	index.set("version", latest)
 	index.set("versionDetail", listed.Version(latest))
 	return index
+}
+
+func (serverKind) dependent(k naming.ServiceKey) (naming.ServiceKey, bool) {
+	if k.Group == layout.Servers && len(k.Name) > idLength {
+		return layout.ServerIndex(k.Namespace, k.Name[:idLength]), true
+	}
+	return k, k.Group == layout.ServerIndexes
+}
+
+// row adds the members of the latest description that the index lacks.
+func (serverKind) row(e *Entry, public func(naming.ServiceKey) Object) Object {
+	description := public(e.descriptionKey(e.Latest))
+	useNamespace(description, e.Namespace)
+	row := e.Index.without()
+	maps.Copy(row, description.only("localServerConfig", "packages", "remoteServerConfig"))
+	return row
+}
+
+// descriptionKey returns the description of a version of a server.
+func (e *Entry) descriptionKey(version string) naming.ServiceKey {
+	return layout.ServerPart(e.Namespace, layout.Servers, e.Index.Text("id"), version)
 }
 
 func (serverKind) notFound(namespace, name, version string) error {

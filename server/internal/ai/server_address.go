@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/consistency"
 	"rollcall/internal/ai/layout"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
@@ -64,15 +65,24 @@ func (d *serverDraft) readAddress(data Object) error {
 	return err
 }
 
-func (d *serverDraft) requireAddress(who Caller) error {
+// checkAddress refuses a change of the fixed addresses that the caller may not make, or not alone.
+func (ch change) checkAddress(d *serverDraft) error {
 	if d.address == nil {
 		return nil
 	}
-	return who.Pass.Require(access.WriteService, d.ownService())
+	if err := ch.who.Pass.Require(access.WriteService, d.ownService()); err != nil {
+		return err
+	}
+	svc, _ := ch.registry.Service(d.ownService())
+	removes := d.ReplaceAddress && len(svc.Instances) > 1
+	if ch.hasAddress(d) && !removes {
+		return nil
+	}
+	return ch.configs.CheckUnguarded(ch.entry.key) // an update of the address alone writes no configuration
 }
 
 // hasAddress reports whether the fixed address of a version, if it has one, is registered.
-func (c *Catalog) hasAddress(d serverDraft) bool {
+func (c *Catalog) hasAddress(d *serverDraft) bool {
 	if d.address == nil {
 		return true
 	}
@@ -82,11 +92,13 @@ func (c *Catalog) hasAddress(d serverDraft) bool {
 
 // registerAddress makes the fixed address of a version a persistent instance. Nodes do not probe it unless an operator
 // adds a check, because it may be that of another company.
-func (c *Catalog) registerAddress(ctx context.Context, d serverDraft) error {
+func (c *Catalog) registerAddress(ctx context.Context, d *serverDraft) error {
 	if d.address == nil {
 		return nil
 	}
 	svc := d.ownService()
+	// Two writers would remove each other's address if they looked after their own registration.
+	before, _ := c.registry.Service(svc)
 	err := c.registry.CreateService(ctx, svc, naming.Settings{
 		Kind: naming.KindOf(false), Metadata: map[string]string{addressMark: "true"},
 		Selector: naming.Selector{Type: "none"},
@@ -105,7 +117,7 @@ func (c *Catalog) registerAddress(ctx context.Context, d serverDraft) error {
 	if err != nil || !d.ReplaceAddress {
 		return err
 	}
-	return c.removeAddresses(ctx, svc, d.address.Key())
+	return c.removeAddresses(ctx, svc, before.Instances, d.address.Key())
 }
 
 func (c *Catalog) holdsAddresses(svc naming.ServiceKey) bool {
@@ -113,14 +125,16 @@ func (c *Catalog) holdsAddresses(svc naming.ServiceKey) bool {
 	return stored.Settings != nil && stored.Settings.Metadata[addressMark] != ""
 }
 
-// removeAddresses deregisters the instances of a service, except one.
-func (c *Catalog) removeAddresses(ctx context.Context, svc naming.ServiceKey, except naming.InstanceKey) error {
-	stored, _ := c.registry.Service(svc)
-	for _, i := range stored.Instances {
+// removeAddresses deregisters some instances of a service, except one.
+func (c *Catalog) removeAddresses(
+	ctx context.Context, svc naming.ServiceKey, instances []*naming.Instance, except naming.InstanceKey,
+) error {
+	for _, i := range instances {
 		if i.Key() == except {
 			continue
 		}
-		if err := c.registry.DeregisterAddress(ctx, svc, false, i.Key()); err != nil {
+		err := c.registry.DeregisterAddress(ctx, svc, false, i.Key())
+		if err != nil && !errors.Is(err, consistency.ErrConflict) { // a later request has decided about that one
 			return err
 		}
 	}
@@ -129,7 +143,8 @@ func (c *Catalog) removeAddresses(ctx context.Context, svc naming.ServiceKey, ex
 
 func (c *Catalog) removeServices(ctx context.Context, services []naming.ServiceKey) error {
 	for _, svc := range services {
-		if err := c.removeAddresses(ctx, svc, naming.InstanceKey{}); err != nil {
+		stored, _ := c.registry.Service(svc)
+		if err := c.removeAddresses(ctx, svc, stored.Instances, naming.InstanceKey{}); err != nil {
 			return err
 		}
 		if err := c.registry.DeleteService(ctx, svc); err != nil {

@@ -17,7 +17,7 @@ func (c *Catalog) Summary(e *Entry) api.AIEntry {
 	row := api.AIEntry{Name: e.Name, Latest: e.Latest, Versions: len(e.Versions)}
 	latest := layout.AgentCard(e.Namespace, e.Name, e.Latest)
 	if e.key.Group == layout.ServerIndexes {
-		latest = layout.ServerPart(e.Namespace, layout.Servers, e.Index.Text("id"), e.Latest)
+		latest = e.descriptionKey(e.Latest)
 	}
 	row.Secret = c.configs.IsSecret(e.key) || c.configs.IsSecret(latest) // the index repeats the latest description
 	if !row.Secret {

@@ -186,9 +186,13 @@ func (m *masker) launch(l launch) launch {
 	var flag string
 	for n, word := range l.Args {
 		isFlag := strings.HasPrefix(string(word), "-")
-		if flag != "" && !isFlag && passwords.IsSecret(flag, string(word)) {
+		name, value, assigns := strings.Cut(string(word), "=")
+		switch {
+		case assigns && (flag == "-e" || flag == "--env"): // a variable of a container
+			l.Args[n] = scalar(name) + "=" + m.value(scalar(value))
+		case flag != "" && !isFlag && passwords.IsSecret(flag, string(word)):
 			l.Args[n] = m.value(word)
-		} else {
+		default:
 			l.Args[n] = scalar(m.text(string(word)))
 		}
 		flag = ""

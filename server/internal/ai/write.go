@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"rollcall/internal/config/approval"
 	"rollcall/internal/config/attribute"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
@@ -25,6 +26,7 @@ type part struct {
 	key     naming.ServiceKey
 	content Object // nil: it must not exist
 	tags    string
+	secret  bool // it gets the mark, which it otherwise keeps or lacks
 	// keeps reports whether a stored content may stay in place of this one; nil: only an equal one may.
 	keeps func(stored Object) bool
 	// replaces reports whether a stored content may be overwritten; nil: any may.
@@ -60,6 +62,10 @@ func (c *Catalog) untilUnchanged(ctx context.Context, attempt func() error) erro
 		}
 		again = false
 		err = attempt()
+	}
+	if e, ok := errors.AsType[*approval.RequiredError](err); ok {
+		e.Advice = "Release it in another namespace and propose a clone of its configurations in the Rollcall console, " +
+			"or ask an administrator to exempt their groups with --approval-except"
 	}
 	return err
 }
@@ -139,7 +145,7 @@ func (ch change) write(ctx context.Context, p part, w appconfig.Write) (int64, e
 		present.Content = string(p.content.JSON())
 		present.Type = "json"
 		present.App = ch.entry.Name
-		present.Tags = attribute.WithSecret(p.tags, present.Marked())
+		present.Tags = attribute.WithSecret(p.tags, p.secret || present.Marked())
 		return nil
 	})
 	if err != nil {

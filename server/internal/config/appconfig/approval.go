@@ -38,6 +38,14 @@ func (s *Store) authorize(d *draft, w Write) error {
 	return s.approvalRequired(k)
 }
 
+// CheckUnguarded returns an [*approval.RequiredError] if changes of a configuration need approval.
+func (s *Store) CheckUnguarded(k naming.ServiceKey) error {
+	if s.approvalOf(k).Covers(k) {
+		return s.approvalRequired(k)
+	}
+	return nil
+}
+
 func (s *Store) approvalRequired(k naming.ServiceKey) error {
 	return &approval.RequiredError{Namespace: k.Namespace, Approvers: s.approvalOf(k).Approvers, Config: k}
 }

@@ -168,6 +168,10 @@ func TestAI_Client_MasksCredentialsUnlessAsked(t *testing.T) {
 			`{"command":"npx","env":{"A":"hunter2","B":""},
 			"args":["--port","80","--api-key","hunter2","--password=hunter2","--verbose"]}`,
 		},
+		"container": {
+			stdio + `"localServerConfig":{"command":"docker","args":["run","-e","GITHUB_PAT=hunter2","-e","HOME"]}`,
+			`{"command":"docker","args":["run","-e","GITHUB_PAT=hunter2","-e","HOME"]}`,
+		},
 		"sdk": {
 			stdio + `"localServerConfig":{"command":"serve --token hunter2"}`, `{"command":"serve --token hunter2"}`,
 		},

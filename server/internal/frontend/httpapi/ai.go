@@ -189,7 +189,20 @@ func (s *Server) updateServer(q *request) (any, error) {
 	return "ok", err
 }
 
+// checkRemovedVersion refuses an empty version, which an unset variable gives, and which would remove all.
+func (q *request) checkRemovedVersion() error {
+	_, sent := q.params["version"]
+	isJava := strings.Contains(web.Agent(q.Request), "Java") // its maintainer client means all by that
+	if sent && q.Word("version") == "" && !isJava {
+		return web.BadValue("version", "", "a version; to remove all, leave the parameter out")
+	}
+	return nil
+}
+
 func (s *Server) removeServer(q *request) (any, error) {
+	if err := q.checkRemovedVersion(); err != nil {
+		return nil, err
+	}
 	return "ok", q.pass.Backend.AI.RemoveServer(q.Context(), s.aiCaller(q), q.serverRef())
 }
 
@@ -235,5 +248,8 @@ func (s *Server) writeAgent(mode ai.Mode) handler {
 }
 
 func (s *Server) removeAgent(q *request) (any, error) {
+	if err := q.checkRemovedVersion(); err != nil {
+		return nil, err
+	}
 	return "ok", q.pass.Backend.AI.RemoveAgent(q.Context(), s.aiCaller(q), q.agentRef())
 }

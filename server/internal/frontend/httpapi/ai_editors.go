@@ -3,8 +3,8 @@ package httpapi
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
 
 	"rollcall/naming"
@@ -39,6 +39,7 @@ func (s *Server) listedServers(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	all := entries
 	entries = entries[min(offset, int64(len(entries))):]
 	page := entries[:min(limit, maxListed, int64(len(entries)))]
 	refs := make([]ai.ServerRef, len(page))
@@ -49,7 +50,22 @@ func (s *Server) listedServers(q *request) (any, error) {
 	if len(page) < len(entries) { // editors read on for as long as there is one
 		next = strconv.FormatInt(offset+int64(len(page)), 10)
 	}
-	return q.listings(refs, next)
+	return q.listings(refs, next, sharedNames(all, page))
+}
+
+// sharedNames returns the names of a page that are in several namespaces.
+func sharedNames(all, page []*ai.Entry) map[string]bool {
+	namespaces := make(map[string]string, len(page))
+	for _, e := range page {
+		namespaces[e.Name] = e.Namespace
+	}
+	shared := make(map[string]bool)
+	for _, e := range all {
+		if namespace, shown := namespaces[e.Name]; shown && namespace != e.Namespace {
+			shared[e.Name] = true
+		}
+	}
+	return shared
 }
 
 func (s *Server) listedVersions(q *request) (any, error) {
@@ -61,7 +77,7 @@ func (s *Server) listedVersions(q *request) (any, error) {
 	for n, v := range e.Versions {
 		refs[n] = ai.ServerRef{Namespace: e.Namespace, Name: e.Name, Version: v.Text("version")}
 	}
-	return q.listings(refs, "")
+	return q.listings(refs, "", nil)
 }
 
 func (s *Server) listedVersion(q *request) (any, error) {
@@ -80,7 +96,10 @@ func (s *Server) listedVersion(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return listing(server), nil
+	if !server.Enabled() {
+		return nil, notListed("this version of the MCP server " + strconv.Quote(e.Name) + " is disabled")
+	}
+	return q.listing(server, false), nil
 }
 
 // listedEntry finds the server of the path. An editor knows no namespaces, so without one it may be in any.
@@ -93,25 +112,31 @@ func (q *request) listedEntry() (*ai.Entry, error) {
 	if len(entries) == 0 {
 		return nil, notListed("MCP server " + strconv.Quote(naming.Clip(query.Name)) + " not found: see /v0.1/servers")
 	}
-	public := slices.IndexFunc(entries, func(e *ai.Entry) bool { return e.Namespace == naming.DefaultNamespace })
-	return entries[max(public, 0)], nil
+	first, last := entries[0], entries[len(entries)-1]
+	if first.Namespace != last.Namespace { // a guess could send the users of production to a test server
+		text := fmt.Sprintf("the namespaces %s and %s both have an MCP server %q: add namespaceId, "+
+			"or use credentials that can read only one of them", first.Namespace, last.Namespace, first.Name)
+		return nil, &answerError{answer{http.StatusConflict, jsonType, object("error", text)}, text}
+	}
+	return first, nil
 }
 
 func notListed(text string) error {
 	return &answerError{answer{http.StatusNotFound, jsonType, object("error", text)}, text}
 }
 
-// listings encodes a page. It leaves out a version that is damaged, or whose service the caller may not read.
-func (q *request) listings(refs []ai.ServerRef, next string) (raw, error) {
+// listings encodes a page. It leaves out a version that is disabled or damaged, or whose service the caller may not
+// read.
+func (q *request) listings(refs []ai.ServerRef, next string, sharedNames map[string]bool) (raw, error) {
 	var servers []*ai.Server
 	for _, ref := range refs {
 		server, err := q.pass.Backend.AI.Server(q.Context(), q.editor(), ref)
 		_, gone := errors.AsType[*ai.Error](err)
 		_, refused := access.Refused(err)
 		switch {
-		case err == nil:
+		case err == nil && server.Enabled():
 			servers = append(servers, server)
-		case !gone && !refused:
+		case err != nil && !gone && !refused:
 			return nil, err
 		}
 	}
@@ -119,16 +144,21 @@ func (q *request) listings(refs []ai.ServerRef, next string) (raw, error) {
 	if next != "" {
 		metadata = object("nextCursor", next, "count", len(servers))
 	}
+	listing := func(s *ai.Server) raw { return q.listing(s, sharedNames[s.Name]) }
 	return object("servers", array(servers, listing), "metadata", metadata), nil
 }
 
-// listing encodes a version.
-func listing(s *ai.Server) raw {
+// listing encodes a version. With hasNamesake, its title has its namespace.
+func (q *request) listing(s *ai.Server, hasNamesake bool) raw {
+	catalog := q.pass.Backend.AI
 	version := s.Detail.Text("version")
 	fields := []any{"name", s.Name, "version", version, "description", s.Description.Text("description")}
+	if hasNamesake {
+		fields = append(fields, "title", s.Name+" ("+s.Namespace+")")
+	}
 	for _, name := range []string{"repository", "packages", "icons", "websiteUrl"} {
 		if value, ok := s.Description[name]; ok {
-			fields = append(fields, name, raw(value))
+			fields = append(fields, name, raw(catalog.ForEditors(s, value)))
 		}
 	}
 	if endpoints, transport := s.Callable(); len(endpoints) > 0 {
@@ -136,7 +166,7 @@ func listing(s *ai.Server) raw {
 			if e.Headers == nil {
 				return object("type", transport, "url", e.URL())
 			}
-			return object("type", transport, "url", e.URL(), "headers", raw(e.Headers))
+			return object("type", transport, "url", e.URL(), "headers", raw(catalog.ForEditors(s, e.Headers)))
 		}))
 	}
 	official := []any{"isLatest", version == s.Latest, "status", cmp.Or(s.Description.Text("status"), "active")}
