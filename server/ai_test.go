@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -93,11 +94,12 @@ func TestAI_EmptyVersionRemovesNothing(t *testing.T) {
 func TestAI_OnlyAcceptedWritesPutTheirAddressInTraffic(t *testing.T) {
 	t.Parallel()
 	n := startMCPNode(t)
+	version := "1"
 	atOnce := func(method string, firstPort int, params ...string) (accepted []int) {
 		var wg sync.WaitGroup
 		var answers [3]string
 		for k := range answers {
-			wg.Go(func() { answers[k] = n.write(method, "1", remoteServer, fixedAddress(firstPort+k, params...)...) })
+			wg.Go(func() { answers[k] = n.write(method, version, remoteServer, fixedAddress(firstPort+k, params...)...) })
 		}
 		wg.Wait()
 		for k, answer := range answers {
@@ -117,8 +119,11 @@ func TestAI_OnlyAcceptedWritesPutTheirAddressInTraffic(t *testing.T) {
 	for round := range 3 {
 		require.Len(t, atOnce("PUT", 20+10*round, "overrideExisting", "true"), 3)
 	}
-	require.Regexp(t, "^200 ", n.write("PUT", "2", remoteServer, fixedAddress(2)...))
-	require.Equal(t, "2", n.latest().Version)
+	for round := range 5 {
+		version = fmt.Sprint(2 + round)
+		require.Len(t, atOnce("PUT", 100+10*round, "overrideExisting", "true"), 3)
+		require.Equal(t, version, n.latest().Version)
+	}
 }
 
 func TestAI_LatestVersionKeepsAnEndpoint(t *testing.T) {
@@ -146,6 +151,7 @@ func TestAI_CredentialsStayInTheDescription(t *testing.T) {
 	t.Parallel()
 	n := startMCPNode(t)
 	const members = remoteServer + `,"localServerConfig":{"env":{"A":"kettle"}},
+		"repository":{"url":"https://me:teapot@localhost"},
 		"packages":[{"environmentVariables":[{"name":"B","value":"kettle"},{"value":"hunter2","isSecret":true}]}],
 		"remoteServerConfig":{"frontEndpointConfigList":[{"endpointType":"DIRECT","endpointData":"127.0.0.1:1",
 		"headers":[{"name":"C","value":"kettle"},{"default":"hunter2","isSecret":true}]}]}`
@@ -156,7 +162,7 @@ func TestAI_CredentialsStayInTheDescription(t *testing.T) {
 	}
 	index := read(layout.ServerIndex("public", id))
 	require.Contains(t, index, "weather")
-	require.NotRegexp(t, "kettle|hunter2", index)
+	require.NotRegexp(t, "kettle|hunter2|teapot", index)
 	require.Equal(t, 3, strings.Count(n.call("GET", mcpPath+"/list"), "kettle"))
 	forEditors := n.call("GET", "/v0.1/servers")
 	require.Equal(t, 2, strings.Count(forEditors, "kettle"))
@@ -224,8 +230,10 @@ func TestAI_NobodyTakesTheNameOfAnother(t *testing.T) {
 func TestAI_ToolsThatAnSDKCannotReadAreRefused(t *testing.T) {
 	t.Parallel()
 	n := startMCPNode(t)
-	for tool, field := range map[string]string{`{"name":"a","inputSchema":"x"}`: "inputSchema", `{}`: "name"} {
+	for tool, field := range map[string]string{
+		`{"name":"a","inputSchema":"x"}`: "tools[0].inputSchema", `{"name":" "}`: "tools[0].name", `"x"`: "tools has",
+	} {
 		answer := n.write("POST", "1", localServer, "toolSpecification", `{"tools":[`+tool+`]}`)
-		require.Regexp(t, `^400 .*tools\[0\]\.`+field, answer)
+		require.Regexp(t, "^400 .*"+regexp.QuoteMeta(field), answer)
 	}
 }

@@ -158,7 +158,8 @@ func (ch change) writeAgent(ctx context.Context, w AgentWrite) error {
 	source := cmp.Or(w.Source, stored.Text("registrationType"), e.Index.Text("registrationType"), FromCard)
 	card := w.Card.with("registrationType", source)
 	parts := []part{{key: k, content: card, tags: cardMark}}
-	parts[0].secret = stored == nil && ch.configs.IsSecret(layout.AgentCard(e.Namespace, e.Name, e.Latest))
+	cardOf := func(version string) naming.ServiceKey { return layout.AgentCard(e.Namespace, e.Name, version) }
+	parts[0].secret = stored == nil && ch.isSecretInAny(cardOf)
 	parts[0].replaces = func(stored Object) bool { return stored.Text("name") == e.Name }
 	if err := ch.check(ctx, parts); err != nil {
 		return err

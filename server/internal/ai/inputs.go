@@ -3,6 +3,7 @@ package ai
 import (
 	"encoding/json/jsontext"
 	"encoding/json/v2"
+	"slices"
 
 	"rollcall/internal/ai/layout"
 )
@@ -23,9 +24,9 @@ func dropSecretValues(tree any, all bool) {
 			dropSecretValues(element, all)
 		}
 	case map[string]any:
-		all = all || node["isSecret"] == true // an input can have variables
+		all = all || node["isSecret"] == true || node["is_secret"] == true // an input can have variables
 		for name, value := range node {
-			isValue := name == "value" || name == "default" || name == "defaultValue"
+			isValue := slices.Contains([]string{"value", "default", "defaultValue", "choices"}, name)
 			if all && isValue {
 				delete(node, name)
 			}

@@ -10,6 +10,7 @@ import (
 	"uuid"
 
 	"rollcall/internal/ai/layout"
+	"rollcall/internal/config/passwords"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 )
@@ -53,6 +54,11 @@ func (serverKind) withVersions(namespace string, index Object, versions []Object
 	if remote := index.Object("remoteServerConfig"); len(remote.Objects("frontEndpointConfigList")) > 0 {
 		index.set("remoteServerConfig", remote.without("frontEndpointConfigList"))
 	}
+	for _, name := range []string{"repository", "websiteUrl", "remoteServerConfig"} {
+		if passwords.IsSecret("", string(index[name])) { // such as a URL with a key
+			delete(index, name)
+		}
+	}
 	index.set("namespaceId", namespace)
 	index.set("versionDetails", listed.Versions)
 	index.set("latestPublishedVersion", latest)
@@ -73,7 +79,7 @@ func (serverKind) row(e *Entry, public func(naming.ServiceKey) Object) Object {
 	description := public(e.descriptionKey(e.Latest))
 	useNamespace(description, e.Namespace)
 	row := e.Index.without()
-	maps.Copy(row, description.only("localServerConfig", "packages", "remoteServerConfig"))
+	maps.Copy(row, description.only("localServerConfig", "packages", "remoteServerConfig", "repository", "websiteUrl"))
 	return row
 }
 

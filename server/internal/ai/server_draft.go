@@ -6,6 +6,7 @@ import (
 	"encoding/json/jsontext"
 	"fmt"
 	"slices"
+	"strings"
 	"uuid"
 
 	"rollcall/internal/ai/layout"
@@ -80,17 +81,21 @@ func (w *ServerWrite) checkShapes() error {
 		remote.check("serverSpecification.remoteServerConfig", w.Description.Object("remoteServerConfig")),
 		detail.check("serverSpecification.versionDetail", w.Description.Object("versionDetail")),
 		optional.check("toolSpecification", w.Tools), optional.check("resourceSpecification", w.Resources),
-		checkTools(w.Tools.Objects("tools")))
+		checkTools(w.Tools))
 }
 
-func checkTools(tools []Object) error {
+func checkTools(specification Object) error {
+	tools := specification.Objects("tools")
+	if len(tools) != len(member[[]jsontext.Value](specification, "tools")) {
+		return invalid("toolSpecification.tools", "has an element that is not an object: describe each tool by one")
+	}
 	members := shape{jsontext.KindString: {"name", "description"}, jsontext.KindBeginObject: {"inputSchema"}}
 	for n, tool := range tools {
 		field := fmt.Sprintf("toolSpecification.tools[%d]", n)
 		if err := members.check(field, tool); err != nil {
 			return err
 		}
-		if tool.Text("name") == "" {
+		if strings.TrimSpace(tool.Text("name")) == "" {
 			return missing(field + ".name")
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"rollcall/internal/ai/layout"
+	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/config/appconfig"
 )
@@ -81,11 +82,13 @@ func (c *Catalog) writeServer(ctx context.Context, who Caller, d *serverDraft) (
 	return id, ch.writeVersion(ctx, d, parts, versions)
 }
 
-// inheritSecrecy marks the parts of a new version like those of the latest one.
+// inheritSecrecy marks each part of a new version that is secret in another version.
 func (ch change) inheritSecrecy(parts []part) {
 	e := ch.entry
 	for n, p := range parts {
-		parts[n].secret = ch.configs.IsSecret(layout.ServerPart(e.Namespace, p.key.Group, e.Index.Text("id"), e.Latest))
+		parts[n].secret = ch.isSecretInAny(func(version string) naming.ServiceKey {
+			return layout.ServerPart(e.Namespace, p.key.Group, e.Index.Text("id"), version)
+		})
 	}
 }
 
@@ -114,7 +117,9 @@ func (ch change) writeVersion(ctx context.Context, d *serverDraft, parts []part,
 	if err := ch.registerAddress(ctx, d); err != nil || !waits {
 		return err
 	}
-	d.Mode = Update // another attempt finds the version that this one has listed
+	// Another attempt finds the version that this one has listed, and must not undo a later change of its addresses.
+	d.Mode = Update
+	d.address = nil
 	ch.entry = &Entry{Name: e.Name, key: e.key, number: number}
 	_, err = ch.writeIndex(ctx, promoted, indexTags(e.Name), numbers)
 	return err

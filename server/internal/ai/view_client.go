@@ -5,6 +5,7 @@ import (
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -162,8 +163,15 @@ func (m *masker) value(v scalar) scalar {
 	return passwords.Mask
 }
 
+// containerVariable matches the value of a variable that a command gives to a container.
+var containerVariable = regexp.MustCompile(`((?:^|\s)(?:-e\s*|--env[=\s]\s*)["']?\w+=)("[^"]*"|'[^']*'|\S+)`)
+
 // text hides the credentials within a URL or a command.
 func (m *masker) text(text string) string {
+	if !m.off && containerVariable.MatchString(text) {
+		m.used = true
+		text = containerVariable.ReplaceAllString(text, "${1}"+passwords.Mask)
+	}
 	if m.off || !passwords.IsSecret("", text) {
 		return text
 	}

@@ -3,6 +3,7 @@ package ai
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"rollcall/internal/config/approval"
 	"rollcall/internal/config/attribute"
@@ -64,8 +65,8 @@ func (c *Catalog) untilUnchanged(ctx context.Context, attempt func() error) erro
 		err = attempt()
 	}
 	if e, ok := errors.AsType[*approval.RequiredError](err); ok {
-		e.Advice = "Release it in another namespace and propose a clone of its configurations in the Rollcall console, " +
-			"or ask an administrator to exempt their groups with --approval-except"
+		e.Advice = "A server or an agent cannot be proposed: ask an administrator to exempt the groups of its " +
+			"configurations with rollcall namespace set --approval-except"
 	}
 	return err
 }
@@ -91,6 +92,13 @@ func (ch change) check(ctx context.Context, parts []part) error {
 		return appconfig.ErrChanged
 	}
 	return taken(ch.entry.key, ch.entry.Name)
+}
+
+// isSecretInAny reports whether a part is secret in one of the listed versions.
+func (ch change) isSecretInAny(keyOf func(version string) naming.ServiceKey) bool {
+	return slices.ContainsFunc(ch.entry.Versions, func(v Object) bool {
+		return ch.configs.IsSecret(keyOf(v.Text("version")))
+	})
 }
 
 // isOwnIndex reports whether another writer has just created the entry.

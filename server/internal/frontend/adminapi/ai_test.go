@@ -169,8 +169,10 @@ func TestAI_Client_MasksCredentialsUnlessAsked(t *testing.T) {
 			"args":["--port","80","--api-key","hunter2","--password=hunter2","--verbose"]}`,
 		},
 		"container": {
-			stdio + `"localServerConfig":{"command":"docker","args":["run","-e","GITHUB_PAT=hunter2","-e","HOME"]}`,
-			`{"command":"docker","args":["run","-e","GITHUB_PAT=hunter2","-e","HOME"]}`,
+			stdio + `"localServerConfig":{"command":"docker","args":["run","-e","GITHUB_PAT=hunter2","-e","HOME",
+			"--env=A=hunter2","-eB=hunter2","docker run -e C=hunter2 image"]}`,
+			`{"command":"docker","args":["run","-e","GITHUB_PAT=hunter2","-e","HOME",
+			"--env=A=hunter2","-eB=hunter2","docker run -e C=hunter2 image"]}`,
 		},
 		"sdk": {
 			stdio + `"localServerConfig":{"command":"serve --token hunter2"}`, `{"command":"serve --token hunter2"}`,

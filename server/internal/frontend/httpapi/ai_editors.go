@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 
 	"rollcall/naming"
@@ -46,6 +47,7 @@ func (s *Server) listedServers(q *request) (any, error) {
 	for n, e := range page {
 		refs[n] = ai.ServerRef{Namespace: e.Namespace, Name: e.Name}
 	}
+	refs = slices.Compact(refs) // after an import, several entries can have one name
 	var next string
 	if len(page) < len(entries) { // editors read on for as long as there is one
 		next = strconv.FormatInt(offset+int64(len(page)), 10)
@@ -112,7 +114,8 @@ func (q *request) listedEntry() (*ai.Entry, error) {
 	if len(entries) == 0 {
 		return nil, notListed("MCP server " + strconv.Quote(naming.Clip(query.Name)) + " not found: see /v0.1/servers")
 	}
-	first, last := entries[0], entries[len(entries)-1]
+	first := entries[0]
+	last := entries[len(entries)-1]
 	if first.Namespace != last.Namespace { // a guess could send the users of production to a test server
 		text := fmt.Sprintf("the namespaces %s and %s both have an MCP server %q: add namespaceId, "+
 			"or use credentials that can read only one of them", first.Namespace, last.Namespace, first.Name)
