@@ -80,7 +80,10 @@ func (d *diskCache) flush() {
 // writeList replaces the file of a list atomically. A zero modification time means now.
 func writeList(dir string, s *Service, modified time.Time) error {
 	info := &naming.ServiceInfo{
-		Key: s.Key, Hosts: s.Instances, CacheMs: s.CacheMs, LastRefTimeMs: s.LastRefTimeMs, ReachedProtection: s.ReachedProtection,
+		Key: s.Key, CacheMs: s.CacheMs, LastRefTimeMs: s.LastRefTimeMs, ReachedProtection: s.ReachedProtection,
+	}
+	for _, i := range s.Instances {
+		info.Hosts = append(info.Hosts, i.Pack())
 	}
 	return replaceFile(filepath.Join(dir, fileName(s.Key)), wire.ServiceInfoGRPC(info), func(f *os.File) error {
 		return os.Chtimes(f.Name(), modified, modified)

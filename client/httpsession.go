@@ -180,7 +180,7 @@ func (s *httpSession) addHeartbeat(svc naming.ServiceKey, i naming.Instance) {
 		s.schedule.Stop(old.task)
 	}
 	all[i.Key()] = h
-	h.task = s.schedule.Add(i.BeatInterval(s.client.cfg.BeatInterval), h.send)
+	h.task = s.schedule.Add(i.Pack().BeatInterval(s.client.cfg.BeatInterval), h.send)
 }
 
 // remove deregisters an instance. First it ends the heartbeats, because one that arrives later
@@ -206,7 +206,7 @@ func (s *httpSession) remove(ctx context.Context, h *heartbeat) error {
 func (h *heartbeat) send(ctx context.Context) time.Duration {
 	s, i := h.session, h.instance
 	log := s.log.With("service", h.svc.Grouped(), "instance", i.Key().Address())
-	interval := i.BeatInterval(s.client.cfg.BeatInterval)
+	interval := i.Pack().BeatInterval(s.client.cfg.BeatInterval)
 	q := namingform.Address(h.svc, i.Key())
 	if !h.light {
 		q.Set("beat", namingform.Heartbeat(h.svc, i, interval))

@@ -358,7 +358,11 @@ func FuzzDecode(f *testing.F) {
 		if strings.Contains(m.service.Key.Name, naming.Separator) {
 			return // no valid name
 		}
-		again, err := decodeService(wire.ServiceInfoGRPC(&naming.ServiceInfo{Key: m.service.Key, Hosts: hosts}))
+		info := &naming.ServiceInfo{Key: m.service.Key}
+		for _, i := range hosts {
+			info.Hosts = append(info.Hosts, i.Pack())
+		}
+		again, err := decodeService(wire.ServiceInfoGRPC(info))
 		require.NoError(t, err)
 		require.Equal(t, hosts, again.Instances)
 	})
@@ -383,9 +387,9 @@ func bigPush(n, sick int) []byte {
 		i := naming.NewInstance(fmt.Sprintf("10.%d.%d.%d", k/62500, k/250%250, k%250), 8080)
 		i.Metadata = map[string]string{"zone": fmt.Sprintf("z%d", k%3), "version": "1.2.3"}
 		i.Healthy = k != sick
-		info.Hosts = append(info.Hosts, &i)
+		info.Hosts = append(info.Hosts, i.Pack())
 	}
-	slices.SortFunc(info.Hosts, func(a, b *naming.Instance) int { return a.Key().Compare(b.Key()) })
+	slices.SortFunc(info.Hosts, func(a, b *naming.Registration) int { return a.Key().Compare(b.Key()) })
 	return wire.NotifySubscriber("", 1, info).JSON()
 }
 

@@ -170,7 +170,7 @@ func (c *Client) checked(svc naming.ServiceKey, i *naming.Instance) (naming.Serv
 	if i.Cluster == "" {
 		i.Cluster = naming.DefaultCluster
 	}
-	return key, naming.CheckInstance(i, metadataLimit)
+	return key, naming.CheckInstance(i.Pack(), metadataLimit)
 }
 
 // metadataLimit is high, because the server may allow more than the default.

@@ -16,7 +16,7 @@ type Write struct {
 	Quiet  bool // every client sees what it saw before
 
 	// Set by Apply.
-	before  *naming.Instance
+	before  *naming.Registration
 	newLife bool
 }
 

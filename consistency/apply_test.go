@@ -13,7 +13,7 @@ import (
 	"rollcall/naming"
 )
 
-func changeOf(svc, publisher string, i *naming.Instance, version uint64, remove bool) consistency.Write {
+func changeOf(svc, publisher string, i *naming.Registration, version uint64, remove bool) consistency.Write {
 	c := consistency.Write{Datum: consistency.Datum{
 		Key: consistency.Key{
 			Service:   naming.ServiceKey{Namespace: "public", Group: "g", Name: svc},

@@ -10,9 +10,9 @@ import (
 // Change is one change of a published instance or of a record. Every node that applies it emits
 // it; see [DataStore.Watch]. Its instances and values must not be modified.
 type Change struct {
-	Key                            // of an instance; of a record only Service is set
-	Before, After *naming.Instance // as published, without override and verdict; nil: absent
-	Life          naming.Life      // of an ephemeral After; a new life is a change, even with an equal instance
+	Key                                // of an instance; of a record only Service is set
+	Before, After *naming.Registration // as published, without override and verdict; nil: absent
+	Life          naming.Life          // of an ephemeral After; a new life is a change, even with an equal instance
 
 	Collection, Name string // of a record; empty for an instance
 	Old, New         []byte // nil: absent. Some collections hold password hashes and sealed keys.
@@ -100,7 +100,7 @@ func (d *DataStore) announce(c Change) {
 }
 
 // sameInstance reports whether two instances are equal or both absent.
-func sameInstance(a, b *naming.Instance) bool {
+func sameInstance(a, b *naming.Registration) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
@@ -127,7 +127,7 @@ func (c *Change) attribute() {
 // there are any. c has the fields that they share.
 func (d *DataStore) emitPublication(c Change, old, now []record) (differs bool) {
 	written := c.Version
-	left := make(map[naming.InstanceKey]*naming.Instance, len(old))
+	left := make(map[naming.InstanceKey]*naming.Registration, len(old))
 	for _, r := range old {
 		left[r.instance.Key()] = r.instance
 	}

@@ -17,7 +17,8 @@ func watchedTable() (*consistency.DataStore, *[]consistency.Change) {
 
 func TestWatch_EachWriteOfABatchKeepsItsCause(t *testing.T) {
 	d, got := watchedTable()
-	a, b := new(naming.NewInstance("10.0.0.1", 80)), new(naming.NewInstance("10.0.0.2", 80))
+	a := new(naming.NewRegistration("10.0.0.1", 80))
+	b := new(naming.NewRegistration("10.0.0.2", 80))
 	d.Apply([]consistency.Write{changeOf("s", "p", a, 1, false), changeOf("s", "q", b, 2, false), changeOf("s", "q", b, 3, false)})
 	require.Len(t, *got, 2, "an equal write is no change")
 	closed, lost := changeOf("s", "p", a, 1, true), changeOf("s", "q", b, 3, true)
@@ -31,7 +32,7 @@ func TestWatch_EachWriteOfABatchKeepsItsCause(t *testing.T) {
 
 func TestWatch_ReplaceEmitsTheDifferences(t *testing.T) {
 	d, got := watchedTable()
-	i := new(naming.NewInstance("10.0.0.1", 80))
+	i := new(naming.NewRegistration("10.0.0.1", 80))
 	kept, gone := changeOf("s", "kept", i, 1, false), changeOf("s", "gone", i, 2, false)
 	key := consistency.RecordKey{Collection: "things", Name: "a"}
 	d.SetSource(consistency.SourceDisk)

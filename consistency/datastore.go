@@ -47,15 +47,16 @@ type service struct {
 	// doubled is set when a reader found one address with several publishers: then an
 	// equal registration can still change which of them is shown.
 	doubled   bool
-	unusable  int32            // instances that are published as unhealthy, disabled or without weight
-	irregular int32            // publishers that are not the canonical ip:port of their only instance
-	revision  uint32           // raised with each publication; it wraps around
-	last      *naming.Instance // the one that was published last; nil if there was none
-	indexes   *indexes         // nil: the service is small
+	unusable  int32                // instances that are published as unhealthy, disabled or without weight
+	named     int32                // instances whose ip is a host name
+	irregular int32                // publishers that are not the canonical ip:port of their only instance
+	revision  uint32               // raised with each publication; it wraps around
+	last      *naming.Registration // the one that was published last; nil if there was none
+	indexes   *indexes             // nil: the service is small
 }
 
 type record struct {
-	instance *naming.Instance
+	instance *naming.Registration
 	version  Version
 	life     naming.Life
 }
@@ -130,14 +131,14 @@ func (d *DataStore) createLocked(k naming.ServiceKey) *service {
 }
 
 // Published returns the instances of a publisher in a service; nil if it has none.
-func (d *DataStore) Published(svc naming.ServiceKey, publisher string) []*naming.Instance {
+func (d *DataStore) Published(svc naming.ServiceKey, publisher string) []*naming.Registration {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	s := d.services[svc]
 	if s == nil {
 		return nil
 	}
-	var out []*naming.Instance
+	var out []*naming.Registration
 	for _, r := range s.publishers[publisher] {
 		out = append(out, r.instance)
 	}
@@ -198,7 +199,7 @@ func (d *DataStore) Service(k naming.ServiceKey) (naming.Service, bool) {
 }
 
 // published iterates over the instances of all publishers.
-func (s *service) published(yield func(*naming.Instance) bool) {
+func (s *service) published(yield func(*naming.Registration) bool) {
 	for _, records := range s.publishers {
 		for _, r := range records {
 			if !yield(r.instance) {
@@ -209,8 +210,8 @@ func (s *service) published(yield func(*naming.Instance) bool) {
 }
 
 // columnsOf returns the instances of records, and their lives as [naming.Service] has them.
-func columnsOf(rows []record) (instances []*naming.Instance, lives []naming.Life) {
-	instances = make([]*naming.Instance, len(rows))
+func columnsOf(rows []record) (instances []*naming.Registration, lives []naming.Life) {
+	instances = make([]*naming.Registration, len(rows))
 	if slices.ContainsFunc(rows, record.hasLife) {
 		lives = make([]naming.Life, len(rows))
 	}
@@ -232,6 +233,7 @@ func (d *DataStore) Stat(k naming.ServiceKey) Stat {
 		return Stat{}
 	}
 	st := Stat{Exists: true, Instances: s.instances, Bytes: s.bytes, Overrides: len(s.overrides), Settings: s.settings, Key: s.key}
+	st.Named = int(s.named)
 	st.Doubts = int(s.unusable) + len(s.verdicts)
 	if s.last != nil {
 		st.Metadata, st.IP = s.last.Metadata, s.last.IP
@@ -331,7 +333,7 @@ func (d *DataStore) Datums() ([]Datum, []Record) {
 }
 
 // recordsOf returns one record per key; of two instances with one key the later one wins.
-func recordsOf(instances []*naming.Instance, v Version) []record {
+func recordsOf(instances []*naming.Registration, v Version) []record {
 	records := make([]record, 0, len(instances))
 	if len(instances) == 1 {
 		return append(records, record{instance: instances[0], version: v})

@@ -54,8 +54,8 @@ func (action) Generate(random *rand.Rand, _ int) reflect.Value {
 	return reflect.ValueOf(a)
 }
 
-func randomInstance(random *rand.Rand) *naming.Instance {
-	i := naming.NewInstance("10.0.0."+strconv.Itoa(random.Intn(3)), 80)
+func randomInstance(random *rand.Rand) *naming.Registration {
+	i := naming.NewRegistration("10.0.0."+strconv.Itoa(random.Intn(3)), 80)
 	i.Weight = float64(random.Intn(3))
 	return &i
 }
@@ -69,7 +69,7 @@ type model struct {
 type modelRow struct {
 	svc       naming.ServiceKey
 	publisher string
-	instance  *naming.Instance
+	instance  *naming.Registration
 	version   uint64
 }
 
@@ -89,7 +89,7 @@ func (m *model) apply(a action, version uint64) {
 
 func (m *model) drop(which func(modelRow) bool) { m.rows = slices.DeleteFunc(m.rows, which) }
 
-func (m *model) put(svc naming.ServiceKey, publisher string, i *naming.Instance, version uint64) {
+func (m *model) put(svc naming.ServiceKey, publisher string, i *naming.Registration, version uint64) {
 	m.drop(func(r modelRow) bool {
 		return r.svc == svc && r.publisher == publisher && r.instance.Key() == i.Key()
 	})
@@ -265,8 +265,8 @@ func TestDataStore_AgreesWithTheModel(t *testing.T) {
 	}, quickConfig(t)))
 }
 
-func (m *model) published(k naming.ServiceKey, publisher string) []*naming.Instance {
-	var out []*naming.Instance
+func (m *model) published(k naming.ServiceKey, publisher string) []*naming.Registration {
+	var out []*naming.Registration
 	for _, r := range m.rows {
 		if r.svc == k && r.publisher == publisher {
 			out = append(out, r.instance)
@@ -281,9 +281,11 @@ func TestDataStore_EqualPublicationGivesNoNotice(t *testing.T) {
 	d.Listen(func(consistency.ServiceChanged) { notices++ })
 	svc := naming.ServiceKey{Namespace: "a", Group: "g", Name: "x"}
 	publish := func(publisher string, weight float64, version uint64) {
-		i := naming.NewInstance("10.0.0.1", 80)
+		i := naming.NewRegistration("10.0.0.1", 80)
 		i.Weight = weight
-		d.Publish(consistency.Publication{Service: svc, Publisher: publisher, Instances: []*naming.Instance{&i}}, consistency.Version{Time: version})
+		d.Publish(consistency.Publication{
+			Service: svc, Publisher: publisher, Instances: []*naming.Registration{&i},
+		}, consistency.Version{Time: version})
 	}
 	publish("p", 1, 1)
 	publish("p", 1, 2)
@@ -306,7 +308,7 @@ func TestDataStore_ReplaceReportsVisibleChanges(t *testing.T) {
 		version.Time++
 		p := consistency.Publication{Service: key(name), Publisher: publisher}
 		for n, w := range weights {
-			i := naming.NewInstance("10.0.0."+strconv.Itoa(n), 80)
+			i := naming.NewRegistration("10.0.0."+strconv.Itoa(n), 80)
 			i.Weight = w
 			p.Instances = append(p.Instances, &i)
 		}
@@ -316,7 +318,7 @@ func TestDataStore_ReplaceReportsVisibleChanges(t *testing.T) {
 		require.NoError(t, d.Update(settingsUpdate(key(name), threshold), 1))
 	}
 	override := func(d *consistency.DataStore, name string, weight float64) {
-		i := naming.NewInstance("10.0.0.1", 80)
+		i := naming.NewRegistration("10.0.0.1", 80)
 		u := consistency.Update{RecordKey: consistency.OverrideKey(key(name), i.Key()), Value: fmt.Appendf(nil, `{"weight":%v}`, weight)}
 		require.NoError(t, d.Update(u, 1))
 	}
@@ -393,9 +395,9 @@ func settingsUpdate(svc naming.ServiceKey, threshold float64) consistency.Update
 
 func BenchmarkDataStore(b *testing.B) {
 	svc := naming.ServiceKey{Namespace: "a", Group: "g", Name: "x"}
-	batch := make([]*naming.Instance, 1000)
+	batch := make([]*naming.Registration, 1000)
 	for n := range batch {
-		i := naming.NewInstance(fmt.Sprintf("10.0.%d.%d", n/256, n%256), 80)
+		i := naming.NewRegistration(fmt.Sprintf("10.0.%d.%d", n/256, n%256), 80)
 		batch[n] = &i
 	}
 	b.Run("publish one", func(b *testing.B) {

@@ -22,7 +22,7 @@ func (k Key) Compare(o Key) int {
 type Datum struct {
 	Key
 	Version  Version // set by the store
-	Instance *naming.Instance
+	Instance *naming.Registration
 	Life     naming.Life // of an ephemeral instance; set by the store
 }
 
@@ -38,14 +38,14 @@ func (d Datum) record() record { return record{d.Instance, d.Version, d.Life} }
 type Publication struct {
 	Service   naming.ServiceKey
 	Publisher string
-	Instances []*naming.Instance // empty: the publisher withdraws
-	Cause     Cause              // of the removal of instances that the publisher had before
-	Actor     string             // of the removal; empty: the publisher
+	Instances []*naming.Registration // empty: the publisher withdraws
+	Cause     Cause                  // of the removal of instances that the publisher had before
+	Actor     string                 // of the removal; empty: the publisher
 	// Gone, in the ephemeral store, makes the publication remove only the instances with these keys
 	// and keep the others. This node need not know them: their registration may be on its way from
 	// another node. With CauseRegisteredElsewhere, it instead ends the grace period of the lost
 	// connections at those keys that have a copy from another registry.
-	Gone []*naming.Instance
+	Gone []*naming.Registration
 	// Heartbeats is set for an HTTP client. It sends heartbeats, to any node, and its
 	// publisher is its ip:port. Other publishers are connections to one node.
 	Heartbeats bool

@@ -24,7 +24,7 @@ type indexes struct {
 
 // sorted has the instances of a service as [naming.Service] shows them. It is immutable.
 type sorted struct {
-	instances []*naming.Instance
+	instances []*naming.Registration
 	lives     []naming.Life
 }
 

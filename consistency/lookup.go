@@ -33,6 +33,9 @@ func (s *service) countPublisher(publisher string, records []record, delta int32
 		if !traffic.Receives(r.instance) {
 			s.unusable += delta
 		}
+		if naming.IsHostName(r.instance.IP) {
+			s.named += delta
+		}
 	}
 	if len(records) == 0 {
 		return
@@ -43,7 +46,7 @@ func (s *service) countPublisher(publisher string, records []record, delta int32
 }
 
 // isAddressOf reports whether a publisher is the ip:port of an instance. It does not allocate.
-func isAddressOf(publisher string, i *naming.Instance) bool {
+func isAddressOf(publisher string, i *naming.Registration) bool {
 	rest, ok := strings.CutPrefix(publisher, i.IP)
 	var buffer [24]byte
 	return ok && rest == string(strconv.AppendInt(append(buffer[:0], ':'), int64(i.Port), 10))
@@ -96,7 +99,7 @@ func byInstance(a, b Datum) int {
 }
 
 // Matching returns the instances that fit as [Store.Matching] does.
-func (d *DataStore) Matching(svc naming.ServiceKey, fits func(*naming.Instance) bool) []Datum {
+func (d *DataStore) Matching(svc naming.ServiceKey, fits func(*naming.Registration) bool) []Datum {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	s := d.services[svc]
@@ -165,6 +168,6 @@ func (r *Router) AtAddress(svc naming.ServiceKey, ip string, port int) []Datum {
 }
 
 // Matching returns the ephemeral and then the persistent instances that fit; see [Store.Matching].
-func (r *Router) Matching(svc naming.ServiceKey, fits func(*naming.Instance) bool) []Datum {
+func (r *Router) Matching(svc naming.ServiceKey, fits func(*naming.Registration) bool) []Datum {
 	return append(r.ephemeral.Matching(svc, fits), r.persistent.Matching(svc, fits)...)
 }

@@ -19,13 +19,13 @@ func TestDataStore_LookupsAgreeWithTheWholeService(t *testing.T) {
 	d, random := NewDataStore(), rand.New(rand.NewPCG(1, 2)) //nolint:gosec // a repeatable sequence
 	var v Version
 	for range 2000 {
-		i := naming.NewInstance(ips[random.IntN(len(ips))], 80)
+		i := naming.NewRegistration(ips[random.IntN(len(ips))], 80)
 		p := Publication{Service: svc, Publisher: i.Key().Address()}
 		if random.IntN(4) == 0 {
 			p.Publisher = "connection"
 		}
 		if random.IntN(2) == 0 {
-			p.Instances = []*naming.Instance{&i}
+			p.Instances = []*naming.Registration{&i}
 		}
 		v.Time++
 		d.Publish(p, v)
@@ -52,7 +52,9 @@ func TestDataStore_ScansOnlyWhilePublishersNeedIt(t *testing.T) {
 	svc, d := naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"}, NewDataStore()
 	publishers := map[string]string{"a.test:80": "a.test", "B.test:80": "B.test", "connection": "c.test"}
 	for publisher, ip := range publishers {
-		d.Publish(Publication{Service: svc, Publisher: publisher, Instances: []*naming.Instance{new(naming.NewInstance(ip, 80))}}, Version{})
+		d.Publish(Publication{
+			Service: svc, Publisher: publisher, Instances: []*naming.Registration{new(naming.NewRegistration(ip, 80))},
+		}, Version{})
 	}
 	s := d.services[svc]
 	require.Equal(t, int32(2), s.irregular)
@@ -66,7 +68,9 @@ func TestDataStore_IndexesFollowEveryChange(t *testing.T) {
 	svc := naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"}
 	ips := []string{"a.test", "A.test.", "::1", "[0::1]", "127.0.0.1"}
 	d, random := NewDataStore(), rand.New(rand.NewPCG(1, 2)) //nolint:gosec // a repeatable sequence
-	instance := func() *naming.Instance { return new(naming.NewInstance(ips[random.IntN(len(ips))], 1+random.IntN(30))) }
+	instance := func() *naming.Registration {
+		return new(naming.NewRegistration(ips[random.IntN(len(ips))], 1+random.IntN(30)))
+	}
 	for step := range uint64(1500) {
 		publisher, i := fmt.Sprint("connection", random.IntN(3)), instance()
 		w := Write{Datum: Datum{Key: Key{svc, publisher, i.Key()}, Version: Version{Time: step}}}
@@ -90,11 +94,11 @@ func TestDataStore_IndexesFollowEveryChange(t *testing.T) {
 		want, _ := plain.Service(svc)
 		for range 2 {
 			got, _ := d.Service(svc)
-			require.True(t, slices.EqualFunc(want.Instances, got.Instances, (*naming.Instance).Equal))
+			require.True(t, slices.EqualFunc(want.Instances, got.Instances, (*naming.Registration).Equal))
 		}
 		for range 10 {
 			k := instance().Key()
-			at := func(i *naming.Instance) bool { return i.Port == k.Port && naming.SameHost(i.IP, k.IP) }
+			at := func(i *naming.Registration) bool { return i.Port == k.Port && naming.SameHost(i.IP, k.IP) }
 			require.Equal(t, d.Matching(svc, at), d.AtAddress(svc, k.IP, k.Port))
 			part, _ := d.ServiceAt(svc, k)
 			require.Equal(t, want.Find(k), part.Find(k))
@@ -107,7 +111,7 @@ func TestDataStore_ReadersOfALargeServiceDoNotVisitAllInstances(t *testing.T) {
 	svc, d := naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"}, NewDataStore()
 	p := Publication{Service: svc, Publisher: "connection"}
 	for port := range 5000 {
-		p.Instances = append(p.Instances, new(naming.NewInstance("127.0.0.1", 1+port)))
+		p.Instances = append(p.Instances, new(naming.NewRegistration("127.0.0.1", 1+port)))
 	}
 	d.Publish(p, Version{})
 	visited := 0

@@ -251,7 +251,9 @@ func (s *service) read(k RecordKey, value []byte) {
 }
 
 // withPassedChecks adds to out a verdict for each row that is registered as unhealthy and has passed its check.
-func (s *service) withPassedChecks(out map[naming.InstanceKey]*naming.Verdict, instances iter.Seq[*naming.Instance]) map[naming.InstanceKey]*naming.Verdict {
+func (s *service) withPassedChecks(
+	out map[naming.InstanceKey]*naming.Verdict, instances iter.Seq[*naming.Registration],
+) map[naming.InstanceKey]*naming.Verdict {
 	records := s.records[CollectionVerdicts]
 	switch {
 	case len(records) == 0:

@@ -61,8 +61,8 @@ func (r *Router) Service(k naming.ServiceKey) (s naming.Service, ok bool) {
 		return p, true
 	}
 	rows := slices.Concat(p.Instances, e.Instances)
-	slices.SortStableFunc(rows, func(a, b *naming.Instance) int { return a.Key().Compare(b.Key()) })
-	p.Instances = slices.CompactFunc(rows, func(a, b *naming.Instance) bool { return a.Key() == b.Key() })
+	slices.SortStableFunc(rows, func(a, b *naming.Registration) int { return a.Key().Compare(b.Key()) })
+	p.Instances = slices.CompactFunc(rows, func(a, b *naming.Registration) bool { return a.Key() == b.Key() })
 	return p, true
 }
 
@@ -95,7 +95,8 @@ func (r *Router) Stat(k naming.ServiceKey) (st Stat, kind naming.Kind) {
 	p, e := r.persistent.Stat(k), r.ephemeral.Stat(k)
 	st = Stat{
 		Exists: p.Exists || e.Exists, Instances: p.Instances + e.Instances, Overrides: p.Overrides, Settings: p.Settings,
-		Bytes: p.Bytes + e.Bytes, Doubts: p.Doubts + e.Doubts, Key: e.Key, Metadata: e.Metadata, IP: e.IP,
+		Bytes: p.Bytes + e.Bytes, Doubts: p.Doubts + e.Doubts, Named: p.Named + e.Named,
+		Key: e.Key, Metadata: e.Metadata, IP: e.IP,
 	}
 	if !e.Exists {
 		st.Key, st.Metadata, st.IP = p.Key, p.Metadata, p.IP

@@ -26,16 +26,16 @@ func routedKey() naming.ServiceKey {
 	return naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"}
 }
 
-func instance(ip string, ephemeral bool, weight float64) *naming.Instance {
-	i := naming.NewInstance(ip, 80)
+func instance(ip string, ephemeral bool, weight float64) *naming.Registration {
+	i := naming.NewRegistration(ip, 80)
 	i.Ephemeral, i.Weight = ephemeral, weight
 	return &i
 }
 
-func (r routed) publish(t *testing.T, publisher string, i *naming.Instance) {
+func (r routed) publish(t *testing.T, publisher string, i *naming.Registration) {
 	t.Helper()
 	require.NoError(t, publisherOf(r.Router, i.Ephemeral)(t.Context(), consistency.Publication{
-		Service: routedKey(), Publisher: publisher, Instances: []*naming.Instance{i},
+		Service: routedKey(), Publisher: publisher, Instances: []*naming.Registration{i},
 	}))
 }
 
@@ -114,7 +114,10 @@ func TestRouter_StatReturnsKind(t *testing.T) {
 		if st.Exists {
 			stat.Key = routedKey()
 		}
-		st.Settings, st.Metadata, st.Bytes, st.IP = nil, nil, 0, ""
+		st.Settings = nil
+		st.Metadata = naming.Metadata{}
+		st.Bytes = 0
+		st.IP = ""
 		require.Equal(t, stat, st)
 	}
 	check(naming.KindNone, consistency.Stat{})
@@ -133,7 +136,7 @@ func TestRouter_ServicesJoinsBothStores(t *testing.T) {
 	publish := func(name string, ephemeral bool) {
 		require.NoError(t, publisherOf(r.Router, ephemeral)(t.Context(), consistency.Publication{
 			Service:   naming.ServiceKey{Namespace: "n", Group: "g", Name: name},
-			Publisher: "p", Instances: []*naming.Instance{instance("10.0.0.1", ephemeral, 1)},
+			Publisher: "p", Instances: []*naming.Registration{instance("10.0.0.1", ephemeral, 1)},
 		}))
 	}
 	names := func() (out []string) {

@@ -1,25 +1,17 @@
 package consistency
 
-import (
-	"maps"
+import "rollcall/naming"
 
-	"rollcall/naming"
-)
-
-// SharedMetadata lets consecutive instances with equal metadata use one map. The smallest map takes
-// more memory than everything else of an instance. The zero value is ready.
+// SharedMetadata lets consecutive instances share the equal part of their metadata. The zero value is ready.
 type SharedMetadata struct {
-	Last map[string]string // of the last instance that had metadata
+	Last naming.Metadata // of the last instance that had metadata
 }
 
-// Of returns an instance that is equal to i: a copy with the last map if that is equal, else i.
-func (s *SharedMetadata) Of(i *naming.Instance) *naming.Instance {
-	switch {
-	case len(i.Metadata) == 0:
-	case maps.Equal(i.Metadata, s.Last):
-		return i.With(func(c *naming.Instance) { c.Metadata = s.Last })
-	default:
-		s.Last = i.Metadata
+// Of returns an instance that is equal to i, and shares what it can.
+func (s *SharedMetadata) Of(i *naming.Registration) *naming.Registration {
+	if i.Metadata.IsZero() {
+		return i
 	}
-	return i
+	s.Last = i.Metadata.Sharing(s.Last)
+	return i.With(func(c *naming.Registration) { c.Metadata = s.Last })
 }

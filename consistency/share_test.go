@@ -1,37 +1,39 @@
 package consistency
 
 import (
-	"reflect"
 	"testing"
+	"unsafe"
 
 	"github.com/stretchr/testify/require"
 
 	"rollcall/naming"
 )
 
-func inZone(port int, zone string) *naming.Instance {
-	i := naming.NewInstance("127.0.0.1", port)
-	i.Metadata = map[string]string{"zone": zone}
+func inZone(port int, zone string) *naming.Registration {
+	i := naming.NewRegistration("127.0.0.1", port)
+	i.Metadata = naming.MetadataOf(map[string]string{"zone": zone})
 	return &i
 }
 
-// countMaps returns the number of different maps that hold the metadata of instances.
-func countMaps(instances []*naming.Instance) int {
-	seen := make(map[uintptr]bool)
+// countCopies returns the number of places in memory that hold the zones of instances.
+func countCopies(instances []*naming.Registration) int {
+	seen := make(map[*byte]bool)
 	for _, i := range instances {
-		seen[reflect.ValueOf(i.Metadata).Pointer()] = true
+		seen[unsafe.StringData(i.Metadata.Get("zone"))] = true
 	}
 	return len(seen)
 }
 
 func TestDataStore_StoresEqualMetadataOnce(t *testing.T) {
 	svc := naming.ServiceKey{Namespace: "n", Group: "g", Name: "orders"}
-	instances := []*naming.Instance{inZone(1, "a"), inZone(2, "a"), inZone(3, "b"), inZone(4, "b")}
+	instances := []*naming.Registration{inZone(1, "a"), inZone(2, "a"), inZone(3, "b"), inZone(4, "b")}
 	published, replaced := NewDataStore(), NewDataStore()
 	var datums []Datum
 	for _, i := range instances {
 		address := i.Key().Address()
-		published.Publish(Publication{Service: svc, Publisher: address, Instances: []*naming.Instance{i}}, Version{Time: 1})
+		published.Publish(
+			Publication{Service: svc, Publisher: address, Instances: []*naming.Registration{i}}, Version{Time: 1},
+		)
 		datums = append(datums, Datum{Key: Key{svc, address, i.Key()}, Instance: i})
 	}
 	replaced.Replace(datums, nil)
@@ -39,7 +41,7 @@ func TestDataStore_StoresEqualMetadataOnce(t *testing.T) {
 	for name, d := range map[string]*DataStore{"published": published, "replaced": replaced} {
 		s, _ := d.Service(svc)
 		require.Equal(t, instances, s.Instances, name)
-		require.Equal(t, 2, countMaps(s.Instances), name)
+		require.Equal(t, 2, countCopies(s.Instances), name)
 	}
-	require.Equal(t, 4, countMaps(instances), "the caller's instances are unchanged")
+	require.Equal(t, 4, countCopies(instances), "the caller's instances are unchanged")
 }

@@ -22,7 +22,7 @@ type Store interface {
 type Reader interface {
 	// Published returns the instances of the publisher in the service, in no particular
 	// order; nil if it has none.
-	Published(svc naming.ServiceKey, publisher string) []*naming.Instance
+	Published(svc naming.ServiceKey, publisher string) []*naming.Registration
 	// Service returns the service; ok is false if the store has no data of it. Among several
 	// publishers of one address the newest version is shown. The maps are the caller's, the slices are shared.
 	Service(svc naming.ServiceKey) (s naming.Service, ok bool)
@@ -34,7 +34,7 @@ type Reader interface {
 	AtAddress(svc naming.ServiceKey, ip string, port int) []Datum
 	// Matching returns the instances of all publishers that fit, sorted by key and publisher. It
 	// copies no others. fits runs under the lock of the table: it must not call the store.
-	Matching(svc naming.ServiceKey, fits func(*naming.Instance) bool) []Datum
+	Matching(svc naming.ServiceKey, fits func(*naming.Registration) bool) []Datum
 	// Stat returns facts about a service in constant time; the zero value if it does not exist.
 	Stat(svc naming.ServiceKey) Stat
 	// Usage returns what a namespace holds, in constant time.
@@ -81,12 +81,13 @@ type Stat struct {
 	IP        string           // of the instance that was published last
 	Overrides int              // operator overrides
 	Doubts    int              // instances published as unhealthy, disabled or without weight, and verdicts but passed checks
+	Named     int              // instances whose ip is a host name
 	Settings  *naming.Settings // nil when there are none
 
 	// The service's key and the metadata of its last publication. Callers that store them can
-	// share these instead of copies, and must not modify the map.
+	// share these instead of copies.
 	Key      naming.ServiceKey
-	Metadata map[string]string
+	Metadata naming.Metadata
 }
 
 // Ephemeral is the store of ephemeral instances. It removes an instance without a deregistration
@@ -98,7 +99,7 @@ type Ephemeral interface {
 	Lose(svc naming.ServiceKey, publisher string, loss Loss)
 	// Registered is Published for a connection to this node. It includes the instances that are not listed until
 	// their client has shown that it is alive.
-	Registered(svc naming.ServiceKey, connection string) []*naming.Instance
+	Registered(svc naming.ServiceKey, connection string) []*naming.Registration
 	// Stamp returns the time of an arrival by the clock that the nodes share.
 	Stamp(a Arrival) naming.Stamp
 	// Life returns the life that a client would continue if it reconnected and registered an address now. Do not call
@@ -110,7 +111,7 @@ type Ephemeral interface {
 	// Heartbeat takes a heartbeat of an HTTP client. It cancels what Lose and MarkUnhealthy began,
 	// makes the instance healthy and returns it; nil if the client is not registered. It fails
 	// only if the store does not run.
-	Heartbeat(svc naming.ServiceKey, publisher string) (*naming.Instance, error)
+	Heartbeat(svc naming.ServiceKey, publisher string) (*naming.Registration, error)
 	// OwnsTimer reports whether this node keeps the heartbeat timer of an HTTP client.
 	OwnsTimer(svc naming.ServiceKey, publisher string) bool
 	// LostState reports whether the instances were lost, so that clients have to register them

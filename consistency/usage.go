@@ -17,13 +17,13 @@ func (u Usage) Plus(o Usage) Usage {
 	return Usage{u.Services + o.Services, u.Instances + o.Instances, u.Bytes + o.Bytes}
 }
 
-// entryBytes is what an entry of metadata counts besides its texts. It takes at least that in a map.
+// entryBytes is what an entry of metadata counts besides its texts. It takes at least that in the map of an SDK.
 const entryBytes = 32
 
 // MetadataBytes returns the size of the metadata and the id of an instance.
-func MetadataBytes(i *naming.Instance) int {
+func MetadataBytes(i *naming.Registration) int {
 	size := len(i.ID)
-	for key, value := range i.Metadata {
+	for key, value := range i.Metadata.All() {
 		size += len(key) + len(value) + entryBytes
 	}
 	return size

@@ -32,13 +32,13 @@ func TestUsage_FollowsEveryKindOfChange(t *testing.T) {
 	random, d := rand.New(rand.NewPCG(1, 2)), NewDataStore()
 	for step := range uint64(2000) {
 		svc := naming.ServiceKey{Namespace: fmt.Sprint("n", random.IntN(2)), Group: "g", Name: fmt.Sprint(random.IntN(2))}
-		i := new(naming.NewInstance("127.0.0.1", random.IntN(2)))
-		i.Metadata = map[string]string{"k": strings.Repeat("v", random.IntN(9))}
+		i := new(naming.NewRegistration("127.0.0.1", random.IntN(2)))
+		i.Metadata = naming.MetadataOf(map[string]string{"k": strings.Repeat("v", random.IntN(9))})
 		record := RecordKey{Collection: []string{CollectionSettings, CollectionVerdicts}[random.IntN(2)], Service: svc}
 		change := Write{Datum: Datum{Key: Key{Service: svc, Publisher: "p", Instance: i.Key()}}}
 		switch random.IntN(9) {
 		case 0:
-			d.Publish(Publication{Service: svc, Publisher: "p", Instances: []*naming.Instance{i}}, Version{Time: step})
+			d.Publish(Publication{Service: svc, Publisher: "p", Instances: []*naming.Registration{i}}, Version{Time: step})
 		case 1, 2:
 			d.Publish(Publication{Service: svc, Publisher: "p"}, Version{Time: step})
 		case 3:

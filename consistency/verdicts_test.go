@@ -30,8 +30,10 @@ func TestDataStore_Service_OmitsPassedChecksThatChangeNothing(t *testing.T) {
 	}
 	var kept []naming.InstanceKey
 	for port, c := range cases {
-		i := &naming.Instance{Cluster: "DEFAULT", IP: "10.0.0.1", Port: port, Healthy: c.registered}
-		d.Publish(consistency.Publication{Service: svc, Publisher: i.Key().Address(), Instances: []*naming.Instance{i}}, consistency.Version{Time: 1})
+		i := &naming.Registration{Cluster: "DEFAULT", IP: "10.0.0.1", Port: port, Healthy: c.registered}
+		d.Publish(consistency.Publication{
+			Service: svc, Publisher: i.Key().Address(), Instances: []*naming.Registration{i},
+		}, consistency.Version{Time: 1})
 		require.NoError(t, d.Update(consistency.Update{RecordKey: consistency.VerdictKey(svc, i.Key()), Value: c.verdict}, 2))
 		if c.kept {
 			kept = append(kept, i.Key())

@@ -54,7 +54,9 @@ func BenchmarkCluster_Latency(b *testing.B) {
 					for range rate / 100 {
 						n++
 						err := all[n%3].Publish(b.Context(), consistency.Publication{
-							Service: service("busy" + strconv.Itoa(n%100)), Publisher: "b" + strconv.Itoa(n%20000), Instances: []*naming.Instance{host(n % 20000)},
+							Service: service(
+								"busy" + strconv.Itoa(n%100),
+							), Publisher: "b" + strconv.Itoa(n%20000), Instances: []*naming.Registration{host(n % 20000)},
 						})
 						if err != nil {
 							b.Error(err)

@@ -82,14 +82,14 @@ func service(name string) naming.ServiceKey {
 	return naming.ServiceKey{Namespace: "public", Group: "g", Name: name}
 }
 
-func host(n int) *naming.Instance {
-	i := naming.NewInstance(fmt.Sprintf("10.%d.%d.%d", n>>16&0xff, n>>8&0xff, n&0xff), 8080)
-	i.Metadata = map[string]string{"preserved.register.source": "SPRING_CLOUD", "version": "1.2.3"}
+func host(n int) *naming.Registration {
+	i := naming.NewRegistration(fmt.Sprintf("10.%d.%d.%d", n>>16&0xff, n>>8&0xff, n&0xff), 8080)
+	i.Metadata = naming.MetadataOf(map[string]string{"preserved.register.source": "SPRING_CLOUD", "version": "1.2.3"})
 	return &i
 }
 
 // register publishes an instance over a connection to the node.
-func (r *storeNode) register(t testing.TB, svc, conn string, instances ...*naming.Instance) {
+func (r *storeNode) register(t testing.TB, svc, conn string, instances ...*naming.Registration) {
 	t.Helper()
 	require.NoError(t, r.Publish(t.Context(), consistency.Publication{Service: service(svc), Publisher: conn, Instances: instances}))
 }

@@ -10,6 +10,7 @@ import (
 
 	"rollcall/distro/internal/replica"
 	"rollcall/internal/problem"
+	"rollcall/naming"
 
 	"github.com/stretchr/testify/require"
 )
@@ -76,7 +77,7 @@ func TestJournal_StaysSmall(t *testing.T) {
 		r := startWithFile(t, nil)
 		for n := range 40 {
 			i := host(1)
-			i.Metadata = map[string]string{strconv.Itoa(n): string(make([]byte, 100<<10))}
+			i.Metadata = naming.MetadataOf(map[string]string{strconv.Itoa(n): string(make([]byte, 100<<10))})
 			r.register(t, "s", "a", i)
 			require.Less(t, len(r.onDisk(t)), 2*journalSlack)
 		}

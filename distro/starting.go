@@ -20,7 +20,7 @@ func (s *Store) announceStart(svc naming.ServiceKey, k naming.InstanceKey) {
 }
 
 // Starting is [replica.Core.Starting].
-func (s *Store) Starting(svc naming.ServiceKey, k naming.InstanceKey) (*naming.Instance, naming.Life) {
+func (s *Store) Starting(svc naming.ServiceKey, k naming.InstanceKey) (*naming.Registration, naming.Life) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.core.Starting(svc, k)

@@ -68,7 +68,7 @@ const loadTimeout = 20 * time.Second
 // store.
 type Clients interface {
 	// Adopt starts the heartbeat timer of an HTTP client that this node now owns.
-	Adopt(svc naming.ServiceKey, publisher string, i *naming.Instance)
+	Adopt(svc naming.ServiceKey, publisher string, i *naming.Registration)
 	// Joined says that another node has joined, which may know more about clients than this one.
 	Joined()
 	// Ask calls alive, on another goroutine, when the client of a connection has sent something after this call.
@@ -126,7 +126,9 @@ func New(cfg Config, log *problem.Reporter) (*Store, error) {
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	core := replica.DefaultConfig()
 	core.Origin, core.Wake = replica.Origin{Node: cfg.Node, Boot: cfg.Boot}, s.wake
-	core.Adopt = func(svc naming.ServiceKey, publisher string, i *naming.Instance) { s.clients.Adopt(svc, publisher, i) }
+	core.Adopt = func(svc naming.ServiceKey, publisher string, i *naming.Registration) {
+		s.clients.Adopt(svc, publisher, i)
+	}
 	core.Owns = s.ownsAmong
 	core.Starts = s.announceStart
 	if cfg.Contact != nil {
@@ -308,7 +310,7 @@ func (s *Store) stampLocked(now time.Time, a consistency.Arrival) naming.Stamp {
 }
 
 // Registered implements [consistency.Ephemeral].
-func (s *Store) Registered(svc naming.ServiceKey, connection string) []*naming.Instance {
+func (s *Store) Registered(svc naming.ServiceKey, connection string) []*naming.Registration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.core.Registered(svc, connection)
@@ -332,7 +334,7 @@ func (s *Store) MarkUnhealthy(svc naming.ServiceKey, publisher string) {
 }
 
 // Heartbeat implements [consistency.Ephemeral].
-func (s *Store) Heartbeat(svc naming.ServiceKey, publisher string) (i *naming.Instance, err error) {
+func (s *Store) Heartbeat(svc naming.ServiceKey, publisher string) (i *naming.Registration, err error) {
 	err = s.write(s.ctx, func(now time.Time) { i = s.core.Heartbeat(now, svc, publisher) })
 	return i, err
 }
@@ -345,7 +347,7 @@ func (s *Store) OwnsTimer(svc naming.ServiceKey, publisher string) bool {
 }
 
 // Published implements [consistency.Store].
-func (s *Store) Published(svc naming.ServiceKey, publisher string) []*naming.Instance {
+func (s *Store) Published(svc naming.ServiceKey, publisher string) []*naming.Registration {
 	return s.data.Published(svc, publisher)
 }
 
@@ -366,7 +368,7 @@ func (s *Store) AtAddress(svc naming.ServiceKey, ip string, port int) []consiste
 func (s *Store) Stat(svc naming.ServiceKey) consistency.Stat { return s.data.Stat(svc) }
 
 // Matching implements [consistency.Store].
-func (s *Store) Matching(svc naming.ServiceKey, fits func(*naming.Instance) bool) []consistency.Datum {
+func (s *Store) Matching(svc naming.ServiceKey, fits func(*naming.Registration) bool) []consistency.Datum {
 	return s.data.Matching(svc, fits)
 }
 

@@ -74,6 +74,11 @@ func CanonicalHost(ip string) string {
 	return ip
 }
 
+// IsHostName reports whether a valid ip is a name, and not an address of IPv4 or IPv6.
+func IsHostName(ip string) bool {
+	return !strings.Contains(ip, ":") && strings.Trim(ip, "0123456789.") != ""
+}
+
 // SameHost reports whether two ips are spellings of one host.
 func SameHost(a, b string) bool {
 	if a == b {
@@ -93,7 +98,7 @@ type Addresses interface {
 	// PublishesAddress reports whether an HTTP or persistent instance has exactly this ip and port.
 	PublishesAddress(svc ServiceKey, ip string, port int) bool
 	// InstancesAt returns the instances at ip:port, in every spelling of the ip.
-	InstancesAt(svc ServiceKey, ip string, port int) []*Instance
+	InstancesAt(svc ServiceKey, ip string, port int) []*Registration
 }
 
 // Spellings returns all spellings in which ip is registered with port in a service, or ip itself if

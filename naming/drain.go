@@ -2,7 +2,6 @@ package naming
 
 import (
 	"fmt"
-	"maps"
 	"time"
 )
 
@@ -14,16 +13,12 @@ const MetaStart = "rollcall.start"
 const StartLength = 16
 
 // withoutStart returns the instance without [MetaStart], so that a restart is no change for subscribers.
-func (i *Instance) withoutStart() *Instance {
-	if _, ok := i.Metadata[MetaStart]; !ok {
+func (i *Registration) withoutStart() *Registration {
+	if _, ok := i.Metadata.Lookup(MetaStart); !ok {
 		return i
 	}
-	return i.With(func(c *Instance) {
-		if c.Metadata = nil; len(i.Metadata) > 1 {
-			c.Metadata = maps.Clone(i.Metadata)
-			delete(c.Metadata, MetaStart)
-		}
-	})
+	isStart := func(key string) bool { return key == MetaStart }
+	return i.With(func(c *Registration) { c.Metadata = i.Metadata.Without(isStart) })
 }
 
 // MaxReason is the length limit of the reason of a drain, in bytes.

@@ -25,7 +25,7 @@ func (f Filter) View(s *Service) *ServiceInfo {
 func (f Filter) view(s *Service) (info *ServiceInfo, listsStarting bool) {
 	all := s.Effective()
 	info = f.list(s, all)
-	takesCalls := func(i *Instance) bool { return i.Healthy && i.Weight > 0 }
+	takesCalls := func(i *Registration) bool { return i.Healthy && i.Weight > 0 }
 	if slices.ContainsFunc(info.Hosts, takesCalls) || !slices.ContainsFunc(all, isStarting) {
 		return info, false
 	}
@@ -35,7 +35,7 @@ func (f Filter) view(s *Service) (info *ServiceInfo, listsStarting bool) {
 	all = slices.Clone(all)
 	for n, i := range all {
 		if i.Starting {
-			all[n] = i.With(func(c *Instance) {
+			all[n] = i.With(func(c *Registration) {
 				c.Starting = false
 				c.Healthy = true
 			})
@@ -45,9 +45,9 @@ func (f Filter) view(s *Service) (info *ServiceInfo, listsStarting bool) {
 }
 
 // list returns the list of some effective instances, without the starting ones.
-func (f Filter) list(s *Service, all []*Instance) *ServiceInfo {
+func (f Filter) list(s *Service, all []*Registration) *ServiceInfo {
 	info := &ServiceInfo{Key: s.Key, Clusters: f.Clusters}
-	hosts := make([]*Instance, 0, len(s.Instances))
+	hosts := make([]*Registration, 0, len(s.Instances))
 	inCluster := clusterSet(f.Clusters, s.Instances)
 	healthy := 0
 	for _, i := range all {
@@ -60,13 +60,13 @@ func (f Filter) list(s *Service, all []*Instance) *ServiceInfo {
 		hosts = append(hosts, i.withoutStart())
 	}
 	if f.HealthyOnly && healthy > 0 {
-		hosts = slices.DeleteFunc(hosts, func(i *Instance) bool { return !i.Healthy })
+		hosts = slices.DeleteFunc(hosts, func(i *Registration) bool { return !i.Healthy })
 	}
 	switch info.ReachedProtection = s.Protects(healthy, len(hosts)); {
 	case info.ReachedProtection:
 		for n, i := range hosts {
 			if !i.Healthy {
-				hosts[n] = i.With(func(c *Instance) { c.Healthy = true })
+				hosts[n] = i.With(func(c *Registration) { c.Healthy = true })
 			}
 		}
 	case f.HealthyOnly && healthy == 0:
@@ -78,7 +78,7 @@ func (f Filter) list(s *Service, all []*Instance) *ServiceInfo {
 
 // clusterSet returns a function that reports whether a comma separated list contains the cluster of one of
 // the instances. A blank list contains every cluster. Its memory does not grow with the list.
-func clusterSet(list string, instances []*Instance) func(string) bool {
+func clusterSet(list string, instances []*Registration) func(string) bool {
 	if only := strings.TrimSpace(list); !strings.Contains(only, ",") {
 		return func(c string) bool { return only == "" || c == only }
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 func TestFilter_LongListOfClusters_AllocatesLittle(t *testing.T) {
-	s := &naming.Service{Instances: []*naming.Instance{{Cluster: "b", Enabled: true}, {Cluster: "c", Enabled: true}}}
+	s := &naming.Service{Instances: []*naming.Registration{{Cluster: "b", Enabled: true}, {Cluster: "c", Enabled: true}}}
 	f := naming.Filter{Clusters: strings.Repeat("a,,", 1<<20) + "b"}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)

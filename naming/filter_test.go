@@ -18,10 +18,10 @@ func svc() naming.ServiceKey {
 
 // hosts returns instances for words such as "a1", "b2-" and "a3!": the cluster, the end of the
 // address, "-" for unhealthy and "!" for disabled.
-func hosts(words ...string) []*naming.Instance {
-	var out []*naming.Instance
+func hosts(words ...string) []*naming.Registration {
+	var out []*naming.Registration
 	for _, w := range words {
-		i := naming.NewInstance("10.0.0."+w[1:2], 80)
+		i := naming.NewRegistration("10.0.0."+w[1:2], 80)
 		i.Cluster = w[:1]
 		i.Healthy = !strings.Contains(w, "-")
 		i.Enabled = !strings.Contains(w, "!")
@@ -31,7 +31,7 @@ func hosts(words ...string) []*naming.Instance {
 }
 
 // words is the inverse of hosts.
-func words(instances []*naming.Instance) []string {
+func words(instances []*naming.Registration) []string {
 	out := []string{}
 	for _, i := range instances {
 		w := i.Cluster + i.IP[len(i.IP)-1:]

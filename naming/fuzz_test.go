@@ -84,15 +84,18 @@ func FuzzInstance(f *testing.F) {
 	f.Add("", "::1", "c", "\xff", "\xed\xa0\x80", "", "9007199254740992", 65536, math.Inf(1))
 	f.Add("", "a", "c", naming.MetaBeatInterval, "9007199254740992", naming.MetaDeleteTimeout, "9007199254740993", 1, math.Copysign(0, -1))
 	f.Fuzz(func(t *testing.T, id, ip, cluster, k1, v1, k2, v2 string, port int, weight float64) {
-		i := naming.NewInstance(ip, port)
-		i.ID, i.Cluster, i.Weight, i.Metadata = id, cluster, weight, map[string]string{k1: v1, k2: v2}
+		i := naming.NewRegistration(ip, port)
+		i.ID = id
+		i.Cluster = cluster
+		i.Weight = weight
+		i.Metadata = naming.MetadataOf(map[string]string{k1: v1, k2: v2})
 		for _, d := range []time.Duration{i.BeatInterval(naming.DefaultBeatInterval), i.BeatTimeout(), i.DeleteTimeout()} {
 			require.GreaterOrEqual(t, d, time.Duration(0))
 			require.LessOrEqual(t, d, 10*366*24*time.Hour)
 		}
 		err := naming.CheckInstance(&i, naming.DefaultMetadataLimit)
-		override := naming.Override{Weight: &weight, Metadata: i.Metadata}
-		plain := naming.NewInstance("10.0.0.1", 80)
+		override := naming.Override{Weight: &weight, Metadata: i.Metadata.Map()}
+		plain := naming.NewRegistration("10.0.0.1", 80)
 		require.Equal(t, naming.CheckWeight(weight) == nil, naming.CheckOverride(&naming.Override{Weight: &weight}, &plain, 0) == nil)
 		if err != nil {
 			var invalid *naming.InvalidError
@@ -104,10 +107,12 @@ func FuzzInstance(f *testing.F) {
 		require.NoError(t, naming.CheckOverride(&override, &plain, naming.DefaultMetadataLimit), "what may be registered may be laid over another")
 		raw, err := json.Marshal(i) // fails for what is no number
 		require.NoError(t, err)
-		var back naming.Instance
+		var back naming.Registration
 		require.NoError(t, json.Unmarshal(raw, &back))
 		require.True(t, i.Equal(&back), "%+v", i)
-		svc := naming.Service{Key: naming.ServiceKey{Namespace: "n", Group: "g", Name: "s"}, Instances: []*naming.Instance{&i}}
+		svc := naming.Service{
+			Key: naming.ServiceKey{Namespace: "n", Group: "g", Name: "s"}, Instances: []*naming.Registration{&i},
+		}
 		require.Same(t, &i, svc.Find(i.Key()))
 		require.Len(t, naming.Filter{Clusters: cluster}.View(&svc).Hosts, 1)
 	})

@@ -9,7 +9,7 @@ func (o *Override) Imported() bool { return o != nil && o.By == ByMigrate && o.D
 
 // OverrideOf returns the override that applies to an instance, or nil. An imported one does not apply to a copy,
 // which has the current values of the other registry.
-func (s *Service) OverrideOf(i *Instance) *Override {
+func (s *Service) OverrideOf(i *Registration) *Override {
 	if o := s.Overrides[i.Key()]; !o.Imported() || !i.IsCopy() {
 		return o
 	}

@@ -45,16 +45,16 @@ type Life struct {
 func (l Life) Began() Stamp { return max(l.Born, l.Left, l.Restarted) }
 
 // Process identifies the process of an ephemeral instance with this life. It is empty for a persistent instance.
-func (l Life) Process(i *Instance) string {
+func (l Life) Process(i *Registration) string {
 	if !i.Ephemeral {
 		return ""
 	}
-	return strconv.FormatUint(uint64(l.Began()), 36) + "/" + i.Metadata[MetaStart]
+	return strconv.FormatUint(uint64(l.Began()), 36) + "/" + i.Metadata.Get(MetaStart)
 }
 
 // For returns the part of an override that applies to an instance: o itself, a part of it, or nil. Values end when the
 // address is deregistered. A drain also ends when another process takes the address.
-func (o *Override) For(i *Instance, life Life) *Override {
+func (o *Override) For(i *Registration, life Life) *Override {
 	if o == nil {
 		return nil
 	}
@@ -80,12 +80,12 @@ func (o *Override) For(i *Instance, life Life) *Override {
 }
 
 // endedFor reports whether a drain was meant for an earlier process than that of an instance.
-func (d *Drained) endedFor(i *Instance, life Life) bool {
+func (d *Drained) endedFor(i *Registration, life Life) bool {
 	before := func(s Stamp) bool { return d.Stamp != 0 && d.Stamp < s }
 	if before(life.Left) {
 		return true
 	}
-	if start := i.Metadata[MetaStart]; start != "" && i.Ephemeral {
+	if start := i.Metadata.Get(MetaStart); start != "" && i.Ephemeral {
 		return !slices.Contains(d.Starts, start)
 	}
 	// A closed connection does not prove a restart, so a drain with an end time outlasts it.

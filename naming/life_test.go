@@ -38,8 +38,8 @@ func TestOverride_For_EndsWithTheProcess(t *testing.T) {
 		"the same marker":             {drain: marked, start: "1", life: Life{Restarted: 30}, weight: true, stays: true},
 		"a new marker":                {drain: marked, start: "2", weight: true},
 	} {
-		i := NewInstance("10.0.0.1", 80)
-		i.Metadata = map[string]string{MetaStart: c.start}
+		i := NewRegistration("10.0.0.1", 80)
+		i.Metadata = MetadataOf(map[string]string{MetaStart: c.start})
 		o := override(c.drain).For(&i, c.life)
 		require.Equal(t, c.stays, o.Drain() != nil, name)
 		require.Equal(t, c.weight, o != nil && o.Weight != nil, name)

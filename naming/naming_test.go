@@ -2,12 +2,15 @@ package naming_test
 
 import (
 	"math/rand/v2"
+	"runtime"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
+	"weak"
 
 	"github.com/stretchr/testify/require"
 
@@ -70,15 +73,15 @@ func TestAddress(t *testing.T) {
 }
 
 func TestNewInstance_Defaults(t *testing.T) {
-	i := naming.NewInstance("10.0.0.1", 80)
-	require.Equal(t, naming.Instance{
+	i := naming.NewRegistration("10.0.0.1", 80)
+	require.Equal(t, naming.Registration{
 		IP: "10.0.0.1", Port: 80, Cluster: "DEFAULT", Weight: 1, Healthy: true, Enabled: true, Ephemeral: true,
 	}, i)
 	require.NoError(t, naming.CheckInstance(&i, naming.DefaultMetadataLimit))
 }
 
 func TestInstance_InstanceID(t *testing.T) {
-	i := naming.NewInstance("10.0.0.1", 80)
+	i := naming.NewRegistration("10.0.0.1", 80)
 	k := naming.ServiceKey{Namespace: "n", Group: "g", Name: "s"}
 	require.Equal(t, "10.0.0.1#80#DEFAULT#g@@s", i.InstanceID(k))
 	i.ID = "mine"
@@ -86,41 +89,44 @@ func TestInstance_InstanceID(t *testing.T) {
 }
 
 func TestInstance_With_LeavesTheOriginal(t *testing.T) {
-	i := naming.NewInstance("10.0.0.1", 80)
-	i.Metadata = map[string]string{"k": "v"}
-	c := i.With(func(c *naming.Instance) {
+	i := naming.NewRegistration("10.0.0.1", 80)
+	i.Metadata = naming.MetadataOf(map[string]string{"k": "v"})
+	c := i.With(func(c *naming.Registration) {
 		c.Weight = 2
-		c.Metadata = map[string]string{"k": "w"}
+		c.Metadata = naming.MetadataOf(map[string]string{"k": "w"})
 	})
 	require.InDelta(t, 1, i.Weight, 0)
-	require.Equal(t, "v", i.Metadata["k"])
+	require.Equal(t, "v", i.Metadata.Get("k"))
 	require.InDelta(t, 2, c.Weight, 0)
 }
 
 func TestInstance_Equal(t *testing.T) {
-	i := naming.NewInstance("10.0.0.1", 80)
-	i.Metadata = map[string]string{"k": "v"}
+	i := naming.NewRegistration("10.0.0.1", 80)
+	i.Metadata = naming.MetadataOf(map[string]string{"k": "v"})
 	same := i
-	same.Metadata = map[string]string{"k": "v"}
+	same.Metadata = naming.MetadataOf(map[string]string{"k": "v"})
 	require.True(t, i.Equal(&i))
 	require.True(t, i.Equal(&same))
-	for name, change := range map[string]func(*naming.Instance){
-		"id":            func(c *naming.Instance) { c.ID = "x" },
-		"ip":            func(c *naming.Instance) { c.IP = "10.0.0.2" },
-		"port":          func(c *naming.Instance) { c.Port = 81 },
-		"cluster":       func(c *naming.Instance) { c.Cluster = "c" },
-		"weight":        func(c *naming.Instance) { c.Weight = 2 },
-		"healthy":       func(c *naming.Instance) { c.Healthy = false },
-		"enabled":       func(c *naming.Instance) { c.Enabled = false },
-		"ephemeral":     func(c *naming.Instance) { c.Ephemeral = false },
-		"metadata":      func(c *naming.Instance) { c.Metadata = map[string]string{"k": "w"} },
-		"more metadata": func(c *naming.Instance) { c.Metadata = map[string]string{"k": "v", "l": ""} },
-		"no metadata":   func(c *naming.Instance) { c.Metadata = nil },
+	for name, change := range map[string]func(*naming.Registration){
+		"id":        func(c *naming.Registration) { c.ID = "x" },
+		"ip":        func(c *naming.Registration) { c.IP = "10.0.0.2" },
+		"port":      func(c *naming.Registration) { c.Port = 81 },
+		"cluster":   func(c *naming.Registration) { c.Cluster = "c" },
+		"weight":    func(c *naming.Registration) { c.Weight = 2 },
+		"healthy":   func(c *naming.Registration) { c.Healthy = false },
+		"enabled":   func(c *naming.Registration) { c.Enabled = false },
+		"ephemeral": func(c *naming.Registration) { c.Ephemeral = false },
+		"metadata":  func(c *naming.Registration) { c.Metadata = naming.MetadataOf(map[string]string{"k": "w"}) },
+		"more metadata": func(c *naming.Registration) {
+			c.Metadata = naming.MetadataOf(map[string]string{"k": "v", "l": ""})
+		},
+		"no metadata": func(c *naming.Registration) { c.Metadata = naming.Metadata{} },
 	} {
 		require.False(t, i.Equal(i.With(change)), name)
 	}
-	none, empty := naming.NewInstance("10.0.0.1", 80), naming.NewInstance("10.0.0.1", 80)
-	empty.Metadata = map[string]string{}
+	none := naming.NewRegistration("10.0.0.1", 80)
+	empty := naming.NewRegistration("10.0.0.1", 80)
+	empty.Metadata = naming.MetadataOf(map[string]string{})
 	require.True(t, none.Equal(&empty))
 }
 
@@ -138,24 +144,26 @@ func TestInstance_BeatTimes(t *testing.T) {
 		"1s":                   naming.DefaultBeatInterval,
 		"99999999999999999999": naming.DefaultBeatInterval,
 	} {
-		i := naming.NewInstance("10.0.0.1", 80)
-		i.Metadata = map[string]string{naming.MetaBeatInterval: text}
+		i := naming.NewRegistration("10.0.0.1", 80)
+		i.Metadata = naming.MetadataOf(map[string]string{naming.MetaBeatInterval: text})
 		require.Equal(t, want, i.BeatInterval(naming.DefaultBeatInterval), "%q", text)
 	}
-	i := naming.NewInstance("10.0.0.1", 80)
+	i := naming.NewRegistration("10.0.0.1", 80)
 	require.Equal(t, 7*time.Second, i.BeatInterval(7*time.Second))
 	require.Equal(t, 15*time.Second, i.BeatTimeout())
 	require.Equal(t, 30*time.Second, i.DeleteTimeout())
-	i.Metadata = map[string]string{naming.MetaBeatTimeout: "10000", naming.MetaDeleteTimeout: "9007199254740992"}
+	i.Metadata = naming.MetadataOf(map[string]string{
+		naming.MetaBeatTimeout: "10000", naming.MetaDeleteTimeout: "9007199254740992",
+	})
 	require.Equal(t, 10*time.Second, i.BeatTimeout())
 	require.Positive(t, i.DeleteTimeout(), "a time beyond what a Duration holds is cut, not turned over")
 }
 
 func TestInstance_BeatsChecked(t *testing.T) {
-	i := naming.NewInstance("10.0.0.1", 80)
+	i := naming.NewRegistration("10.0.0.1", 80)
 	require.True(t, i.BeatsChecked())
 	for text, checked := range map[string]bool{"true": false, "false": true, "": true, "TRUE": true} {
-		i.Metadata = map[string]string{naming.MetaClientBeat: text}
+		i.Metadata = naming.MetadataOf(map[string]string{naming.MetaClientBeat: text})
 		require.Equal(t, checked, i.BeatsChecked(), text)
 	}
 }
@@ -167,21 +175,21 @@ func TestKindOf(t *testing.T) {
 }
 
 func TestOverride_Apply(t *testing.T) {
-	i := naming.NewInstance("10.0.0.1", 80)
-	i.Metadata = map[string]string{"a": "published", "b": "published"}
+	i := naming.NewRegistration("10.0.0.1", 80)
+	i.Metadata = naming.MetadataOf(map[string]string{"a": "published", "b": "published"})
 	o := &naming.Override{Weight: new(3.0), Enabled: new(false), Metadata: map[string]string{"b": "operator", "c": "operator"}}
 	got := o.Apply(&i)
 	require.InDelta(t, 3, got.Weight, 0)
 	require.False(t, got.Enabled)
-	require.Equal(t, map[string]string{"a": "published", "b": "operator", "c": "operator"}, got.Metadata)
-	require.Equal(t, map[string]string{"a": "published", "b": "published"}, i.Metadata)
+	require.Equal(t, map[string]string{"a": "published", "b": "operator", "c": "operator"}, got.Metadata.Map())
+	require.Equal(t, map[string]string{"a": "published", "b": "published"}, i.Metadata.Map())
 	require.True(t, i.Enabled)
 	require.Len(t, o.Metadata, 2)
 
 	plain := new(naming.Override).Apply(&i)
 	require.True(t, plain.Equal(&i))
-	bare := naming.NewInstance("10.0.0.1", 80)
-	require.Equal(t, o.Metadata, o.Apply(&bare).Metadata)
+	bare := naming.NewRegistration("10.0.0.1", 80)
+	require.Equal(t, o.Metadata, o.Apply(&bare).Metadata.Map())
 }
 
 func TestService_EffectiveAndFind(t *testing.T) {
@@ -217,6 +225,8 @@ func TestInstanceKey_TextIsReadBack(t *testing.T) {
 }
 
 func TestServiceInfo_EncodesOncePerSlot(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a collection drops encodings
+	const encodings = 6
 	info := &naming.ServiceInfo{Key: svc()}
 	var calls atomic.Int32
 	encode := func(text string) func(*naming.ServiceInfo) []byte {
@@ -225,18 +235,18 @@ func TestServiceInfo_EncodesOncePerSlot(t *testing.T) {
 			return []byte(text + i.Key.Name)
 		}
 	}
-	for slot := range naming.Encodings {
+	for slot := range encodings {
 		text := strconv.Itoa(slot)
-		require.Equal(t, text+"s", string(info.Encoding(slot, encode(text))))
-		require.Equal(t, text+"s", string(info.Encoding(slot, encode("other"))))
+		require.Equal(t, text+"s", string(naming.Encoded(info, slot, encode(text))))
+		require.Equal(t, text+"s", string(naming.Encoded(info, slot, encode("other"))))
 	}
-	require.EqualValues(t, naming.Encodings, calls.Load())
+	require.EqualValues(t, encodings, calls.Load())
 
 	shared := &naming.ServiceInfo{Key: svc()}
 	var wg sync.WaitGroup
 	results := make([]*byte, 16)
 	for n := range results {
-		wg.Go(func() { results[n] = &shared.Encoding(0, encode("x"))[0] })
+		wg.Go(func() { results[n] = &naming.Encoded(shared, 0, encode("x"))[0] })
 	}
 	wg.Wait()
 	for _, r := range results {
@@ -264,4 +274,14 @@ func TestServiceInfo_SameContent(t *testing.T) {
 		change(other)
 		require.False(t, view().SameContent(other), name)
 	}
+}
+
+func TestEncoded_DropsWhatNobodyAsksFor(t *testing.T) {
+	info := new(naming.ServiceInfo)
+	encode := func(*naming.ServiceInfo) []byte { return make([]byte, 1<<10) }
+	encoding := weak.Make(&naming.Encoded(info, 0, encode)[0])
+	runtime.GC()
+	runtime.GC() // the first one may have been under way
+	require.Nil(t, encoding.Value())
+	require.Len(t, naming.Encoded(info, 0, encode), 1<<10)
 }

@@ -69,5 +69,5 @@ type Client struct {
 type Published struct {
 	Service  ServiceKey
 	Client   string // its id
-	Instance *Instance
+	Instance *Registration
 }

@@ -3,8 +3,6 @@ package naming
 import (
 	"maps"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 )
 
@@ -145,8 +143,8 @@ func HealthWord(healthy bool) string {
 type Override Change
 
 // Apply returns the instance with the override applied.
-func (o *Override) Apply(i *Instance) *Instance {
-	return i.With(func(c *Instance) {
+func (o *Override) Apply(i *Registration) *Registration {
+	return i.With(func(c *Registration) {
 		if o.Weight != nil {
 			c.Weight = *o.Weight
 		}
@@ -154,10 +152,7 @@ func (o *Override) Apply(i *Instance) *Instance {
 			c.Enabled = *o.Enabled
 		}
 		if len(o.Metadata) > 0 {
-			merged := make(map[string]string, len(i.Metadata)+len(o.Metadata))
-			maps.Copy(merged, i.Metadata)
-			maps.Copy(merged, o.Metadata)
-			c.Metadata = merged
+			c.Metadata = i.Metadata.With(o.Metadata)
 		}
 	})
 }
@@ -168,7 +163,7 @@ type Service struct {
 	Key       ServiceKey
 	Settings  *Settings                 // nil: none
 	Clusters  map[string]*Cluster       // by name; may be nil
-	Instances []*Instance               // sorted by key, without duplicates; shared, do not change
+	Instances []*Registration           // sorted by key, without duplicates; shared, do not change
 	Lives     []Life                    // of Instances, as the ephemeral store has them; otherwise nil
 	Overrides map[InstanceKey]*Override // may be nil, and may have keys without an instance
 	// Verdicts is like Overrides. It omits a passed check unless the instance is registered as
@@ -184,6 +179,18 @@ func (s *Service) ClusterOf(name string) *Cluster {
 	return DefaultClusterSettings()
 }
 
+// ClusterNames returns the sorted names of the clusters that have instances or settings.
+func (s *Service) ClusterNames() (names []string) {
+	for _, i := range s.Instances { // sorted by cluster
+		if len(names) == 0 || names[len(names)-1] != i.Cluster {
+			names = append(names, i.Cluster)
+		}
+	}
+	names = slices.AppendSeq(names, maps.Keys(s.Clusters))
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // LifeAt returns the life of the instance at an index.
 func (s *Service) LifeAt(n int) Life {
 	if s.Lives == nil {
@@ -194,7 +201,7 @@ func (s *Service) LifeAt(n int) Life {
 
 // Effective returns the instances with overrides and verdicts applied, in the order of Instances. A starting one is not
 // healthy. The slice may be shared: do not change it.
-func (s *Service) Effective() []*Instance {
+func (s *Service) Effective() []*Registration {
 	if len(s.Overrides) == 0 && len(s.Verdicts) == 0 && !slices.ContainsFunc(s.Instances, isStarting) {
 		return s.Instances
 	}
@@ -205,12 +212,12 @@ func (s *Service) Effective() []*Instance {
 	return out
 }
 
-func (s *Service) effective(i *Instance) *Instance {
+func (s *Service) effective(i *Registration) *Registration {
 	if o := s.OverrideOf(i); o != nil {
 		i = o.Apply(i)
 	}
 	if i.Starting {
-		return i.With(func(c *Instance) {
+		return i.With(func(c *Registration) {
 			c.Starting = s.ClusterOf(i.Cluster).Checks(true) // its node may be lost, and miss the end of the check
 			c.Healthy = c.Healthy && !c.Starting
 		})
@@ -219,13 +226,13 @@ func (s *Service) effective(i *Instance) *Instance {
 	if v == nil || v.Healthy == i.Healthy || !v.decides(i, s.ClusterOf(i.Cluster)) {
 		return i
 	}
-	return i.With(func(c *Instance) { c.Healthy = v.Healthy })
+	return i.With(func(c *Registration) { c.Healthy = v.Healthy })
 }
 
-func isStarting(i *Instance) bool { return i.Starting }
+func isStarting(i *Registration) bool { return i.Starting }
 
 // decides reports whether a verdict sets the health of an instance. A passed check does not make up for missing heartbeats.
-func (v *Verdict) decides(i *Instance, c *Cluster) bool {
+func (v *Verdict) decides(i *Registration, c *Cluster) bool {
 	if i.Ephemeral {
 		return v.Process != "" && !v.Healthy && c.Checks(true)
 	}
@@ -251,88 +258,14 @@ func (s *Service) FailsItsCheck() bool {
 
 // Index returns the position of the instance with a key, and whether there is one.
 func (s *Service) Index(k InstanceKey) (n int, found bool) {
-	return slices.BinarySearchFunc(s.Instances, k, func(i *Instance, k InstanceKey) int { return i.Key().Compare(k) })
+	return slices.BinarySearchFunc(s.Instances, k, func(i *Registration, k InstanceKey) int { return i.Key().Compare(k) })
 }
 
 // Find returns the effective instance with a key, or nil.
-func (s *Service) Find(k InstanceKey) *Instance {
+func (s *Service) Find(k InstanceKey) *Registration {
 	n, ok := s.Index(k)
 	if !ok {
 		return nil
 	}
 	return s.effective(s.Instances[n])
-}
-
-// ServiceInfo is the list of a service's instances for one [Filter]. It is immutable, and all
-// subscribers and queries share it until the content changes.
-type ServiceInfo struct {
-	Key               ServiceKey
-	Clusters          string // of the filter, unchanged
-	Hosts             []*Instance
-	ReachedProtection bool
-	CacheMs           int64 // time for which a client may cache the list, in milliseconds
-	// LastRefTimeMs is the time by which clients order lists, in milliseconds since 1970. A later
-	// state of the service has a later time.
-	LastRefTimeMs int64
-	// ChangedMs is the time of the first list with this content. Lists with the same one differ only
-	// in LastRefTimeMs.
-	ChangedMs int64
-
-	mu        sync.Mutex // held while an encoding is added
-	encodings atomic.Pointer[encoded]
-}
-
-// encoded is an immutable element of the list of a [ServiceInfo]'s encodings.
-type encoded struct {
-	key   any
-	bytes []byte
-	next  *encoded
-}
-
-// Encoded returns an encoding of a list, and calls encode the first time for each key. As with the keys
-// of a context, a package defines a key type of its own and has few keys. Concurrent callers wait for
-// encode, so it must not ask for an encoding of the same list. The bytes are shared: do not change them.
-func Encoded[K comparable](s *ServiceInfo, key K, encode func(*ServiceInfo) []byte) []byte {
-	if e := findEncoded(s, key); e != nil {
-		return e.bytes
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	e := findEncoded(s, key)
-	if e == nil {
-		e = &encoded{key, encode(s), s.encodings.Load()}
-		s.encodings.Store(e)
-	}
-	return e.bytes
-}
-
-func findEncoded[K comparable](s *ServiceInfo, key K) *encoded {
-	for e := s.encodings.Load(); e != nil; e = e.next {
-		if k, ok := e.key.(K); ok && k == key {
-			return e
-		}
-	}
-	return nil
-}
-
-// Encodings is the number of slots of [ServiceInfo.Encoding].
-const Encodings = 6
-
-// Encoding is [Encoded] with a slot as the key. All packages share the slots.
-func (s *ServiceInfo) Encoding(slot int, encode func(*ServiceInfo) []byte) []byte {
-	return Encoded(s, slot, encode)
-}
-
-// At returns the list with a later time.
-func (s *ServiceInfo) At(ms int64) *ServiceInfo {
-	return &ServiceInfo{
-		Key: s.Key, Clusters: s.Clusters, Hosts: s.Hosts, ReachedProtection: s.ReachedProtection, CacheMs: s.CacheMs,
-		LastRefTimeMs: ms, ChangedMs: s.ChangedMs,
-	}
-}
-
-// SameContent reports whether two lists are equal except for their time.
-func (s *ServiceInfo) SameContent(o *ServiceInfo) bool {
-	return s.Key == o.Key && s.Clusters == o.Clusters && s.ReachedProtection == o.ReachedProtection &&
-		s.CacheMs == o.CacheMs && slices.EqualFunc(s.Hosts, o.Hosts, (*Instance).Equal)
 }

@@ -3,6 +3,8 @@ package naming
 import (
 	"cmp"
 	"fmt"
+	"iter"
+	"maps"
 	"math"
 	"strconv"
 	"strings"
@@ -173,7 +175,9 @@ func CheckWeight(w float64) error {
 }
 
 // CheckMetadata validates metadata: UTF-8, with at most limit characters in all keys and values.
-func CheckMetadata(m map[string]string, limit int) error {
+func CheckMetadata(m map[string]string, limit int) error { return checkMetadata(maps.All(m), limit) }
+
+func checkMetadata(m iter.Seq2[string, string], limit int) error {
 	const field = "Metadata"
 	n := 0
 	for k, v := range m {
@@ -193,14 +197,14 @@ func CheckMetadata(m map[string]string, limit int) error {
 
 // CheckInstance validates a registration, for all protocols. metadataLimit is in characters, see
 // [CheckMetadata].
-func CheckInstance(i *Instance, metadataLimit int) error {
+func CheckInstance(i *Registration, metadataLimit int) error {
 	if err := CheckIP(i.IP); err != nil {
 		return err
 	}
 	if err := CheckPort(i.Port); err != nil {
 		return err
 	}
-	if err := CheckMetadata(i.Metadata, metadataLimit); err != nil {
+	if err := checkMetadata(i.Metadata.All(), metadataLimit); err != nil {
 		return err
 	}
 	if !utf8.ValidString(i.ID) {
@@ -234,7 +238,7 @@ func CheckChange(c *Change, metadataLimit int) error {
 
 // CheckOverride checks an override as [CheckChange] does, and its metadata together with
 // those of the published instance.
-func CheckOverride(o *Override, i *Instance, metadataLimit int) error {
+func CheckOverride(o *Override, i *Registration, metadataLimit int) error {
 	if err := CheckChange((*Change)(o), metadataLimit); err != nil {
 		return err
 	}
@@ -242,13 +246,13 @@ func CheckOverride(o *Override, i *Instance, metadataLimit int) error {
 }
 
 // checkBehaviour validates the metadata keys that the registry evaluates.
-func checkBehaviour(i *Instance) error {
+func checkBehaviour(i *Registration) error {
 	interval := i.BeatInterval(DefaultBeatInterval)
 	if i.BeatTimeout() < interval || i.DeleteTimeout() < interval {
 		return badValue(FaultInstance, RuleConflict, MetaBeatInterval, fmt.Sprint(interval.Milliseconds()), fmt.Sprintf(
 			"be at most %s (%d) and %s (%d)", MetaBeatTimeout, i.BeatTimeout().Milliseconds(), MetaDeleteTimeout, i.DeleteTimeout().Milliseconds()))
 	}
-	if g := i.Metadata[MetaIDGenerator]; g != "" && g != "simple" && g != "snowflake" {
+	if g := i.Metadata.Get(MetaIDGenerator); g != "" && g != "simple" && g != "snowflake" {
 		return badValue(FaultInstance, RuleUnknown, MetaIDGenerator, g, "be simple or snowflake")
 	}
 	return nil

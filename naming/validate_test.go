@@ -251,14 +251,14 @@ func TestCheckMetadata(t *testing.T) {
 }
 
 func TestCheckInstance(t *testing.T) {
-	beats := func(interval, timeout, deletion string) func(*naming.Instance) {
-		return func(i *naming.Instance) {
-			i.Metadata = make(map[string]string)
+	beats := func(interval, timeout, deletion string) func(*naming.Registration) {
+		return func(i *naming.Registration) {
+			i.Metadata = naming.Metadata{}
 			for k, v := range map[string]string{
 				naming.MetaBeatInterval: interval, naming.MetaBeatTimeout: timeout, naming.MetaDeleteTimeout: deletion,
 			} {
 				if v != "" {
-					i.Metadata[k] = v
+					i.Metadata = i.Metadata.With(map[string]string{k: v})
 				}
 			}
 		}
@@ -266,26 +266,34 @@ func TestCheckInstance(t *testing.T) {
 	const beatText = "it must be at most " + naming.MetaBeatTimeout
 	for _, c := range []struct {
 		name   string
-		change func(*naming.Instance)
+		change func(*naming.Registration)
 		fault  naming.Fault
 		says   string
 	}{
-		{"as made", func(*naming.Instance) {}, 0, ""},
-		{"ip", func(i *naming.Instance) { i.IP = "10.0.0.999" }, naming.FaultParam, `ip is "10.0.0.999"`},
-		{"no ip", func(i *naming.Instance) { i.IP = "" }, naming.FaultParam, `ip is ""`},
-		{"port", func(i *naming.Instance) { i.Port = 65536 }, naming.FaultParam, `port is "65536"`},
-		{"metadata", func(i *naming.Instance) { i.Metadata = map[string]string{"k": strings.Repeat("v", 1024)} }, naming.FaultParam, "the limit is 1024"},
-		{"weight", func(i *naming.Instance) { i.Weight = 10001 }, naming.FaultWeight, `weight is "10001"`},
-		{"id", func(i *naming.Instance) { i.ID = strings.Repeat("x", 512) }, 0, ""},
-		{"long id", func(i *naming.Instance) { i.ID = strings.Repeat("x", 513) }, naming.FaultParam, "the limit is 512"},
-		{"id that is no text", func(i *naming.Instance) { i.ID = "\xff" }, naming.FaultParam, "must be UTF-8"},
+		{"as made", func(*naming.Registration) {}, 0, ""},
+		{"ip", func(i *naming.Registration) { i.IP = "10.0.0.999" }, naming.FaultParam, `ip is "10.0.0.999"`},
+		{"no ip", func(i *naming.Registration) { i.IP = "" }, naming.FaultParam, `ip is ""`},
+		{"port", func(i *naming.Registration) { i.Port = 65536 }, naming.FaultParam, `port is "65536"`},
+		{"metadata", func(i *naming.Registration) {
+			i.Metadata = naming.MetadataOf(map[string]string{"k": strings.Repeat("v", 1024)})
+		}, naming.FaultParam, "the limit is 1024"},
+		{"weight", func(i *naming.Registration) { i.Weight = 10001 }, naming.FaultWeight, `weight is "10001"`},
+		{"id", func(i *naming.Registration) { i.ID = strings.Repeat("x", 512) }, 0, ""},
+		{"long id", func(i *naming.Registration) { i.ID = strings.Repeat("x", 513) }, naming.FaultParam, "the limit is 512"},
+		{"id that is no text", func(i *naming.Registration) { i.ID = "\xff" }, naming.FaultParam, "must be UTF-8"},
 
-		{"no cluster", func(i *naming.Instance) { i.Cluster = "" }, naming.FaultParam, `cluster is "`},
-		{"cluster", func(i *naming.Instance) { i.Cluster = "a-B9" }, 0, ""},
-		{"long cluster", func(i *naming.Instance) { i.Cluster = strings.Repeat("c", 65) }, naming.FaultParam, "the limit is 64"},
-		{"cluster with a dot", func(i *naming.Instance) { i.Cluster = "a.b" }, naming.FaultParam, `cluster is "`},
-		{"underscore", func(i *naming.Instance) { i.Cluster = "bad_name" }, naming.FaultInstance, `clusterName is "bad_name": it must consist of ASCII letters, digits and -`},
-		{"two clusters", func(i *naming.Instance) { i.Cluster = "a,b" }, naming.FaultParam, `cluster is "`},
+		{"no cluster", func(i *naming.Registration) { i.Cluster = "" }, naming.FaultParam, `cluster is "`},
+		{"cluster", func(i *naming.Registration) { i.Cluster = "a-B9" }, 0, ""},
+		{
+			"long cluster", func(i *naming.Registration) { i.Cluster = strings.Repeat("c", 65) }, naming.FaultParam,
+			"the limit is 64",
+		},
+		{"cluster with a dot", func(i *naming.Registration) { i.Cluster = "a.b" }, naming.FaultParam, `cluster is "`},
+		{
+			"underscore", func(i *naming.Registration) { i.Cluster = "bad_name" }, naming.FaultInstance,
+			`clusterName is "bad_name": it must consist of ASCII letters, digits and -`,
+		},
+		{"two clusters", func(i *naming.Registration) { i.Cluster = "a,b" }, naming.FaultParam, `cluster is "`},
 
 		{"beat times", beats("5000", "5000", "5000"), 0, ""},
 		{"defaults", beats("", "", ""), 0, ""},
@@ -297,13 +305,21 @@ func TestCheckInstance(t *testing.T) {
 		{"removal before unhealthy is allowed", beats("1000", "30000", "2000"), 0, ""},
 		{"seconds for milliseconds are legal", beats("5", "15", "30"), 0, ""},
 
-		{"simple ids", func(i *naming.Instance) { i.Metadata = map[string]string{naming.MetaIDGenerator: "simple"} }, 0, ""},
-		{"snowflake ids", func(i *naming.Instance) { i.Metadata = map[string]string{naming.MetaIDGenerator: "snowflake"} }, 0, ""},
-		{"no generator", func(i *naming.Instance) { i.Metadata = map[string]string{naming.MetaIDGenerator: ""} }, 0, ""},
-		{"other ids", func(i *naming.Instance) { i.Metadata = map[string]string{naming.MetaIDGenerator: "uuid"} }, naming.FaultInstance, `"uuid": it must be simple or snowflake`},
+		{"simple ids", func(i *naming.Registration) {
+			i.Metadata = naming.MetadataOf(map[string]string{naming.MetaIDGenerator: "simple"})
+		}, 0, ""},
+		{"snowflake ids", func(i *naming.Registration) {
+			i.Metadata = naming.MetadataOf(map[string]string{naming.MetaIDGenerator: "snowflake"})
+		}, 0, ""},
+		{"no generator", func(i *naming.Registration) {
+			i.Metadata = naming.MetadataOf(map[string]string{naming.MetaIDGenerator: ""})
+		}, 0, ""},
+		{"other ids", func(i *naming.Registration) {
+			i.Metadata = naming.MetadataOf(map[string]string{naming.MetaIDGenerator: "uuid"})
+		}, naming.FaultInstance, `"uuid": it must be simple or snowflake`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			i := naming.NewInstance("10.0.0.1", 80)
+			i := naming.NewRegistration("10.0.0.1", 80)
 			c.change(&i)
 			err := naming.CheckInstance(&i, naming.DefaultMetadataLimit)
 			if c.says == "" {

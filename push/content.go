@@ -13,7 +13,7 @@ import (
 // its encodings, and each new connection gets a list of its own.
 type content struct {
 	changedMs int64
-	hosts     []*naming.Instance
+	hosts     []*naming.Registration
 	forgotten bool          // it stands for lists up to changedMs whose hosts are no longer known
 	seq       atomic.Uint64 // of its last push with Policy.SharedSeq; 0: none
 	outdated  atomic.Int64  // when the view got a newer content, since the engine was created; 0: not yet

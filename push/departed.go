@@ -166,7 +166,7 @@ type Departed struct {
 // clients that have left within the grace period. Further clients may be absent until unknownUntil, because the
 // engine had no space for them.
 func (e *Engine) Clients(
-	svc naming.ServiceKey, match func(*naming.Instance) bool,
+	svc naming.ServiceKey, match func(*naming.Registration) bool,
 ) (open []Progress, departed []Departed, unknownUntil time.Time) {
 	type connection struct {
 		id    string

@@ -11,7 +11,7 @@ import (
 	"rollcall/naming"
 )
 
-func anyInstance(*naming.Instance) bool { return true }
+func anyInstance(*naming.Registration) bool { return true }
 
 func TestClients_ADepartedOneStaysForTheGracePeriod(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -87,9 +87,6 @@ func listBytes(info *naming.ServiceInfo) int {
 	if len(info.Hosts) == 0 {
 		return 0
 	}
-	each := 250
-	for k, v := range info.Hosts[0].Metadata {
-		each += len(k) + len(v)
-	}
+	each := 250 + info.Hosts[0].Metadata.Size()
 	return each * len(info.Hosts)
 }

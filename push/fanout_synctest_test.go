@@ -130,8 +130,8 @@ func TestFanOut_HugeListDelaysNoOtherService(t *testing.T) {
 	bubble(t, func(t *testing.T, e *Engine, r *registry, _ *prometheus.Registry) {
 		crowd(e, service("huge"), 1)
 		small := subscribed(t, e, e.GRPC(), service("small"), accept)
-		i := naming.NewInstance("10.0.0.1", 80)
-		r.restore(naming.Service{Key: service("huge"), Instances: slices.Repeat([]*naming.Instance{&i}, 100_000)})
+		i := naming.NewRegistration("10.0.0.1", 80)
+		r.restore(naming.Service{Key: service("huge"), Instances: slices.Repeat([]*naming.Registration{&i}, 100_000)})
 		e.Notify(service("huge"))
 		pass(0)
 		churn(e, r, 1, 0, service("small"))

@@ -52,16 +52,18 @@ func (r *registry) set(svc naming.ServiceKey, cluster string) (weight int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.change++
-	i := naming.NewInstance("10.0.0.1", 80)
+	i := naming.NewRegistration("10.0.0.1", 80)
 	i.Cluster, i.Weight = cluster, float64(r.change)
 	s := r.services[svc]
 	if s == nil {
 		s = &naming.Service{Key: svc}
 		r.services[svc] = s
 	}
-	s.Instances = slices.DeleteFunc(slices.Clone(s.Instances), func(o *naming.Instance) bool { return o.Cluster == cluster })
+	s.Instances = slices.DeleteFunc(slices.Clone(s.Instances), func(o *naming.Registration) bool {
+		return o.Cluster == cluster
+	})
 	s.Instances = append(s.Instances, &i)
-	slices.SortFunc(s.Instances, func(a, b *naming.Instance) int { return a.Key().Compare(b.Key()) })
+	slices.SortFunc(s.Instances, func(a, b *naming.Registration) int { return a.Key().Compare(b.Key()) })
 	return r.change
 }
 

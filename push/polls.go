@@ -33,9 +33,13 @@ type Poll struct {
 // expired allows a fifth of the interval for a late query.
 func (p *Poll) expired(now time.Time) bool { return now.Sub(p.Next) > p.Next.Sub(p.At)/5 }
 
+// pollsByHash has the polls of a service by the hash of their [Subscription]. The smallest map with those as keys
+// would take 1 KB.
+type pollsByHash map[uint64]*Poll
+
 type pollShard struct {
 	mu        sync.Mutex
-	byService map[naming.ServiceKey]map[Subscription]*Poll
+	byService map[naming.ServiceKey]pollsByHash
 	size      int
 	sweepAt   time.Time
 	fullUntil time.Time // a client that did not fit may have its list until then
@@ -60,7 +64,8 @@ func (e *Engine) Polled(client Client, transport string, list *naming.ServiceInf
 		s.sweepLocked(now)
 	}
 	clients := s.byService[list.Key]
-	p := clients[query]
+	hash := maphash.Comparable(e.seed, query)
+	p := clients[hash]
 	if p == nil {
 		if s.size == pollsPerShard {
 			s.fullUntil = later(s.fullUntil, next)
@@ -68,13 +73,13 @@ func (e *Engine) Polled(client Client, transport string, list *naming.ServiceInf
 		}
 		// The texts are cloned because they may be parts of a large request.
 		if k := list.Key; clients == nil {
-			clients = make(map[Subscription]*Poll)
+			clients = make(pollsByHash)
 			s.byService[naming.ServiceKey{Namespace: strings.Clone(k.Namespace), Group: strings.Clone(k.Group), Name: strings.Clone(k.Name)}] = clients
 		}
 		p = &Poll{Transport: transport, Subscription: Subscription{Clusters: strings.Clone(query.Clusters), Client: Client{
 			ID: client.ID, IP: strings.Clone(client.IP), Agent: strings.Clone(client.Agent), App: strings.Clone(client.App),
 		}}}
-		clients[p.Subscription] = p
+		clients[hash] = p
 		s.size++
 	}
 	if p.expired(now) { // also a new one
@@ -85,11 +90,11 @@ func (e *Engine) Polled(client Client, transport string, list *naming.ServiceInf
 
 func (s *pollShard) sweepLocked(now time.Time) {
 	if s.byService == nil {
-		s.byService = make(map[naming.ServiceKey]map[Subscription]*Poll)
+		s.byService = make(map[naming.ServiceKey]pollsByHash)
 	}
 	s.size, s.sweepAt = 0, now.Add(time.Second)
 	for svc, clients := range s.byService {
-		maps.DeleteFunc(clients, func(_ Subscription, p *Poll) bool { return p.expired(now) })
+		maps.DeleteFunc(clients, func(_ uint64, p *Poll) bool { return p.expired(now) })
 		s.size += len(clients)
 		if len(clients) == 0 {
 			compactmap.Delete(&s.byService, svc)

@@ -41,7 +41,7 @@ type Progress struct {
 
 // Progress returns the subscriptions to a service on this node, in no particular order. match selects
 // the instances for [Progress].Holds; nil selects none.
-func (e *Engine) Progress(svc naming.ServiceKey, match func(*naming.Instance) bool) []Progress {
+func (e *Engine) Progress(svc naming.ServiceKey, match func(*naming.Registration) bool) []Progress {
 	_, all := e.subscriptionsTo(svc)
 	in := e.inspect(match)
 	out := make([]Progress, len(all))
@@ -72,7 +72,7 @@ func (e *Engine) Paused() bool { return e.paused.Load() }
 
 // Await returns nil once no subscription to a service holds a matching instance, or the error of
 // the context.
-func (e *Engine) Await(ctx context.Context, svc naming.ServiceKey, match func(*naming.Instance) bool) error {
+func (e *Engine) Await(ctx context.Context, svc naming.ServiceKey, match func(*naming.Registration) bool) error {
 	for {
 		t, all := e.subscriptionsTo(svc)
 		waited := false
@@ -131,12 +131,12 @@ func (t *topic) signalProgress() {
 // inspection examines subscriptions, and reads and searches each list once.
 type inspection struct {
 	engine  *Engine
-	match   func(*naming.Instance) bool
+	match   func(*naming.Registration) bool
 	newest  map[*view]*content
 	matches map[*content]int
 }
 
-func (e *Engine) inspect(match func(*naming.Instance) bool) inspection {
+func (e *Engine) inspect(match func(*naming.Registration) bool) inspection {
 	return inspection{e, match, make(map[*view]*content), make(map[*content]int)}
 }
 

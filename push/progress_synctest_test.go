@@ -16,7 +16,7 @@ import (
 	"rollcall/naming"
 )
 
-func inClusterA(i *naming.Instance) bool { return i.Cluster == "a" }
+func inClusterA(i *naming.Registration) bool { return i.Cluster == "a" }
 
 // leaving is a service with instances in the clusters a and b, and one subscriber that has its list.
 type leaving struct {

@@ -117,7 +117,7 @@ func (s *Subscriber) Report(encoded []byte) {
 		u.kept = new(content)
 	}
 	for _, k := range r.Kept {
-		u.kept.hosts = append(u.kept.hosts, &naming.Instance{Cluster: k.Cluster, IP: k.IP, Port: k.Port})
+		u.kept.hosts = append(u.kept.hosts, &naming.Registration{Cluster: k.Cluster, IP: k.IP, Port: k.Port})
 	}
 	u.trim()
 	if s.deferred {

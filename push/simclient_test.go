@@ -203,7 +203,7 @@ func (c *simClient) flush() {
 }
 
 // usable returns the instances that the application has, or can still get without a further message from the node.
-func (c *simClient) usable(x *cache) (all []*naming.Instance) {
+func (c *simClient) usable(x *cache) (all []*naming.Registration) {
 	lists := []*naming.ServiceInfo{x.list, x.applied}
 	if c.accepts(x, x.answer) {
 		lists = append(lists, x.answer)
@@ -221,7 +221,7 @@ func (c *simClient) usable(x *cache) (all []*naming.Instance) {
 	return all
 }
 
-func (c *simClient) progress(x *cache, match func(*naming.Instance) bool) Progress {
+func (c *simClient) progress(x *cache, match func(*naming.Registration) bool) Progress {
 	all := c.engine.Progress(x.key.service, match)
 	return all[slices.IndexFunc(all, func(p Progress) bool {
 		return p.ID == c.client.ID && p.Clusters == x.key.filter.Clusters

@@ -194,10 +194,10 @@ func (s *simulation) calm() {
 func (s *simulation) requireSoundProgress(c *simClient) {
 	for _, x := range c.caches {
 		for _, i := range c.usable(x) {
-			p := c.progress(x, func(other *naming.Instance) bool { return other == i })
+			p := c.progress(x, func(other *naming.Registration) bool { return other == i })
 			require.True(s.t, p.Holds, "%s can use instance %v of %v", c.sdk, i.Weight, x.key)
 		}
-		p := c.progress(x, func(*naming.Instance) bool { return false })
+		p := c.progress(x, func(*naming.Registration) bool { return false })
 		require.True(s.t, x.list != nil || p.Holds || p.Arriving, "%s may have %v from another node", c.sdk, x.key)
 		if p.Current && c.pushedFirst() {
 			require.Same(s.t, s.registry.ServiceInfo(x.key.service, x.key.filter), x.list, "%s is not current", c.sdk)
@@ -214,7 +214,7 @@ func (s *simulation) requireConverged(c *simClient) {
 			c.subscribe(x.key, true)
 		}
 		require.Same(s.t, want, x.list, "%s has an old list of %v", c.sdk, x.key)
-		p := c.progress(x, func(i *naming.Instance) bool { return !slices.Contains(want.Hosts, i) })
+		p := c.progress(x, func(i *naming.Registration) bool { return !slices.Contains(want.Hosts, i) })
 		require.True(s.t, p.Current && !p.Holds && !p.Arriving && !p.Denied, "a drain would not end: %+v", p)
 	}
 	c.mu.Lock()

@@ -49,8 +49,11 @@ func (x *AuditLine) describe(before, after []byte) bool {
 
 // encodeValue returns the JSON of a value of a note; nil if there is none.
 func encodeValue(v any) []byte {
-	if i, ok := v.(*naming.Instance); ok {
-		v = map[string]any{"cluster": i.Cluster, "weight": i.Weight, "enabled": i.Enabled, "healthy": i.Healthy, "ephemeral": i.Ephemeral, "metadata": i.Metadata}
+	if i, ok := v.(*naming.Registration); ok {
+		v = map[string]any{
+			"cluster": i.Cluster, "weight": i.Weight, "enabled": i.Enabled, "healthy": i.Healthy, "ephemeral": i.Ephemeral,
+			"metadata": i.Metadata.Map(),
+		}
 	}
 	b, err := json.Marshal(v)
 	if v == nil || err != nil {

@@ -452,7 +452,7 @@ func (c *cluster) leaderDo(fn func(lead *node) error) error {
 	}
 }
 
-func ips(instances []*naming.Instance) []string {
+func ips(instances []*naming.Registration) []string {
 	var out []string
 	for _, i := range instances {
 		out = append(out, i.IP)

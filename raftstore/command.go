@@ -239,7 +239,7 @@ func publishOperation(p consistency.Publication) *Operation {
 func decodePublish(m *PublishOp) consistency.Publication {
 	p := consistency.Publication{
 		Service: m.GetService().Key(), Publisher: m.GetPublisher(), Cause: consistency.Cause(m.GetCause()), Actor: m.GetActor(),
-		Instances: make([]*naming.Instance, len(m.GetInstances())), Stamp: naming.Stamp(m.GetStamp()),
+		Instances: make([]*naming.Registration, len(m.GetInstances())), Stamp: naming.Stamp(m.GetStamp()),
 	}
 	for n, i := range m.GetInstances() {
 		p.Instances[n] = i.Instance()

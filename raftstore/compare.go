@@ -83,7 +83,7 @@ func instanceRecord(d consistency.Datum) (r consistency.Record) {
 		r.RecordKey = instanceKey(d)
 		r.Value, _ = json.Marshal(map[string]any{ // texts and booleans have no error
 			"id": i.ID, "weight": fmt.Sprint(i.Weight), "healthy": i.Healthy, "enabled": i.Enabled,
-			"metadata": fmt.Sprintf("%q", i.Metadata),
+			"metadata": fmt.Sprintf("%q", i.Metadata.Map()),
 		})
 	}
 	return r

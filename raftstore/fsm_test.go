@@ -165,7 +165,8 @@ func randomOperation(random *rand.Rand) *Operation {
 	switch random.IntN(7) {
 	case 0, 1, 2:
 		return publishOperation(consistency.Publication{
-			Service: svc, Publisher: service(random.IntN(3)).Name, Instances: []*naming.Instance{i, host(7)}[:random.IntN(3)],
+			Service: svc, Publisher: service(random.IntN(3)).Name,
+			Instances: []*naming.Registration{i, host(7)}[:random.IntN(3)],
 		})
 	case 3, 4:
 		u = removal(u)

@@ -14,7 +14,7 @@ func setHealth(table *consistency.DataStore, op *HealthOp, v consistency.Version
 	}
 	for _, i := range table.Published(k.Service, k.Publisher) {
 		if i.Key() == k.Instance && i.Healthy != op.GetHealthy() {
-			changed := i.With(func(c *naming.Instance) { c.Healthy = op.GetHealthy() })
+			changed := i.With(func(c *naming.Registration) { c.Healthy = op.GetHealthy() })
 			table.Apply([]consistency.Write{{
 				Datum: consistency.Datum{Key: k, Version: v, Instance: changed}, Cause: consistency.Cause(op.GetCause()),
 			}})

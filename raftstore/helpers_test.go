@@ -72,14 +72,14 @@ func service(n int) naming.ServiceKey {
 	return naming.ServiceKey{Namespace: "public", Group: "DEFAULT_GROUP", Name: "service-" + strconv.Itoa(n)}
 }
 
-func host(n int) *naming.Instance {
-	i := naming.NewInstance(fmt.Sprintf("10.0.%d.%d", n/256, n%256), 8080)
+func host(n int) *naming.Registration {
+	i := naming.NewRegistration(fmt.Sprintf("10.0.%d.%d", n/256, n%256), 8080)
 	i.Ephemeral = false
-	i.Metadata = map[string]string{"zone": "a", "number": strconv.Itoa(n)}
+	i.Metadata = naming.MetadataOf(map[string]string{"zone": "a", "number": strconv.Itoa(n)})
 	return &i
 }
 
-func publication(svc naming.ServiceKey, hosts ...*naming.Instance) consistency.Publication {
+func publication(svc naming.ServiceKey, hosts ...*naming.Registration) consistency.Publication {
 	return consistency.Publication{Service: svc, Publisher: "10.0.0.1:8080", Instances: hosts}
 }
 
@@ -91,7 +91,7 @@ func settings(svc naming.ServiceKey, threshold float64) consistency.Update {
 }
 
 // override sets one field of an override.
-func override(svc naming.ServiceKey, i *naming.Instance, weight float64) consistency.Update {
+func override(svc naming.ServiceKey, i *naming.Registration, weight float64) consistency.Update {
 	return consistency.Update{
 		RecordKey: consistency.OverrideKey(svc, i.Key()),
 		Set:       []consistency.Field{{Path: []string{"weight"}, Value: fmt.Append(nil, weight)}},

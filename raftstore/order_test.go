@@ -19,7 +19,7 @@ func TestBatcher_RefusesAPublicationThatALaterOneHasOvertaken(t *testing.T) {
 		}
 	}()
 	defer close(f.sentCh)
-	submit := func(publisher string, stamp naming.Stamp, instances ...*naming.Instance) error {
+	submit := func(publisher string, stamp naming.Stamp, instances ...*naming.Registration) error {
 		p := consistency.Publication{Publisher: publisher, Stamp: stamp, Instances: instances}
 		_, err := f.submit(t.Context(), must(EncodePublish(p)))
 		return err
@@ -27,7 +27,9 @@ func TestBatcher_RefusesAPublicationThatALaterOneHasOvertaken(t *testing.T) {
 	require.NoError(t, submit("a", now))
 	require.ErrorIs(t, submit("a", now.Add(-time.Second)), consistency.ErrConflict)
 	require.NoError(t, submit("a", now.Add(-orderTolerance/2)), "it is concurrent")
-	require.ErrorIs(t, submit("a", now-1, new(naming.Instance)), consistency.ErrConflict, "it would undo the deregistration")
+	require.ErrorIs(
+		t, submit("a", now-1, new(naming.Registration)), consistency.ErrConflict, "it would undo the deregistration",
+	)
 	require.NoError(t, submit("b", now.Add(-time.Second)))
 	require.NoError(t, submit("a", 0), "a write without a stamp has no place in the order")
 }

@@ -68,7 +68,7 @@ func readPublication(s string, p *consistency.Publication) bool {
 		case 2<<3 | typeBytes:
 			return readText(value, &p.Publisher)
 		case 3<<3 | typeBytes:
-			i := new(naming.Instance)
+			i := new(naming.Registration)
 			p.Instances = append(p.Instances, i)
 			return readInstance(value, i)
 		case 4<<3 | typeVarint:
@@ -98,10 +98,11 @@ func readServiceKey(s string, k *naming.ServiceKey) bool {
 	})
 }
 
-func readInstance(s string, i *naming.Instance) bool {
+func readInstance(s string, i *naming.Registration) bool {
 	var key string
+	var pairs []naming.Pair
 	hasKey := false // the next text of the metadata is the value of key
-	return readFields(s, func(tag, number uint64, value string) bool {
+	whole := readFields(s, func(tag, number uint64, value string) bool {
 		switch tag {
 		case 1<<3 | typeBytes:
 			return readText(value, &i.ID)
@@ -124,16 +125,15 @@ func readInstance(s string, i *naming.Instance) bool {
 			if hasKey {
 				return readText(value, &key)
 			}
-			if i.Metadata == nil {
-				i.Metadata = make(map[string]string)
-			}
-			i.Metadata[key] = value
+			pairs = append(pairs, naming.Pair{Key: key, Value: value})
 			return utf8.ValidString(value)
 		default:
 			return false
 		}
 		return true
 	})
+	i.Metadata = naming.PackMetadata(pairs)
+	return whole
 }
 
 func readText(s string, to *string) bool {

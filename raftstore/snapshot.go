@@ -113,7 +113,9 @@ func (i *image) write(w io.Writer) error {
 func (i *image) content() iter.Seq2[any, *SnapshotRecord] {
 	return func(yield func(any, *SnapshotRecord) bool) {
 		for _, d := range i.datums {
-			op := publishOperation(consistency.Publication{Service: d.Service, Publisher: d.Publisher, Instances: []*naming.Instance{d.Instance}})
+			op := publishOperation(consistency.Publication{
+				Service: d.Service, Publisher: d.Publisher, Instances: []*naming.Registration{d.Instance},
+			})
 			if !yield(d.Key, &SnapshotRecord{Version: d.Version.Time, Operation: op}) {
 				return
 			}

@@ -464,7 +464,7 @@ func (s *Store) tryWrite(ctx context.Context, operation []byte, request string) 
 }
 
 // Published implements [consistency.Store].
-func (s *Store) Published(svc naming.ServiceKey, publisher string) []*naming.Instance {
+func (s *Store) Published(svc naming.ServiceKey, publisher string) []*naming.Registration {
 	return s.table.Published(svc, publisher)
 }
 
@@ -485,7 +485,7 @@ func (s *Store) AtAddress(svc naming.ServiceKey, ip string, port int) []consiste
 func (s *Store) Stat(svc naming.ServiceKey) consistency.Stat { return s.table.Stat(svc) }
 
 // Matching implements [consistency.Store].
-func (s *Store) Matching(svc naming.ServiceKey, fits func(*naming.Instance) bool) []consistency.Datum {
+func (s *Store) Matching(svc naming.ServiceKey, fits func(*naming.Registration) bool) []consistency.Datum {
 	return s.table.Matching(svc, fits)
 }
 

@@ -48,7 +48,9 @@ func TestStore_RestartKeepsEverything(t *testing.T) {
 	writeAll(t, first, 0, 30)
 	require.NoError(t, first.Update(t.Context(), removal(settings(service(3), 0))))
 	require.NoError(t, first.Publish(t.Context(), publication(service(4))))
-	newer := consistency.Publication{Service: service(5), Publisher: "other", Instances: []*naming.Instance{host(5).With(func(i *naming.Instance) { i.Weight = 3 })}}
+	newer := consistency.Publication{Service: service(5), Publisher: "other", Instances: []*naming.Registration{
+		host(5).With(func(i *naming.Registration) { i.Weight = 3 }),
+	}}
 	require.NoError(t, first.Publish(t.Context(), newer))
 	want := content(first.table)
 	id := first.ID()
@@ -177,7 +179,7 @@ func TestStore_CloseWithWritesUnderWay(t *testing.T) {
 
 	s = ready(t, start(t, testConfig(dir)))
 	for n := range acknowledged {
-		require.Equal(t, []*naming.Instance{host(int(acknowledged[n].Load()))}, s.Published(service(n), "10.0.0.1:8080"),
+		require.Equal(t, []*naming.Registration{host(int(acknowledged[n].Load()))}, s.Published(service(n), "10.0.0.1:8080"),
 			"what was refused with ErrClosed was not written, what was acknowledged was")
 	}
 }
@@ -200,8 +202,8 @@ func TestStore_WithoutLeader(t *testing.T) {
 func TestStore_RefusesWhatItCannotStore(t *testing.T) {
 	t.Parallel()
 	s := start(t, testConfig(t.TempDir()))
-	large := host(1).With(func(i *naming.Instance) {
-		i.Metadata = map[string]string{"k": string(make([]byte, maxOperationBytes))}
+	large := host(1).With(func(i *naming.Registration) {
+		i.Metadata = naming.MetadataOf(map[string]string{"k": string(make([]byte, maxOperationBytes))})
 	})
 	require.ErrorContains(t, s.Publish(t.Context(), publication(service(1), large)), "too large")
 	require.ErrorContains(t, s.Publish(t.Context(), publication(naming.ServiceKey{Name: "\xff"}, host(1))), "UTF-8")

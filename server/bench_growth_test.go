@@ -42,10 +42,12 @@ func growingNode(b *testing.B) *registry.Registry {
 }
 
 // member is an instance with metadata; the version makes it another one.
-func member(n, version int) *naming.Instance {
-	i := naming.NewInstance(fmt.Sprintf("10.%d.%d.%d", n>>16&255, n>>8&255, n&255), 8080)
+func member(n, version int) *naming.Registration {
+	i := naming.NewRegistration(fmt.Sprintf("10.%d.%d.%d", n>>16&255, n>>8&255, n&255), 8080)
 	i.Weight = float64(1 + version%2)
-	i.Metadata = map[string]string{naming.MetaBeatTimeout: "3600000", naming.MetaDeleteTimeout: "7200000"} // it outlives the benchmark
+	i.Metadata = naming.MetadataOf(map[string]string{
+		naming.MetaBeatTimeout: "3600000", naming.MetaDeleteTimeout: "7200000",
+	}) // it outlives the benchmark
 	return &i
 }
 

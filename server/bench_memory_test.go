@@ -26,6 +26,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/internal/wire"
+	"rollcall/internal/workload"
 )
 
 // inUse returns the bytes of live objects and of goroutine stacks.
@@ -168,20 +169,20 @@ func BenchmarkMemorySubscription(b *testing.B) {
 }
 
 // BenchmarkMemoryInstance reports what a registered instance takes, ten in a
-// service, with the same metadata: of a gRPC connection, also with its part of the lists
-// that queries have made, and of an HTTP client with heartbeats; and of a gRPC connection
-// when no two instances have the same metadata.
+// service: of a gRPC connection of Spring or Dubbo, also with its part of the lists
+// that queries have made, and of an HTTP client with heartbeats.
 func BenchmarkMemoryInstance(b *testing.B) {
 	const services, perService = 5000, 10
 	const instances = services * perService
 	service := func(n int) string { return fmt.Sprintf("memory-%d", n) }
-	overGRPC := func(b *testing.B, metadata func(n int) string) {
+	overGRPC := func(b *testing.B, metadata workload.Metadata) {
 		b.Helper()
 		node := startNode(b, nil)
 		sessions, want := openAll(b, node.GRPCAddr(), perService), registered(b)
 		register := func() {
 			require.NoError(b, each(instances, func(n int) error {
-				body := registration(service(n/perService), hostIP(n), metadata(n), 1)
+				name := service(n / perService)
+				body := registrationWith(name, hostIP(n), metadata(name, n))
 				return call(b, sessions[n%perService].conn, want, encode(b, wire.TypeInstance, body))()
 			}))
 		}
@@ -196,8 +197,8 @@ func BenchmarkMemoryInstance(b *testing.B) {
 			grown(b, "listed-instance", instances, list)
 		})
 	}
-	b.Run("grpc", func(b *testing.B) { overGRPC(b, func(int) string { return "1" }) })
-	b.Run("grpc-unlike", func(b *testing.B) { overGRPC(b, strconv.Itoa) })
+	b.Run("spring", func(b *testing.B) { overGRPC(b, workload.Spring) })
+	b.Run("dubbo", func(b *testing.B) { overGRPC(b, workload.Dubbo) })
 	b.Run("http", func(b *testing.B) {
 		address := startNode(b, nil).HTTPAddr()
 		clients := make([]*httpClient, 8)
@@ -216,6 +217,41 @@ func BenchmarkMemoryInstance(b *testing.B) {
 			}))
 		}
 		once(b, func() { grown(b, "instance", instances, register) })
+	})
+}
+
+func registrationWith(service, ip, metadata string) string {
+	return fmt.Sprintf(`{"namespace":"public","groupName":"DEFAULT_GROUP","serviceName":%q,"type":"registerInstance",`+
+		`"instance":{"ip":%q,"port":8080,"metadata":%s}}`, service, ip, metadata)
+}
+
+// BenchmarkMemoryChurn reports the heap of a node without instances, after 450,000 addresses have been registered by
+// connections that then ended.
+func BenchmarkMemoryChurn(b *testing.B) {
+	const rounds, connections, services = 6, 75, 1000
+	const catalog = "/nacos/v1/ns/catalog/services"
+	node := startNode(b, nil)
+	want := registered(b)
+	isEmpty := func() bool {
+		web := newHTTPClient(b, node.HTTPAddr()) // the node closes an idle connection
+		require.NoError(b, web.do(httpRequest(http.MethodGet, catalog, "hasIpCount=true&pageNo=1&pageSize=1")))
+		return bytes.Contains(web.body, []byte(`"count":0`))
+	}
+	once(b, func() {
+		for round := range rounds {
+			sessions := openAll(b, node.GRPCAddr(), connections)
+			require.NoError(b, each(connections*services, func(n int) error {
+				name := fmt.Sprint("churn-", n/connections)
+				body := registrationWith(name, hostIP(round*connections*services+n), workload.Spring(name, n))
+				return call(b, sessions[n%connections].conn, want, encode(b, wire.TypeInstance, body))()
+			}))
+			for _, s := range sessions {
+				require.NoError(b, s.conn.Close())
+			}
+			require.Eventually(b, isEmpty, 2*time.Minute, time.Second)
+		}
+		heap, _ := inUse()
+		b.ReportMetric(float64(heap)/1e6, "heap-MB")
 	})
 }
 

@@ -238,10 +238,10 @@ func (a *audience) subscribe(b *testing.B, sessions []*session) {
 func bareAudience(b *testing.B, n int) *audience {
 	b.Helper()
 	bare := startBare(b, nil)
-	i := naming.NewInstance(hostIP(0), 8080)
-	i.Metadata = map[string]string{"n": number}
+	i := naming.NewRegistration(hostIP(0), 8080)
+	i.Metadata = naming.MetadataOf(map[string]string{"n": number})
 	svc := naming.ServiceKey{Namespace: naming.DefaultNamespace, Group: naming.DefaultGroup, Name: "pushed-0"}
-	info := naming.Filter{}.View(&naming.Service{Key: svc, Instances: []*naming.Instance{&i}})
+	info := naming.Filter{}.View(&naming.Service{Key: svc, Instances: []*naming.Registration{&i}})
 	info.LastRefTimeMs = time.Now().UnixMilli()
 	data, err := wire.Codec{}.Marshal(wire.NotifySubscriber("127.0.0.1", uint64(time.Now().UnixMicro()), info))
 	require.NoError(b, err)

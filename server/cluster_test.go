@@ -144,7 +144,8 @@ func TestNode_PartsOfACluster(t *testing.T) {
 			owned[leader.registry.Responsible(ip, 80)] = ip
 		}
 		require.ElementsMatch(t, []string{leader.HTTPAddr(), follower.HTTPAddr()}, slices.Collect(maps.Keys(owned)))
-		lost, i := naming.ServiceKey{Namespace: "public", Group: "DEFAULT_GROUP", Name: "lost"}, naming.NewInstance("10.0.0.1", 80)
+		lost := naming.ServiceKey{Namespace: "public", Group: "DEFAULT_GROUP", Name: "lost"}
+		i := naming.NewRegistration("10.0.0.1", 80)
 		require.NoError(t, follower.registry.Register(t.Context(), lost, "connection", &i))
 		follower.registry.ConnectionLost("connection", []naming.ServiceKey{lost}, presence.Disconnect{})
 		const timeouts = `{"preserved.heart.beat.interval":"500","preserved.heart.beat.timeout":"1000","preserved.ip.delete.timeout":"2000"}`

@@ -54,7 +54,9 @@ func TestDNS_FollowsTheRegistry(t *testing.T) {
 	requireDNS(t, n, name, dns.RcodeNameError)
 
 	orders := naming.ServiceKey{Namespace: "public", Group: naming.DefaultGroup, Name: "Orders"}
-	one, two, stored := naming.NewInstance("127.0.0.2", 80), naming.NewInstance("127.0.0.3", 80), naming.NewInstance("127.0.0.4", 80)
+	one := naming.NewRegistration("127.0.0.2", 80)
+	two := naming.NewRegistration("127.0.0.3", 80)
+	stored := naming.NewRegistration("127.0.0.4", 80)
 	require.NoError(t, n.registry.Register(t.Context(), orders, "1", &one))
 	require.NoError(t, n.registry.Register(t.Context(), orders, "2", &two))
 	requireDNS(t, n, name, dns.RcodeSuccess, one.IP, two.IP)
@@ -81,7 +83,8 @@ func TestDNS_ExpiredServiceIsUnknown(t *testing.T) {
 	cfg := dnsConfig(t)
 	cfg.EmptyServiceExpiry = 50 * time.Millisecond
 	n := runNode(t, cfg)
-	orders, one := naming.ServiceKey{Namespace: "public", Group: naming.DefaultGroup, Name: "orders"}, naming.NewInstance("127.0.0.2", 80)
+	orders := naming.ServiceKey{Namespace: "public", Group: naming.DefaultGroup, Name: "orders"}
+	one := naming.NewRegistration("127.0.0.2", 80)
 	require.NoError(t, n.registry.Register(t.Context(), orders, "1", &one))
 	require.NoError(t, n.registry.Deregister(t.Context(), orders, "1", one.Key()))
 	requireDNS(t, n, "orders.svc.rollcall.", dns.RcodeNameError)
@@ -124,7 +127,9 @@ func BenchmarkDNS_Rate(b *testing.B) {
 	require.Eventually(b, func() bool { return n.Ready() == nil && n.registry.ListsReady() == nil }, nodeWait, time.Millisecond)
 	for k := range 3000 {
 		svc := naming.ServiceKey{Namespace: "public", Group: naming.DefaultGroup, Name: "s" + strconv.Itoa(k/3)}
-		require.NoError(b, n.registry.Register(b.Context(), svc, strconv.Itoa(k), new(naming.NewInstance("127.0.1."+strconv.Itoa(k%3), 80))))
+		require.NoError(b, n.registry.Register(
+			b.Context(), svc, strconv.Itoa(k), new(naming.NewRegistration("127.0.1."+strconv.Itoa(k%3), 80)),
+		))
 	}
 
 	socket, err := new(net.ListenConfig).ListenPacket(b.Context(), "udp", "127.0.0.1:0")
@@ -196,7 +201,7 @@ func TestDNS_StatusShowsNamesThatFail(t *testing.T) {
 	}
 	require.Empty(t, problems())
 
-	one := naming.NewInstance("127.0.0.2", 80)
+	one := naming.NewRegistration("127.0.0.2", 80)
 	key := func(namespace, name string) naming.ServiceKey {
 		return naming.ServiceKey{Namespace: namespace, Group: naming.DefaultGroup, Name: name}
 	}

@@ -89,7 +89,8 @@ func TestServices_FailingOrder_BeginsWithAnEmptiedServiceThatHasCallers(t *testi
 	key := func(name string) naming.ServiceKey {
 		return naming.ServiceKey{Namespace: "public", Group: "DEFAULT_GROUP", Name: name}
 	}
-	i, sick := naming.NewInstance("127.0.0.1", 80), naming.NewInstance("127.0.0.1", 81)
+	i := naming.NewRegistration("127.0.0.1", 80)
+	sick := naming.NewRegistration("127.0.0.1", 81)
 	sick.Healthy = false
 	require.NoError(t, n.registry.RegisterAddress(t.Context(), key("c-unhealthy"), &sick))
 	for _, name := range []string{"a-sound", "b-unused", "c-unhealthy", "d-called"} {
@@ -111,7 +112,8 @@ func TestServices_FailingOrder_KeepsAnExpiredServiceUntilItsOutageIsDismissed(t 
 	cfg.EmptyServiceExpiry = time.Second
 	n := runNode(t, cfg)
 	require.True(t, connectRawCaller(t, n).succeeds(t, "SubscribeServiceRequest", `{"serviceName":"lost","groupName":"OLD","subscribe":true}`))
-	lost, i := naming.ServiceKey{Namespace: "public", Group: "OLD", Name: "lost"}, naming.NewInstance("127.0.0.1", 80)
+	lost := naming.ServiceKey{Namespace: "public", Group: "OLD", Name: "lost"}
+	i := naming.NewRegistration("127.0.0.1", 80)
 	require.NoError(t, n.registry.RegisterAddress(t.Context(), naming.ServiceKey{Namespace: "public", Group: "NEW", Name: "kept"}, new(i)))
 	require.NoError(t, n.registry.RegisterAddress(t.Context(), lost, new(i)))
 	require.NoError(t, n.registry.DeregisterAddress(t.Context(), lost, true, i.Key()))

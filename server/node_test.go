@@ -119,8 +119,12 @@ func TestNode_ClientsThatDoNotReturnAfterARestart(t *testing.T) {
 	cfg.Grace = time.Second
 	n := runNode(t, cfg)
 	svc := naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"}
-	beats, connected, returning := naming.NewInstance("10.0.0.1", 80), naming.NewInstance("10.0.0.2", 80), naming.NewInstance("10.0.0.3", 80)
-	beats.Metadata = map[string]string{naming.MetaBeatInterval: "100", naming.MetaBeatTimeout: "500", naming.MetaDeleteTimeout: "500"}
+	beats := naming.NewRegistration("10.0.0.1", 80)
+	connected := naming.NewRegistration("10.0.0.2", 80)
+	returning := naming.NewRegistration("10.0.0.3", 80)
+	beats.Metadata = naming.MetadataOf(map[string]string{
+		naming.MetaBeatInterval: "100", naming.MetaBeatTimeout: "500", naming.MetaDeleteTimeout: "500",
+	})
 	require.NoError(t, n.registry.RegisterAddress(t.Context(), svc, &beats))
 	require.NoError(t, n.registry.Register(t.Context(), svc, "1", &connected))
 	require.NoError(t, n.registry.Register(t.Context(), svc, "2", &returning))
@@ -323,7 +327,8 @@ func TestNode_ListsAreNewerThanThoseOfTheLastRun(t *testing.T) {
 	cfg := nodeConfig(t)
 	seen := time.Now().Add(time.Hour).UnixMilli()
 	require.NoError(t, os.WriteFile(filepath.Join(cfg.DataDir, "boot"), fmt.Appendln(nil, seen, 0), 0o600))
-	svc, i := naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"}, naming.NewInstance("10.0.0.1", 80)
+	svc := naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"}
+	i := naming.NewRegistration("10.0.0.1", 80)
 	for range 3 {
 		n := runNode(t, cfg)
 		require.NoError(t, n.registry.RegisterAddress(t.Context(), svc, &i))

@@ -84,7 +84,7 @@ func startWorld(t *testing.T, user restricted, second bool, port int) *world {
 	if second {
 		namespaces = append(namespaces, "vault")
 		w.addUser(t, "bert", account.RoleWriter)
-		probed := naming.NewInstance("127.0.0.1", port)
+		probed := naming.NewRegistration("127.0.0.1", port)
 		probed.Ephemeral = false
 		require.NoError(t, w.registry.RegisterAddress(t.Context(), keyOf("vault/OPEN/probed"), &probed))
 		wait(t, func() bool { return w.adminSees(t, "checks", "probed") })
@@ -218,16 +218,20 @@ func (w *world) restore(t *testing.T, k naming.ServiceKey) {
 	t.Helper()
 	w.storeConfig(t, k, "content")
 	v := w.variant("naming", k)
-	instances := map[string][]naming.Instance{
-		"a": {naming.NewInstance("127.0.0.7", 80)},
-		"b": {naming.NewInstance("127.0.0.7", 80), naming.NewInstance("127.0.0.7", 81), naming.NewInstance("127.0.0.8", 80)},
+	instances := map[string][]naming.Registration{
+		"a": {naming.NewRegistration("127.0.0.7", 80)},
+		"b": {
+			naming.NewRegistration("127.0.0.7", 80), naming.NewRegistration("127.0.0.7", 81),
+			naming.NewRegistration("127.0.0.8", 80),
+		},
 	}[v]
 	if v != "" && (k.Name == "orders" || k.Namespace == "vault") {
-		instances = append(instances, naming.NewInstance("127.0.0.9", 80))
+		instances = append(instances, naming.NewRegistration("127.0.0.9", 80))
 	}
 	for _, i := range instances {
 		require.NoError(t, json.Unmarshal([]byte(lasting), &i.Metadata))
-		i.Metadata["zone"], i.Weight = v, float64(len(instances))
+		i.Metadata = i.Metadata.With(map[string]string{"zone": v})
+		i.Weight = float64(len(instances))
 		require.NoError(t, w.registry.RegisterAddress(t.Context(), k, &i))
 	}
 }
@@ -254,7 +258,7 @@ func (w *world) connectClient(t *testing.T) {
 			call(wire.TypeConfigListen, k)
 		}
 	}
-	last := naming.NewInstance("127.0.0.1", 80)
+	last := naming.NewRegistration("127.0.0.1", 80)
 	require.NoError(t, w.registry.Register(t.Context(), keyOf("public/G/last"), "1", &last))
 	wait(t, func() bool { return w.adminSees(t, "events", `"last"`) })
 }

@@ -27,7 +27,7 @@ func TestOverview_ProblemsOfServicesAndRecordsBeginAndEnd(t *testing.T) {
 	}
 	svc := naming.ServiceKey{Namespace: "public", Group: "DEFAULT_GROUP", Name: "orders"}
 	register := func(port int, healthy bool) naming.InstanceKey {
-		i := naming.NewInstance("127.0.0.1", port)
+		i := naming.NewRegistration("127.0.0.1", port)
 		i.Healthy = healthy
 		require.NoError(t, n.registry.Register(ctx, svc, i.Key().Address(), &i))
 		return i.Key()

@@ -74,7 +74,7 @@ func TestOverview_RanksOutagesAndUnhealthyServices(t *testing.T) {
 	n := runNode(t, nodeConfig(t))
 	for name, health := range map[string][]bool{"a": {true, false}, "b": {true, false, false}, "c": {false}, "polled": {false}} {
 		for port, healthy := range health {
-			i := naming.NewInstance("127.0.0.1", 80+port)
+			i := naming.NewRegistration("127.0.0.1", 80+port)
 			i.Healthy = healthy
 			svc := naming.ServiceKey{Namespace: "public", Group: "DEFAULT_GROUP", Name: name}
 			require.NoError(t, n.registry.Register(t.Context(), svc, i.Key().Address(), &i))

@@ -125,10 +125,12 @@ func TestStream_EveryNodeEmitsEachCause(t *testing.T) {
 		}
 		connect := func(n *Node, service, connection string, port int) {
 			t.Helper()
-			require.NoError(t, n.registry.Register(ctx, svc(service), connection, new(naming.NewInstance("127.0.0.1", port))))
+			require.NoError(
+				t, n.registry.Register(ctx, svc(service), connection, new(naming.NewRegistration("127.0.0.1", port))),
+			)
 		}
 		// An HTTP client of the second node, whose requests come to the third.
-		client := naming.NewInstance("127.0.0.1", 1)
+		client := naming.NewRegistration("127.0.0.1", 1)
 		for leader.registry.Responsible(client.IP, client.Port) != second.HTTPAddr() {
 			client.Port++
 		}
@@ -138,7 +140,7 @@ func TestStream_EveryNodeEmitsEachCause(t *testing.T) {
 			call()
 			slow[service] = slow[service] || time.Since(began) >= time.Second
 		}
-		register := func(service string, i *naming.Instance) {
+		register := func(service string, i *naming.Registration) {
 			t.Helper()
 			forwarded(service, func() { require.NoError(t, third.registry.RegisterAddress(ctx, svc(service), i)) })
 			emitted(service, consistency.CauseRegistered, i.Key().Address())
@@ -149,16 +151,20 @@ func TestStream_EveryNodeEmitsEachCause(t *testing.T) {
 		listener, err := socket.Listen("127.0.0.1:0")
 		require.NoError(t, err)
 		defer func() { _ = listener.Close() }()
-		up := naming.NewInstance("127.0.0.1", int(netip.MustParseAddrPort(listener.Addr().String()).Port()))
-		down := naming.NewInstance(third.cfg.Bind, 1)
+		up := naming.NewRegistration("127.0.0.1", int(netip.MustParseAddrPort(listener.Addr().String()).Port()))
+		down := naming.NewRegistration(third.cfg.Bind, 1)
 		up.Ephemeral, down.Ephemeral = false, false
 		register("up", &up)
 		register("down", &down)
-		register("silent", client.With(func(i *naming.Instance) {
-			i.Metadata = map[string]string{naming.MetaBeatInterval: "500", naming.MetaBeatTimeout: "1000", naming.MetaDeleteTimeout: "600000"}
+		register("silent", client.With(func(i *naming.Registration) {
+			i.Metadata = naming.MetadataOf(map[string]string{
+				naming.MetaBeatInterval: "500", naming.MetaBeatTimeout: "1000", naming.MetaDeleteTimeout: "600000",
+			})
 		}))
-		register("expired", client.With(func(i *naming.Instance) {
-			i.Metadata = map[string]string{naming.MetaBeatInterval: "500", naming.MetaBeatTimeout: "1000", naming.MetaDeleteTimeout: "1000"}
+		register("expired", client.With(func(i *naming.Registration) {
+			i.Metadata = naming.MetadataOf(map[string]string{
+				naming.MetaBeatInterval: "500", naming.MetaBeatTimeout: "1000", naming.MetaDeleteTimeout: "1000",
+			})
 		}))
 
 		// An override for a lost instance is accepted by a node that did not have its client, and the
@@ -229,7 +235,9 @@ func TestStream_EveryNodeEmitsEachCause(t *testing.T) {
 		drain("timed", client.Key(), time.Now().Add(time.Second))
 		register("restarted", &client)
 		drain("restarted", client.Key(), time.Time{})
-		register("restarted", client.With(func(i *naming.Instance) { i.Metadata = map[string]string{naming.MetaStart: "2"} }))
+		register("restarted", client.With(func(i *naming.Registration) {
+			i.Metadata = naming.MetadataOf(map[string]string{naming.MetaStart: "2"})
+		}))
 		emitted("restarted", consistency.CauseProcessStarted, byLeader)
 		drain("down", down.Key(), time.Time{})
 		require.NoError(t, third.registry.SetHealth(ctx, svc("down"), down.Key(), false))

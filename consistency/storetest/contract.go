@@ -129,7 +129,7 @@ func (f *fixture) notices(svc naming.ServiceKey) int {
 	return f.changes[svc]
 }
 
-func (f *fixture) publish(svc naming.ServiceKey, publisher string, instances ...*naming.Instance) {
+func (f *fixture) publish(svc naming.ServiceKey, publisher string, instances ...*naming.Registration) {
 	f.Helper()
 	require.NoError(f, f.Publish(f.Context(), consistency.Publication{Service: svc, Publisher: publisher, Instances: instances}))
 }
@@ -143,7 +143,7 @@ func (f *fixture) weights(svc naming.ServiceKey) []string {
 	return weights(s.Instances)
 }
 
-func weights(instances []*naming.Instance) []string {
+func weights(instances []*naming.Registration) []string {
 	out := make([]string, 0, len(instances))
 	for _, i := range instances {
 		out = append(out, fmt.Sprintf("%s/%s=%v", i.Cluster, i.Key().Address(), i.Weight))
@@ -156,8 +156,8 @@ func key(name string) naming.ServiceKey {
 }
 
 // host returns an instance with an address that ends in n.
-func host(n int, weight float64) *naming.Instance {
-	i := naming.NewInstance("10.0.0."+strconv.Itoa(n), 80)
+func host(n int, weight float64) *naming.Registration {
+	i := naming.NewRegistration("10.0.0."+strconv.Itoa(n), 80)
 	i.Weight = weight
 	return &i
 }
@@ -199,7 +199,7 @@ func publishIsScoped(f *fixture) {
 
 func publishBatch(f *fixture) {
 	const size = 300
-	batch := make([]*naming.Instance, size)
+	batch := make([]*naming.Registration, size)
 	for n := range batch {
 		batch[n] = host(n, 1)
 	}
@@ -350,7 +350,7 @@ func recordsOfService(f *fixture) {
 	effective := s.Find(i.Key())
 	require.InDelta(f, 9, effective.Weight, 0)
 	require.True(f, effective.Enabled, "nobody has set it")
-	require.Equal(f, map[string]string{"by": "an operator"}, effective.Metadata)
+	require.Equal(f, map[string]string{"by": "an operator"}, effective.Metadata.Map())
 
 	f.publish(svc, "p")
 	require.True(f, f.Stat(svc).Exists, "records outlive the instances")
@@ -393,8 +393,8 @@ func publicationsSorted(f *fixture) {
 	f.publish(svc, "p", host(1, 1))
 	f.publish(key("b"), "r", host(1, 1))
 	require.Equal(f, []consistency.Publication{
-		{Service: svc, Publisher: "p", Instances: []*naming.Instance{host(1, 1)}},
-		{Service: svc, Publisher: "q", Instances: []*naming.Instance{host(2, 1), host(3, 1)}},
+		{Service: svc, Publisher: "p", Instances: []*naming.Registration{host(1, 1)}},
+		{Service: svc, Publisher: "q", Instances: []*naming.Registration{host(2, 1), host(3, 1)}},
 	}, f.Publications(svc))
 }
 
@@ -414,11 +414,11 @@ func newestWins(f *fixture) {
 
 func instancesSorted(f *fixture) {
 	svc := key("a")
-	var batch []*naming.Instance
+	var batch []*naming.Registration
 	for _, cluster := range []string{"b", "a"} {
 		for _, ip := range []string{"10.0.0.2", "10.0.0.10", "10.0.0.1"} {
 			for _, port := range []int{443, 80} {
-				i := naming.NewInstance(ip, port)
+				i := naming.NewRegistration(ip, port)
 				i.Cluster = cluster
 				batch = append(batch, &i)
 			}
@@ -448,7 +448,7 @@ func statCounts(f *fixture) {
 		require.Equal(f, c.want > 0, st.Exists)
 		require.Equal(f, c.want, st.Instances)
 	}
-	with := host(7, 1).With(func(i *naming.Instance) { i.Metadata = map[string]string{"k": "v"} })
+	with := host(7, 1).With(func(i *naming.Registration) { i.Metadata = naming.MetadataOf(map[string]string{"k": "v"}) })
 	f.publish(svc, "p", with)
 	require.Equal(f, with.Metadata, f.Stat(svc).Metadata)
 }
@@ -474,20 +474,22 @@ func servicesSorted(f *fixture) {
 
 func textUnchanged(f *fixture) {
 	svc := naming.ServiceKey{Namespace: "n_1-a", Group: "g:1.2", Name: "providers:com.example.Api:1.0:" + "é"}
-	i := &naming.Instance{
+	i := &naming.Registration{
 		ID: "an id # with @@ marks", IP: "fe80::1%eth0", Port: 65535, Cluster: "c-1", Weight: 0.1,
 		Healthy: false, Enabled: false, Ephemeral: true,
-		Metadata: map[string]string{"": "empty key", "empty": "", "line\nbreak\t": "\x00\x7f\u2028", "emoji": "\U0001F600", "quote": `"\`},
+		Metadata: naming.MetadataOf(map[string]string{
+			"": "empty key", "empty": "", "line\nbreak\t": "\x00\x7f\u2028", "emoji": "\U0001F600", "quote": `"\`,
+		}),
 	}
 	f.publish(svc, "1700000000000_127.0.0.1_52004", i)
 	s, ok := f.Service(svc)
 	require.True(f, ok)
-	require.Equal(f, []*naming.Instance{i}, s.Instances)
+	require.Equal(f, []*naming.Registration{i}, s.Instances)
 
-	j := naming.NewInstance("host.example", 0)
+	j := naming.NewRegistration("host.example", 0)
 	f.publish(svc, "1700000000000_127.0.0.1_52004", &j)
 	s, _ = f.Service(svc)
-	require.Equal(f, []*naming.Instance{&j}, s.Instances, "no metadata stays nil")
+	require.Equal(f, []*naming.Registration{&j}, s.Instances, "no metadata stays nil")
 }
 
 func noticeFollowsChange(f *fixture) {
@@ -520,10 +522,10 @@ func noticeFollowsChange(f *fixture) {
 
 func noNoticeWithoutChange(f *fixture) {
 	svc := key("a")
-	batch := func() []*naming.Instance {
+	batch := func() []*naming.Registration {
 		i, j := host(1, 1), host(2, 1)
-		i.Metadata = map[string]string{"a": "1", "b": "2"}
-		return []*naming.Instance{i, j}
+		i.Metadata = naming.MetadataOf(map[string]string{"a": "1", "b": "2"})
+		return []*naming.Registration{i, j}
 	}
 	f.publish(svc, "p", batch()...)
 	require.Eventually(f, func() bool { return f.notices(svc) == 1 }, wait, tick)
@@ -551,7 +553,7 @@ func readsAreCopies(f *fixture) {
 }
 
 func publicationReused(f *fixture) {
-	batch := []*naming.Instance{host(1, 1), host(2, 1)}
+	batch := []*naming.Registration{host(1, 1), host(2, 1)}
 	f.publish(key("a"), "p", batch...)
 	batch[0], batch[1] = host(8, 1), host(9, 1)
 	require.Equal(f, []string{"DEFAULT/10.0.0.1:80=1", "DEFAULT/10.0.0.2:80=1"}, f.weights(key("a")))
@@ -594,7 +596,7 @@ func concurrentUse(f *fixture) {
 			}
 		})
 	}
-	last := make([][services][]*naming.Instance, publishers)
+	last := make([][services][]*naming.Registration, publishers)
 	for p := range publishers {
 		writers.Go(func() {
 			random := rand.New(rand.NewPCG(uint64(p), 1))
@@ -602,7 +604,7 @@ func concurrentUse(f *fixture) {
 			for r := range rounds {
 				n := random.IntN(services)
 				svc := key(strconv.Itoa(n))
-				var batch []*naming.Instance
+				var batch []*naming.Registration
 				for i := range random.IntN(3) {
 					batch = append(batch, host(p*10+i, float64(r+1)))
 				}

@@ -129,7 +129,7 @@ func (f *Fake) Records(svc naming.ServiceKey, collection string) []consistency.R
 }
 
 // Published implements [consistency.Store].
-func (f *Fake) Published(svc naming.ServiceKey, publisher string) []*naming.Instance {
+func (f *Fake) Published(svc naming.ServiceKey, publisher string) []*naming.Registration {
 	return f.table.Published(svc, publisher)
 }
 
@@ -150,7 +150,7 @@ func (f *Fake) AtAddress(svc naming.ServiceKey, ip string, port int) []consisten
 func (f *Fake) Stat(svc naming.ServiceKey) consistency.Stat { return f.table.Stat(svc) }
 
 // Matching implements [consistency.Store].
-func (f *Fake) Matching(svc naming.ServiceKey, fits func(*naming.Instance) bool) []consistency.Datum {
+func (f *Fake) Matching(svc naming.ServiceKey, fits func(*naming.Registration) bool) []consistency.Datum {
 	return f.table.Matching(svc, fits)
 }
 

@@ -20,8 +20,8 @@ func TestFake_FailRefusesWrites(t *testing.T) {
 	fault := errors.New("no")
 	f.Fail(fault)
 	svc := naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"}
-	i := naming.NewInstance("10.0.0.1", 80)
-	p := consistency.Publication{Service: svc, Publisher: "p", Instances: []*naming.Instance{&i}}
+	i := naming.NewRegistration("10.0.0.1", 80)
+	p := consistency.Publication{Service: svc, Publisher: "p", Instances: []*naming.Registration{&i}}
 	require.ErrorIs(t, f.Publish(t.Context(), p), fault)
 	require.ErrorIs(t, f.Ready(), fault)
 	require.Zero(t, f.Writes())

@@ -6,7 +6,7 @@ import (
 )
 
 // Starting returns nil: a fake has no clients, so it has no starting process to probe.
-func (*Fake) Starting(naming.ServiceKey, naming.InstanceKey) (*naming.Instance, naming.Life) {
+func (*Fake) Starting(naming.ServiceKey, naming.InstanceKey) (*naming.Registration, naming.Life) {
 	return nil, naming.Life{}
 }
 

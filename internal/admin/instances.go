@@ -56,7 +56,7 @@ func (c *Client) Beat(ctx context.Context, svc naming.ServiceKey, i naming.Insta
 		return 0, err
 	}
 	q := namingform.Service(svc)
-	q.Set("beat", namingform.Heartbeat(svc, i, i.BeatInterval(naming.DefaultBeatInterval)))
+	q.Set("beat", namingform.Heartbeat(svc, i, i.Pack().BeatInterval(naming.DefaultBeatInterval)))
 	var answer struct {
 		IntervalMs int64 `json:"clientBeatInterval"`
 	}

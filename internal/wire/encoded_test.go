@@ -2,6 +2,7 @@ package wire_test
 
 import (
 	"bytes"
+	"runtime/debug"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -25,6 +26,7 @@ func withSixEncodings(tb testing.TB) *naming.ServiceInfo {
 }
 
 func TestEncoded_AnotherPackageAddsASeventhEncoding(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a collection drops encodings
 	info, calls := withSixEncodings(t), 0
 	before := bytes.Clone(wire.ServiceInfoGRPC(info))
 	zone := func() []byte {

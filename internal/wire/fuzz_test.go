@@ -39,7 +39,7 @@ func FuzzParseMetadata(f *testing.F) {
 			return
 		}
 		// The value survives writing and reading.
-		raw := wire.AppendMetadata(nil, m)
+		raw := wire.AppendMetadata(nil, naming.MetadataOf(m))
 		require.True(t, json.Valid(raw), "%s", raw)
 		again, err := wire.ParseMetadata(string(raw))
 		require.NoError(t, err)
@@ -220,8 +220,8 @@ func FuzzRequests(f *testing.F) {
 		}
 		for _, i := range instances {
 			if i != nil {
-				requireShown(t, i.Naming(true))
-				requireShown(t, i.Naming(false))
+				requireShown(t, i.Naming(true).Pack())
+				requireShown(t, i.Naming(false).Pack())
 			}
 		}
 	})
@@ -235,13 +235,13 @@ func requireText(t *testing.T, texts ...string) {
 }
 
 // requireShown reads an instance back from every format for clients.
-func requireShown(t *testing.T, i *naming.Instance) {
+func requireShown(t *testing.T, i *naming.Registration) {
 	t.Helper()
 	svc := naming.ServiceKey{Namespace: "n", Group: "g", Name: "s"}
 	if naming.CheckInstance(i, naming.DefaultMetadataLimit) != nil {
 		return
 	}
-	info := &naming.ServiceInfo{Key: svc, Hosts: []*naming.Instance{i}, CacheMs: 1, LastRefTimeMs: 2}
+	info := &naming.ServiceInfo{Key: svc, Hosts: []*naming.Registration{i}, CacheMs: 1, LastRefTimeMs: 2}
 	for _, raw := range [][]byte{wire.ServiceInfoGRPC(info), wire.ServiceInfoHTTP(info), datagramList(t, info)} {
 		require.True(t, json.Valid(raw), "%s", raw)
 		require.True(t, utf8.Valid(raw))
@@ -253,7 +253,7 @@ func requireShown(t *testing.T, i *naming.Instance) {
 		}
 		require.NoError(t, json.Unmarshal(raw, &shown), "%s", raw)
 		require.Len(t, shown.Hosts, 1)
-		back := shown.Hosts[0].Naming(shown.Hosts[0].Ephemeral)
+		back := shown.Hosts[0].Naming(shown.Hosts[0].Ephemeral).Pack()
 		if i.ID == "" {
 			require.Equal(t, i.InstanceID(svc), back.ID)
 			back.ID = ""

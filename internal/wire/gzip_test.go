@@ -42,7 +42,7 @@ func datagramList(t *testing.T, info *naming.ServiceInfo) []byte {
 func listOf(instances int) *naming.ServiceInfo {
 	info := &naming.ServiceInfo{Key: naming.ServiceKey{Group: "DEFAULT_GROUP", Name: "orders"}}
 	for n := range instances {
-		info.Hosts = append(info.Hosts, new(naming.NewInstance(fmt.Sprintf("10.0.%d.%d", n/256, n%256), 8080)))
+		info.Hosts = append(info.Hosts, new(naming.NewRegistration(fmt.Sprintf("10.0.%d.%d", n/256, n%256), 8080)))
 	}
 	return info
 }

@@ -3,6 +3,7 @@ package wire
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"math"
 	"strconv"
 	"strings"
@@ -67,24 +68,15 @@ func AppendFloat(b []byte, f float64) []byte {
 }
 
 // AppendMetadata appends a JSON object with sorted keys.
-func AppendMetadata(b []byte, m map[string]string) []byte {
-	switch len(m) {
-	case 0:
-		return append(b, '{', '}')
-	case 1:
-		for k, v := range m {
-			b = AppendString(append(b, '{'), k)
-			b = AppendString(append(b, ':'), v)
-		}
-		return append(b, '}')
-	}
+func AppendMetadata(b []byte, m naming.Metadata) []byte {
 	b = append(b, '{')
-	for n, k := range sortedKeys(m) {
-		if n > 0 {
+	start := len(b)
+	for key, value := range m.All() {
+		if len(b) > start {
 			b = append(b, ',')
 		}
-		b = AppendString(b, k)
-		b = AppendString(append(b, ':'), m[k])
+		b = AppendString(b, key)
+		b = AppendString(append(b, ':'), value)
 	}
 	return append(b, '}')
 }
@@ -214,7 +206,10 @@ func (m *Metadata) UnmarshalJSON(b []byte) error {
 		if isNull(v) {
 			continue
 		}
-		text, err := scalar(v, "a text for the key '"+naming.Clip(k)+"'")
+		text, err := scalar(v, "a text")
+		if wrong, ok := errors.AsType[*typeError](err); ok {
+			wrong.want += " for the key '" + naming.Clip(k) + "'"
+		}
 		if err != nil {
 			return err
 		}

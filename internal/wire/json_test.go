@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/internal/wire"
+	"rollcall/naming"
 )
 
 func TestAppendString(t *testing.T) {
@@ -53,13 +54,13 @@ func TestAppendMetadata_AgreesWithTheLibrary(t *testing.T) {
 		`x{"k":"v"}`:                 {"k": "v"},
 		`x{"a":"1","b":"2","c":"3"}`: {"b": "2", "c": "3", "a": "1"},
 	} {
-		require.Equal(t, want, string(wire.AppendMetadata([]byte("x"), m)))
+		require.Equal(t, want, string(wire.AppendMetadata([]byte("x"), naming.MetadataOf(m))))
 	}
 	require.NoError(t, quick.Check(func(m map[string]string) bool {
 		var mine, theirs map[string]string
 		b, err := json.Marshal(m)
 		return err == nil && json.Unmarshal(b, &theirs) == nil &&
-			json.Unmarshal(wire.AppendMetadata(nil, m), &mine) == nil && maps.Equal(mine, theirs)
+			json.Unmarshal(wire.AppendMetadata(nil, naming.MetadataOf(m)), &mine) == nil && maps.Equal(mine, theirs)
 	}, nil))
 }
 

@@ -2,15 +2,11 @@ package wire
 
 import (
 	"bytes"
-	"maps"
-	"slices"
 	"strconv"
 	"time"
 
 	"rollcall/naming"
 )
-
-func sortedKeys(m map[string]string) []string { return slices.Sorted(maps.Keys(m)) }
 
 // format is the key of an encoding of a list; see [naming.Encoded].
 type format uint8
@@ -54,10 +50,7 @@ func encodeServiceInfo(s *naming.ServiceInfo, f format) []byte {
 	}
 	size := 256 + len(name)
 	for _, i := range s.Hosts {
-		size += hostSize + len(name)*2 + len(i.ID)
-		for k, v := range i.Metadata {
-			size += len(k) + len(v) + 6
-		}
+		size += hostSize + len(name)*2 + len(i.ID) + i.Metadata.Size() + 6*i.Metadata.Len()
 	}
 	b := make([]byte, 0, size)
 	b = AppendString(append(b, `{"name":`...), name)
@@ -89,7 +82,7 @@ func encodeServiceInfo(s *naming.ServiceInfo, f format) []byte {
 
 // appendHost appends the fields of an instance that SDKs read, without the closing brace. grouped
 // is the grouped name of the service in quotes.
-func appendHost(b []byte, i *naming.Instance, svc naming.ServiceKey, grouped string) []byte {
+func appendHost(b []byte, i *naming.Registration, svc naming.ServiceKey, grouped string) []byte {
 	b = AppendString(append(b, `{"instanceId":`...), i.InstanceID(svc))
 	b = AppendString(append(b, `,"ip":`...), i.IP)
 	b = strconv.AppendInt(append(b, `,"port":`...), int64(i.Port), 10)
@@ -103,21 +96,21 @@ func appendHost(b []byte, i *naming.Instance, svc naming.ServiceKey, grouped str
 }
 
 // appendInstance appends an instance with the fields that SDKs derive from its metadata.
-func appendInstance(b []byte, i *naming.Instance, svc naming.ServiceKey, grouped string) []byte {
+func appendInstance(b []byte, i *naming.Registration, svc naming.ServiceKey, grouped string) []byte {
 	b = appendHost(b, i, svc, grouped)
 	b = appendMillis(append(b, `,"instanceHeartBeatInterval":`...), i.BeatInterval(naming.DefaultBeatInterval))
 	b = appendMillis(append(b, `,"instanceHeartBeatTimeOut":`...), i.BeatTimeout())
 	b = appendMillis(append(b, `,"ipDeleteTimeout":`...), i.DeleteTimeout())
-	if len(i.Metadata) == 0 {
+	if i.Metadata.IsZero() {
 		b = append(b, `,"instanceIdGenerator":"simple"`...)
-	} else if g, ok := i.Metadata[naming.MetaIDGenerator]; ok {
+	} else if g, ok := i.Metadata.Lookup(naming.MetaIDGenerator); ok {
 		b = AppendString(append(b, `,"instanceIdGenerator":`...), g)
 	}
 	return append(b, '}')
 }
 
 // AppendInstances appends a JSON list of instances with all fields that Nacos shows.
-func AppendInstances(b []byte, list []*naming.Instance, svc naming.ServiceKey) []byte {
+func AppendInstances(b []byte, list []*naming.Registration, svc naming.ServiceKey) []byte {
 	grouped := string(AppendString(nil, svc.Grouped()))
 	b = append(b, '[')
 	for n, i := range list {
@@ -130,7 +123,7 @@ func AppendInstances(b []byte, list []*naming.Instance, svc naming.ServiceKey) [
 }
 
 // AppendInstance appends an instance with all fields that Nacos shows.
-func AppendInstance(b []byte, i *naming.Instance, svc naming.ServiceKey) []byte {
+func AppendInstance(b []byte, i *naming.Registration, svc naming.ServiceKey) []byte {
 	return appendInstance(b, i, svc, string(AppendString(nil, svc.Grouped())))
 }
 

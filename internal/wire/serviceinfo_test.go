@@ -20,19 +20,20 @@ var update = flag.Bool("update", false, "rewrite the golden files")
 
 // example returns a service in which every field has a value other than its default.
 func example() *naming.ServiceInfo {
-	plain := naming.NewInstance("10.0.0.1", 8080)
-	full := naming.Instance{
+	plain := naming.NewRegistration("10.0.0.1", 8080)
+	full := naming.Registration{
 		ID: `own "id"`, IP: "host-2.example", Port: 65535, Cluster: "C-2", Weight: 0.25, Enabled: true,
-		Metadata: map[string]string{
+		Metadata: naming.MetadataOf(map[string]string{
 			"zone": "west", "a": "", naming.MetaBeatInterval: "1000", naming.MetaBeatTimeout: "3000", naming.MetaDeleteTimeout: "9000",
 			naming.MetaIDGenerator: "snowflake", "text": "<a&b> 服务 \"quoted\"\n",
-		},
+		}),
 	}
-	six := naming.NewInstance("fe80::1", 0)
-	six.Weight, six.Metadata = 10000, map[string]string{naming.MetaBeatInterval: "no number"}
+	six := naming.NewRegistration("fe80::1", 0)
+	six.Weight = 10000
+	six.Metadata = naming.MetadataOf(map[string]string{naming.MetaBeatInterval: "no number"})
 	return &naming.ServiceInfo{
 		Key:      naming.ServiceKey{Namespace: "public", Group: "DEFAULT_GROUP", Name: "providers:com.example.Api:1.0:"},
-		Clusters: "DEFAULT,C-2", Hosts: []*naming.Instance{&plain, &full, &six},
+		Clusters: "DEFAULT,C-2", Hosts: []*naming.Registration{&plain, &full, &six},
 		ReachedProtection: true, CacheMs: 10000, LastRefTimeMs: 1748766600123,
 	}
 }
@@ -90,11 +91,16 @@ func TestServiceInfo_Differences(t *testing.T) {
 }
 
 func TestServiceInfoHTTP_HasTheHeartbeatTimesOfEachInstance(t *testing.T) {
-	plain, own := naming.NewInstance("127.0.0.1", 1), naming.NewInstance("127.0.0.1", 2)
-	own.Metadata = map[string]string{naming.MetaBeatInterval: "1000", naming.MetaBeatTimeout: "4000", naming.MetaDeleteTimeout: "9000"}
+	plain := naming.NewRegistration("127.0.0.1", 1)
+	own := naming.NewRegistration("127.0.0.1", 2)
+	own.Metadata = naming.MetadataOf(map[string]string{
+		naming.MetaBeatInterval: "1000", naming.MetaBeatTimeout: "4000", naming.MetaDeleteTimeout: "9000",
+	})
 	type times struct{ InstanceHeartBeatInterval, InstanceHeartBeatTimeOut, IPDeleteTimeout int }
 	var list struct{ Hosts []times }
-	require.NoError(t, json.Unmarshal(wire.ServiceInfoHTTP(&naming.ServiceInfo{Hosts: []*naming.Instance{&plain, &own}}), &list))
+	require.NoError(
+		t, json.Unmarshal(wire.ServiceInfoHTTP(&naming.ServiceInfo{Hosts: []*naming.Registration{&plain, &own}}), &list),
+	)
 	require.Equal(t, []times{{5000, 15000, 30000}, {1000, 4000, 9000}}, list.Hosts)
 }
 

@@ -3,9 +3,6 @@
 package namingpb
 
 import (
-	"maps"
-	"slices"
-
 	"rollcall/naming"
 )
 
@@ -21,7 +18,7 @@ func (x *ServiceKey) Key() naming.ServiceKey {
 
 // FromInstance returns the message of an instance; nil for nil. Equal instances have equal
 // messages.
-func FromInstance(i *naming.Instance) *Instance {
+func FromInstance(i *naming.Registration) *Instance {
 	if i == nil {
 		return nil
 	}
@@ -29,29 +26,25 @@ func FromInstance(i *naming.Instance) *Instance {
 		Id: i.ID, Ip: i.IP, Port: uint32(i.Port), Cluster: i.Cluster, Weight: i.Weight,
 		Healthy: i.Healthy, Enabled: i.Enabled, Ephemeral: i.Ephemeral, SelfRegistered: i.SelfRegistered,
 	}
-	if len(i.Metadata) > 0 {
-		m.Metadata = make([]string, 0, 2*len(i.Metadata))
-		for _, key := range slices.Sorted(maps.Keys(i.Metadata)) {
-			m.Metadata = append(m.Metadata, key, i.Metadata[key])
-		}
+	for key, value := range i.Metadata.All() {
+		m.Metadata = append(m.Metadata, key, value)
 	}
 	return m
 }
 
 // Instance returns the instance of a message; nil for nil.
-func (x *Instance) Instance() *naming.Instance {
+func (x *Instance) Instance() *naming.Registration {
 	if x == nil {
 		return nil
 	}
-	i := &naming.Instance{
+	i := &naming.Registration{
 		ID: x.Id, IP: x.Ip, Port: int(x.Port), Cluster: x.Cluster, Weight: x.Weight,
 		Healthy: x.Healthy, Enabled: x.Enabled, Ephemeral: x.Ephemeral, SelfRegistered: x.SelfRegistered,
 	}
-	if len(x.Metadata) > 1 {
-		i.Metadata = make(map[string]string, len(x.Metadata)/2)
-		for n := 1; n < len(x.Metadata); n += 2 {
-			i.Metadata[x.Metadata[n-1]] = x.Metadata[n]
-		}
+	pairs := make([]naming.Pair, len(x.Metadata)/2)
+	for n := range pairs {
+		pairs[n] = naming.Pair{Key: x.Metadata[2*n], Value: x.Metadata[2*n+1]}
 	}
+	i.Metadata = naming.PackMetadata(pairs)
 	return i
 }

@@ -10,9 +10,10 @@ import (
 	"rollcall/naming"
 )
 
-func (g *group) arrive(node string, i *naming.Instance) {
+func (g *group) arrive(node string, i *naming.Registration) {
 	g.cores[node].Publish(g.time(node), consistency.Publication{
-		Service: serviceKey("s"), Publisher: "link", Gone: []*naming.Instance{i}, Cause: consistency.CauseRegisteredElsewhere,
+		Service: serviceKey("s"), Publisher: "link", Gone: []*naming.Registration{i},
+		Cause: consistency.CauseRegisteredElsewhere,
 	})
 }
 

@@ -30,7 +30,7 @@ func publication(n int) consistency.Publication {
 	i := host(n)
 	return consistency.Publication{
 		Service: serviceKey("com.example.service-" + strconv.Itoa(n/10)), Publisher: "1700000000000_" + i.IP + "_40000",
-		Instances: []*naming.Instance{i},
+		Instances: []*naming.Registration{i},
 	}
 }
 

@@ -12,17 +12,17 @@ import (
 	"rollcall/naming"
 )
 
-func copyOf(i *naming.Instance) *naming.Instance {
-	return i.With(func(i *naming.Instance) { i.ID = i.Key().Address() + naming.CopySuffix })
+func copyOf(i *naming.Registration) *naming.Registration {
+	return i.With(func(i *naming.Registration) { i.ID = i.Key().Address() + naming.CopySuffix })
 }
 
 // lists fails unless all nodes list exactly this instance, also in a lookup of its address.
-func (g *group) lists(want *naming.Instance) {
+func (g *group) lists(want *naming.Registration) {
 	g.t.Helper()
 	for _, name := range g.names {
-		require.Equal(g.t, []*naming.Instance{want}, g.instances(name), name)
+		require.Equal(g.t, []*naming.Registration{want}, g.instances(name), name)
 		s, _ := g.cores[name].table.ServiceAt(serviceKey("s"), want.Key())
-		require.Equal(g.t, []*naming.Instance{want}, s.Instances, name)
+		require.Equal(g.t, []*naming.Registration{want}, s.Instances, name)
 	}
 }
 

@@ -36,7 +36,7 @@ type Config struct {
 
 	// Adopt says that this node now keeps the heartbeat timer of an HTTP client. It must not call
 	// the core.
-	Adopt func(svc naming.ServiceKey, publisher string, i *naming.Instance)
+	Adopt func(svc naming.ServiceKey, publisher string, i *naming.Registration)
 	// Starts says that this node must probe an instance; see [Core.Starting]. It must not call the core.
 	Starts func(svc naming.ServiceKey, k naming.InstanceKey)
 
@@ -60,7 +60,7 @@ func DefaultConfig() Config {
 	return Config{
 		Contact: func() bool { return true }, Wake: func(string) {},
 		Owns:   func(string, func(string) bool) bool { return true },
-		Adopt:  func(naming.ServiceKey, string, *naming.Instance) {},
+		Adopt:  func(naming.ServiceKey, string, *naming.Registration) {},
 		Starts: func(naming.ServiceKey, naming.InstanceKey) {},
 		Grace:  DefaultGrace, Memory: MaxJournalAge + isolationGraces*DefaultGrace, PartSize: 64 << 10,
 	}

@@ -50,7 +50,7 @@ func (g *group) start(name string, boot uint64, change func(*Config)) *Core {
 	cfg.Origin = Origin{name, boot}
 	var c *Core
 	cfg.Owns = ownsIn(func() *Core { return c })
-	cfg.Adopt = func(_ naming.ServiceKey, publisher string, _ *naming.Instance) {
+	cfg.Adopt = func(_ naming.ServiceKey, publisher string, _ *naming.Registration) {
 		g.adopted[name] = append(g.adopted[name], publisher)
 	}
 	change(&cfg)
@@ -149,7 +149,7 @@ func isolate(name string) func(from, to string, m *Message) bool {
 }
 
 // publish is a client's publication over a connection. Without instances it deregisters.
-func (g *group) publish(node, publisher string, instances ...*naming.Instance) {
+func (g *group) publish(node, publisher string, instances ...*naming.Registration) {
 	g.cores[node].Publish(g.time(node), consistency.Publication{
 		Service: serviceKey("s"), Publisher: publisher, Instances: instances, Cause: consistency.CauseClient,
 	})
@@ -174,7 +174,7 @@ func (g *group) loseAfter(node, publisher string, stay time.Duration) {
 // shows returns how many instances a node lists.
 func (g *group) shows(node string) int { return len(g.instances(node)) }
 
-func (g *group) instances(node string) []*naming.Instance {
+func (g *group) instances(node string) []*naming.Registration {
 	s, _ := g.cores[node].table.Service(serviceKey("s"))
 	return s.Instances
 }
@@ -813,7 +813,7 @@ func TestCore_TombstonesAreForgotten(t *testing.T) {
 // Readers see everything that a client published at once, or nothing of it.
 func TestCore_APublicationIsNotSplit(t *testing.T) {
 	g := groupOf(t, func(cfg *Config) { cfg.PartSize = 1000 }, "n1", "n2")
-	var all []*naming.Instance
+	var all []*naming.Registration
 	for n := range 200 {
 		all = append(all, host(n))
 	}

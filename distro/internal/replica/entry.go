@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"maps"
 	"strings"
 
 	"github.com/cespare/xxhash/v2"
@@ -18,9 +17,9 @@ type entry struct {
 	log       *log
 	service   *service
 	publisher string
-	instance  *naming.Instance // of a removed entry only its key, and as ID the actor if that is not the publisher
-	next      *entry           // the next one with the same address hash
-	seq       uint64           // 0: the log does not have it
+	instance  *naming.Registration // of a removed entry only its key, and as ID the actor if that is not the publisher
+	next      *entry               // the next one with the same address hash
+	seq       uint64               // 0: the log does not have it
 	lifecycle.Statement
 
 	// Only in this node's log.
@@ -78,7 +77,7 @@ func (s state) showable() bool { return s < unseen }
 func (e *entry) attached() bool { return e.state == live && e.log.alive }
 
 // shown returns what readers get of an entry.
-func (e *entry) shown() *naming.Instance {
+func (e *entry) shown() *naming.Registration {
 	i := e.instance
 	if e.Starting {
 		i = i.With(starting)
@@ -92,9 +91,9 @@ func (e *entry) shown() *naming.Instance {
 	return i
 }
 
-func starting(i *naming.Instance) { i.Starting = true }
+func starting(i *naming.Registration) { i.Starting = true }
 
-func unhealthy(i *naming.Instance) { i.Healthy = false }
+func unhealthy(i *naming.Registration) { i.Healthy = false }
 
 // comparePrecedence orders the entries of one address as the table does.
 func (e *entry) comparePrecedence(o *entry) int {
@@ -114,7 +113,7 @@ func (e *entry) version() consistency.Version {
 type service struct {
 	key      naming.ServiceKey
 	hash     uint64
-	metadata map[string]string // of the last instance; equal ones share it
+	metadata naming.Metadata // of the last instance that had any
 	entries  int
 }
 
@@ -151,12 +150,11 @@ func (c *Core) addressOf(svc naming.ServiceKey, k naming.InstanceKey) address {
 	return address{}
 }
 
-// share saves memory: a received instance uses the metadata map of another instance if they are
-// equal, and the part of the publisher's name that is its IP address.
-func (s *service) share(publisher string, i *naming.Instance) {
-	if maps.Equal(s.metadata, i.Metadata) {
-		i.Metadata = s.metadata
-	} else if i.Metadata != nil {
+// share saves memory: a received instance uses the equal metadata of another instance,
+// and the part of the publisher's name that is its IP address.
+func (s *service) share(publisher string, i *naming.Registration) {
+	if !i.Metadata.IsZero() {
+		i.Metadata = i.Metadata.Sharing(s.metadata)
 		s.metadata = i.Metadata
 	}
 	if i.Cluster == naming.DefaultCluster {
@@ -178,7 +176,7 @@ func (c *Core) find(l *log, a address, publisher string) *entry {
 }
 
 // enter is find, and adds an entry that counts as removed if there is none.
-func (c *Core) enter(l *log, a address, publisher string, i *naming.Instance) *entry {
+func (c *Core) enter(l *log, a address, publisher string, i *naming.Registration) *entry {
 	if e := c.find(l, a, publisher); e != nil {
 		return e
 	}
@@ -213,8 +211,8 @@ func (c *Core) drop(e *entry, a address) {
 }
 
 // keyOnly returns an instance that has nothing but the key of i.
-func keyOnly(i *naming.Instance) *naming.Instance {
-	return &naming.Instance{Cluster: i.Cluster, IP: i.IP, Port: i.Port}
+func keyOnly(i *naming.Registration) *naming.Registration {
+	return &naming.Registration{Cluster: i.Cluster, IP: i.IP, Port: i.Port}
 }
 
 // mix spreads the bits of x (the finalizer of MurmurHash3, public domain).

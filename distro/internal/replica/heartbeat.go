@@ -14,7 +14,7 @@ import (
 //
 // It writes only if another node's entry could be taken for the newer one. So the node that gets the heartbeats has
 // the listed entry, and keeps the timer.
-func (c *Core) Heartbeat(now time.Time, svc naming.ServiceKey, publisher string) *naming.Instance {
+func (c *Core) Heartbeat(now time.Time, svc naming.ServiceKey, publisher string) *naming.Registration {
 	c.begin(now)
 	defer c.flush()
 	e, all := c.listedEntry(svc, publisher)
@@ -52,7 +52,7 @@ func (c *Core) challenged(e *entry, all []*entry) bool {
 }
 
 // takeOver writes the registration of an HTTP client into this node's log.
-func (c *Core) takeOver(from *entry, i *naming.Instance, s lifecycle.Statement, cause consistency.Cause) {
+func (c *Core) takeOver(from *entry, i *naming.Registration, s lifecycle.Statement, cause consistency.Cause) {
 	a := from.address()
 	own := c.enter(c.own, a, from.publisher, i)
 	s.Ends, own.opened = max(s.Ends, own.Ends), s.Since

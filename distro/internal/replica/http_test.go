@@ -12,34 +12,34 @@ import (
 )
 
 // http registers an instance over HTTP.
-func (g *group) http(node string, i *naming.Instance) {
+func (g *group) http(node string, i *naming.Registration) {
 	g.cores[node].Publish(g.time(node), consistency.Publication{
-		Service: serviceKey("s"), Publisher: i.Key().Address(), Instances: []*naming.Instance{i}, Heartbeats: true,
+		Service: serviceKey("s"), Publisher: i.Key().Address(), Instances: []*naming.Registration{i}, Heartbeats: true,
 	})
 }
 
-func (g *group) deregister(node string, i *naming.Instance) {
+func (g *group) deregister(node string, i *naming.Registration) {
 	g.cores[node].Publish(g.time(node), consistency.Publication{
 		Service: serviceKey("s"), Publisher: i.Key().Address(), Cause: consistency.CauseClient, Heartbeats: true,
 	})
 }
 
 // heartbeat returns whether the instance is registered.
-func (g *group) heartbeat(node string, i *naming.Instance) bool {
+func (g *group) heartbeat(node string, i *naming.Registration) bool {
 	return g.cores[node].Heartbeat(g.time(node), serviceKey("s"), i.Key().Address()) != nil
 }
 
 // silent is what a node does that has got no heartbeat for 15 s.
-func (g *group) silent(node string, i *naming.Instance) {
+func (g *group) silent(node string, i *naming.Registration) {
 	g.cores[node].MarkUnhealthy(g.time(node), serviceKey("s"), i.Key().Address())
 }
 
 // expire is what a node does that has got no heartbeat for 30 s.
-func (g *group) expire(node string, i *naming.Instance) {
+func (g *group) expire(node string, i *naming.Registration) {
 	g.cores[node].Lose(g.time(node), serviceKey("s"), i.Key().Address(), consistency.Loss{Cause: consistency.CauseHeartbeatExpired})
 }
 
-func (g *group) keeps(node string, i *naming.Instance) bool {
+func (g *group) keeps(node string, i *naming.Registration) bool {
 	return g.cores[node].OwnsTimer(serviceKey("s"), i.Key().Address())
 }
 
@@ -86,7 +86,8 @@ func TestHTTP_ADeregistrationMayOvertakeTheRegistration(t *testing.T) {
 	g.http("n1", i)
 	require.Zero(t, g.shows("n2"))
 	g.cores["n2"].Publish(g.time("n2"), consistency.Publication{
-		Service: serviceKey("s"), Publisher: i.Key().Address(), Cause: consistency.CauseClient, Heartbeats: true, Gone: []*naming.Instance{i},
+		Service: serviceKey("s"), Publisher: i.Key().Address(), Cause: consistency.CauseClient, Heartbeats: true,
+		Gone: []*naming.Registration{i},
 	})
 	g.pass(time.Second)
 	for _, name := range g.names {

@@ -29,7 +29,8 @@ func (g *group) life() (life naming.Life) {
 func (g *group) registerLate(node, connection string, ago time.Duration) {
 	c := g.cores[node]
 	c.Publish(g.time(node), consistency.Publication{
-		Service: serviceKey("s"), Publisher: connection, Instances: []*naming.Instance{host(1)}, Opened: c.Stamp(g.time(node), ago),
+		Service: serviceKey("s"), Publisher: connection, Instances: []*naming.Registration{host(1)},
+		Opened: c.Stamp(g.time(node), ago),
 	})
 }
 
@@ -150,10 +151,12 @@ func TestHTTP_ALateRequestUndoesNoLaterOne(t *testing.T) {
 		g.http("n1", i)
 		want := 1
 		if registers {
-			late.Instances, want = []*naming.Instance{i}, 0
+			late.Instances = []*naming.Registration{i}
+			want = 0
 			g.deregister("n1", i)
 		} else {
-			late.Gone, late.Cause = []*naming.Instance{i}, consistency.CauseClient
+			late.Gone = []*naming.Registration{i}
+			late.Cause = consistency.CauseClient
 		}
 		g.pass(time.Second)
 		for _, c := range g.cores {
@@ -179,7 +182,7 @@ func TestLife_BeginsWithASuccessorThatRegistersBeforeTheDeregistration(t *testin
 
 func TestLife_EndsWhenABatchOmitsItsInstance(t *testing.T) {
 	g := groupOf(t, asIs, "n1", "n2")
-	batch := func(instances ...*naming.Instance) {
+	batch := func(instances ...*naming.Registration) {
 		g.cores["n1"].Publish(g.time("n1"), consistency.Publication{
 			Service: serviceKey("s"), Publisher: "first", Instances: instances, Cause: consistency.CauseRegistered,
 		})
@@ -194,7 +197,9 @@ func TestLife_EndsWhenABatchOmitsItsInstance(t *testing.T) {
 func TestLife_BeginsWithANewStartMarker(t *testing.T) {
 	g := groupOf(t, asIs, "n1", "n2")
 	born := func(start string) naming.Stamp {
-		g.publish("n1", "first", host(1).With(func(i *naming.Instance) { i.Metadata = map[string]string{naming.MetaStart: start} }))
+		g.publish("n1", "first", host(1).With(func(i *naming.Registration) {
+			i.Metadata = naming.MetadataOf(map[string]string{naming.MetaStart: start})
+		}))
 		g.pass(time.Second)
 		return g.life().Born
 	}

@@ -165,7 +165,9 @@ func TestCore_ATransferFromTheStart(t *testing.T) {
 	g.cores["n2"].table.Listen(func(consistency.ServiceChanged) {
 		changed++
 		for n := range 40 {
-			gone[n] = gone[n] || !slices.ContainsFunc(g.instances("n2"), func(i *naming.Instance) bool { return i.Key() == host(n).Key() })
+			gone[n] = gone[n] || !slices.ContainsFunc(g.instances("n2"), func(i *naming.Registration) bool {
+				return i.Key() == host(n).Key()
+			})
 		}
 	})
 	g.join(g.names...)
@@ -196,7 +198,7 @@ func TestCore_ADifferenceIsRepaired(t *testing.T) {
 			a := c.service(serviceKey("s")).at(host(8).Key())
 			e := c.find(l, a, "c8")
 			c.change(e, a, func() {
-				e.instance = e.instance.With(func(i *naming.Instance) { i.Weight = 9 })
+				e.instance = e.instance.With(func(i *naming.Registration) { i.Weight = 9 })
 				l.put(e, a, 1, live)
 			})
 		},

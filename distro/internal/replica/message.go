@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 
 	"rollcall/consistency"
@@ -63,7 +62,7 @@ type part struct {
 type datum struct {
 	service   naming.ServiceKey
 	publisher string
-	instance  *naming.Instance // see entry.instance
+	instance  *naming.Registration // see entry.instance
 	lifecycle.Statement
 	seq       uint64
 	cause     consistency.Cause
@@ -96,7 +95,7 @@ type codec struct {
 
 	// Of the last datum.
 	time     naming.Stamp
-	metadata map[string]string // if it had any
+	metadata naming.Metadata // if it had any
 }
 
 func writer(size int) *codec {
@@ -254,8 +253,8 @@ func (c *codec) datum(d *datum, last uint64) {
 	plain, named := i.Weight == 1 || d.tombstone, i.ID != ""
 	http := d.Kind == lifecycle.Heartbeat
 	hasList := true // only a legacy entry may lack it
-	same := len(i.Metadata) > 0 && maps.Equal(i.Metadata, c.metadata)
-	described := len(i.Metadata) > 0 && !same
+	same := !i.Metadata.IsZero() && i.Metadata.Equal(c.metadata)
+	described := !i.Metadata.IsZero() && !same
 	c.flags(&d.tombstone, &http, &i.Healthy, &i.Enabled, &i.Ephemeral, &plain, &named, &same, &described, &hasList,
 		&i.SelfRegistered, &i.Unreachable)
 	head, _ := headTime(&d.Statement)
@@ -294,22 +293,21 @@ func (c *codec) datum(d *datum, last uint64) {
 	}
 }
 
-func (c *codec) pairs(m *map[string]string) {
-	n := c.count(len(*m), 2)
+func (c *codec) pairs(m *naming.Metadata) {
+	n := c.count(m.Len(), 2)
 	if !c.reading {
-		for k, v := range *m {
+		for k, v := range m.All() {
 			c.text(&k)
 			c.text(&v)
 		}
 		return
 	}
-	*m = make(map[string]string, n)
-	for range n {
-		var k, v string
-		c.text(&k)
-		c.text(&v)
-		(*m)[k] = v
+	pairs := make([]naming.Pair, n)
+	for k := range pairs {
+		c.text(&pairs[k].Key)
+		c.text(&pairs[k].Value)
 	}
+	*m = naming.PackMetadata(pairs)
 }
 
 // encode returns a message without its parts. They are appended to it.
@@ -344,7 +342,7 @@ func (c *codec) readPart() (p part) {
 	p.data = make([]datum, 0, len(data)/datumSize)
 	last := p.from
 	for len(body.b) > 0 {
-		d := datum{instance: &naming.Instance{Weight: 1}}
+		d := datum{instance: &naming.Registration{Weight: 1}}
 		body.datum(&d, last)
 		p.data, last = append(p.data, d), d.seq
 	}

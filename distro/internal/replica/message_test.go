@@ -22,7 +22,9 @@ func messages(t testing.TB) [][]byte {
 	for n := range 20 {
 		i := host(n)
 		i.Weight, i.ID, i.Enabled = float64(n%3), []string{"", "id"}[n%2], n%4 > 0
-		p := consistency.Publication{Service: serviceKey("s"), Publisher: i.Key().Address(), Instances: []*naming.Instance{i}, Heartbeats: n%2 == 0}
+		p := consistency.Publication{
+			Service: serviceKey("s"), Publisher: i.Key().Address(), Instances: []*naming.Registration{i}, Heartbeats: n%2 == 0,
+		}
 		c.Publish(now, p)
 		if n%5 == 0 {
 			p.Instances, p.Cause = nil, consistency.CauseClient

@@ -9,8 +9,8 @@ import (
 	"rollcall/naming"
 )
 
-func selfRegistered(n int) *naming.Instance {
-	return host(n).With(func(i *naming.Instance) { i.SelfRegistered = true })
+func selfRegistered(n int) *naming.Registration {
+	return host(n).With(func(i *naming.Registration) { i.SelfRegistered = true })
 }
 
 // probe gives nodes one verdict about all their targets.

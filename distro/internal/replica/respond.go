@@ -105,7 +105,7 @@ func (c *Core) dropDoubts(connection string) {
 }
 
 // Registered returns the instances of a publisher, including those that are covered until its client answers.
-func (c *Core) Registered(svc naming.ServiceKey, publisher string) []*naming.Instance {
+func (c *Core) Registered(svc naming.ServiceKey, publisher string) []*naming.Registration {
 	instances := c.table.Published(svc, publisher)
 	for _, e := range c.doubted[publisher] {
 		if e.state == live && !e.listed && e.service.key == svc {

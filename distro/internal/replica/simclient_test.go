@@ -39,9 +39,11 @@ type simClient struct {
 }
 
 // simInstance is what a client publishes.
-func (c *simClient) instance() *naming.Instance {
-	i := naming.NewInstance(c.ip, 80)
-	i.Metadata = map[string]string{"gen": strconv.Itoa(c.gen), "content": strconv.Itoa(c.content), "life": c.life()}
+func (c *simClient) instance() *naming.Registration {
+	i := naming.NewRegistration(c.ip, 80)
+	i.Metadata = naming.MetadataOf(map[string]string{
+		"gen": strconv.Itoa(c.gen), "content": strconv.Itoa(c.content), "life": c.life(),
+	})
 	i.SelfRegistered = true
 	i.Starting = c.checked
 	return &i
@@ -136,7 +138,7 @@ func (c *simClient) publish() {
 	n, run, conn := c.home, c.homeRun, c.conn
 	p := consistency.Publication{Service: c.svc, Publisher: conn, Cause: consistency.CauseClient}
 	if c.wanted {
-		p.Instances = []*naming.Instance{c.instance()}
+		p.Instances = []*naming.Registration{c.instance()}
 	}
 	life, opened, sent := c.life(), c.since, n.now
 	if !c.registered {
@@ -184,7 +186,9 @@ func (s *sim) beat(c *simClient) {
 	key := beatOf{c.svc, naming.Address(c.ip, 80)}
 	if !c.registered || len(n.table.Published(key.svc, key.publisher)) == 0 {
 		c.registered = true
-		n.serveHTTP(c, consistency.Publication{Service: c.svc, Publisher: key.publisher, Instances: []*naming.Instance{c.instance()}, Heartbeats: true})
+		n.serveHTTP(c, consistency.Publication{
+			Service: c.svc, Publisher: key.publisher, Instances: []*naming.Registration{c.instance()}, Heartbeats: true,
+		})
 		return
 	}
 	owner := n.forward(key)
@@ -211,12 +215,12 @@ func (s *sim) act(c *simClient) {
 		switch x := s.random.IntN(10); {
 		case x < 4 && c.wanted: // other content
 			c.content++
-			p.Instances = []*naming.Instance{c.instance()}
+			p.Instances = []*naming.Registration{c.instance()}
 		case x < 7:
 			c.wanted = !c.wanted
 			if c.wanted {
 				c.gen++
-				p.Instances = []*naming.Instance{c.instance()}
+				p.Instances = []*naming.Registration{c.instance()}
 			}
 		case x < 8:
 			c.alive = false

@@ -103,7 +103,7 @@ func (n *simNode) boots() {
 	n.rows, n.shown, n.spoilt = make(map[naming.ServiceKey]map[string]int), make(map[string]bool), make(map[string]bool)
 	n.beats = make(map[beatOf]time.Duration)
 	n.closed, n.received, n.isolated = make(map[string]time.Duration), make(map[string]datum), 0
-	cfg.Adopt = func(svc naming.ServiceKey, publisher string, _ *naming.Instance) {
+	cfg.Adopt = func(svc naming.ServiceKey, publisher string, _ *naming.Registration) {
 		n.log("%s adopts %s", n.name, publisher)
 		n.beats[beatOf{svc, publisher}] = n.now
 	}
@@ -439,8 +439,9 @@ func (n *simNode) changed(c consistency.ServiceChanged) {
 	rows := make(map[string]int, len(s.Instances))
 	lives := make(map[string]string, len(s.Instances))
 	for _, i := range s.Instances {
-		gen, _ := strconv.Atoi(i.Metadata["gen"])
-		rows[i.IP], lives[i.IP] = gen, i.Metadata["life"]
+		gen, _ := strconv.Atoi(i.Metadata.Get("gen"))
+		rows[i.IP] = gen
+		lives[i.IP] = i.Metadata.Get("life")
 		n.shown[lives[i.IP]] = true
 		n.judgeStart(i)
 		if cl := n.byAddr[i.IP]; !i.Healthy && lives[i.IP] == cl.life() && cl.alive && cl.wanted && !n.abandonedBy(cl) && !n.excused(cl) {
@@ -645,7 +646,7 @@ func (n *simNode) difference() string {
 	for _, k := range n.table.Services("") {
 		s, _ := n.table.Service(k)
 		for _, i := range s.Instances {
-			have := i.Metadata["gen"] + "/" + i.Metadata["content"]
+			have := i.Metadata.Get("gen") + "/" + i.Metadata.Get("content")
 			if want[i.IP] != have && want[i.IP] != "any" {
 				out = append(out, fmt.Sprintf("%s has %s instead of %q", i.IP, have, want[i.IP]))
 			}

@@ -32,7 +32,7 @@ func (n *simNode) ask() {
 // registration is dropped, and a deregistration counts from the start of the pause.
 func (n *simNode) serveConnection(c *simClient, p consistency.Publication, opened, sent time.Duration) {
 	if len(p.Instances) == 0 {
-		p.Gone = []*naming.Instance{keyOnly(c.instance())}
+		p.Gone = []*naming.Registration{keyOnly(c.instance())}
 	}
 	p.Opened = n.core.Stamp(n.time(), n.now-opened)
 	backlog := sent < n.resumed && n.resumed-n.pausedAt > pause // a server knows its pause, but not when a request was sent
@@ -51,7 +51,7 @@ func (n *simNode) serveHTTP(c *simClient, p consistency.Publication) {
 	key := beatOf{c.svc, p.Publisher}
 	p.Stamp = n.core.Stamp(n.time(), 0)
 	if len(p.Instances) == 0 {
-		p.Gone = []*naming.Instance{keyOnly(c.instance())}
+		p.Gone = []*naming.Registration{keyOnly(c.instance())}
 	}
 	serve := func(at *simNode) {
 		at.beats[key] = n.now

@@ -30,7 +30,7 @@ func (n *simNode) probeStarts() {
 }
 
 // judgeStart takes a listed instance at any time.
-func (n *simNode) judgeStart(i *naming.Instance) {
+func (n *simNode) judgeStart(i *naming.Registration) {
 	if n.failsCheck(i.IP) && !i.Starting {
 		n.traceRow(n.byAddr[i.IP])
 		n.fail("%s has admitted %s, which has never passed its check", n.name, i.IP)
@@ -38,4 +38,4 @@ func (n *simNode) judgeStart(i *naming.Instance) {
 }
 
 // stillStarting reports whether a listed instance is starting although it passes its check.
-func (s *sim) stillStarting(i *naming.Instance) bool { return i.Starting && !s.failsCheck(i.IP) }
+func (s *sim) stillStarting(i *naming.Registration) bool { return i.Starting && !s.failsCheck(i.IP) }

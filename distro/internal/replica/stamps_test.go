@@ -20,7 +20,7 @@ func encodeDatum(d datum) []byte {
 func decodeDatum(t *testing.T, b []byte) datum {
 	t.Helper()
 	r := reader(b)
-	read := datum{instance: new(naming.Instance)}
+	read := datum{instance: new(naming.Registration)}
 	r.datum(&read, 0)
 	require.NoError(t, r.err)
 	require.Empty(t, r.b)

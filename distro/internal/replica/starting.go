@@ -12,7 +12,7 @@ import (
 func (e *entry) awaitsProbe() bool { return e.Starting && e.state == live }
 
 // Starting returns the instance at an address, with its life, if this node has its client and its process is starting.
-func (c *Core) Starting(svc naming.ServiceKey, k naming.InstanceKey) (newest *naming.Instance, life naming.Life) {
+func (c *Core) Starting(svc naming.ServiceKey, k naming.InstanceKey) (newest *naming.Registration, life naming.Life) {
 	for _, e := range c.at(c.addressOf(svc, k)) {
 		if e.log == c.own && e.awaitsProbe() && e.Life.Began() >= life.Began() {
 			newest = e.instance

@@ -86,7 +86,7 @@ func (c *Core) resolve(all []*entry) []lifecycle.Entry {
 
 // row is what clients see at an address; the zero value if that is nothing.
 type row struct {
-	instance *naming.Instance
+	instance *naming.Registration
 	life     naming.Life
 }
 

@@ -51,14 +51,14 @@ func (c *Core) Publish(now time.Time, p consistency.Publication) {
 	c.dropDoubts(p.Publisher)
 }
 
-func requestOf(p *consistency.Publication, i *naming.Instance, previous *entry) lifecycle.Request {
+func requestOf(p *consistency.Publication, i *naming.Registration, previous *entry) lifecycle.Request {
 	return lifecycle.Request{
 		Kind: kindOf(p.Heartbeats, i), Time: p.Stamp, Opened: p.Opened,
 		Previous: previous.Statement, Registered: !previous.state.tombstone(),
 	}
 }
 
-func kindOf(http bool, i *naming.Instance) lifecycle.Kind {
+func kindOf(http bool, i *naming.Registration) lifecycle.Kind {
 	switch {
 	case http:
 		return lifecycle.Heartbeat
@@ -68,7 +68,7 @@ func kindOf(http bool, i *naming.Instance) lifecycle.Kind {
 	return lifecycle.Connection
 }
 
-func (c *Core) register(p *consistency.Publication, a address, i *naming.Instance) {
+func (c *Core) register(p *consistency.Publication, a address, i *naming.Registration) {
 	e := c.enter(c.own, a, p.Publisher, i)
 	r := requestOf(p, i, e)
 	if r.Late() {
@@ -80,20 +80,20 @@ func (c *Core) register(p *consistency.Publication, a address, i *naming.Instanc
 	}
 	s = s.WithCheck(i.Starting, c.viewsOf(c.at(a)))
 	if i.Starting { // from here on the statement has the state
-		i = i.With(func(c *naming.Instance) { c.Starting = false })
+		i = i.With(func(c *naming.Registration) { c.Starting = false })
 	}
 	e.opened = p.Opened
 	c.write(e, a, i, s, live, p.Cause)
 }
 
 // hasNewStart reports whether the start marker of a registration differs from those of all that are listed.
-func hasNewStart(i *naming.Instance, all []*entry) (differs bool) {
-	start := i.Metadata[naming.MetaStart]
+func hasNewStart(i *naming.Registration, all []*entry) (differs bool) {
+	start := i.Metadata.Get(naming.MetaStart)
 	if start == "" {
 		return false
 	}
 	for _, e := range all {
-		if e.listed && e.instance.Metadata[naming.MetaStart] == start {
+		if e.listed && e.instance.Metadata.Get(naming.MetaStart) == start {
 			return false
 		}
 		differs = differs || e.listed
@@ -102,7 +102,7 @@ func hasNewStart(i *naming.Instance, all []*entry) (differs bool) {
 }
 
 // deregister writes a tombstone, whether or not this node knows the instance.
-func (c *Core) deregister(p *consistency.Publication, a address, i *naming.Instance) {
+func (c *Core) deregister(p *consistency.Publication, a address, i *naming.Registration) {
 	e := c.enter(c.own, a, p.Publisher, i)
 	all, previous := c.at(a), e
 	// A link withdraws copies in the name of its previous connection, which may have been at another node.
@@ -131,7 +131,7 @@ const arrivals = "link arrival"
 // noteArrival says that the client of an address has registered in another registry. Like a registration at another
 // node, that covers its lost connections here. It has no effect without an attached copy, so that it never shortens
 // a list.
-func (c *Core) noteArrival(p *consistency.Publication, i *naming.Instance) {
+func (c *Core) noteArrival(p *consistency.Publication, i *naming.Registration) {
 	a := c.addressOf(p.Service, i.Key())
 	if !slices.ContainsFunc(c.at(a), func(e *entry) bool { return e.attached() && e.Kind == lifecycle.Copy }) {
 		return
@@ -175,7 +175,9 @@ func (c *Core) Life(now time.Time, svc naming.ServiceKey, k naming.InstanceKey) 
 }
 
 // write gives an entry of this node new content, and brings its address up to date.
-func (c *Core) write(e *entry, a address, i *naming.Instance, s lifecycle.Statement, to state, cause consistency.Cause) {
+func (c *Core) write(
+	e *entry, a address, i *naming.Registration, s lifecycle.Statement, to state, cause consistency.Cause,
+) {
 	c.change(e, a, func() { c.appendEntry(e, a, i, s, to, cause) })
 }
 
@@ -189,7 +191,9 @@ func (c *Core) appendRemoval(e *entry, cause consistency.Cause) {
 }
 
 // appendEntry puts new content of an entry at the end of this node's log, and cancels the waits for it.
-func (c *Core) appendEntry(e *entry, a address, i *naming.Instance, s lifecycle.Statement, to state, cause consistency.Cause) {
+func (c *Core) appendEntry(
+	e *entry, a address, i *naming.Registration, s lifecycle.Statement, to state, cause consistency.Cause,
+) {
 	switch {
 	case to == removed:
 		e.touched = c.clock.read(c.now)

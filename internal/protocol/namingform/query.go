@@ -71,7 +71,9 @@ func Heartbeat(svc naming.ServiceKey, i naming.Instance, interval time.Duration)
 }
 
 // Metadata returns metadata as a JSON object; nil is an empty one.
-func Metadata(m map[string]string) string { return string(wire.AppendMetadata(nil, m)) }
+func Metadata(m map[string]string) string {
+	return string(wire.AppendMetadata(nil, naming.MetadataOf(m)))
+}
 
 // CheckEncoding refuses metadata that is not UTF-8, which the encoders of JSON would alter.
 func CheckEncoding(metadata map[string]string) error {

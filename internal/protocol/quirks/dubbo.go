@@ -28,9 +28,9 @@ func DubboApplications(content string) (names []string, ok bool) {
 
 // DubboMetadataOf returns the configuration from which consumers read the interfaces of an instance. ok is false
 // unless the instance uses remote metadata. The service is named after its application.
-func DubboMetadataOf(svc naming.ServiceKey, i *naming.Instance) (k naming.ServiceKey, ok bool) {
-	k = naming.ServiceKey{Namespace: svc.Namespace, Group: i.Metadata["dubbo.metadata.revision"], Name: svc.Name}
-	return k, i.Metadata["dubbo.metadata.storage-type"] == "remote" && isDubboRevision(k.Group)
+func DubboMetadataOf(svc naming.ServiceKey, i *naming.Registration) (k naming.ServiceKey, ok bool) {
+	k = naming.ServiceKey{Namespace: svc.Namespace, Group: i.Metadata.Get("dubbo.metadata.revision"), Name: svc.Name}
+	return k, i.Metadata.Get("dubbo.metadata.storage-type") == "remote" && isDubboRevision(k.Group)
 }
 
 // isDubboRevision reports whether a text is an MD5 checksum, as the revision of an application with interfaces is.
@@ -82,11 +82,13 @@ const DubboNotificationDelay = 5 * time.Second
 const DubboMetadataDelay = 14 * time.Second
 
 // IsDubboApplication reports whether an instance stands for a process that Dubbo has registered as an application.
-func IsDubboApplication(i *naming.Instance) bool { return i.Metadata["dubbo.metadata.revision"] != "" }
+func IsDubboApplication(i *naming.Registration) bool {
+	return i.Metadata.Get("dubbo.metadata.revision") != ""
+}
 
 // HiddenFromDubbo reports whether a list must leave out an instance that is out of traffic. Dubbo calls every listed
 // instance, whatever its health and weight.
-func HiddenFromDubbo(svc naming.ServiceKey, i *naming.Instance) bool {
+func HiddenFromDubbo(svc naming.ServiceKey, i *naming.Registration) bool {
 	if traffic.Receives(i) {
 		return false
 	}

@@ -13,6 +13,6 @@ import (
 const SpringCloudCache = 40 * time.Second
 
 // RegisteredBySpringCloud reports whether an instance has the mark that Spring Cloud Alibaba gives to its own.
-func RegisteredBySpringCloud(i *naming.Instance) bool {
-	return i.Metadata["preserved.register.source"] == "SPRING_CLOUD"
+func RegisteredBySpringCloud(i *naming.Registration) bool {
+	return i.Metadata.Get("preserved.register.source") == "SPRING_CLOUD"
 }

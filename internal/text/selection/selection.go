@@ -99,8 +99,8 @@ func parseRequirement(text string) (r requirement, err error) {
 	return r, nil
 }
 
-func (r requirement) matches(metadata map[string]string) bool {
-	value, ok := metadata[r.key]
+func (r requirement) matches(metadata naming.Metadata) bool {
+	value, ok := metadata.Lookup(r.key)
 	return (ok && (!r.compare || value == r.value)) != r.negate
 }
 
@@ -194,11 +194,11 @@ func parseList[T any](field, text string, parse func(string) (T, error)) (out []
 
 // Matches reports whether an instance passes the filter.
 func (f Filter) Matches(i *api.Instance) bool {
-	return f.hasAddress(i.IP, i.Port) && f.MatchesValues(i)
+	return f.hasAddress(i.IP, i.Port) && f.MatchesValues(i, naming.MetadataOf(i.Metadata))
 }
 
 // MatchesAddress is the part of [Filter.Matches] that concerns the address.
-func (f Filter) MatchesAddress(i *naming.Instance) bool { return f.hasAddress(i.IP, i.Port) }
+func (f Filter) MatchesAddress(i *naming.Registration) bool { return f.hasAddress(i.IP, i.Port) }
 
 func (f Filter) hasAddress(ip string, port int) bool {
 	if f.indexed != nil {
@@ -214,12 +214,12 @@ func (f Filter) HasValues() bool { return f.clusters != nil || f.state != "" || 
 // ReadsOverrides reports whether an override can change what the filter selects.
 func (f Filter) ReadsOverrides() bool { return f.state != "" || f.selector != nil }
 
-// MatchesValues is the rest of [Filter.Matches]. It reads only the cluster, the state, the metadata, and whether there is
-// an override.
-func (f Filter) MatchesValues(i *api.Instance) bool {
+// MatchesValues is the rest of [Filter.Matches]. Of i, it reads only the cluster, the state, and whether there is an
+// override.
+func (f Filter) MatchesValues(i *api.Instance, metadata naming.Metadata) bool {
 	return (f.clusters == nil || f.clusters[i.Cluster]) &&
 		(f.state == "" || f.state == i.State || f.state == "overridden" && i.Override != nil) &&
-		!slices.ContainsFunc(f.selector, func(r requirement) bool { return !r.matches(i.Metadata) })
+		!slices.ContainsFunc(f.selector, func(r requirement) bool { return !r.matches(metadata) })
 }
 
 // Unmatched returns the addresses of the filter that none of the instances has.

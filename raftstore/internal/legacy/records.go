@@ -118,10 +118,11 @@ func (m *InstanceKey) key() naming.InstanceKey {
 	return naming.InstanceKey{Cluster: m.GetCluster(), IP: m.GetIp(), Port: int(m.GetPort())}
 }
 
-func (m *Instance) instance() *naming.Instance {
-	return &naming.Instance{
+func (m *Instance) instance() *naming.Registration {
+	return &naming.Registration{
 		ID: m.GetId(), IP: m.GetIp(), Port: int(m.GetPort()), Cluster: m.GetCluster(), Weight: m.GetWeight(),
-		Healthy: m.GetHealthy(), Enabled: m.GetEnabled(), Ephemeral: m.GetEphemeral(), Metadata: metadata(m.GetMetadata()),
+		Healthy: m.GetHealthy(), Enabled: m.GetEnabled(), Ephemeral: m.GetEphemeral(),
+		Metadata: naming.MetadataOf(metadata(m.GetMetadata())),
 	}
 }
 

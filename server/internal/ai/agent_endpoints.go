@@ -26,7 +26,7 @@ func metaKey(field string) string { return "__nacos.agent.endpoint." + field + "
 // AgentInstances returns the service and the instances of some endpoints of one version. They may precede its card.
 func AgentInstances(
 	namespace, name string, endpoints []AgentEndpoint,
-) (svc naming.ServiceKey, instances []*naming.Instance, err error) {
+) (svc naming.ServiceKey, instances []*naming.Registration, err error) {
 	if len(endpoints) == 0 {
 		return svc, nil, missing("endpoint")
 	}
@@ -43,18 +43,18 @@ func AgentInstances(
 		if err != nil {
 			return svc, nil, err
 		}
-		i.Metadata = map[string]string{
+		i.Metadata = naming.MetadataOf(map[string]string{
 			metaKey("protocol"): cmp.Or(e.Protocol, "HTTP"), metaKey("path"): e.Path, metaKey("query"): e.Query,
 			metaKey("supportTls"): strconv.FormatBool(e.TLS), metaKey("transport"): cmp.Or(e.Transport, "JSONRPC"),
 			metaKey("protocolVersion"): e.ProtocolVersion, metaKey("tenant"): e.Tenant,
-		}
+		})
 		instances = append(instances, i)
 	}
 	return layout.AgentService(namespace, name, version), instances, nil
 }
 
 // useEndpoints replaces the addresses of a card with those of some instances, unless there are none.
-func useEndpoints(card Object, instances []*naming.Instance) {
+func useEndpoints(card Object, instances []*naming.Registration) {
 	if len(instances) == 0 {
 		return
 	}
@@ -73,8 +73,8 @@ func useEndpoints(card Object, instances []*naming.Instance) {
 	setInterfaces(card, all, preferred[rand.IntN(len(preferred))], all)
 }
 
-func interfaceOf(i *naming.Instance, declared agentInterface) agentInterface {
-	field := func(name string) string { return i.Metadata[metaKey(name)] }
+func interfaceOf(i *naming.Registration, declared agentInterface) agentInterface {
+	field := func(name string) string { return i.Metadata.Get(metaKey(name)) }
 	scheme := cmp.Or(field("protocol"), "http")
 	if strings.EqualFold(scheme, "http") {
 		scheme = "http"

@@ -20,7 +20,7 @@ type Registry interface {
 	CreateService(ctx context.Context, svc naming.ServiceKey, s naming.Settings) error
 	DeleteService(ctx context.Context, svc naming.ServiceKey) error
 	UpdateCluster(ctx context.Context, svc naming.ServiceKey, name string, c naming.Cluster, tls naming.TLSChoice) error
-	RegisterAddress(ctx context.Context, svc naming.ServiceKey, i *naming.Instance) error
+	RegisterAddress(ctx context.Context, svc naming.ServiceKey, i *naming.Registration) error
 	DeregisterAddress(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey) error
 }
 
@@ -147,7 +147,7 @@ func parseStored(content string) Object {
 }
 
 // inTraffic returns the instances of a service that callers may use.
-func (c *Catalog) inTraffic(who Caller, svc naming.ServiceKey) ([]*naming.Instance, error) {
+func (c *Catalog) inTraffic(who Caller, svc naming.ServiceKey) ([]*naming.Registration, error) {
 	if err := who.Pass.Require(access.ReadService, svc); err != nil {
 		return nil, err
 	}
@@ -159,7 +159,7 @@ func (c *Catalog) inTraffic(who Caller, svc naming.ServiceKey) ([]*naming.Instan
 		who.Polled(list)
 	}
 	// An endpoint has no weight, so its caller could not leave these out as the SDKs do.
-	return slices.DeleteFunc(slices.Clone(list.Hosts), func(i *naming.Instance) bool { return i.Weight == 0 }), nil
+	return slices.DeleteFunc(slices.Clone(list.Hosts), func(i *naming.Registration) bool { return i.Weight == 0 }), nil
 }
 
 func now() string { return time.Now().UTC().Format(time.RFC3339) }

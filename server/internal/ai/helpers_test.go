@@ -71,7 +71,7 @@ func (s *store) WaitConsistent(ctx context.Context) error {
 // services is a registry with ephemeral instances only.
 type services struct {
 	Registry
-	instances map[naming.ServiceKey][]*naming.Instance
+	instances map[naming.ServiceKey][]*naming.Registration
 }
 
 func (s services) Service(svc naming.ServiceKey) (naming.Service, bool) {
@@ -97,7 +97,7 @@ func bubble(t *testing.T, run func(t *testing.T, c *cluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		log := problem.NewReporter(nil)
 		c := &cluster{store: &store{Fake: storetest.NewFake()}}
-		c.services.instances = make(map[naming.ServiceKey][]*naming.Instance)
+		c.services.instances = make(map[naming.ServiceKey][]*naming.Registration)
 		c.router = consistency.NewRouter(storetest.NewFake(), c.store)
 		c.guard = access.New(access.Config{TokenTTL: time.Hour}, c.router, peernet.New("", log), log, nil)
 		node := func() *Catalog {

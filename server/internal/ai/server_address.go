@@ -87,7 +87,7 @@ func (c *Catalog) hasAddress(d *serverDraft) bool {
 		return true
 	}
 	svc, _ := c.registry.Service(d.ownService())
-	return slices.ContainsFunc(svc.Instances, func(i *naming.Instance) bool { return i.Key() == d.address.Key() })
+	return slices.ContainsFunc(svc.Instances, func(i *naming.Registration) bool { return i.Key() == d.address.Key() })
 }
 
 // registerAddress makes the fixed address of a version a persistent instance. Nodes do not probe it unless an operator
@@ -127,7 +127,7 @@ func (c *Catalog) holdsAddresses(svc naming.ServiceKey) bool {
 
 // removeAddresses deregisters some instances of a service, except one.
 func (c *Catalog) removeAddresses(
-	ctx context.Context, svc naming.ServiceKey, instances []*naming.Instance, except naming.InstanceKey,
+	ctx context.Context, svc naming.ServiceKey, instances []*naming.Registration, except naming.InstanceKey,
 ) error {
 	for _, i := range instances {
 		if i.Key() == except {

@@ -18,7 +18,7 @@ import (
 type serverDraft struct {
 	ServerWrite
 	version string
-	address *naming.Instance // nil unless the endpoint is a fixed address
+	address *naming.Registration // nil unless the endpoint is a fixed address
 }
 
 func (c *Catalog) draftServer(ctx context.Context, who Caller, w ServerWrite) (d serverDraft, err error) {

@@ -187,13 +187,13 @@ func (s *Server) gatewayService() naming.ServiceKey {
 }
 
 // NewEndpoint returns the ephemeral instance of an endpoint.
-func NewEndpoint(address string, port int) (*naming.Instance, error) {
+func NewEndpoint(address string, port int) (*naming.Registration, error) {
 	if port < 1 || port > 65535 {
 		return nil, invalid("port", "is %d: it must be between 1 and 65535", port)
 	}
 	if naming.CheckIP(address) != nil {
 		return nil, invalid("address", "is %q: it must be an IP address or a host name, without a port", naming.Clip(address))
 	}
-	i := naming.NewInstance(address, port)
+	i := naming.NewRegistration(address, port)
 	return &i, nil
 }

@@ -169,13 +169,13 @@ func TestServer_HasTheInstancesInTraffic(t *testing.T) {
 	bubble(t, func(t *testing.T, c *cluster) {
 		c.write(t, release(t, "weather", "1", "x"))
 		svc := layout.ServerService(public, "weather", "1")
-		for n, change := range []func(*naming.Instance){
-			func(*naming.Instance) {},
-			func(i *naming.Instance) { i.Enabled = false },
-			func(i *naming.Instance) { i.Healthy = false },
-			func(i *naming.Instance) { i.Weight = 0 },
+		for n, change := range []func(*naming.Registration){
+			func(*naming.Registration) {},
+			func(i *naming.Registration) { i.Enabled = false },
+			func(i *naming.Registration) { i.Healthy = false },
+			func(i *naming.Registration) { i.Weight = 0 },
 		} {
-			i := naming.NewInstance("::1", 8000+n)
+			i := naming.NewRegistration("::1", 8000+n)
 			c.services.instances[svc] = append(c.services.instances[svc], i.With(change))
 		}
 		var polled []naming.ServiceKey

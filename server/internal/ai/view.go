@@ -111,7 +111,7 @@ func (c *Catalog) ViewAgent(
 	v.Protocol = card.Text("preferredTransport")
 	v.Description = card.Text("description")
 	v.Tools = toolsOf(card.Objects("skills"), nil)
-	var instances []*naming.Instance
+	var instances []*naming.Registration
 	if strings.EqualFold(card.Text("registrationType"), FromService) {
 		svc := layout.AgentService(e.Namespace, e.Name, version)
 		addServices(&v, []naming.ServiceKey{svc}, visible)

@@ -68,7 +68,7 @@ func (l *list) selectFrom(s applied.Selection) ([]Instance, error) {
 	}
 	selected := []Instance{} // json makes null of nil
 	for n, i := range l.usable {
-		if includes(i) {
+		if includes(i.Pack()) {
 			l.isSelected[n] = true
 			selected = append(selected, l.shown[n])
 		}

@@ -88,7 +88,8 @@ func (v *view) list(ctx context.Context, key naming.ServiceKey) (*list, error) {
 	// The client reports a list as held until the callback with the next list has returned, so there is no gap.
 	s.use(func(newest client.Service) {
 		l.Service = newest
-		l.inTraffic = slices.DeleteFunc(slices.Clone(newest.Instances), func(i *naming.Instance) bool { return !traffic.Receives(i) })
+		isOut := func(i *naming.Instance) bool { return !traffic.Receives(i.Pack()) }
+		l.inTraffic = slices.DeleteFunc(slices.Clone(newest.Instances), isOut)
 		v.holdAlso(key, l.inTraffic)
 	})
 	v.lists[key] = l

@@ -61,7 +61,7 @@ func withStamp(ctx context.Context, stamp uint64) context.Context {
 }
 
 // Register implements registry.Owner.
-func (o owner) Register(ctx context.Context, svc naming.ServiceKey, i *naming.Instance) (done bool, err error) {
+func (o owner) Register(ctx context.Context, svc naming.ServiceKey, i *naming.Registration) (done bool, err error) {
 	request := &peerpb.RegisterRequest{Service: namingpb.FromKey(svc), Instance: namingpb.FromInstance(i), Stamp: stampOf(ctx)}
 	return o.call(ctx, "Register", request, new(peerpb.OwnedReply))
 }
@@ -75,7 +75,9 @@ func (o owner) Deregister(ctx context.Context, svc naming.ServiceKey, k naming.I
 }
 
 // Beat implements registry.Owner.
-func (o owner) Beat(ctx context.Context, svc naming.ServiceKey, ip string, port int, full *naming.Instance) (answer naming.BeatAnswer, done bool, err error) {
+func (o owner) Beat(
+	ctx context.Context, svc naming.ServiceKey, ip string, port int, full *naming.Registration,
+) (answer naming.BeatAnswer, done bool, err error) {
 	request := &peerpb.BeatRequest{Service: namingpb.FromKey(svc), Ip: ip, Port: int32(port), Stamp: stampOf(ctx)}
 	if full != nil {
 		request.Instance = namingpb.FromInstance(full)

@@ -34,8 +34,8 @@ func service() naming.ServiceKey {
 	return naming.ServiceKey{Namespace: "public", Group: "g", Name: "a"}
 }
 
-func host(ip string) *naming.Instance {
-	i := naming.NewInstance(ip, 80)
+func host(ip string) *naming.Registration {
+	i := naming.NewRegistration(ip, 80)
 	return &i
 }
 
@@ -72,7 +72,7 @@ func (s side) Publish(ctx context.Context, p consistency.Publication) error {
 	return s.Store.Publish(ctx, p)
 }
 
-func (s side) Heartbeat(svc naming.ServiceKey, publisher string) (*naming.Instance, error) {
+func (s side) Heartbeat(svc naming.ServiceKey, publisher string) (*naming.Registration, error) {
 	s.keep()
 	return s.Store.Heartbeat(svc, publisher)
 }
@@ -188,7 +188,7 @@ func (p *pair) start(t *testing.T, self string, ephemeral *distro.Store, persist
 	return n
 }
 
-func (n *node) register(t *testing.T, svc naming.ServiceKey, i *naming.Instance) {
+func (n *node) register(t *testing.T, svc naming.ServiceKey, i *naming.Registration) {
 	t.Helper()
 	require.NoError(t, n.RegisterAddress(t.Context(), svc, i))
 }

@@ -70,7 +70,7 @@ func (c catalog) server(name, version, members string) {
 
 func (c catalog) instance(svc naming.ServiceKey, ip string, enabled bool) {
 	c.t.Helper()
-	i := naming.NewInstance(ip, 8000)
+	i := naming.NewRegistration(ip, 8000)
 	i.Enabled = enabled
 	require.NoError(c.t, c.backend.Registry.RegisterAddress(c.t.Context(), svc, &i))
 }

@@ -33,7 +33,7 @@ func (q *request) allowedCluster(name api.ClusterName) (naming.ServiceKey, error
 	if err != nil || name.Cluster == "" {
 		return svc, err
 	}
-	example := naming.NewInstance("localhost", 0) // a cluster that no instance can join needs no check
+	example := naming.NewRegistration("localhost", 0) // a cluster that no instance can join needs no check
 	example.Cluster = name.Cluster
 	return svc, naming.CheckInstance(&example, 0)
 }
@@ -43,14 +43,14 @@ func getCheckSettings(q *request, name api.ClusterName, _ none) (out api.List[ap
 	if err != nil {
 		return out, err
 	}
-	s, exists := q.Backend.Registry.Service(svc)
+	s, exists := q.Backend.Registry.Summary(svc)
 	if !exists {
 		return out, q.noSuchService(svc)
 	}
 	out.Items = []api.CheckSettings{}
-	for _, c := range q.describeClusters(&s) {
+	for _, c := range s.Clusters {
 		if name.Cluster == "" || name.Cluster == c.Name {
-			out.Items = append(out.Items, c.Check)
+			out.Items = append(out.Items, q.describeCheck(svc, c))
 		}
 	}
 	if out.Total = len(out.Items); out.Total == 0 && name.Cluster != "" {
@@ -87,9 +87,9 @@ func changeCheckSettings(q *request, t api.CheckTarget, change api.CheckChange) 
 	if !q.showsService(svc) {
 		return api.CheckSettings{Cluster: cluster, Configured: true}, nil
 	}
-	s, _ := reg.Service(svc)
-	all := q.describeClusters(&s, cluster)
-	out = all[slices.IndexFunc(all, func(c api.ServiceCluster) bool { return c.Name == cluster })].Check
+	s, _ := reg.Summary(svc)
+	changed, _ := s.Cluster(cluster)
+	out = q.describeCheck(svc, changed)
 	out.NotPassed = notPassed
 	return out, nil
 }
@@ -97,7 +97,7 @@ func changeCheckSettings(q *request, t api.CheckTarget, change api.CheckChange) 
 // refuseEmptyDefault refuses a check of the default cluster if all instances are in others. It would check nothing.
 func (q *request) refuseEmptyDefault(svc naming.ServiceKey, cluster string) error {
 	s, _ := q.Backend.Registry.Service(svc)
-	inCluster := func(i *naming.Instance) bool { return i.Cluster == cluster }
+	inCluster := func(i *naming.Registration) bool { return i.Cluster == cluster }
 	isUsed := len(s.Instances) == 0 || slices.ContainsFunc(s.Instances, inCluster) || s.Clusters[cluster] != nil
 	if cluster != naming.DefaultCluster || isUsed || !q.showsService(svc) {
 		return nil

@@ -71,8 +71,10 @@ func TestMonitors_AreServedWhileTheNodeStarts(t *testing.T) {
 
 func TestRemoveInstance_FailsWithoutEffect(t *testing.T) {
 	n := start(t)
-	svc, connected, beating := naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"}, naming.NewInstance("10.0.0.1", 80), naming.NewInstance("10.0.0.2", 80)
-	require.NoError(t, n.backend.Registry.RegisterBatch(t.Context(), svc, "publisher", []*naming.Instance{&connected}))
+	svc := naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"}
+	connected := naming.NewRegistration("10.0.0.1", 80)
+	beating := naming.NewRegistration("10.0.0.2", 80)
+	require.NoError(t, n.backend.Registry.RegisterBatch(t.Context(), svc, "publisher", []*naming.Registration{&connected}))
 	require.NoError(t, n.backend.Registry.RegisterAddress(t.Context(), svc, &beating))
 	for _, c := range []struct {
 		ip     string

@@ -35,8 +35,9 @@ func registerInstance(q *request, name api.ServiceName, r api.Registration) (api
 	if err != nil {
 		return api.InstanceResult{}, err
 	}
-	i := naming.NewInstance(a.IP, a.Port)
-	i.Cluster, i.Metadata = cmp.Or(r.Cluster, i.Cluster), r.Metadata
+	i := naming.NewRegistration(a.IP, a.Port)
+	i.Cluster = cmp.Or(r.Cluster, i.Cluster)
+	i.Metadata = naming.MetadataOf(r.Metadata)
 	i.Weight, i.Enabled = *cmp.Or(r.Weight, &i.Weight), *cmp.Or(r.Enabled, &i.Enabled)
 	if i.Ephemeral = *cmp.Or(r.Ephemeral, new(q.Backend.Registry.Switches().DefaultInstanceEphemeral)); !i.Ephemeral {
 		q.Audit()

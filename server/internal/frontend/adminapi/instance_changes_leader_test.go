@@ -14,8 +14,8 @@ import (
 func TestDeregister_WithoutALeader_WorksOnlyByAddress(t *testing.T) {
 	n := start(t)
 	svc := naming.ServiceKey{Namespace: naming.DefaultNamespace, Group: naming.DefaultGroup, Name: "orders"}
-	i := naming.NewInstance("127.0.0.2", 80)
-	i.Metadata = map[string]string{"v": "1"}
+	i := naming.NewRegistration("127.0.0.2", 80)
+	i.Metadata = naming.MetadataOf(map[string]string{"v": "1"})
 	require.NoError(t, n.backend.Registry.RegisterAddress(t.Context(), svc, &i))
 	n.noLeader.Store(true)
 	deregister := func(query string) response {

@@ -63,8 +63,8 @@ func TestInstances_AnswersShowOnlyReadableServices(t *testing.T) {
 	n := guarded(t)
 	require.NoError(t, n.backend.Accounts.AddRule(t.Context(), n.backend.Router.Direct(), "blind", "public:*:*", "w"))
 	require.NoError(t, n.backend.Accounts.AddUser(t.Context(), "blind", "", "blind"))
-	i := naming.NewInstance("127.0.0.1", 1)
-	i.Metadata = map[string]string{"k": "hidden-word"}
+	i := naming.NewRegistration("127.0.0.1", 1)
+	i.Metadata = naming.MetadataOf(map[string]string{"k": "hidden-word"})
 	require.NoError(t, n.backend.Registry.RegisterAddress(t.Context(), naming.ServiceKey{Namespace: "public", Group: naming.DefaultGroup, Name: "a"}, &i))
 
 	shop, blind := n.login(t, "shop"), n.login(t, "blind")

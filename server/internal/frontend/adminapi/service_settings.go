@@ -3,11 +3,9 @@ package adminapi
 import (
 	"errors"
 	"maps"
-	"slices"
 
 	"rollcall/api"
 	"rollcall/internal/endpoint"
-	"rollcall/internal/protocol/traffic"
 	"rollcall/naming"
 	"rollcall/server/internal/access"
 	"rollcall/server/internal/frontend/web"
@@ -38,7 +36,7 @@ func getService(q *request, name api.ServiceName, _ none) (api.Service, error) {
 }
 
 func (q *request) describeService(svc naming.ServiceKey) (api.Service, error) {
-	s, exists := q.Backend.Registry.Service(svc)
+	s, exists := q.Backend.Registry.Summary(svc)
 	if !exists {
 		return api.Service{}, q.noSuchService(svc)
 	}
@@ -49,54 +47,32 @@ func (q *request) describeService(svc naming.ServiceKey) (api.Service, error) {
 	if out.Redacted {
 		return out, nil
 	}
-	view := naming.Filter{}.View(&s)
-	out.Kind, out.Protected = serviceKinds()[q.Backend.Registry.Kind(svc)], view.ReachedProtection
+	out.Kind = serviceKinds()[q.Backend.Registry.Kind(svc)]
+	out.Protected = s.Protected
 	if s.Settings != nil {
 		maps.Copy(out.Metadata, s.Settings.Metadata)
 		if !s.Settings.NoThreshold && s.Settings.Metadata[naming.MetaProtection] != "off" {
 			out.ProtectThreshold = &s.Settings.ProtectThreshold
 		}
 	}
-	for _, i := range view.Hosts {
-		if traffic.Receives(i) {
-			out.InTraffic++
-		}
-	}
-	for _, i := range s.Instances {
-		if s.OverrideOf(i) != nil {
-			out.Overridden++
-		}
-	}
-	for _, c := range q.describeClusters(&s) {
-		out.Instances, out.Healthy, out.Clusters = out.Instances+c.Instances, out.Healthy+c.Healthy, append(out.Clusters, c)
+	out.Instances = len(s.Effective)
+	out.Healthy = s.Healthy
+	out.InTraffic = s.InTraffic
+	out.Overridden = s.Overridden
+	for _, c := range s.Clusters {
+		out.Clusters = append(out.Clusters, api.ServiceCluster{
+			Name: c.Name, Metadata: c.Settings.Metadata, Check: q.describeCheck(svc, c),
+			Instances: len(c.Effective), Healthy: c.Healthy,
+		})
 	}
 	return out, nil
 }
 
-// describeClusters returns the clusters that have instances or settings, and some more, sorted.
-func (q *request) describeClusters(s *naming.Service, more ...string) (out []api.ServiceCluster) {
-	clusters, reg := make(map[string]*api.ServiceCluster), q.Backend.Registry
-	cluster := func(name string) *api.ServiceCluster {
-		if clusters[name] == nil {
-			c := &api.ServiceCluster{Name: name, Metadata: s.ClusterOf(name).Metadata, Check: checks.Describe(s.ClusterOf(name), reg.Kind(s.Key), reg.Switches())}
-			c.Check.Cluster, c.Check.Configured = name, s.Clusters[name] != nil
-			clusters[name] = c
-		}
-		return clusters[name]
-	}
-	for _, name := range slices.AppendSeq(more, maps.Keys(s.Clusters)) {
-		cluster(name)
-	}
-	for _, i := range s.Effective() {
-		c := cluster(i.Cluster)
-		if c.Instances++; i.Healthy {
-			c.Healthy++
-		}
-		c.Check.Instances++
-	}
-	for _, name := range slices.Sorted(maps.Keys(clusters)) {
-		out = append(out, *clusters[name])
-	}
+func (q *request) describeCheck(svc naming.ServiceKey, c registry.ClusterSummary) api.CheckSettings {
+	out := checks.Describe(c.Settings, q.Backend.Registry.Kind(svc), q.Backend.Registry.Switches())
+	out.Cluster = c.Name
+	out.Configured = c.Configured
+	out.Instances = len(c.Effective)
 	return out
 }
 

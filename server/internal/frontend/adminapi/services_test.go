@@ -29,8 +29,10 @@ func stockCatalog(t *testing.T, n *node) {
 		{"shop", "a", "cart", "10.0.0.1", true},
 		{"shop", "b", "secret", "10.0.0.1", true},
 	} {
-		i := naming.NewInstance(s.ip, 80)
-		i.Healthy, i.Ephemeral, i.Metadata = s.healthy, false, map[string]string{"of": s.name}
+		i := naming.NewRegistration(s.ip, 80)
+		i.Healthy = s.healthy
+		i.Ephemeral = false
+		i.Metadata = naming.MetadataOf(map[string]string{"of": s.name})
 		require.NoError(t, n.backend.Registry.RegisterAddress(t.Context(), naming.ServiceKey{Namespace: s.namespace, Group: s.group, Name: s.name}, &i))
 	}
 	_, err := n.backend.Configs.Set(t.Context(), naming.ServiceKey{Namespace: "settings", Group: "g", Name: "app"}, appconfig.Config{Content: "a"}, appconfig.Write{})
@@ -58,7 +60,10 @@ func TestServices_FiltersAndPages(t *testing.T) {
 	n := start(t)
 	stockCatalog(t, n)
 	mail := naming.ServiceKey{Namespace: "public", Group: "b", Name: "mail"}
-	require.NoError(t, n.backend.Registry.ChangeInstance(t.Context(), mail, new(naming.NewInstance("2001:db8::1", 80)).Key(), naming.Change{Metadata: map[string]string{"of": "ops"}}))
+	require.NoError(t, n.backend.Registry.ChangeInstance(
+		t.Context(), mail, new(naming.NewRegistration("2001:db8::1", 80)).Key(),
+		naming.Change{Metadata: map[string]string{"of": "ops"}},
+	))
 	for query, want := range map[string][]string{
 		"": {"Orders", "billing", "mail"}, "group=b": {"billing", "mail"}, "namespace=settings": nil, "namespace=*&group=a": {"Orders", "cart"},
 		"q=order": {"Orders"}, "q=b@@": {"billing", "mail"}, "q=10.0.0.1": {"Orders"}, "q=10.0.0.11:80": {"Orders", "billing"}, "q=10.0.0.11:81": nil,

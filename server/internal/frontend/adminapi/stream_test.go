@@ -51,7 +51,9 @@ func (v viewer) next(t *testing.T) (u api.Update) {
 func (n *node) registerForViewers(t *testing.T, namespace, name string, port int) {
 	t.Helper()
 	svc := naming.ServiceKey{Namespace: namespace, Group: naming.DefaultGroup, Name: name}
-	require.NoError(t, n.backend.Registry.RegisterAddress(t.Context(), svc, new(naming.NewInstance("127.0.0.1", port))))
+	require.NoError(
+		t, n.backend.Registry.RegisterAddress(t.Context(), svc, new(naming.NewRegistration("127.0.0.1", port))),
+	)
 }
 
 func TestStream_SendsTheFirstStateAndMergesChanges(t *testing.T) {

@@ -139,7 +139,9 @@ func TestInstances_OnlyThoseInTraffic(t *testing.T) {
 	sick, disabled, drained := at("127.0.1.2", 80, 1), at("127.0.1.3", 80, 1), at("127.0.1.4", 80, 1)
 	sick.Healthy, disabled.Enabled = false, false
 	s := naming.Service{
-		Key: plain("a"), Instances: []*naming.Instance{at("127.0.1.1", 80, 1), sick, disabled, drained, at("127.0.1.5", 80, 0)},
+		Key: plain("a"), Instances: []*naming.Registration{
+			at("127.0.1.1", 80, 1), sick, disabled, drained, at("127.0.1.5", 80, 0),
+		},
 		Overrides: map[naming.InstanceKey]*naming.Override{drained.Key(): {Enabled: new(false)}},
 	}
 	f.put(s)
@@ -261,7 +263,7 @@ func TestAnswers_RepeatTheDNSSECBit(t *testing.T) {
 	}
 }
 
-func many(n int) (out []*naming.Instance) {
+func many(n int) (out []*naming.Registration) {
 	for k := range n {
 		out = append(out, at(fmt.Sprintf("127.1.%d.%d", k/250, k%250), 80, 1))
 	}

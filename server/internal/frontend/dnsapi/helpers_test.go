@@ -94,7 +94,7 @@ func (f *fixture) put(s naming.Service) {
 	f.Changed(s.Key)
 }
 
-func (f *fixture) set(k naming.ServiceKey, instances ...*naming.Instance) {
+func (f *fixture) set(k naming.ServiceKey, instances ...*naming.Registration) {
 	f.put(naming.Service{Key: k, Instances: instances})
 }
 
@@ -104,8 +104,8 @@ func key(namespace, group, name string) naming.ServiceKey {
 
 func plain(name string) naming.ServiceKey { return key("public", naming.DefaultGroup, name) }
 
-func at(host string, port int, weight float64) *naming.Instance {
-	i := naming.NewInstance(host, port)
+func at(host string, port int, weight float64) *naming.Registration {
+	i := naming.NewRegistration(host, port)
 	i.Weight = weight
 	return &i
 }

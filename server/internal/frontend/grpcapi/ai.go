@@ -80,7 +80,7 @@ func endpointIn(p *wire.Payload) (svc naming.ServiceKey, address string) {
 }
 
 // publishEndpoints replaces what the connection has registered in a service.
-func (c *call) publishEndpoints(ctx context.Context, svc naming.ServiceKey, instances ...*naming.Instance) error {
+func (c *call) publishEndpoints(ctx context.Context, svc naming.ServiceKey, instances ...*naming.Registration) error {
 	if err := c.pass.Allow(svc); err != nil {
 		return err
 	}

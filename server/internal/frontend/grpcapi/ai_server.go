@@ -60,14 +60,14 @@ func changeServerEndpoint(ctx context.Context, c *call, q *wire.AIRequest) (*wir
 }
 
 func (c *call) registerServerEndpoint(
-	ctx context.Context, ref ai.ServerRef, e serverEndpoint, i *naming.Instance,
+	ctx context.Context, ref ai.ServerRef, e serverEndpoint, i *naming.Registration,
 ) error {
 	svc, err := c.pass.Backend.AI.ServiceOf(ctx, c.aiCaller(), ref)
 	if err != nil {
 		return err
 	}
 	if ref.Version != "" {
-		i.Metadata = map[string]string{"_mcp_server_version": ref.Version}
+		i.Metadata = naming.MetadataOf(map[string]string{"_mcp_server_version": ref.Version})
 	}
 	if err := c.publishEndpoints(ctx, svc, i); err != nil {
 		return err

@@ -2,9 +2,7 @@ package grpcapi
 
 import (
 	"iter"
-	"maps"
 	"net"
-	"slices"
 	"strconv"
 	"time"
 
@@ -80,7 +78,15 @@ func (c *conn) copiesFromLocked() string {
 func (c *conn) published() []naming.ServiceKey {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.Collect(maps.Keys(c.services))
+	return c.publishedLocked()
+}
+
+func (c *conn) publishedLocked() []naming.ServiceKey {
+	services := make([]naming.ServiceKey, 0, len(c.services))
+	for key := range c.services {
+		services = append(services, key.Value())
+	}
+	return services
 }
 
 // listens returns the number of configurations that the connection listens to.

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+	"unique"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -81,7 +82,7 @@ type conn struct {
 	setup      *wire.ConnectionSetupRequest // nil before the setup
 	naming     bool                         // the client may register and subscribe
 	subscriber *push.Subscriber             // nil unless naming
-	services   map[naming.ServiceKey]int    // where it publishes, with the number of calls in progress
+	services   map[sharedKey]int            // where it publishes, with the number of calls in progress
 	fuzzy      *fuzzyWatches                // nil: none
 	configs    *watch.Watcher               // nil: none
 	reports    map[string]copies.Report     // of a link, by namespace; nil: none
@@ -152,7 +153,7 @@ func (c *conn) register(setup *wire.ConnectionSetupRequest, client push.Client) 
 		if setup.AbilityTable[applied.Deferred].Value {
 			c.subscriber.Defer()
 		}
-		c.services = make(map[naming.ServiceKey]int)
+		c.services = make(map[sharedKey]int)
 	}
 	c.tested.Store(agent.Of(client.Agent).Tested)
 	c.postponeChangesLocked()
@@ -203,26 +204,30 @@ func (c *conn) abandoned() bool {
 // they make the next.
 func (c *conn) age() time.Duration { return time.Since(c.opened) }
 
+// sharedKey names a service. The connections of its instances share the texts.
+type sharedKey = unique.Handle[naming.ServiceKey]
+
 // change runs a call that changes what the connection publishes in a service. cleanUp needs the
 // service while a call is in progress or the connection publishes something there. If the
 // connection closed meanwhile, the instances are removed like its other ones.
 func (c *conn) change(svc naming.ServiceKey, call func() error) error {
+	key := unique.Make(svc)
 	c.mu.Lock()
 	if c.closed || !c.naming {
 		c.mu.Unlock()
 		return errGone
 	}
-	if _, known := c.services[svc]; !known && len(c.services) >= maxServices {
+	if _, known := c.services[key]; !known && len(c.services) >= maxServices {
 		c.mu.Unlock()
 		return errServices
 	}
-	c.services[svc]++
+	c.services[key]++
 	c.mu.Unlock()
 	err := call()
 	c.mu.Lock()
-	c.services[svc]--
-	if c.services[svc] == 0 && !c.server.clients.Publishes(c.id, svc) {
-		delete(c.services, svc)
+	c.services[key]--
+	if c.services[key] == 0 && !c.server.clients.Publishes(c.id, svc) {
+		delete(c.services, key)
 	}
 	closed := c.closed
 	c.mu.Unlock()
@@ -264,10 +269,7 @@ func (c *conn) cleanUp() {
 	c.silence.Stop()
 	c.allow()
 	subscriber, fuzzy, configs, admitted := c.subscriber, c.fuzzy, c.configs, c.admitted
-	services := make([]naming.ServiceKey, 0, len(c.services))
-	for svc := range c.services {
-		services = append(services, svc)
-	}
+	services := c.publishedLocked()
 	session, registered := c.sessionLocked(), c.registered
 	var asSubscriber, asListener push.Departure
 	if registered {

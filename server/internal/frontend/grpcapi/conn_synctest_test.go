@@ -12,6 +12,7 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+	"unique"
 
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
@@ -406,8 +407,8 @@ func TestConn_ReportsOnlyTheInstancesOfASilentClient(t *testing.T) {
 		require.Len(t, reportedCh, 1)
 		require.Equal(t, "frozen 10s", <-reportedCh)
 	}, func(c *Config) {
-		c.Published = func(naming.ServiceKey, string) []*naming.Instance { return nil }
-		c.Silent = func(svc naming.ServiceKey, _ []*naming.Instance, silence time.Duration) {
+		c.Published = func(naming.ServiceKey, string) []*naming.Registration { return nil }
+		c.Silent = func(svc naming.ServiceKey, _ []*naming.Registration, silence time.Duration) {
 			reportedCh <- svc.Name + " " + silence.String()
 		}
 	})
@@ -566,7 +567,7 @@ func TestConn_ListOfServicesHoldsWhatWasPublished(t *testing.T) {
 		x.mu.Lock()
 		defer x.mu.Unlock()
 		require.Len(t, x.services, 1)
-		require.Contains(t, x.services, service("a"))
+		require.Contains(t, x.services, unique.Make(service("a")))
 	})
 }
 
@@ -624,13 +625,13 @@ func TestConn_PushesAndTheirAcknowledgements(t *testing.T) {
 }
 
 // large returns a service that fills a stream if the client does not read.
-func large() []*naming.Instance {
-	var out []*naming.Instance
+func large() []*naming.Registration {
+	var out []*naming.Registration
 	for n := range 200 {
 		i := host(fmt.Sprint("10.0.0.", n))
 		noise := make([]byte, 750) // hardly compressible
 		_, _ = rand.Read(noise)
-		i.Metadata = map[string]string{"k": base64.StdEncoding.EncodeToString(noise)}
+		i.Metadata = naming.MetadataOf(map[string]string{"k": base64.StdEncoding.EncodeToString(noise)})
 		out = append(out, i)
 	}
 	return out

@@ -79,7 +79,7 @@ func (g gzipRecorder) Do(r io.Reader) ([]byte, error) {
 // The library's compressor would leave no text readable: only the list is compressed, and only once.
 func TestGzip_AnswersAndPushesAreSentAsWireCompressedThem(t *testing.T) {
 	n, sent := start(t), make(gzipRecorder, 16)
-	var hosts []*naming.Instance
+	var hosts []*naming.Registration
 	for k := range 50 {
 		hosts = append(hosts, host(fmt.Sprint("10.0.0.", k+1)))
 	}

@@ -60,7 +60,9 @@ type interrupted struct {
 
 func (r *interrupted) interrupt(before func() error) { r.before.Store(&before) }
 
-func (r *interrupted) Register(ctx context.Context, svc naming.ServiceKey, connection string, i *naming.Instance) error {
+func (r *interrupted) Register(
+	ctx context.Context, svc naming.ServiceKey, connection string, i *naming.Registration,
+) error {
 	if before := r.before.Load(); before != nil {
 		if err := (*before)(); err != nil {
 			return err
@@ -69,7 +71,7 @@ func (r *interrupted) Register(ctx context.Context, svc naming.ServiceKey, conne
 	return r.Registry.Register(context.WithoutCancel(ctx), svc, connection, i)
 }
 
-func (r *interrupted) RegisterAddress(ctx context.Context, svc naming.ServiceKey, i *naming.Instance) error {
+func (r *interrupted) RegisterAddress(ctx context.Context, svc naming.ServiceKey, i *naming.Registration) error {
 	if before := r.before.Load(); before != nil {
 		if err := (*before)(); err != nil {
 			return err
@@ -79,7 +81,7 @@ func (r *interrupted) RegisterAddress(ctx context.Context, svc naming.ServiceKey
 }
 
 // set makes these the only instances of a service.
-func (n *node) set(t *testing.T, svc naming.ServiceKey, hosts ...*naming.Instance) {
+func (n *node) set(t *testing.T, svc naming.ServiceKey, hosts ...*naming.Registration) {
 	t.Helper()
 	require.NoError(t, n.registry.RegisterBatch(t.Context(), svc, "publisher", hosts))
 }
@@ -268,8 +270,8 @@ func (c *client) ended() error {
 // alive reports whether the transport is connected.
 func (c *client) alive() bool { return c.GetState() == connectivity.Ready }
 
-func host(ip string) *naming.Instance {
-	i := naming.NewInstance(ip, 80)
+func host(ip string) *naming.Registration {
+	i := naming.NewRegistration(ip, 80)
 	return &i
 }
 

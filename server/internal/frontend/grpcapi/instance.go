@@ -25,7 +25,7 @@ func (s *Server) instance(ctx context.Context, c *call, body []byte) *wire.Paylo
 		if q.Instance == nil {
 			return wire.ErrorAnswer(400, 400, "Instance can not be null.")
 		}
-		i := reach.Verify(q.Instance.Naming(true), c.from, c.via)
+		i := reach.Verify(q.Instance.Naming(true).Pack(), c.from, c.via)
 		c.noteReturn(svc, i)
 		if err := c.change(svc, func() error { return c.registry.Register(ctx, svc, c.id, i) }); err != nil {
 			return s.refuseInstance(c, err)
@@ -102,12 +102,12 @@ func (s *Server) batchInstance(ctx context.Context, c *call, body []byte) *wire.
 	if q.Instances == nil {
 		return wire.ErrorAnswer(500, 400, "Param 'instances' is required: a list, which may be empty.")
 	}
-	instances := make([]*naming.Instance, 0, len(*q.Instances))
+	instances := make([]*naming.Registration, 0, len(*q.Instances))
 	for n, i := range *q.Instances {
 		if i == nil {
 			return wire.Failed(wire.TypeBatchAnswer, fmt.Sprintf("Param check invalid:instances[%d] is null.", n), nil)
 		}
-		instances = append(instances, reach.Verify(withOwner(i.Naming(true), c.pass.Caller()), c.from, c.via))
+		instances = append(instances, reach.Verify(withOwner(i.Naming(true).Pack(), c.pass.Caller()), c.from, c.via))
 	}
 	c.noteReturn(svc, instances...)
 	err := c.change(svc, func() error { return c.registry.RegisterBatch(ctx, svc, c.id, instances) })
@@ -148,7 +148,7 @@ func (s *Server) persistentInstance(ctx context.Context, c *call, body []byte) *
 	if q.Instance == nil {
 		return wire.ErrorAnswer(500, 400, "Param 'instance' is required.")
 	}
-	i := q.Instance.Naming(false)
+	i := q.Instance.Naming(false).Pack()
 	var k naming.InstanceKey
 	var err error
 	if q.Type == wire.RegisterInstance {

@@ -16,10 +16,11 @@ import (
 // growTo gives the service s instances of about 1,200 bytes each.
 func (n *node) growTo(t *testing.T, instances int) {
 	t.Helper()
-	hosts, metadata := make([]*naming.Instance, instances), map[string]string{"k": strings.Repeat("m", 1000)}
+	hosts := make([]*naming.Registration, instances)
+	metadata := map[string]string{"k": strings.Repeat("m", 1000)}
 	for k := range hosts {
 		hosts[k] = host(fmt.Sprintf("10.0.%d.%d", k/250, k%250))
-		hosts[k].Metadata = metadata
+		hosts[k].Metadata = naming.MetadataOf(metadata)
 	}
 	n.set(t, service("s"), hosts...)
 	pass(time.Second)

@@ -102,9 +102,9 @@ func (s *Server) linkArrivals(ctx context.Context, c *call, body []byte) *wire.P
 	if q.Instances == nil || slices.Contains(*q.Instances, nil) {
 		return wire.ErrorAnswer(400, 400, "Param 'instances' is required: a list of addresses, without null.")
 	}
-	moved := make([]*naming.Instance, len(*q.Instances))
+	moved := make([]*naming.Registration, len(*q.Instances))
 	for n, i := range *q.Instances {
-		moved[n] = i.Naming(true)
+		moved[n] = i.Naming(true).Pack()
 	}
 	c.outcome = c.registry.Supersede(ctx, q.Key(), moved)
 	if c.outcome != nil {
@@ -120,7 +120,7 @@ func (s *Server) withdrawReplaced(ctx context.Context, c *call, svc naming.Servi
 	if header == "" || s.cfg.Published == nil {
 		return nil
 	}
-	isForeign := func(i *naming.Instance) bool { return !mayReplace(c.pass.Caller(), i) }
+	isForeign := func(i *naming.Registration) bool { return !mayReplace(c.pass.Caller(), i) }
 	for _, id := range strings.SplitN(header, ",", copies.MaxReplaced) {
 		left := s.cfg.Published(svc, id)
 		if id == c.id || len(left) == 0 || slices.ContainsFunc(left, isForeign) {

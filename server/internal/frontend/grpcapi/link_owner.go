@@ -25,15 +25,17 @@ func ownerSuffix(caller *access.Caller) string {
 }
 
 // withOwner marks a copy as that of a caller. It returns any other instance unchanged.
-func withOwner(i *naming.Instance, caller *access.Caller) *naming.Instance {
+func withOwner(i *naming.Registration, caller *access.Caller) *naming.Registration {
 	if !i.IsCopy() {
 		return i
 	}
-	return i.With(func(c *naming.Instance) { c.ID = strings.TrimSuffix(i.ID, naming.CopySuffix) + ownerSuffix(caller) })
+	return i.With(func(c *naming.Registration) {
+		c.ID = strings.TrimSuffix(i.ID, naming.CopySuffix) + ownerSuffix(caller)
+	})
 }
 
 // mayReplace reports whether an instance is a copy that a caller has registered, or that has no owner.
-func mayReplace(caller *access.Caller, i *naming.Instance) bool {
+func mayReplace(caller *access.Caller, i *naming.Registration) bool {
 	owner := ownerMark.FindString(i.ID)
 	return i.IsCopy() && (owner == "" || owner == ownerSuffix(caller))
 }

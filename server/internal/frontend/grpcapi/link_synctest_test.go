@@ -94,8 +94,8 @@ func TestLinkBatch_ReplacesOnlyCopiesOfTheConnectionsThatItNames(t *testing.T) {
 		n, svc := start(t), service("s")
 		n.cfg.Published = n.router.Store(true).Published
 		publish := func(connection, ip, idSuffix string) {
-			i := host(ip).With(func(i *naming.Instance) { i.ID = ip + idSuffix })
-			require.NoError(t, n.registry.RegisterBatch(t.Context(), svc, connection, []*naming.Instance{i}))
+			i := host(ip).With(func(i *naming.Registration) { i.ID = ip + idSuffix })
+			require.NoError(t, n.registry.RegisterBatch(t.Context(), svc, connection, []*naming.Registration{i}))
 		}
 		publish("earlier", "127.0.0.1", naming.CopySuffix)
 		publish("second-link", "127.0.0.2", naming.CopySuffix)

@@ -33,11 +33,11 @@ import (
 
 // Registry is the part of the registry that the front end calls.
 type Registry interface {
-	Supersede(ctx context.Context, svc naming.ServiceKey, moved []*naming.Instance) error
+	Supersede(ctx context.Context, svc naming.ServiceKey, moved []*naming.Registration) error
 	naming.Addresses
-	Register(ctx context.Context, svc naming.ServiceKey, connection string, i *naming.Instance) error
-	RegisterBatch(ctx context.Context, svc naming.ServiceKey, connection string, instances []*naming.Instance) error
-	RegisterAddress(ctx context.Context, svc naming.ServiceKey, i *naming.Instance) error
+	Register(ctx context.Context, svc naming.ServiceKey, connection string, i *naming.Registration) error
+	RegisterBatch(ctx context.Context, svc naming.ServiceKey, connection string, instances []*naming.Registration) error
+	RegisterAddress(ctx context.Context, svc naming.ServiceKey, i *naming.Registration) error
 	Deregister(ctx context.Context, svc naming.ServiceKey, connection string, k naming.InstanceKey) error
 	DeregisterAddress(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey) error
 	List(svc naming.ServiceKey, f naming.Filter, age time.Duration) (*naming.ServiceInfo, error)
@@ -78,12 +78,12 @@ type Config struct {
 
 	// Published returns the ephemeral instances of a connection; nil: those of revoked publishers are not reported,
 	// and the copies of a link's earlier connections stay for their grace period.
-	Published func(svc naming.ServiceKey, connection string) []*naming.Instance
+	Published func(svc naming.ServiceKey, connection string) []*naming.Registration
 	// Closed receives each connection that was set up, when it has ended. Optional.
 	Closed func(callers.Session)
 	// Silent receives the instances of each connection that was closed because its client did not answer. Optional, and
 	// needs Published.
-	Silent func(svc naming.ServiceKey, instances []*naming.Instance, silence time.Duration)
+	Silent func(svc naming.ServiceKey, instances []*naming.Registration, silence time.Duration)
 
 	RequireProxyProtocol bool // Proxies must name it
 	IdleTestedOnly       bool // Idle applies only to tested SDKs; other clients have the timeouts of Nacos

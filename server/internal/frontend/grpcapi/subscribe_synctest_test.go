@@ -48,11 +48,11 @@ func (c *client) acceptPush(t *testing.T) gjson.Result {
 }
 
 func (n *node) progress(ip string) push.Progress {
-	return n.engine.Progress(service("s"), func(i *naming.Instance) bool { return i.IP == ip })[0]
+	return n.engine.Progress(service("s"), func(i *naming.Registration) bool { return i.IP == ip })[0]
 }
 
 func TestSubscribe_JavaCanStoreOnlyPushes(t *testing.T) {
-	for _, hosts := range [][]*naming.Instance{nil, {host("10.0.0.5")}, large()} {
+	for _, hosts := range [][]*naming.Registration{nil, {host("10.0.0.5")}, large()} {
 		bubble(t, func(t *testing.T, n *node) {
 			n.set(t, service("s"), hosts...)
 			c := n.connectAs(t, javaAgent)

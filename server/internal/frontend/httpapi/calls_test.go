@@ -381,8 +381,10 @@ func TestConsistent_ReadsWait(t *testing.T) {
 
 	n.persistent.wait = func() error {
 		svc := naming.ServiceKey{Namespace: "public", Group: "g", Name: "late"}
-		i := host("10.0.0.9", func(i *naming.Instance) { i.Ephemeral = false })
-		return n.persistent.Publish(t.Context(), consistency.Publication{Service: svc, Publisher: "10.0.0.9:80", Instances: []*naming.Instance{i}})
+		i := host("10.0.0.9", func(i *naming.Registration) { i.Ephemeral = false })
+		return n.persistent.Publish(t.Context(), consistency.Publication{
+			Service: svc, Publisher: "10.0.0.9:80", Instances: []*naming.Registration{i},
+		})
 	}
 	require.NotContains(t, n.do(t, "GET /nacos/v1/ns/instance/list?serviceName=g@@late", nil, nil).body, "10.0.0.9")
 	require.Contains(t, n.do(t, "GET /nacos/v1/ns/instance/list?serviceName=g@@late&consistent=true", nil, nil).body, "10.0.0.9")

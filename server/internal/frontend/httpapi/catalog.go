@@ -10,6 +10,7 @@ import (
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/access"
+	"rollcall/server/internal/service/registry"
 )
 
 // findInCatalog is find with the error of the catalog.
@@ -17,6 +18,15 @@ func (q *request) findInCatalog(svc naming.ServiceKey) (naming.Service, error) {
 	in, ok := q.registry.Service(svc)
 	if !ok {
 		return in, catalogUnknown("serviceName", "service "+svc.Grouped())
+	}
+	return in, nil
+}
+
+// summarizeInCatalog is findInCatalog for the summary.
+func (q *request) summarizeInCatalog(svc naming.ServiceKey) (*registry.Summary, error) {
+	in, ok := q.registry.Summary(svc)
+	if !ok {
+		return nil, catalogUnknown("serviceName", "service "+svc.Grouped())
 	}
 	return in, nil
 }
@@ -33,13 +43,13 @@ func (s *Server) catalogService(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	in, err := q.findInCatalog(svc)
+	in, err := q.summarizeInCatalog(svc)
 	if err != nil {
 		return nil, err
 	}
-	clusters := array(clusterNames(in), func(name string) raw {
-		c := in.ClusterOf(name)
-		return object("serviceName", svc.Grouped(), "name", name, "healthChecker", checkerJSON(c.Checker),
+	clusters := array(in.Clusters, func(cluster registry.ClusterSummary) raw {
+		c := cluster.Settings
+		return object("serviceName", svc.Grouped(), "name", cluster.Name, "healthChecker", checkerJSON(c.Checker),
 			"defaultPort", 80, "defaultCheckPort", c.CheckPort, "useIPPort4Check", c.UseInstancePort, "metadata", c.Metadata)
 	})
 	return object("service", object(append([]any{"name", svc.Name, "groupName", svc.Group}, settingsFields(in.Settings)...)...), "clusters", clusters), nil
@@ -56,8 +66,8 @@ func (s *Server) catalogInstances(q *request) (any, error) {
 }
 
 // instancesOfCluster returns the instances of the cluster that a request names, or else of all
-// clusters, as operators see them.
-func (s *Server) instancesOfCluster(q *request) (svc naming.ServiceKey, list []*naming.Instance, err error) {
+// clusters, as operators see them. The list is shared.
+func (s *Server) instancesOfCluster(q *request) (svc naming.ServiceKey, list []*naming.Registration, err error) {
 	if svc, err = q.service(); err != nil {
 		return svc, nil, err
 	}
@@ -65,19 +75,18 @@ func (s *Server) instancesOfCluster(q *request) (svc naming.ServiceKey, list []*
 	if err = naming.CheckClusters(cluster); err != nil {
 		return svc, nil, err
 	}
-	in, err := q.findInCatalog(svc)
+	in, err := q.summarizeInCatalog(svc)
 	if err != nil {
 		return svc, nil, err
 	}
-	for _, i := range in.Effective() {
-		if cluster == "" || i.Cluster == cluster {
-			list = append(list, i)
-		}
+	if cluster == "" {
+		return svc, in.Effective, nil
 	}
-	if cluster != "" && len(list) == 0 && in.Clusters[cluster] == nil {
+	found, exists := in.Cluster(cluster)
+	if !exists {
 		err = catalogUnknown("clusterName", "cluster "+cluster)
 	}
-	return svc, list, err
+	return svc, found.Effective, err
 }
 
 // catalogInstancesV2 returns a page of the instances of all clusters.
@@ -90,8 +99,8 @@ func (s *Server) catalogInstancesV2(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	in, _ := q.registry.Service(svc)
-	list := slices.Clone(in.Effective())
+	in, _ := q.registry.Summary(svc)
+	list := in.Effective
 	for _, name := range [...]string{"healthyOnly", "enabledOnly"} {
 		if q.Word(name) == "" {
 			continue
@@ -100,7 +109,7 @@ func (s *Server) catalogInstancesV2(q *request) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		list = slices.DeleteFunc(list, func(i *naming.Instance) bool {
+		list = slices.DeleteFunc(slices.Clone(list), func(i *naming.Registration) bool {
 			if name == "healthyOnly" {
 				return i.Healthy != want
 			}
@@ -124,16 +133,19 @@ func (s *Server) clusterInstancesPage(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return pageV3(q, list, func(i *naming.Instance) raw { return wire.AppendInstance(nil, i, svc) })
+	return pageV3(q, list, func(i *naming.Registration) raw { return wire.AppendInstance(nil, i, svc) })
 }
 
-func (s *Server) instancesV3(q *request) (naming.ServiceKey, []*naming.Instance, error) {
+func (s *Server) instancesV3(q *request) (naming.ServiceKey, []*naming.Registration, error) {
 	healthyOnly, err := q.Boolean("healthyOnly", false)
 	if err != nil {
 		return naming.ServiceKey{}, nil, err
 	}
 	svc, list, err := s.instancesOfCluster(q)
-	return svc, slices.DeleteFunc(list, func(i *naming.Instance) bool { return healthyOnly && !i.Healthy }), err
+	if healthyOnly {
+		list = slices.DeleteFunc(slices.Clone(list), func(i *naming.Registration) bool { return !i.Healthy })
+	}
+	return svc, list, err
 }
 
 // search reads the search for services of a request. A text that no name can contain finds nothing.
@@ -187,27 +199,22 @@ func (s *Server) catalogPage(q *request) (any, error) {
 
 // summary encodes one line of the search for services.
 func (q *request) summary(k naming.ServiceKey) raw {
-	in, _ := q.registry.Service(k)
-	healthy, all := 0, in.Effective()
-	for _, i := range all {
-		if i.Healthy {
-			healthy++
-		}
-	}
+	in, _ := q.registry.Summary(k)
 	threshold := 0.0
 	if in.Settings != nil {
 		threshold = in.Settings.ProtectThreshold
 	}
-	protected := len(all) > 0 && float64(healthy)/float64(len(all)) <= threshold
-	return object("name", k.Name, "groupName", k.Group, "clusterCount", len(clusterNames(in)), "ipCount", len(all),
-		"healthyInstanceCount", healthy, "triggerFlag", strconv.FormatBool(protected))
+	all := len(in.Effective)
+	protected := all > 0 && float64(in.Healthy)/float64(all) <= threshold
+	return object("name", k.Name, "groupName", k.Group, "clusterCount", len(in.Clusters), "ipCount", all,
+		"healthyInstanceCount", in.Healthy, "triggerFlag", strconv.FormatBool(protected))
 }
 
 // serviceWithInstances encodes a service of v3 with its settings and its instances.
 func (q *request) serviceWithInstances(k naming.ServiceKey) raw {
 	in, _ := q.registry.Service(k)
 	in.Key = k // it may have been removed meanwhile
-	hosts := make(map[string][]*naming.Instance)
+	hosts := make(map[string][]*naming.Registration)
 	for _, i := range in.Effective() {
 		hosts[i.Cluster] = append(hosts[i.Cluster], i)
 	}
@@ -219,11 +226,11 @@ func (q *request) serviceWithInstancesV1(k naming.ServiceKey) raw {
 	in, _ := q.registry.Service(k)
 	var clusters []any
 	for rest := in.Effective(); len(rest) > 0; {
-		n := slices.IndexFunc(rest, func(i *naming.Instance) bool { return i.Cluster != rest[0].Cluster })
+		n := slices.IndexFunc(rest, func(i *naming.Registration) bool { return i.Cluster != rest[0].Cluster })
 		if n < 0 {
 			n = len(rest)
 		}
-		hosts := array(rest[:n], func(i *naming.Instance) raw {
+		hosts := array(rest[:n], func(i *naming.Registration) raw {
 			return object("valid", i.Healthy, "metadata", i.Metadata, "port", i.Port, "ip", i.IP, "weight", i.Weight, "enabled", i.Enabled)
 		})
 		clusters = append(clusters, rest[0].Cluster, object("clusterName", nil, "healthChecker", nil, "metadata", nil, "hosts", hosts))

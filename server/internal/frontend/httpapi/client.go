@@ -14,12 +14,18 @@ func clientID(address string, ephemeral bool) string {
 	return address + "#" + strconv.FormatBool(ephemeral)
 }
 
+// nacosID returns Nacos's id of a client of the registry.
+func nacosID(c naming.Client) string {
+	if c.Connection {
+		return c.ID
+	}
+	return clientID(c.ID, c.Ephemeral)
+}
+
 // nacosClients gives clients of the registry the ids of Nacos, and sorts them by these.
 func nacosClients(all []naming.Client) []naming.Client {
 	for n, c := range all {
-		if !c.Connection {
-			all[n].ID = clientID(c.ID, c.Ephemeral)
-		}
+		all[n].ID = nacosID(c)
 	}
 	slices.SortFunc(all, func(a, b naming.Client) int { return strings.Compare(a.ID, b.ID) })
 	return all
@@ -45,7 +51,11 @@ func (s *Server) clients(q *request) (any, error) {
 func (s *Server) namedClient(q *request) (naming.Client, error) {
 	id := q.Text("clientId", "")
 	c, known := naming.Client{}, false
-	for _, u := range append(nacosClients(q.registry.Clients()), s.udp.list()...) { // a client can publish and subscribe
+	named := slices.DeleteFunc(q.registry.Clients(), func(c naming.Client) bool { return nacosID(c) != id })
+	for n := range named {
+		named[n].Updated = q.registry.LastContact(named[n])
+	}
+	for _, u := range append(nacosClients(named), s.udp.list()...) { // a client can publish and subscribe
 		if u.ID == id && (!known || c.Updated.Before(u.Updated)) {
 			c, known = u, true
 		}
@@ -114,7 +124,7 @@ func serviceOfClient(k naming.ServiceKey, publisher, subscriber any) raw {
 	return object("namespaceId", k.Namespace, "groupName", k.Group, "serviceName", k.Name, "publisherInfo", publisher, "subscriberInfo", subscriber)
 }
 
-func publisherJSON(id string, i *naming.Instance) raw {
+func publisherJSON(id string, i *naming.Registration) raw {
 	return object("clientId", nullable(id), "ip", i.IP, "port", i.Port, "clusterName", i.Cluster)
 }
 

@@ -16,7 +16,7 @@ import (
 
 func TestList_LargeOnesAreCompressedOnRequest(t *testing.T) {
 	n, refTime := start(t), regexp.MustCompile(`"lastRefTime":\d+`)
-	var hosts []*naming.Instance
+	var hosts []*naming.Registration
 	for k := range 50 {
 		hosts = append(hosts, host(fmt.Sprint("10.0.0.", k)))
 	}

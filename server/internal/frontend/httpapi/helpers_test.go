@@ -181,7 +181,7 @@ func (n *node) paths() map[string]map[string]web.Route {
 }
 
 // set makes these the only instances of the service g@@s.
-func (n *node) set(t *testing.T, hosts ...*naming.Instance) {
+func (n *node) set(t *testing.T, hosts ...*naming.Registration) {
 	t.Helper()
 	require.NoError(t, n.registry.RegisterBatch(t.Context(), naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"}, "publisher", hosts))
 }
@@ -215,8 +215,8 @@ func (n *node) do(t *testing.T, request string, header http.Header, body url.Val
 	return response{resp.StatusCode, string(b), resp.Header}
 }
 
-func host(ip string, change ...func(*naming.Instance)) *naming.Instance {
-	i := naming.NewInstance(ip, 80)
+func host(ip string, change ...func(*naming.Registration)) *naming.Registration {
+	i := naming.NewRegistration(ip, 80)
 	for _, c := range change {
 		c(&i)
 	}

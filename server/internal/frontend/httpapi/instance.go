@@ -149,7 +149,7 @@ func metadataFault(text string, err error) string {
 }
 
 // described reads a service and an instance with all its settings.
-func (q *request) described(ephemeral bool) (naming.ServiceKey, *naming.Instance, error) {
+func (q *request) described(ephemeral bool) (naming.ServiceKey, *naming.Registration, error) {
 	svc, k, err := q.target()
 	if err != nil {
 		return svc, nil, err
@@ -159,14 +159,16 @@ func (q *request) described(ephemeral bool) (naming.ServiceKey, *naming.Instance
 }
 
 // instanceAt reads the settings of the instance with a key.
-func (q *request) instanceAt(k naming.InstanceKey, ephemeral bool) (_ *naming.Instance, err error) {
-	i := naming.NewInstance(strings.Clone(k.IP), k.Port) // the store must not keep the whole request
+func (q *request) instanceAt(k naming.InstanceKey, ephemeral bool) (_ *naming.Registration, err error) {
+	i := naming.NewRegistration(strings.Clone(k.IP), k.Port) // the store must not keep the whole request
 	if k.Cluster != naming.DefaultCluster {
 		i.Cluster = strings.Clone(k.Cluster)
 	}
-	if i.Metadata, err = q.metadata(); err != nil {
+	metadata, err := q.metadata()
+	if err != nil {
 		return nil, err
 	}
+	i.Metadata = naming.MetadataOf(metadata)
 	if i.Weight, err = q.weight(); err != nil {
 		return nil, err
 	}
@@ -249,7 +251,7 @@ func (s *Server) deregister(q *request) (any, error) {
 }
 
 // deregisteredKey returns the key of an instance, which is in any cluster unless the request names one.
-func (q *request) deregisteredKey(i *naming.Instance) naming.InstanceKey {
+func (q *request) deregisteredKey(i *naming.Registration) naming.InstanceKey {
 	k := i.Key()
 	if q.Word("clusterName") == "" && q.Word("cluster") == "" {
 		k.Cluster = ""
@@ -263,7 +265,7 @@ func (s *Server) update(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := naming.Change{Metadata: i.Metadata}
+	c := naming.Change{Metadata: i.Metadata.Map()}
 	if q.Word("weight") != "" {
 		c.Weight = &i.Weight
 	}
@@ -576,7 +578,7 @@ func (s *Server) beatGrouped(q *request) (any, error) {
 // heartbeat takes a heartbeat with the JSON of the instance, or a light one with its address
 // only. The service is that of the parameters: some clients leave it out of the JSON.
 func (s *Server) heartbeat(q *request, svc naming.ServiceKey) (any, error) {
-	var full *naming.Instance
+	var full *naming.Registration
 	ip, port := q.Text("ip", ""), 0
 	var err error
 	if text := q.Text("port", ""); text != "" {
@@ -613,7 +615,7 @@ func (s *Server) heartbeat(q *request, svc naming.ServiceKey) (any, error) {
 }
 
 // beatInstance reads the JSON of a heartbeat for a service.
-func beatInstance(beat, service, cluster string) (*naming.Instance, error) {
+func beatInstance(beat, service, cluster string) (*naming.Registration, error) {
 	bad := func(why string) error {
 		return &naming.InvalidError{Fault: naming.FaultValue, Field: "beat", Text: "Param 'beat' is illegal, it should be a JSON object with ip and port: " + why + "."}
 	}
@@ -636,7 +638,7 @@ func beatInstance(beat, service, cluster string) (*naming.Instance, error) {
 	if info.ClusterName == "" {
 		info.ClusterName = wire.Str(cluster)
 	}
-	i := info.Naming(true)
+	i := info.Naming(true).Pack()
 	i.ID, i.Healthy, i.Enabled = "", true, true
 	return i, nil
 }

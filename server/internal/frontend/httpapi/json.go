@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"rollcall/internal/wire"
+	"rollcall/naming"
 )
 
 // raw is encoded JSON.
@@ -31,6 +32,8 @@ func appendValue(b []byte, v any) []byte {
 	case []string:
 		return wire.AppendStrings(b, v)
 	case map[string]string:
+		return wire.AppendMetadata(b, naming.MetadataOf(v))
+	case naming.Metadata:
 		return wire.AppendMetadata(b, v)
 	}
 	other, err := json.Marshal(v)

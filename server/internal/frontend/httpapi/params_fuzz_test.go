@@ -37,7 +37,7 @@ func (noServices) Service(naming.ServiceKey) (naming.Service, bool) { return nam
 
 func (noServices) PublishesAddress(naming.ServiceKey, string, int) bool { return false }
 
-func (noServices) InstancesAt(naming.ServiceKey, string, int) []*naming.Instance { return nil }
+func (noServices) InstancesAt(naming.ServiceKey, string, int) []*naming.Registration { return nil }
 
 // Every reader of parameters answers or refuses with an error of its own.
 func FuzzReaders(f *testing.F) {
@@ -74,11 +74,11 @@ func FuzzReaders(f *testing.F) {
 		if !own(err) {
 			return
 		}
-		shown := func(svc naming.ServiceKey, i *naming.Instance, err error) {
+		shown := func(svc naming.ServiceKey, i *naming.Registration, err error) {
 			if !own(err) || naming.CheckKey(svc) != nil || naming.CheckInstance(i, naming.DefaultMetadataLimit) != nil {
 				return
 			}
-			info := &naming.ServiceInfo{Key: svc, Hosts: []*naming.Instance{i}}
+			info := &naming.ServiceInfo{Key: svc, Hosts: []*naming.Registration{i}}
 			require.True(t, json.Valid(wire.ServiceInfoHTTP(info)), "%s", wire.ServiceInfoHTTP(info))
 		}
 		for version := range 3 {
@@ -143,9 +143,9 @@ func FuzzBeat(f *testing.F) {
 		}
 		svc := naming.ServiceKey{Namespace: "n", Group: "g", Name: "s"}
 		var shown struct{ Hosts []wire.Instance }
-		body := wire.ServiceInfoHTTP(&naming.ServiceInfo{Key: svc, Hosts: []*naming.Instance{i}})
+		body := wire.ServiceInfoHTTP(&naming.ServiceInfo{Key: svc, Hosts: []*naming.Registration{i}})
 		require.NoError(t, json.NewDecoder(bytes.NewReader(body)).Decode(&shown), "%s", body)
-		back := shown.Hosts[0].Naming(true)
+		back := shown.Hosts[0].Naming(true).Pack()
 		back.ID = ""
 		require.True(t, i.Equal(back), "%+v\n%s", i, body)
 	})

@@ -43,7 +43,7 @@ func (s *Server) targets(q *request) (any, error) {
 }
 
 // appendTarget describes an instance. Nacos has no labels for its service.
-func appendTarget(b raw, k naming.ServiceKey, i *naming.Instance) raw {
+func appendTarget(b raw, k naming.ServiceKey, i *naming.Registration) raw {
 	b = wire.AppendString(append(b, `{"targets":[`...), net.JoinHostPort(naming.WithoutBrackets(i.IP), strconv.Itoa(i.Port)))
 	b = wire.AppendString(append(b, `],"labels":{"__meta_clusterName":`...), i.Cluster)
 	b = appendLabel(b, "__meta_namespace", k.Namespace)
@@ -58,24 +58,21 @@ func appendLabel(b raw, name, value string) raw {
 
 // appendMetadataLabels appends a label for each key. Of the keys with one name, the
 // first keeps it and the others get a number. Reserved names get a prefix.
-func appendMetadataLabels(b raw, metadata map[string]string) raw {
+func appendMetadataLabels(b raw, metadata naming.Metadata) raw {
 	var renamed []string
-	taken, keys := make(map[string]bool), make([]string, 0, 16) // both on the stack
-	for key, value := range metadata {
+	taken := make(map[string]bool) // on the stack
+	for key, value := range metadata.All() {
 		// Prometheus copies labels into every series, and each start would begin new ones.
-		if key != naming.MetaStart && !passwords.IsSecret(key, value) {
-			keys = append(keys, key)
+		if key == naming.MetaStart || passwords.IsSecret(key, value) {
+			continue
 		}
-	}
-	slices.Sort(keys)
-	for _, key := range keys {
 		name := labelName(key)
 		if taken[name] || isReservedLabel(name) {
 			renamed = append(renamed, key)
 			continue
 		}
 		taken[name] = true
-		b = appendLabel(b, name, metadata[key])
+		b = appendLabel(b, name, value)
 	}
 	for _, key := range renamed {
 		base := labelName(key)
@@ -90,7 +87,7 @@ func appendMetadataLabels(b raw, metadata map[string]string) raw {
 			name = base + "_" + strconv.Itoa(n)
 		}
 		taken[name] = true
-		b = appendLabel(b, name, metadata[key])
+		b = appendLabel(b, name, metadata.Get(key))
 	}
 	return b
 }

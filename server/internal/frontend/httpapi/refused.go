@@ -51,7 +51,7 @@ func (s *Server) reportRefusal(q *request, err error) {
 }
 
 // endRefusal is called when an instance has been registered or deregistered.
-func (s *Server) endRefusal(q *request, svc naming.ServiceKey, i *naming.Instance) {
+func (s *Server) endRefusal(q *request, svc naming.ServiceKey, i *naming.Registration) {
 	if refused.Any(s.log) {
 		refused.Registration{Service: svc, Instance: i.Key().Address(), From: q.RemoteAddr}.End(s.log)
 	}

@@ -22,17 +22,22 @@ import (
 	"rollcall/server/internal/config/transfer"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/internal/request/admission"
+	"rollcall/server/internal/service/registry"
 )
 
 // Registry is the part of registry.Registry that the front end calls.
 type Registry interface {
 	naming.Addresses
-	RegisterAddress(ctx context.Context, svc naming.ServiceKey, i *naming.Instance) error
+	RegisterAddress(ctx context.Context, svc naming.ServiceKey, i *naming.Registration) error
 	DeregisterAddress(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey) error
 	ChangeInstance(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, c naming.Change) error
-	ChangeMetadata(ctx context.Context, svc naming.ServiceKey, keys []naming.InstanceKey, set map[string]string, remove []string) ([]*naming.Instance, error)
-	Instance(svc naming.ServiceKey, k naming.InstanceKey) (*naming.Instance, error)
-	Beat(ctx context.Context, svc naming.ServiceKey, ip string, port int, full *naming.Instance) (naming.BeatAnswer, error)
+	ChangeMetadata(
+		ctx context.Context, svc naming.ServiceKey, keys []naming.InstanceKey, set map[string]string, remove []string,
+	) ([]*naming.Registration, error)
+	Instance(svc naming.ServiceKey, k naming.InstanceKey) (*naming.Registration, error)
+	Beat(
+		ctx context.Context, svc naming.ServiceKey, ip string, port int, full *naming.Registration,
+	) (naming.BeatAnswer, error)
 
 	List(svc naming.ServiceKey, f naming.Filter, age time.Duration) (*naming.ServiceInfo, error)
 	Service(svc naming.ServiceKey) (naming.Service, bool)
@@ -52,6 +57,8 @@ type Registry interface {
 	SearchPage(q naming.Search, no, size int64) (keys []naming.ServiceKey, count int)
 
 	Clients() []naming.Client
+	LastContact(c naming.Client) time.Time
+	Summary(svc naming.ServiceKey) (*registry.Summary, bool)
 	PublishedBy(id string, ephemeral bool) []naming.Published
 	Publishers(svc naming.ServiceKey) []naming.Published
 	Responsible(ip string, port int) string

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"maps"
 	"net/url"
 	"slices"
 	"strconv"
@@ -184,7 +183,8 @@ func (s *Server) service(q *request) (any, error) {
 	}
 	if q.version == 1 {
 		fields := []any{"namespaceId", svc.Namespace, "groupName", svc.Group, "name", svc.Name}
-		return object(append(append(fields, settingsFields(in.Settings)...), "clusters", array(clusterNames(in), func(name string) raw {
+		fields = append(fields, settingsFields(in.Settings)...)
+		return object(append(fields, "clusters", array(in.ClusterNames(), func(name string) raw {
 			c := in.ClusterOf(name)
 			return object("name", name, "healthChecker", checkerJSON(c.Checker), "metadata", c.Metadata)
 		}))...), nil
@@ -204,9 +204,9 @@ func (s *Server) consoleService(q *request) (any, error) {
 
 // serviceJSON encodes the settings of a service and its clusters for v2 or v3. With hosts, which are
 // by cluster, it has the instances too.
-func serviceJSON(in *naming.Service, v3 bool, hosts map[string][]*naming.Instance) raw {
+func serviceJSON(in *naming.Service, v3 bool, hosts map[string][]*naming.Registration) raw {
 	var clusters []any
-	for _, name := range clusterNames(*in) {
+	for _, name := range in.ClusterNames() {
 		c := in.ClusterOf(name)
 		fields := []any{"clusterName", name, "healthChecker", checkerJSON(c.Checker)}
 		if v3 {
@@ -240,19 +240,6 @@ func settingsFields(s *naming.Settings) []any {
 		selector = object("type", "label", "expression", s.Selector.Expression, "labels", s.Selector.Labels, "contextType", "CMDB")
 	}
 	return []any{"protectThreshold", s.ProtectThreshold, "metadata", s.Metadata, "selector", selector}
-}
-
-// clusterNames returns the sorted names of the clusters that have instances or settings.
-func clusterNames(s naming.Service) []string {
-	var out []string
-	for _, i := range s.Instances { // sorted by cluster
-		if len(out) == 0 || out[len(out)-1] != i.Cluster {
-			out = append(out, i.Cluster)
-		}
-	}
-	out = slices.AppendSeq(out, maps.Keys(s.Clusters))
-	slices.Sort(out)
-	return slices.Compact(out)
 }
 
 // serviceNames returns a page of the names of a group's services.

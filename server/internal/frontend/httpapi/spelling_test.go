@@ -35,9 +35,9 @@ func TestAddress_ThatIsNoneIsRefusedButStaysRemovable(t *testing.T) {
 	n := start(t)
 	svc := naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"}
 	for _, ip := range []string{"127.0.0.1:80", "http://127.0.0.1", "127。0。0。1", "[127.0.0.1]", "[::1", "::1::", "a..b", "a,b", "${host}"} {
-		stored := host(ip, func(i *naming.Instance) { i.Ephemeral = false })
+		stored := host(ip, func(i *naming.Registration) { i.Ephemeral = false })
 		require.NoError(t, n.router.Direct().Publish(t.Context(), consistency.Publication{
-			Service: svc, Publisher: stored.Key().Address(), Instances: []*naming.Instance{stored},
+			Service: svc, Publisher: stored.Key().Address(), Instances: []*naming.Registration{stored},
 		}))
 		at := " /nacos/v1/ns/instance?serviceName=g@@s&port=80&ephemeral=false&ip=" + url.QueryEscape(ip)
 		require.Equal(t, http.StatusBadRequest, n.do(t, "POST"+at, nil, nil).status, ip)
@@ -88,10 +88,12 @@ func TestAnswers_ForbidSniffing(t *testing.T) {
 
 func TestTarget_KeepsEveryKeyAndPassesNoReservedOne(t *testing.T) {
 	for _, ip := range []string{"::1", "[::1]"} {
-		got := appendTarget(nil, naming.ServiceKey{Namespace: "shop", Group: "g", Name: "s"}, host(ip, func(i *naming.Instance) {
-			i.Metadata = map[string]string{
+		got := appendTarget(nil, naming.ServiceKey{
+			Namespace: "shop", Group: "g", Name: "s",
+		}, host(ip, func(i *naming.Registration) {
+			i.Metadata = naming.MetadataOf(map[string]string{
 				"app": "gateway", "gateway": "east", "a-b": "1", "a.b": "2", "a_b_2": "3", "__address__": "4", "__meta_clusterName": "5", "区域": "6", "区": "7", "": "8",
-			}
+			})
 		}))
 		require.True(t, json.Valid(got))
 		require.JSONEq(t, `{"targets":["[::1]:80"],"labels":{"__meta_clusterName":"DEFAULT",
@@ -106,7 +108,7 @@ func TestPrometheus_MetadataRenamesNoTarget_AndLeaksNoPassword(t *testing.T) {
 		naming.MetaStart: "1", "zone": "east",
 	}
 	require.Equal(t, `,"zone":"east","metadata_instance":"n1","metadata_job":"rollcall"`,
-		string(appendMetadataLabels(nil, metadata)))
+		string(appendMetadataLabels(nil, naming.MetadataOf(metadata))))
 }
 
 func TestDeregister_RemovesEverySpelling(t *testing.T) {

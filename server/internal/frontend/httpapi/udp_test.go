@@ -116,7 +116,7 @@ func TestUDP_OnlyTestedClientsGetTheShortForm(t *testing.T) {
 func TestUDP_SubscribeAndAcknowledge(t *testing.T) {
 	n := start(t, quick, func(c *push.Config) { c.UDPAck = time.Hour })
 	l := listen(t, n)
-	n.set(t, host("10.0.0.1"), host("10.0.0.2", func(i *naming.Instance) { i.Healthy = false }))
+	n.set(t, host("10.0.0.1"), host("10.0.0.2", func(i *naming.Registration) { i.Healthy = false }))
 	l.ask(t, "&healthyOnly=true&app=shop")
 	peers := n.engine.Subscribers(naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"})
 	require.Len(t, peers, 1)
@@ -214,7 +214,7 @@ func TestUDP_LargeDatagramsAreCompressed(t *testing.T) {
 	require.Equal(t, byte('{'), small.raw[0])
 	require.Less(t, len(small.raw), gzipFrom)
 
-	var hosts []*naming.Instance
+	var hosts []*naming.Registration
 	for k := range 50 {
 		hosts = append(hosts, host(fmt.Sprint("10.0.0.", k)))
 	}
@@ -231,10 +231,10 @@ func TestUDP_TooLargeForADatagram(t *testing.T) {
 	l := listen(t, n)
 	l.ask(t, "")
 	l.receive(t)
-	var hosts []*naming.Instance
+	var hosts []*naming.Registration
 	for k := range 6000 {
-		hosts = append(hosts, host(fmt.Sprintf("h%x.%d", k*k*7919+k*104729, k*k*31), func(i *naming.Instance) {
-			i.Metadata = map[string]string{fmt.Sprintf("%x", k*7919*k): fmt.Sprintf("%x", k*k*k*104729)}
+		hosts = append(hosts, host(fmt.Sprintf("h%x.%d", k*k*7919+k*104729, k*k*31), func(i *naming.Registration) {
+			i.Metadata = naming.MetadataOf(map[string]string{fmt.Sprintf("%x", k*7919*k): fmt.Sprintf("%x", k*k*k*104729)})
 		}))
 	}
 	n.set(t, hosts...)

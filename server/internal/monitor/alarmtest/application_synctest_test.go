@@ -33,7 +33,7 @@ type application struct {
 }
 
 type process struct {
-	instance          *naming.Instance
+	instance          *naming.Registration
 	publisher, reader string
 }
 
@@ -72,7 +72,7 @@ func (a *application) wait(least, most int) {
 	time.Sleep(d)
 }
 
-func (a *application) write(p process, cause consistency.Cause, instances ...*naming.Instance) {
+func (a *application) write(p process, cause consistency.Cause, instances ...*naming.Registration) {
 	if len(instances) == 0 {
 		a.beating.Delete(p.publisher)
 	}
@@ -95,7 +95,7 @@ func (a *application) start(ip string) {
 	if a.sequence++; ip == "" {
 		ip = fmt.Sprintf("127.%d.%d.%d", a.sequence>>16, a.sequence>>8&255, a.sequence&255)
 	}
-	p := process{instance: new(naming.NewInstance(ip, 80)), publisher: ip + ":80"}
+	p := process{instance: new(naming.NewRegistration(ip, 80)), publisher: ip + ":80"}
 	if a.http {
 		a.beating.Store(p.publisher, true)
 	} else {
@@ -127,7 +127,7 @@ func (a *application) end(count int, cause consistency.Cause) (ips []string) {
 		case cause == consistency.CauseNodeLost:
 			a.unlessBack(p, 45*time.Second, cause)
 		case cause == killed && a.http:
-			unhealthy := p.instance.With(func(i *naming.Instance) { i.Healthy = false })
+			unhealthy := p.instance.With(func(i *naming.Registration) { i.Healthy = false })
 			a.unlessBack(p, 15*time.Second, consistency.CauseHeartbeatExpired, unhealthy)
 			a.unlessBack(p, 30*time.Second, consistency.CauseHeartbeatExpired)
 		default:
@@ -144,7 +144,9 @@ const (
 )
 
 // unlessBack writes what a node concludes from the silence of a process.
-func (a *application) unlessBack(p process, after time.Duration, cause consistency.Cause, instances ...*naming.Instance) {
+func (a *application) unlessBack(
+	p process, after time.Duration, cause consistency.Cause, instances ...*naming.Registration,
+) {
 	a.after(after, func() {
 		if !slices.ContainsFunc(a.running, func(o process) bool { return o.publisher == p.publisher }) {
 			a.write(p, cause, instances...)

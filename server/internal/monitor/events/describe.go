@@ -66,7 +66,7 @@ func nameInstance(e *api.Event, name string) bool {
 }
 
 // published returns the instance that an override is named after; nil: it is not registered.
-func (l *Log) published(svc naming.ServiceKey, name string) *naming.Instance {
+func (l *Log) published(svc naming.ServiceKey, name string) *naming.Registration {
 	k, _ := naming.ParseInstanceKey(name) // no instance has the zero key
 	for _, d := range l.stores.AtAddress(svc, k.IP, k.Port) {
 		if d.Key.Instance == k {
@@ -145,7 +145,7 @@ func healthKind(healthy bool) api.EventKind {
 }
 
 // describeOverride compares the instance as clients see it before and after. published may be nil.
-func describeOverride(e *api.Event, c *consistency.Change, published *naming.Instance) {
+func describeOverride(e *api.Event, c *consistency.Change, published *naming.Registration) {
 	var before, after naming.Override
 	_, _ = json.Unmarshal(c.Old, &before), json.Unmarshal(c.New, &after) // views ignore an unreadable override too
 	e.Old, e.New = difference(overriddenFields(published, &before), overriddenFields(published, &after))

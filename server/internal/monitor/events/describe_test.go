@@ -45,21 +45,23 @@ func TestLog_RemovalsHaveTheirCause(t *testing.T) {
 }
 
 func TestDifference_NamesEachChangedField(t *testing.T) {
-	before := naming.NewInstance("127.0.0.1", 80)
-	after := before.With(func(i *naming.Instance) { i.Weight = 0.5 })
+	before := naming.NewRegistration("127.0.0.1", 80)
+	after := before.With(func(i *naming.Registration) { i.Weight = 0.5 })
 	from, to := difference(instanceFields(&before), instanceFields(after))
 	require.Equal(t, "weight=1 | weight=0.5", from+" | "+to)
-	after.Metadata = map[string]string{"apiKey": "hunter2"}
+	after.Metadata = naming.MetadataOf(map[string]string{"apiKey": "hunter2"})
 	from, to = difference(instanceFields(&before), instanceFields(after))
 	require.Equal(t, "weight=1 | metadata.apiKey=****** weight=0.5", from+" | "+to)
 }
 
 func TestLog_DescribesRecordsWithoutSecrets(t *testing.T) {
 	dir := t.TempDir()
-	n, svc, i := cluster{}.start(t, "n1", dir), key("orders"), naming.NewInstance("127.0.0.1", 80)
+	n := cluster{}.start(t, "n1", dir)
+	svc := key("orders")
+	i := naming.NewRegistration("127.0.0.1", 80)
 	i.Ephemeral = false
 	require.NoError(t, n.router.Direct().Publish(t.Context(), consistency.Publication{
-		Service: svc, Publisher: "p", Instances: []*naming.Instance{&i},
+		Service: svc, Publisher: "p", Instances: []*naming.Registration{&i},
 	}))
 	override, verdict := consistency.OverrideKey(svc, i.Key()), consistency.VerdictKey(svc, i.Key())
 	settings := consistency.RecordKey{Collection: consistency.CollectionSettings, Service: svc}
@@ -104,8 +106,8 @@ func TestLog_DescribesRecordsWithoutSecrets(t *testing.T) {
 
 func TestLog_TellsAFrozenClientFromAKilledOne(t *testing.T) {
 	n := alone(t)
-	i := naming.NewInstance("127.0.0.1", 80)
-	n.ClientSilent(key("orders"), []*naming.Instance{&i}, 24100*time.Millisecond)
+	i := naming.NewRegistration("127.0.0.1", 80)
+	n.ClientSilent(key("orders"), []*naming.Registration{&i}, 24100*time.Millisecond)
 	got := n.all(t, api.EventQuery{Address: "127.0.0.1:80"})
 	require.Len(t, got, 1)
 	require.Equal(t, api.EventUnresponsive, got[0].Kind)

@@ -42,14 +42,14 @@ func difference(before, after fields) (from, to string) {
 	return side(before, after), side(after, before)
 }
 
-func instanceFields(i *naming.Instance) fields {
-	out := overriddenFields(nil, &naming.Override{Weight: &i.Weight, Enabled: &i.Enabled, Metadata: i.Metadata})
+func instanceFields(i *naming.Registration) fields {
+	out := overriddenFields(nil, &naming.Override{Weight: &i.Weight, Enabled: &i.Enabled, Metadata: i.Metadata.Map()})
 	out["healthy"], out["id"] = strconv.FormatBool(i.Healthy), i.ID
 	return out
 }
 
 // overriddenFields returns the fields of an override over those of an instance, which may be nil.
-func overriddenFields(i *naming.Instance, c *naming.Override) fields {
+func overriddenFields(i *naming.Registration, c *naming.Override) fields {
 	out := make(fields)
 	if i != nil {
 		out = instanceFields(i)

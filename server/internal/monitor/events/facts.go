@@ -43,7 +43,7 @@ func (l *Log) CheckNoticed(n checks.Notice) {
 
 // ClientSilent records that this node has closed the connection of some instances, because their client had not
 // answered for some time. Their removal has the same cause as after a crash.
-func (l *Log) ClientSilent(svc naming.ServiceKey, instances []*naming.Instance, silence time.Duration) {
+func (l *Log) ClientSilent(svc naming.ServiceKey, instances []*naming.Registration, silence time.Duration) {
 	for _, i := range instances {
 		e := About(api.EventUnresponsive, svc)
 		e.Cluster = i.Cluster

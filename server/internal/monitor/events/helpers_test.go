@@ -42,7 +42,7 @@ type node struct {
 
 func (n *node) LastHeartbeat(naming.ServiceKey, string) time.Time { return n.heartbeat }
 
-func (*node) Effective(_ naming.ServiceKey, i *naming.Instance) *naming.Instance { return i }
+func (*node) Effective(_ naming.ServiceKey, i *naming.Registration) *naming.Registration { return i }
 
 // cluster has nodes by name; nil: the node is down.
 type cluster map[string]*node
@@ -110,7 +110,7 @@ func event(kind api.EventKind, service string, n int) api.Event {
 
 // change returns the registration of an instance, or with another cause its removal.
 func change(service string, n int, cause consistency.Cause) consistency.Change {
-	i := naming.NewInstance(ipOf(n), 80)
+	i := naming.NewRegistration(ipOf(n), 80)
 	c := consistency.Change{Key: consistency.Key{Service: key(service), Publisher: "c1", Instance: i.Key()}, Cause: cause, Before: &i}
 	c.Version.Version = consistency.Version{Time: uint64(cause), Node: "n9"}
 	if cause == consistency.CauseRegistered {

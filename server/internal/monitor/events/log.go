@@ -34,7 +34,7 @@ type Stores interface {
 // Heartbeats are the timers of HTTP clients; see package presence.
 type Heartbeats interface {
 	LastHeartbeat(svc naming.ServiceKey, publisher string) time.Time
-	Effective(svc naming.ServiceKey, i *naming.Instance) *naming.Instance
+	Effective(svc naming.ServiceKey, i *naming.Registration) *naming.Registration
 }
 
 // Log has the events of this node, and queries those of all nodes. Safe for concurrent use.

@@ -17,11 +17,11 @@ const (
 
 // item is a change or a fact that is not recorded yet.
 type item struct {
-	at        int64            // nanoseconds since 1970
-	heartbeat time.Time        // the last one before an expiry
-	published *naming.Instance // at the time of an override
-	kind      naming.Kind      // of the service, at the time of a change of its settings
-	populated bool             // the service had instances at that time
+	at        int64                // nanoseconds since 1970
+	heartbeat time.Time            // the last one before an expiry
+	published *naming.Registration // at the time of an override
+	kind      naming.Kind          // of the service, at the time of a change of its settings
+	populated bool                 // the service had instances at that time
 	change    consistency.Change
 	fact      *api.Event // instead of the change
 }

@@ -190,8 +190,8 @@ func TestFiles_RotateAndKeepTheNewest(t *testing.T) {
 func BenchmarkRecord(b *testing.B) {
 	n, it := alone(b), item{change: change("a", 1, consistency.CauseRegistered)}
 	n.stop()
-	it.change.After.Metadata = map[string]string{"zone": "east", "version": "2"}
-	it.change.Before = it.change.After.With(func(i *naming.Instance) { i.Weight = 2 })
+	it.change.After.Metadata = naming.MetadataOf(map[string]string{"zone": "east", "version": "2"})
+	it.change.Before = it.change.After.With(func(i *naming.Registration) { i.Weight = 2 })
 	b.ReportAllocs()
 	for b.Loop() {
 		it.change.Version.Time++

@@ -38,7 +38,7 @@ type nodeView struct {
 }
 
 // viewOf describes the values of an instance that decide whether it gets traffic.
-func viewOf(i *naming.Instance) string {
+func viewOf(i *naming.Registration) string {
 	return fmt.Sprintf("%s enabled=%t weight=%g", naming.HealthWord(i.Healthy), i.Enabled, i.Weight)
 }
 

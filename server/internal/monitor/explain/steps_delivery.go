@@ -13,7 +13,7 @@ import (
 
 // admits reports whether the filter of a subscription passes a cluster.
 func admits(s api.Subscriber, cluster string) bool {
-	probe := &naming.Service{Instances: []*naming.Instance{{Cluster: cluster, Enabled: true}}}
+	probe := &naming.Service{Instances: []*naming.Registration{{Cluster: cluster, Enabled: true}}}
 	return len(naming.Filter{Clusters: s.Clusters}.View(probe).Hosts) > 0
 }
 

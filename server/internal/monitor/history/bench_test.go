@@ -19,10 +19,10 @@ import (
 // write meanwhile. That includes the pauses of the machine; run it with GOGC=off to exclude those of the collector.
 func BenchmarkLargeRegistry(b *testing.B) {
 	store := storetest.NewFake()
-	write := func(name string, instances ...*naming.Instance) {
+	write := func(name string, instances ...*naming.Registration) {
 		_ = store.Publish(b.Context(), consistency.Publication{Service: named(name), Publisher: "p", Instances: instances})
 	}
-	var ten []*naming.Instance
+	var ten []*naming.Registration
 	for port := range 10 {
 		ten = append(ten, at(port))
 	}
@@ -67,7 +67,7 @@ func BenchmarkLargeRegistry(b *testing.B) {
 	// This is all that the matching of a publication reads from the store, and only if clients use HTTP.
 	measure("publication", func() {
 		for _, k := range store.Services("") {
-			store.Matching(k, func(*naming.Instance) bool { return false })
+			store.Matching(k, func(*naming.Registration) bool { return false })
 		}
 	})
 }

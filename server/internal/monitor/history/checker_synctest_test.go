@@ -108,9 +108,9 @@ func (a *application) reconnect() {
 
 // link adds copies from another registry, and loses them with the link's connection.
 func (a *application) link() {
-	var copied []*naming.Instance
+	var copied []*naming.Registration
 	for port := range 20 {
-		copied = append(copied, at(60_000+port).With(func(i *naming.Instance) { i.ID = naming.CopySuffix }))
+		copied = append(copied, at(60_000+port).With(func(i *naming.Registration) { i.ID = naming.CopySuffix }))
 	}
 	a.publish(a.service, "link", 0, copied...)
 	a.sleep(time.Second, time.Minute)

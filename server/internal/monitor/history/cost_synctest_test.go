@@ -16,7 +16,7 @@ import (
 func addedAllocations(f *fixture, instances int) float64 {
 	const publications = 100
 	n1 := f.start("n1")
-	var all []*naming.Instance
+	var all []*naming.Registration
 	for port := range instances {
 		all = append(all, at(1+port))
 	}

@@ -53,8 +53,14 @@ type departure struct {
 	Returned  time.Time // zero: it has not
 	Loop      time.Time // the first crash of its crash loop; zero: it is in none
 
-	replacement *consistency.Key // the registration that has closed it; see [service.reconnected]
-	version     uint64           // of the removal
+	replacement *arrival // the registration that has closed it; see [service.reconnected]
+	version     uint64   // of the removal
+}
+
+// arrival is a registration in a service.
+type arrival struct {
+	Publisher string
+	Instance  naming.InstanceKey
 }
 
 // isCrash reports whether the instance has ended without deregistering.
@@ -156,7 +162,8 @@ func (s *service) arrive(k consistency.Key, now time.Time, reconnected bool) {
 			return
 		}
 	}
-	s.Departures[n].Open, s.Departures[n].replacement = false, new(k)
+	s.Departures[n].Open = false
+	s.Departures[n].replacement = &arrival{k.Publisher, k.Instance}
 	x.closedBy[k.Instance] = inserted(x.closedBy[k.Instance], n)
 }
 

@@ -262,7 +262,9 @@ func (t *Tracker) CrashedWith(v Version, by time.Time) bool {
 	return false
 }
 
-func (s *service) describe(p *publication, r *audience, failed map[naming.InstanceKey]*departure, present []*naming.Instance) api.PrecedingChange {
+func (s *service) describe(
+	p *publication, r *audience, failed map[naming.InstanceKey]*departure, present []*naming.Registration,
+) api.PrecedingChange {
 	c := api.PrecedingChange{
 		ConfigName: api.ConfigNameOf(p.Version.Config), Version: p.Version.Number, Release: p.Release, Removed: p.Removed,
 		Author: p.Author, Time: p.Time, LeadMs: math.MaxInt64,

@@ -115,9 +115,11 @@ func (f *fixture) stop(name string, tracker *Tracker) {
 	delete(f.nodes, name)
 }
 
-func at(port int) *naming.Instance { return new(naming.NewInstance("127.0.0.1", port)) }
+func at(port int) *naming.Registration { return new(naming.NewRegistration("127.0.0.1", port)) }
 
-func (f *fixture) publish(k naming.ServiceKey, publisher string, cause consistency.Cause, instances ...*naming.Instance) {
+func (f *fixture) publish(
+	k naming.ServiceKey, publisher string, cause consistency.Cause, instances ...*naming.Registration,
+) {
 	p := consistency.Publication{Service: k, Publisher: publisher, Instances: instances, Cause: cause}
 	if err := f.ephemeral.Publish(context.Background(), p); err != nil {
 		f.t.Error(err)

@@ -52,7 +52,7 @@ func TestTracker_ALossBeginsAfterAMinute_AndEndsWithTheArrivals(t *testing.T) {
 
 func TestTracker_OnlyCrashesCountAsLost(t *testing.T) {
 	ports := []int{1, 2, 3}
-	change := func(f *fixture, edit func(*naming.Instance)) {
+	change := func(f *fixture, edit func(*naming.Registration)) {
 		for _, port := range ports {
 			f.publish(orders(), fmt.Sprint(port), 0, at(port).With(edit))
 		}
@@ -73,10 +73,10 @@ func TestTracker_OnlyCrashesCountAsLost(t *testing.T) {
 		"removed":      {cause: consistency.CauseOperator},
 		"node lost":    {cause: consistency.CauseNodeLost},
 		"unhealthy": {lost: true, cause: consistency.CauseHeartbeatExpired, before: func(f *fixture) {
-			change(f, func(i *naming.Instance) { i.Healthy = false })
+			change(f, func(i *naming.Registration) { i.Healthy = false })
 		}},
-		"disabled": {before: func(f *fixture) { change(f, func(i *naming.Instance) { i.Enabled = false }) }},
-		"copies":   {before: func(f *fixture) { change(f, func(i *naming.Instance) { i.ID = naming.CopySuffix }) }},
+		"disabled": {before: func(f *fixture) { change(f, func(i *naming.Registration) { i.Enabled = false }) }},
+		"copies":   {before: func(f *fixture) { change(f, func(i *naming.Registration) { i.ID = naming.CopySuffix }) }},
 		"drained":  {before: func(f *fixture) { override(f, naming.Override{Enabled: new(false), Drained: new(naming.Drained)}) }},
 		"weight 0": {before: func(f *fixture) { override(f, naming.Override{Weight: new(0.0)}) }},
 		"replayed": {before: func(f *fixture) { f.ephemeral.SetSource(consistency.SourceCatchUp) }},

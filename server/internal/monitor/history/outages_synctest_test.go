@@ -27,7 +27,9 @@ func (f *fixture) call(node string, ids ...string) {
 	f.callers[node] = ids
 }
 
-func (f *fixture) provide() { f.publish(orders(), "p", 0, new(naming.NewInstance("127.0.0.1", 80))) }
+func (f *fixture) provide() {
+	f.publish(orders(), "p", 0, new(naming.NewRegistration("127.0.0.1", 80)))
+}
 
 func (f *fixture) lose() {
 	f.provide()
@@ -45,8 +47,8 @@ func outages(trackers ...*Tracker) []Outage {
 }
 
 func TestTracker_ReportsEachCause(t *testing.T) {
-	i := new(naming.NewInstance("127.0.0.1", 80))
-	change := func(edit func(*naming.Instance)) func(*fixture) {
+	i := new(naming.NewRegistration("127.0.0.1", 80))
+	change := func(edit func(*naming.Registration)) func(*fixture) {
 		return func(f *fixture) { f.publish(orders(), "p", 0, i.With(edit)) }
 	}
 	override := func(o naming.Override) func(*fixture) {
@@ -55,8 +57,8 @@ func TestTracker_ReportsEachCause(t *testing.T) {
 		}
 	}
 	for want, stop := range map[string]func(*fixture){
-		"1 unhealthy":     change(func(i *naming.Instance) { i.Healthy = false }),
-		"1 disabled":      change(func(i *naming.Instance) { i.Enabled = false }),
+		"1 unhealthy":     change(func(i *naming.Registration) { i.Healthy = false }),
+		"1 disabled":      change(func(i *naming.Registration) { i.Enabled = false }),
 		"1 with weight 0": override(naming.Override{Weight: new(0.0)}),
 		"1 drained":       override(naming.Override{Enabled: new(false), Drained: &naming.Drained{By: "ops"}}),
 
@@ -94,7 +96,9 @@ func TestTracker_ProtectedInstancesAreInTraffic(t *testing.T) {
 		settings := consistency.RecordKey{Collection: consistency.CollectionSettings, Service: orders()}
 		require.NoError(t, f.router.Direct().Set(t.Context(), settings, nil, naming.Settings{ProtectThreshold: 0.5}))
 		require.Empty(t, outages(n1), "settings are no instance")
-		f.publish(orders(), "p", 0, new(naming.NewInstance("127.0.0.1", 80)).With(func(i *naming.Instance) { i.Healthy = false }))
+		f.publish(orders(), "p", 0, new(naming.NewRegistration("127.0.0.1", 80)).With(func(i *naming.Registration) {
+			i.Healthy = false
+		}))
 		require.Empty(t, outages(n1))
 		require.NoError(t, f.router.Direct().Update(t.Context(), consistency.Update{RecordKey: settings, Delete: true}))
 		require.Len(t, outages(n1), 1)
@@ -105,7 +109,9 @@ func TestTracker_RestartKeepsTheBeginningAndTheCause(t *testing.T) {
 	runUncalled(t, func(t *testing.T, f *fixture) {
 		n1 := f.start("n1")
 		f.call("n1", "a")
-		f.publish(orders(), "p", 0, new(naming.NewInstance("127.0.0.1", 80)).With(func(i *naming.Instance) { i.Healthy = false }))
+		f.publish(orders(), "p", 0, new(naming.NewRegistration("127.0.0.1", 80)).With(func(i *naming.Registration) {
+			i.Healthy = false
+		}))
 		expired := message.New("service.emptied", "cause", "heartbeat expired")
 		want := Outage{Service: orders(), Since: time.Now().UTC(), Cause: expired}
 		pass(15 * time.Second)
@@ -210,7 +216,7 @@ func TestTracker_ReportsInstancesThatWereLostInACrash(t *testing.T) {
 	runUncalled(t, func(t *testing.T, f *fixture) {
 		crashed := f.start("a")
 		f.call("a", "web")
-		f.publish(orders(), "p", consistency.CauseNone, new(naming.NewInstance("127.0.0.1", 80)))
+		f.publish(orders(), "p", consistency.CauseNone, new(naming.NewRegistration("127.0.0.1", 80)))
 		time.Sleep(2 * interval)
 		require.FileExists(t, crashed.file, "a new service is saved at once")
 		f.stops[crashed]()
@@ -219,7 +225,7 @@ func TestTracker_ReportsInstancesThatWereLostInACrash(t *testing.T) {
 		f.router = consistency.NewRouter(f.ephemeral, f.persistent)
 		restarted := f.start("a")
 		require.Len(t, Merge(restarted.Reports()), 1)
-		f.publish(orders(), "p", consistency.CauseNone, new(naming.NewInstance("127.0.0.1", 80)))
+		f.publish(orders(), "p", consistency.CauseNone, new(naming.NewRegistration("127.0.0.1", 80)))
 		require.Empty(t, Merge(restarted.Reports()))
 	})
 }

@@ -182,7 +182,7 @@ func (t *Tracker) removedLocked(s *service, c *change, at time.Time) {
 // wasServing reports whether a removed instance was enabled and had a weight, with the overrides of operators.
 func (t *Tracker) wasServing(c *change) bool {
 	s, _ := t.router.Store(false).ServiceAt(c.Service, c.Instance)
-	s.Instances = []*naming.Instance{c.Before}
+	s.Instances = []*naming.Registration{c.Before}
 	return traffic.Allowed(s.Effective()[0])
 }
 
@@ -198,7 +198,7 @@ func (t *Tracker) countLocked(k naming.ServiceKey, s *service) {
 	for n := len(s.Departures) - 1; n >= 0 && s.Departures[n].Remaining == uncounted; n-- {
 		s.Departures[n].Remaining = count
 	}
-	if len(s.Departures) < minIndexed {
+	if len(s.Departures) < minIndexed || len(present.Instances) == 0 { // the index is larger than the departures
 		s.index = nil
 	}
 	s.restarts, s.gone, s.needed = 0, len(present.Instances) == 0, now.Sub(t.started)
@@ -235,9 +235,9 @@ func (s *service) healthy() int { return s.Timeline.InTraffic - int(s.Fallback) 
 
 // inTraffic returns the instances that callers choose. With protection they choose unhealthy ones too.
 // The caller must not modify the result.
-func inTraffic(s *naming.Service) []*naming.Instance {
+func inTraffic(s *naming.Service) []*naming.Registration {
 	fallback := s.Fallback()
-	out := func(i *naming.Instance) bool { return !traffic.ReceivesIn(i, fallback) }
+	out := func(i *naming.Registration) bool { return !traffic.ReceivesIn(i, fallback) }
 	all := s.Effective()
 	if slices.ContainsFunc(all, out) {
 		return slices.DeleteFunc(slices.Clone(all), out)
@@ -263,7 +263,7 @@ func (s *service) markDrain(c *change) {
 func (s *service) markVersions(present *naming.Service, now time.Time) {
 	var sums []uint32
 	for _, i := range present.Instances {
-		value := i.Metadata["version"]
+		value := i.Metadata.Get("version")
 		sum := crc32.ChecksumIEEE([]byte(value))
 		if value == "" || len(sums) == maxVersions || slices.Contains(sums, sum) {
 			continue

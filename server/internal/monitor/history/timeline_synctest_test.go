@@ -62,7 +62,7 @@ func TestTimeline_ShowsAnOutageThatProtectionHidesFromCallers(t *testing.T) {
 		f.register(1)
 		n1 := f.start("n1")
 		pass(time.Minute)
-		f.publish(orders(), "1", 0, at(1).With(func(i *naming.Instance) { i.Healthy = false }))
+		f.publish(orders(), "1", 0, at(1).With(func(i *naming.Registration) { i.Healthy = false }))
 		pass(35 * time.Second)
 		require.Equal(t, 1, n1.State(orders()).InTraffic)
 		require.Equal(t, []string{"1-1-1", "0-1-0"}, lastBuckets(n1, api.PeriodHour, 2))
@@ -76,7 +76,9 @@ func TestTimeline_MarksPublicationsDrainsAndNewVersions(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
 		n1 := f.start("n1")
 		for port, version := range []string{"1.0", "1.0", "1.1", "1.1"} {
-			f.publish(orders(), fmt.Sprint(port), 0, at(port).With(func(i *naming.Instance) { i.Metadata = map[string]string{"version": version} }))
+			f.publish(orders(), fmt.Sprint(port), 0, at(port).With(func(i *naming.Registration) {
+				i.Metadata = naming.MetadataOf(map[string]string{"version": version})
+			}))
 			pass(2 * mergeTime)
 		}
 		for port := range 2 {

@@ -29,10 +29,10 @@ func service(name string) naming.ServiceKey {
 	return naming.ServiceKey{Namespace: "public", Group: "g", Name: name}
 }
 
-func own(port int) *naming.Instance { return new(naming.NewInstance("127.0.0.1", port)) }
+func own(port int) *naming.Registration { return new(naming.NewRegistration("127.0.0.1", port)) }
 
-func copied(port int) *naming.Instance {
-	return own(port).With(func(i *naming.Instance) { i.ID = "id" + naming.CopySuffix })
+func copied(port int) *naming.Registration {
+	return own(port).With(func(i *naming.Registration) { i.ID = "id" + naming.CopySuffix })
 }
 
 // fixture is a cluster whose nodes share the stores. Links connect to n1, and the callers are at n2.
@@ -120,7 +120,7 @@ func (f *fixture) connect(id, from, subscribes string) {
 	})
 }
 
-func (f *fixture) publish(id string, cause consistency.Cause, instances ...*naming.Instance) {
+func (f *fixture) publish(id string, cause consistency.Cause, instances ...*naming.Registration) {
 	p := consistency.Publication{Service: service("orders"), Publisher: id, Instances: instances, Cause: cause}
 	require.NoError(f.t, f.store.Publish(f.t.Context(), p))
 }

@@ -24,7 +24,7 @@ func TestOldDrains_CountRegisteredInstancesWithoutAnEnd(t *testing.T) {
 		{Since: now.Add(-3 * time.Hour), By: "ops"},
 		{Since: now.Add(-4 * time.Hour), Until: now.Add(time.Hour)},
 	} {
-		i := naming.NewInstance("::1", port)
+		i := naming.NewRegistration("::1", port)
 		s.Instances, s.Overrides[i.Key()] = append(s.Instances, &i), &naming.Override{Enabled: new(false), Drained: &d}
 	}
 	problems := oldDrains(s, now)

@@ -39,7 +39,7 @@ func (m *Matcher) InstancesAt(
 func (m *Matcher) persistentAt(addresses map[string]bool) map[string][]Instance {
 	found := make(map[string][]Instance)
 	store := m.from.Router.Store(false)
-	wanted := func(i *naming.Instance) bool { return addresses[naming.CanonicalHost(i.IP)] && !i.IsCopy() }
+	wanted := func(i *naming.Registration) bool { return addresses[naming.CanonicalHost(i.IP)] && !i.IsCopy() }
 	for _, k := range store.Services("") {
 		for _, d := range store.Matching(k, wanted) {
 			address := naming.CanonicalHost(d.Instance.IP)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 	"time"
+	"unique"
 
 	"rollcall/consistency"
 	"rollcall/internal/protocol/copies"
@@ -84,9 +85,19 @@ func (l *Log) Sent(k naming.ServiceKey, number int64, changed time.Time, c gray.
 
 // Closed notes the end of a connection.
 func (l *Log) Closed(s callers.Session) {
-	services, now := s.Publishes(), time.Now()
+	now := time.Now()
+	var shared []unique.Handle[naming.ServiceKey] // a sixth of the size of the keys
+	for _, svc := range s.Publishes() {
+		shared = append(shared, unique.Make(svc))
+	}
+	publishes := func() (services []naming.ServiceKey) {
+		for _, svc := range shared {
+			services = append(services, svc.Value())
+		}
+		return services
+	}
 	// The other fields would keep the whole connection in memory.
-	s = callers.Session{Client: s.Client, Since: s.Since, Publishes: func() []naming.ServiceKey { return services }}
+	s = callers.Session{Client: s.Client, Since: s.Since, Publishes: publishes}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.closed = append(l.closed[max(0, len(l.closed)-maxEnded+1):], closedSession{s, now})

@@ -184,7 +184,7 @@ func (m *Matcher) addressesOf(ctx context.Context, services []naming.ServiceKey)
 func (m *Matcher) presentAddresses(ctx context.Context, limit int, services ...naming.ServiceKey) (addresses []string) {
 	var connections []string
 	for _, k := range services {
-		own := m.from.Router.Store(true).Matching(k, func(i *naming.Instance) bool { return !i.IsCopy() })
+		own := m.from.Router.Store(true).Matching(k, func(i *naming.Registration) bool { return !i.IsCopy() })
 		for _, d := range own[:min(len(own), limit)] {
 			if sendsHeartbeats(d.Key) {
 				addresses = append(addresses, naming.CanonicalHost(d.Instance.IP))

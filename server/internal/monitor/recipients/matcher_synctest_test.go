@@ -59,7 +59,7 @@ func surveysInAMinute(t *testing.T, instances int) int64 {
 	past.Published(api.Event{DataID: "app", Version: 1, Time: time.Now()})
 	for n := range 60 {
 		job := consistency.Publication{Service: naming.ServiceKey{Namespace: "public", Group: "g", Name: fmt.Sprint(n)}, Publisher: "job"}
-		job.Instances = []*naming.Instance{new(naming.NewInstance("127.0.0.1", 80))}
+		job.Instances = []*naming.Registration{new(naming.NewRegistration("127.0.0.1", 80))}
 		require.NoError(t, store.Publish(t.Context(), job))
 		job.Instances, job.Cause = nil, consistency.CauseClient
 		require.NoError(t, store.Publish(t.Context(), job))

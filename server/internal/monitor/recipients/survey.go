@@ -128,7 +128,7 @@ func (s *survey) addHeartbeats(publishers map[string]int) {
 	if len(publishers) == 0 {
 		return
 	}
-	wanted := func(i *naming.Instance) bool { return s.addresses[naming.CanonicalHost(i.IP)] && !i.IsCopy() }
+	wanted := func(i *naming.Registration) bool { return s.addresses[naming.CanonicalHost(i.IP)] && !i.IsCopy() }
 	for _, k := range s.store.Services("") {
 		for _, d := range s.store.Matching(k, wanted) {
 			if publishers[d.Publisher] > 0 {

@@ -32,7 +32,7 @@ func TestSurvey_HasOnlyTheLastRemovalsOfOtherServices(t *testing.T) {
 		})
 		for n := range count {
 			k := consistency.Key{Service: naming.ServiceKey{Name: fmt.Sprint(app, n)}, Publisher: app}
-			removed := consistency.Change{Key: k, Before: new(naming.Instance), Source: consistency.SourceLive}
+			removed := consistency.Change{Key: k, Before: new(naming.Registration), Source: consistency.SourceLive}
 			log.changed(&removed, now.Add(time.Duration(n)*pause-10*time.Minute))
 		}
 	}

@@ -173,14 +173,14 @@ func (f *Finder) addConfigs(ctx context.Context, best *ranking, q Query) (here i
 // addInstances adds the registered instances whose address begins with the text or is another spelling of it, and their hosts.
 func (f *Finder) addInstances(best *ranking, q Query) {
 	address, invalid := selection.ParseAddress(q.Text)
-	fitOf := func(i *naming.Instance) fit {
+	fitOf := func(i *naming.Registration) fit {
 		if invalid == nil && address.Matches(i.IP, i.Port) {
 			return whole
 		}
 		return best.fit(i.Key().Address())
 	}
 	for _, k := range f.Registry.Search(naming.Search{Visible: q.Services}) {
-		for _, d := range f.Router.Matching(k, func(i *naming.Instance) bool { return fitOf(i) >= beginning }) {
+		for _, d := range f.Router.Matching(k, func(i *naming.Registration) bool { return fitOf(i) >= beginning }) {
 			i := d.Instance
 			best.add(instanceHit(k, selection.Address{IP: i.IP, Port: i.Port}), fitOf(i))
 			if address.Port == selection.AnyPort {

@@ -36,7 +36,7 @@ type Store interface {
 	Ready() error
 	Services(namespace string) []naming.ServiceKey
 	Service(k naming.ServiceKey) (naming.Service, bool)
-	Published(svc naming.ServiceKey, publisher string) []*naming.Instance
+	Published(svc naming.ServiceKey, publisher string) []*naming.Registration
 	Record(k consistency.RecordKey) consistency.Record
 	Records(svc naming.ServiceKey, collection string) []consistency.Record
 	Update(ctx context.Context, u consistency.Update) error

@@ -172,8 +172,8 @@ func instanceAt(service, ip string, port int) Instance {
 }
 
 func (f *fixture) register(i Instance) Instance {
-	instance := &naming.Instance{Cluster: i.Cluster, IP: i.IP, Port: i.Port, Healthy: true}
-	p := consistency.Publication{Service: i.Service, Publisher: i.Address(), Instances: []*naming.Instance{instance}}
+	instance := &naming.Registration{Cluster: i.Cluster, IP: i.IP, Port: i.Port, Healthy: true}
+	p := consistency.Publication{Service: i.Service, Publisher: i.Address(), Instances: []*naming.Registration{instance}}
 	require.NoError(f.t, f.Publish(f.t.Context(), p))
 	return i
 }

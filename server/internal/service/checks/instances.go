@@ -15,7 +15,7 @@ type Ephemeral interface {
 	Service(k naming.ServiceKey) (naming.Service, bool)
 	ServiceAt(svc naming.ServiceKey, k naming.InstanceKey) (naming.Service, bool)
 	// Starting returns an instance whose client is at this node, and whose process is starting; otherwise nil.
-	Starting(svc naming.ServiceKey, k naming.InstanceKey) (*naming.Instance, naming.Life)
+	Starting(svc naming.ServiceKey, k naming.InstanceKey) (*naming.Registration, naming.Life)
 	// Admit ends the start of the process that began at a time.
 	Admit(svc naming.ServiceKey, k naming.InstanceKey, began naming.Stamp, cause consistency.Cause)
 }
@@ -43,7 +43,7 @@ func (c *Checker) readService(svc naming.ServiceKey) (s naming.Service, complete
 }
 
 // find returns a registered instance with its process, or nil. Reading its service would sort all instances.
-func (c *Checker) find(i Instance) (_ *naming.Instance, process string) {
+func (c *Checker) find(i Instance) (_ *naming.Registration, process string) {
 	for _, instance := range c.store.Published(i.Service, i.Address()) {
 		if instance.Key() == i.InstanceKey {
 			return instance, ""
@@ -54,7 +54,7 @@ func (c *Checker) find(i Instance) (_ *naming.Instance, process string) {
 }
 
 // instanceIn is like [Checker.find] for a service that has been read.
-func instanceIn(s *naming.Service, k naming.InstanceKey) (_ *naming.Instance, process string) {
+func instanceIn(s *naming.Service, k naming.InstanceKey) (_ *naming.Registration, process string) {
 	n, found := s.Index(k)
 	if !found {
 		return nil, ""

@@ -9,7 +9,7 @@ import (
 )
 
 // checkedPort returns the port at which an instance is probed.
-func checkedPort(i *naming.Instance, c *naming.Cluster) uint16 {
+func checkedPort(i *naming.Registration, c *naming.Cluster) uint16 {
 	if c.UseInstancePort || c.Checker.Type == naming.CheckMySQL {
 		return uint16(i.Port)
 	}
@@ -17,7 +17,7 @@ func checkedPort(i *naming.Instance, c *naming.Cluster) uint16 {
 }
 
 // endpointOf returns where and how an instance is probed. The credentials of the cluster must be decrypted.
-func endpointOf(i *naming.Instance, c *naming.Cluster) probe.Endpoint {
+func endpointOf(i *naming.Registration, c *naming.Cluster) probe.Endpoint {
 	return probe.Endpoint{Host: probe.HostOf(i.IP), Port: checkedPort(i, c), Settings: probe.SettingsOf(c.Checker)}
 }
 

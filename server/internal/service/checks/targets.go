@@ -150,7 +150,7 @@ func (t *target) contradicting(want health) (uses []use) {
 // use is an instance at an endpoint.
 type use struct {
 	service    unique.Handle[naming.ServiceKey]
-	instance   *naming.Instance
+	instance   *naming.Registration
 	began      naming.Stamp // of the life of an ephemeral instance
 	registered uint32       // changes with naming.Verdict.RegisteredMs
 	shown      health
@@ -164,13 +164,13 @@ func (u use) process() string { return naming.Life{Born: u.began}.Process(u.inst
 func (u use) same(o use) bool { return u.service == o.service && u.instance.Key() == o.instance.Key() }
 
 // useOf returns the use of an instance that the target has.
-func (t *target) useOf(service unique.Handle[naming.ServiceKey], i *naming.Instance) use {
+func (t *target) useOf(service unique.Handle[naming.ServiceKey], i *naming.Registration) use {
 	return t.uses[slices.IndexFunc(t.uses, use{service: service, instance: i}.same)]
 }
 
 // check is an instance of a service with its target.
 type check struct {
-	instance *naming.Instance
+	instance *naming.Registration
 	target   *target
 }
 

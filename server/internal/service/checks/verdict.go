@@ -128,7 +128,7 @@ func (c *Checker) logChange(i Instance, healthy bool, cause consistency.Cause, d
 
 // isObsolete reports whether a verdict is about an instance that is gone (nil) or an earlier process, or is the result
 // of checks that are turned off.
-func isObsolete(verdict consistency.Record, i *naming.Instance, process string, cluster *naming.Cluster) bool {
+func isObsolete(verdict consistency.Record, i *naming.Registration, process string, cluster *naming.Cluster) bool {
 	v := consistency.ReadVerdict(verdict.Value)
 	return i == nil || v.Process != process || !cluster.Checks(i.Ephemeral) && !v.Operator
 }

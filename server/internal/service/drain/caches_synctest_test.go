@@ -40,7 +40,9 @@ func TestCaches_OneThatCannotBeRuledOutIsAssumed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			withDuo(t, func(t *testing.T, d *duo) {
-				d.n2.publishers = []naming.Published{{Client: "provider", Instance: &naming.Instance{Metadata: c.provider}}}
+				d.n2.publishers = []naming.Published{
+					{Client: "provider", Instance: &naming.Registration{Metadata: naming.MetadataOf(c.provider)}},
+				}
 				s := d.n2.engine.NewSubscriber(c.client, d.n2.engine.GRPC(), func() {})
 				s.Subscribe(db(), naming.Filter{})
 				d.confirm(s)

@@ -29,11 +29,11 @@ type callerGroup struct {
 }
 
 // includes returns the test whether the group uses an instance.
-func (g callerGroup) includes() func(*naming.Instance) bool {
+func (g callerGroup) includes() func(*naming.Registration) bool {
 	if g.Selection != nil {
 		includes, err := selection.OfProgram(*g.Selection)
 		if err != nil { // no renderer reports what it cannot parse itself
-			return func(*naming.Instance) bool { return false }
+			return func(*naming.Registration) bool { return false }
 		}
 		return includes
 	}
@@ -41,7 +41,7 @@ func (g callerGroup) includes() func(*naming.Instance) bool {
 	for name := range strings.SplitSeq(g.Clusters, ",") {
 		named[strings.TrimSpace(name)] = true
 	}
-	return func(i *naming.Instance) bool { return g.Clusters == "" || named[i.Cluster] }
+	return func(i *naming.Registration) bool { return g.Clusters == "" || named[i.Cluster] }
 }
 
 // distinct joins the groups of several nodes. Those that use a part of their service come first, because their

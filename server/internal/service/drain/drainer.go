@@ -24,7 +24,7 @@ const maxTargets = 100_000
 type Registry interface {
 	Decide(ctx context.Context, scope consistency.Scope, change func(*consistency.Tx) error) error
 	ServiceInfo(svc naming.ServiceKey, f naming.Filter) *naming.ServiceInfo
-	InstancesWhere(namespace string, match func(*naming.Instance) bool, visible naming.Visibility) []consistency.Datum
+	InstancesWhere(namespace string, match func(*naming.Registration) bool, visible naming.Visibility) []consistency.Datum
 	Service(svc naming.ServiceKey) (naming.Service, bool)
 	AbsentInstances(within naming.ServiceKey) []registry.AbsentInstance
 	DisabledWithoutDrain(svc naming.ServiceKey, k naming.InstanceKey) bool
@@ -107,6 +107,6 @@ func (d *Drainer) Continue(ctx context.Context, w *Wait, visible naming.Visibili
 
 // noneInTraffic reports whether a service has no instance in traffic besides the excepted ones.
 func (d *Drainer) noneInTraffic(svc naming.ServiceKey, except map[naming.InstanceKey]bool) bool {
-	serves := func(i *naming.Instance) bool { return traffic.Receives(i) && !except[i.Key()] }
+	serves := func(i *naming.Registration) bool { return traffic.Receives(i) && !except[i.Key()] }
 	return !slices.ContainsFunc(d.registry.ServiceInfo(svc, naming.Filter{}).Hosts, serves)
 }

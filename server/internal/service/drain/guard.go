@@ -84,8 +84,8 @@ func (d *Drainer) examineSpares(ctx context.Context, s *trafficSplit, groups []c
 	passed := make(map[naming.InstanceKey]bool)
 	for _, part := range s.parts(groups) {
 		includes := part.includes()
-		works := func(i *naming.Instance) bool { return includes(i) && traffic.Receives(i) }
-		hasPassed := func(i *naming.Instance) bool { return passed[i.Key()] && includes(i) }
+		works := func(i *naming.Registration) bool { return includes(i) && traffic.Receives(i) }
+		hasPassed := func(i *naming.Registration) bool { return passed[i.Key()] && includes(i) }
 		if !slices.ContainsFunc(s.leaving, works) || slices.ContainsFunc(s.staying, hasPassed) {
 			continue
 		}
@@ -98,7 +98,7 @@ func (d *Drainer) examineSpares(ctx context.Context, s *trafficSplit, groups []c
 				passed[i.Key()] = true
 				break
 			}
-			s.staying[n] = i.With(func(c *naming.Instance) { c.Healthy = false })
+			s.staying[n] = i.With(func(c *naming.Registration) { c.Healthy = false })
 		}
 	}
 }

@@ -21,7 +21,7 @@ type tally struct {
 	failing      int // unhealthy ones with a weight
 }
 
-func (t *tally) add(i *naming.Instance) {
+func (t *tally) add(i *naming.Registration) {
 	if i.Starting {
 		return
 	}
@@ -40,7 +40,7 @@ func (t *tally) add(i *naming.Instance) {
 // trafficSplit divides the enabled instances of a service by whether a drain takes them out.
 type trafficSplit struct {
 	service          naming.Service
-	leaving, staying []*naming.Instance
+	leaving, staying []*naming.Registration
 }
 
 // split returns what a drain of some targets does to their service. With undone, it takes the targets that are drained
@@ -51,7 +51,7 @@ func (d *Drainer) split(svc naming.ServiceKey, ts targets, undone bool) *traffic
 	for _, i := range s.service.Effective() {
 		isTarget := ts.match(i)
 		if undone && isTarget && !i.Enabled && d.onlyDrained(&s.service, i) {
-			i = i.With(func(c *naming.Instance) { c.Enabled = true })
+			i = i.With(func(c *naming.Registration) { c.Enabled = true })
 		}
 		switch {
 		case !i.Enabled:
@@ -65,12 +65,12 @@ func (d *Drainer) split(svc naming.ServiceKey, ts targets, undone bool) *traffic
 }
 
 // onlyDrained reports whether nothing but a drain disables an instance.
-func (d *Drainer) onlyDrained(s *naming.Service, i *naming.Instance) bool {
+func (d *Drainer) onlyDrained(s *naming.Service, i *naming.Registration) bool {
 	return s.OverrideOf(i).Drain() != nil && !d.registry.DisabledWithoutDrain(s.Key, i.Key())
 }
 
 // count returns the instances of a group of callers before and after the drain.
-func (s *trafficSplit) count(includes func(*naming.Instance) bool) (before, after tally) {
+func (s *trafficSplit) count(includes func(*naming.Registration) bool) (before, after tally) {
 	for _, i := range s.staying {
 		if includes(i) {
 			after.add(i)

@@ -111,7 +111,7 @@ func holderState(p push.Progress) confirm.State {
 
 // addLacking adds the connected subscribers of a service. Those that may lack a target in traffic are unconfirmed.
 func (wr *Waiter) addLacking(a *answer, svc naming.ServiceKey, ts targets) {
-	inTraffic := func(i *naming.Instance) bool { return ts.match(i) && traffic.Receives(i) }
+	inTraffic := func(i *naming.Registration) bool { return ts.match(i) && traffic.Receives(i) }
 	listed := 0
 	for _, i := range wr.registry.ServiceInfo(svc, naming.Filter{}).Hosts {
 		if inTraffic(i) {

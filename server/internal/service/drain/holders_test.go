@@ -52,7 +52,7 @@ func newReplica(t *testing.T, name string, peers fanout.Peers) *replica {
 
 func (r *replica) ServiceInfo(naming.ServiceKey, naming.Filter) *naming.ServiceInfo {
 	if r.listed.Load() {
-		return &naming.ServiceInfo{Hosts: []*naming.Instance{{IP: "[0::1]", Port: 80}}, ChangedMs: 1}
+		return &naming.ServiceInfo{Hosts: []*naming.Registration{{IP: "[0::1]", Port: 80}}, ChangedMs: 1}
 	}
 	return &naming.ServiceInfo{ChangedMs: 2}
 }

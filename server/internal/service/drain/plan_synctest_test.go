@@ -55,10 +55,11 @@ func (*machine) ServiceInfo(naming.ServiceKey, naming.Filter) *naming.ServiceInf
 	return new(naming.ServiceInfo)
 }
 
-func (m *machine) InstancesWhere(string, func(*naming.Instance) bool, naming.Visibility) (all []consistency.Datum) {
+func (m *machine) InstancesWhere(string, func(*naming.Registration) bool, naming.Visibility) (all []consistency.Datum) {
 	all = make([]consistency.Datum, len(m.services))
 	for n, name := range m.services {
-		all[n].Service, all[n].Instance = serviceKey(name), new(naming.NewInstance("::1", 80))
+		all[n].Service = serviceKey(name)
+		all[n].Instance = new(naming.NewRegistration("::1", 80))
 	}
 	return all
 }

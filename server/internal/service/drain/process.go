@@ -127,7 +127,7 @@ func otherPorts(others []consistency.Datum, visible naming.Visibility) (addresse
 // inTraffic returns the services in which one of some instances is in traffic.
 func (d *Drainer) inTraffic(instances []Target) (services []naming.ServiceKey) {
 	for svc, ts := range byService(instances) {
-		serves := func(i *naming.Instance) bool { return ts.match(i) && traffic.Receives(i) }
+		serves := func(i *naming.Registration) bool { return ts.match(i) && traffic.Receives(i) }
 		if slices.ContainsFunc(d.registry.ServiceInfo(svc, naming.Filter{}).Hosts, serves) {
 			services = append(services, svc)
 		}

@@ -211,7 +211,9 @@ func absentInstance(svc naming.ServiceKey, k naming.InstanceKey) api.Instance {
 // addDeparted adds the selected instances that the history shows as departed, unless their service has another one at
 // the address.
 func (d *Drainer) addDeparted(absent map[naming.ServiceKey][]api.Instance, s Selection) {
-	at := func(ip string, port int) bool { return s.Filter.MatchesAddress(&naming.Instance{IP: ip, Port: port}) }
+	at := func(ip string, port int) bool {
+		return s.Filter.MatchesAddress(&naming.Registration{IP: ip, Port: port})
+	}
 	for svc, keys := range d.history.Departed(at) {
 		if !s.contains(svc) {
 			continue

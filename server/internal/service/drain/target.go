@@ -13,7 +13,7 @@ type Target struct {
 // targets are the targets within one service, with canonical hosts and without the service.
 type targets map[Target]bool
 
-func (ts targets) match(i *naming.Instance) bool {
+func (ts targets) match(i *naming.Registration) bool {
 	host := naming.CanonicalHost(i.IP)
 	return ts[Target{IP: host, Port: i.Port, Cluster: i.Cluster}] || ts[Target{IP: host, Port: i.Port}] ||
 		ts[Target{IP: host, Cluster: i.Cluster}] || ts[Target{IP: host}]

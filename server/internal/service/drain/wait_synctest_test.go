@@ -347,7 +347,7 @@ func TestAwait_AShutdownBlamesNoOtherNode(t *testing.T) {
 }
 
 func TestTargets_Match(t *testing.T) {
-	i := &naming.Instance{IP: "[0::1]", Port: 80, Cluster: "a"}
+	i := &naming.Registration{IP: "[0::1]", Port: 80, Cluster: "a"}
 	for target, want := range map[Target]bool{
 		{IP: "::1"}: true, {IP: "0:0::1", Port: 80}: true, {IP: "::1", Cluster: "a"}: true, {IP: "::1", Port: 80, Cluster: "a"}: true,
 		{IP: "::2"}: false, {IP: "::1", Port: 81}: false, {IP: "::1", Port: 80, Cluster: "b"}: false,

@@ -13,7 +13,7 @@ import (
 )
 
 // describe returns the facts that follow from the stored service.
-func describe(s *naming.Service, published, effective *naming.Instance, f naming.Fallback) api.Instance {
+func describe(s *naming.Service, published, effective *naming.Registration, f naming.Fallback) api.Instance {
 	i := api.Instance{
 		ServiceName: api.ServiceNameOf(s.Key),
 		Address:     addressOf(published),
@@ -36,9 +36,11 @@ func describe(s *naming.Service, published, effective *naming.Instance, f naming
 	return i
 }
 
-func addressOf(i *naming.Instance) string { return selection.Address{IP: i.IP, Port: i.Port}.String() }
+func addressOf(i *naming.Registration) string {
+	return selection.Address{IP: i.IP, Port: i.Port}.String()
+}
 
-func stateOf(effective *naming.Instance, o *naming.Override) string {
+func stateOf(effective *naming.Registration, o *naming.Override) string {
 	switch {
 	case o.Drain() != nil:
 		return api.InstanceDrained
@@ -52,8 +54,8 @@ func stateOf(effective *naming.Instance, o *naming.Override) string {
 	return api.InstanceHealthy
 }
 
-func valuesOf(i *naming.Instance) api.InstanceValues {
-	v := api.InstanceValues{Weight: i.Weight, Enabled: i.Enabled, Metadata: i.Metadata}
+func valuesOf(i *naming.Registration) api.InstanceValues {
+	v := api.InstanceValues{Weight: i.Weight, Enabled: i.Enabled, Metadata: i.Metadata.Map()}
 	if v.Metadata == nil {
 		v.Metadata = map[string]string{}
 	}
@@ -86,7 +88,7 @@ func timeOf(ms int64) time.Time {
 // returns its message.
 func explainEphemeral(i *api.Instance, now time.Time) (text *api.Message) {
 	h := &i.Health
-	timeout := max((&naming.Instance{Metadata: i.Metadata}).BeatTimeout(), naming.MinBeatTime)
+	timeout := max((&naming.Registration{Metadata: naming.MetadataOf(i.Metadata)}).BeatTimeout(), naming.MinBeatTime)
 	last := cmp.Or(i.LastHeartbeat, i.Registered)
 	switch {
 	case h.Cause == api.HealthCheckFailed && i.Connection != "":

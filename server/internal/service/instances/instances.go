@@ -130,9 +130,10 @@ func (d *Directory) CompleteWithHealth(
 
 // Registered describes an instance that was just registered, which this node may not list yet. It has no
 // publisher and no times.
-func (d *Directory) Registered(svc naming.ServiceKey, published *naming.Instance) api.Instance {
+func (d *Directory) Registered(svc naming.ServiceKey, published *naming.Registration) api.Instance {
 	s, _ := d.router.ServiceAt(svc, published.Key())
-	s.Key, s.Instances = svc, []*naming.Instance{published}
+	s.Key = svc
+	s.Instances = []*naming.Registration{published}
 	i := describe(&s, published, s.Effective()[0], naming.Fallback{})
 	d.explain(svc, &i, "", time.Now())
 	return i

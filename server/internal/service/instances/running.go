@@ -43,11 +43,11 @@ func (d *Directory) Examine(ctx context.Context, svc naming.ServiceKey, k naming
 
 // Sighting is the state of an address at this node.
 type Sighting struct {
-	Instance  *naming.Instance // with its override and verdict; nil: it is not registered
-	Process   string           // see [naming.Life.Process]
-	Publisher string           // of an ephemeral instance
-	Withheld  bool             // an operator has taken it out of traffic; also if it is not registered
-	Failure   *naming.Verdict  // nil unless it fails its check
+	Instance  *naming.Registration // with its override and verdict; nil: it is not registered
+	Process   string               // see [naming.Life.Process]
+	Publisher string               // of an ephemeral instance
+	Withheld  bool                 // an operator has taken it out of traffic; also if it is not registered
+	Failure   *naming.Verdict      // nil unless it fails its check
 }
 
 // See returns the state of an address. Its cost hardly grows with the service.

@@ -22,26 +22,25 @@ func (d *Directory) Select(svc naming.ServiceKey, f selection.Filter) (found []a
 
 // passing returns the published instances that pass a filter, and have a text in their address. It describes none of
 // them, because a page needs the number of all and the facts of few. The result may be shared.
-func passing(s naming.Service, f selection.Filter, text string) []*naming.Instance {
+func passing(s naming.Service, f selection.Filter, text string) []*naming.Registration {
 	if f.Addresses != nil || text != "" {
-		s.Instances = slices.DeleteFunc(slices.Clone(s.Instances), func(i *naming.Instance) bool {
+		s.Instances = slices.DeleteFunc(slices.Clone(s.Instances), func(i *naming.Registration) bool {
 			return !f.MatchesAddress(i) || text != "" && !strings.Contains(addressOf(i), text)
 		})
 	}
 	if !f.HasValues() {
 		return s.Instances
 	}
-	var out []*naming.Instance
-	var brief api.Instance
+	var out []*naming.Registration
 	overridden := new(api.Override)
 	for n, effective := range s.Effective() {
 		published := s.Instances[n]
 		o := s.OverrideOf(published)
-		brief.Cluster, brief.Metadata, brief.State, brief.Override = effective.Cluster, effective.Metadata, stateOf(effective, o), nil
+		brief := api.Instance{Cluster: effective.Cluster, State: stateOf(effective, o)}
 		if o != nil {
 			brief.Override = overridden
 		}
-		if f.MatchesValues(&brief) {
+		if f.MatchesValues(&brief, effective.Metadata) {
 			out = append(out, published)
 		}
 	}
@@ -49,13 +48,13 @@ func passing(s naming.Service, f selection.Filter, text string) []*naming.Instan
 }
 
 // appendDescribed describes some of the published instances of a service.
-func appendDescribed(list []api.Instance, s *naming.Service, published []*naming.Instance) []api.Instance {
+func appendDescribed(list []api.Instance, s *naming.Service, published []*naming.Registration) []api.Instance {
 	part := *s
 	part.Instances = published
 	effective := part.Effective()
 	// The fallback depends on all instances, and changes only the unhealthy ones.
 	var fallback naming.Fallback
-	if slices.ContainsFunc(effective, func(i *naming.Instance) bool { return !i.Healthy }) {
+	if slices.ContainsFunc(effective, func(i *naming.Registration) bool { return !i.Healthy }) {
 		fallback = s.Fallback()
 	}
 	list = slices.Grow(list, len(published))

@@ -62,7 +62,7 @@ func (d *Directory) TryCheck(
 }
 
 // inTraffic returns the first working instances of a cluster.
-func inTraffic(s *naming.Service, cluster string) (found []*naming.Instance) {
+func inTraffic(s *naming.Service, cluster string) (found []*naming.Registration) {
 	for _, i := range s.Effective() {
 		if i.Cluster == cluster && traffic.Receives(i) && len(found) < MaxProbed {
 			found = append(found, i)
@@ -114,9 +114,9 @@ func (d *Directory) allFailAlready(ctx context.Context, instances []checks.Insta
 
 // managementPort returns the port of Spring's actuator, if the instances agree about it and the settings have another
 // one; otherwise 0.
-func managementPort(instances []*naming.Instance, settings naming.Cluster) int {
-	text := instances[0].Metadata[metaManagementPort]
-	differs := func(i *naming.Instance) bool { return i.Metadata[metaManagementPort] != text }
+func managementPort(instances []*naming.Registration, settings naming.Cluster) int {
+	text := instances[0].Metadata.Get(metaManagementPort)
+	differs := func(i *naming.Registration) bool { return i.Metadata.Get(metaManagementPort) != text }
 	port, err := strconv.ParseUint(text, 10, 16)
 	isProbed := !settings.UseInstancePort && settings.CheckPort == int(port)
 	if err != nil || isProbed || slices.ContainsFunc(instances, differs) {

@@ -128,7 +128,7 @@ func (t *Tracker) Deregistered(svc naming.ServiceKey, publisher string) {
 // Heartbeat takes a heartbeat that came some time ago, perhaps to another node. This node
 // keeps the client's timer from now on. It returns the instance, nil if the client is not
 // registered.
-func (t *Tracker) Heartbeat(svc naming.ServiceKey, publisher string, ago time.Duration) (*naming.Instance, error) {
+func (t *Tracker) Heartbeat(svc naming.ServiceKey, publisher string, ago time.Duration) (*naming.Registration, error) {
 	h := t.lock(key{svc, publisher})
 	defer h.mu.Unlock()
 	i, err := t.store.Heartbeat(svc, publisher) // it cannot expire now
@@ -150,7 +150,7 @@ func (t *Tracker) Forwarded(svc naming.ServiceKey, publisher string) {
 }
 
 // Adopt starts the heartbeat timer of a client that this node now owns. It does not block.
-func (t *Tracker) Adopt(svc naming.ServiceKey, publisher string, i *naming.Instance) {
+func (t *Tracker) Adopt(svc naming.ServiceKey, publisher string, i *naming.Registration) {
 	adopted := time.Now()
 	t.timers.At(adopted, func(time.Time) {
 		h := t.lock(key{svc, publisher})
@@ -209,17 +209,17 @@ func (h *heartbeat) planLocked(when time.Time) {
 	h.tracker.timers.At(when, func(now time.Time) { h.examine(now, at) })
 }
 
-func unhealthyAfter(i *naming.Instance) time.Duration {
+func unhealthyAfter(i *naming.Registration) time.Duration {
 	return max(i.BeatTimeout(), naming.MinBeatTime)
 }
 
-func deletedAfter(i *naming.Instance) time.Duration {
+func deletedAfter(i *naming.Registration) time.Duration {
 	return max(i.DeleteTimeout(), naming.MinBeatTime)
 }
 
 // firstTimeout is the time from a heartbeat to the first decision. An instance may be
 // configured to be removed before it would turn unhealthy.
-func firstTimeout(i *naming.Instance) time.Duration {
+func firstTimeout(i *naming.Registration) time.Duration {
 	return min(unhealthyAfter(i), deletedAfter(i))
 }
 
@@ -281,7 +281,7 @@ func (h *heartbeat) silentSinceLocked() time.Time {
 
 // Published returns the instance of an HTTP client in a service, nil if it is not
 // registered.
-func (t *Tracker) Published(svc naming.ServiceKey, publisher string) *naming.Instance {
+func (t *Tracker) Published(svc naming.ServiceKey, publisher string) *naming.Registration {
 	if list := t.store.Published(svc, publisher); len(list) > 0 {
 		return list[0]
 	}
@@ -290,7 +290,7 @@ func (t *Tracker) Published(svc naming.ServiceKey, publisher string) *naming.Ins
 
 // Effective returns the instance with an operator's override applied: its heartbeat
 // timeouts count. The cost does not depend on the size of the service.
-func (t *Tracker) Effective(svc naming.ServiceKey, i *naming.Instance) *naming.Instance {
+func (t *Tracker) Effective(svc naming.ServiceKey, i *naming.Registration) *naming.Registration {
 	record := t.router.Record(consistency.OverrideKey(svc, i.Key()))
 	if record.Version == 0 {
 		return i
@@ -303,7 +303,7 @@ func (t *Tracker) Effective(svc naming.ServiceKey, i *naming.Instance) *naming.I
 }
 
 // canExpire reports whether a client that sends no heartbeats expires.
-func (t *Tracker) canExpire(svc naming.ServiceKey, i *naming.Instance) bool {
+func (t *Tracker) canExpire(svc naming.ServiceKey, i *naming.Registration) bool {
 	if t.unchecked.Load() {
 		return false
 	}

@@ -21,16 +21,16 @@ func (t *Tracker) LocalTime(s naming.Stamp) time.Time {
 }
 
 // Registered is [consistency.Ephemeral.Registered].
-func (t *Tracker) Registered(svc naming.ServiceKey, connection string) []*naming.Instance {
+func (t *Tracker) Registered(svc naming.ServiceKey, connection string) []*naming.Registration {
 	return t.store.Registered(svc, connection)
 }
 
 // Holder returns the ephemeral instance that clients see at an address, and its life. If there is none, it returns an
 // empty instance with the life that a client would continue there. Do not call it from a watcher of the stores.
-func (t *Tracker) Holder(svc naming.ServiceKey, k naming.InstanceKey) (*naming.Instance, naming.Life) {
+func (t *Tracker) Holder(svc naming.ServiceKey, k naming.InstanceKey) (*naming.Registration, naming.Life) {
 	s, _ := t.store.ServiceAt(svc, k)
 	if len(s.Instances) == 0 {
-		return new(naming.Instance), t.store.Life(svc, k)
+		return new(naming.Registration), t.store.Life(svc, k)
 	}
 	return s.Instances[0], s.LifeAt(0)
 }

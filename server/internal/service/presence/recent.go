@@ -17,20 +17,20 @@ type instanceKey struct {
 // deregistered are not remembered.
 type recentlyLost struct {
 	mu    sync.Mutex
-	byKey map[instanceKey]*naming.Instance
+	byKey map[instanceKey]*naming.Registration
 }
 
 // maxRecent bounds recentlyLost; further instances are not remembered.
 const maxRecent = 1 << 16
 
 // RecentlyLost returns an instance that was lost within Config.Remember, else nil.
-func (t *Tracker) RecentlyLost(svc naming.ServiceKey, k naming.InstanceKey) *naming.Instance {
+func (t *Tracker) RecentlyLost(svc naming.ServiceKey, k naming.InstanceKey) *naming.Registration {
 	t.recent.mu.Lock()
 	defer t.recent.mu.Unlock()
 	return t.recent.byKey[instanceKey{svc, k}]
 }
 
-func (r *recentlyLost) add(k instanceKey, i *naming.Instance) bool {
+func (r *recentlyLost) add(k instanceKey, i *naming.Registration) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.byKey) >= maxRecent {
@@ -41,7 +41,7 @@ func (r *recentlyLost) add(k instanceKey, i *naming.Instance) bool {
 }
 
 // remove forgets an instance unless it was lost again since.
-func (r *recentlyLost) remove(k instanceKey, i *naming.Instance) {
+func (r *recentlyLost) remove(k instanceKey, i *naming.Registration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.byKey[k] == i {
@@ -57,10 +57,10 @@ func (r *recentlyLost) forget(k instanceKey) {
 
 // AllRecentlyLost returns the results of [Tracker.RecentlyLost] in the services that fit. fits runs
 // under a lock: it must not call the tracker.
-func (t *Tracker) AllRecentlyLost(fits func(naming.ServiceKey) bool) map[naming.ServiceKey][]*naming.Instance {
+func (t *Tracker) AllRecentlyLost(fits func(naming.ServiceKey) bool) map[naming.ServiceKey][]*naming.Registration {
 	t.recent.mu.Lock()
 	defer t.recent.mu.Unlock()
-	all := make(map[naming.ServiceKey][]*naming.Instance)
+	all := make(map[naming.ServiceKey][]*naming.Registration)
 	for k, i := range t.recent.byKey {
 		if fits(k.service) {
 			all[k.service] = append(all[k.service], i)

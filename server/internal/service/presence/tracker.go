@@ -54,7 +54,7 @@ func New(cfg Config, router *consistency.Router, store consistency.Ephemeral, wh
 	for n := range t.shards {
 		t.shards[n].byKey = make(map[key]*heartbeat)
 	}
-	t.recent.byKey = make(map[instanceKey]*naming.Instance)
+	t.recent.byKey = make(map[instanceKey]*naming.Registration)
 	router.Watch(t.watch)
 	return t
 }

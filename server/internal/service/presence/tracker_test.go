@@ -37,8 +37,10 @@ func newFixture(t *testing.T, log *slog.Logger) *fixture {
 
 // publication is the publication of an HTTP client with an instance on port 80.
 func publication(svc naming.ServiceKey, ip string) consistency.Publication {
-	i := naming.NewInstance(ip, 80)
-	return consistency.Publication{Service: svc, Publisher: i.Key().Address(), Instances: []*naming.Instance{&i}, Heartbeats: true}
+	i := naming.NewRegistration(ip, 80)
+	return consistency.Publication{
+		Service: svc, Publisher: i.Key().Address(), Instances: []*naming.Registration{&i}, Heartbeats: true,
+	}
 }
 
 func (f *fixture) register(t *testing.T, svc naming.ServiceKey, ip string) {

@@ -132,6 +132,6 @@ func TestVerify(t *testing.T) {
 		{"127.0.0.1", "127.0.0.1:1", access.Direct, false},
 		{"fe80::1", "[fe80::1]:1", access.Direct, false},
 	} {
-		require.Equal(t, c.want, Verify(new(naming.NewInstance(c.ip, 80)), c.from, c.via).SelfRegistered, c)
+		require.Equal(t, c.want, Verify(new(naming.NewRegistration(c.ip, 80)), c.from, c.via).SelfRegistered, c)
 	}
 }

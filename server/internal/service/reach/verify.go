@@ -9,7 +9,7 @@ import (
 )
 
 // Verify sets SelfRegistered of a new instance if it has the address of the caller that registers it, and returns it.
-func Verify(i *naming.Instance, from string, via access.Via) *naming.Instance {
+func Verify(i *naming.Registration, from string, via access.Via) *naming.Registration {
 	caller, err := netip.ParseAddrPort(from)
 	ip := caller.Addr().Unmap()
 	known := err == nil && (via == access.Direct || via == access.Forwarded)

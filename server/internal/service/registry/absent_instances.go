@@ -20,7 +20,7 @@ func (r *Registry) AbsentInstances(within naming.ServiceKey) (all []AbsentInstan
 		nameFits := within.Name == "" || within.Name == k.Name
 		return nameFits && scope{within.Namespace, within.Group}.contains(k)
 	}
-	candidates := make(map[subject]*naming.Instance)
+	candidates := make(map[subject]*naming.Registration)
 	services := []naming.ServiceKey{within}
 	if within.Namespace == "" || within.Group == "" || within.Name == "" {
 		services = r.router.Services(within.Namespace)
@@ -31,7 +31,7 @@ func (r *Registry) AbsentInstances(within naming.ServiceKey) (all []AbsentInstan
 		}
 		for _, record := range r.router.Records(svc, consistency.CollectionOverrides) {
 			if k, err := naming.ParseInstanceKey(record.Name); err == nil {
-				candidates[subject{svc, k}] = new(naming.Instance)
+				candidates[subject{svc, k}] = new(naming.Registration)
 			}
 		}
 	}
@@ -45,7 +45,7 @@ func (r *Registry) AbsentInstances(within naming.ServiceKey) (all []AbsentInstan
 			continue
 		}
 		if o, _ := r.currentOverride(s); o.HasValues() || i.IP != "" { // or it was lost recently
-			all = append(all, AbsentInstance{s.service, s.instance, o.Apply(i).Metadata, o.Drain() != nil})
+			all = append(all, AbsentInstance{s.service, s.instance, o.Apply(i).Metadata.Map(), o.Drain() != nil})
 		}
 	}
 	return all

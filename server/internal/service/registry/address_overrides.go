@@ -35,7 +35,7 @@ func (r *Registry) LocalOverrides(svc naming.ServiceKey) map[naming.InstanceKey]
 // override then waits for it, and expires only after the instance has come and gone, or with the service.
 // A change by [naming.ByMigrate] replaces only an imported override, which outlasts the service.
 func (r *Registry) ReplaceOverride(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, c naming.Change) error {
-	i := naming.NewInstance(k.IP, k.Port)
+	i := naming.NewRegistration(k.IP, k.Port)
 	i.Cluster = k.Cluster
 	if err := naming.CheckKey(svc); err != nil {
 		return err

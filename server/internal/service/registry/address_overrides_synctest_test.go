@@ -12,9 +12,9 @@ import (
 func TestReplaceOverride_WaitsForItsInstance(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fixture) {
 		ctx, svc, late := t.Context(), service("a"), host("10.0.0.1")
-		copied := host("10.0.0.1", func(i *naming.Instance) { i.ID = "1" + naming.CopySuffix })
+		copied := host("10.0.0.1", func(i *naming.Registration) { i.ID = "1" + naming.CopySuffix })
 		require.NoError(t, f.Register(ctx, svc, "other", host("10.0.0.2")))
-		require.NoError(t, f.RegisterBatch(ctx, svc, "link", []*naming.Instance{copied}))
+		require.NoError(t, f.RegisterBatch(ctx, svc, "link", []*naming.Registration{copied}))
 		require.NoError(t, f.ReplaceOverride(ctx, svc, late.Key(), naming.Change{Weight: new(5.0)}))
 		require.NoError(t, f.Deregister(ctx, svc, "link", copied.Key()))
 		require.NoError(t, f.ReplaceOverride(ctx, svc, late.Key(), naming.Change{Enabled: new(false)}))

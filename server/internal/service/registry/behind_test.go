@@ -10,7 +10,7 @@ import (
 )
 
 // miss makes the node lack a publication of persistent instances that the leader has acknowledged.
-func (f *fixture) miss(t *testing.T, svc naming.ServiceKey, ip string, instances ...*naming.Instance) {
+func (f *fixture) miss(t *testing.T, svc naming.ServiceKey, ip string, instances ...*naming.Registration) {
 	t.Helper()
 	f.persistent.Miss(consistency.ServiceScope(svc), func() {
 		p := consistency.Publication{Service: svc, Publisher: host(ip).Key().Address(), Instances: instances}
@@ -23,7 +23,9 @@ func TestRegister_AtANodeThatIsBehind_RefusesTheWrongKind(t *testing.T) {
 	db := service("db")
 	require.NoError(t, f.RegisterAddress(t.Context(), db, host("127.0.0.1", persistent)))
 	f.miss(t, db, "127.0.0.1")
-	replacement := consistency.Publication{Service: db, Publisher: "c", Instances: []*naming.Instance{host("127.0.0.2")}}
+	replacement := consistency.Publication{
+		Service: db, Publisher: "c", Instances: []*naming.Registration{host("127.0.0.2")},
+	}
 	require.NoError(t, f.ephemeral.Publish(t.Context(), replacement))
 
 	fault(t, naming.FaultKind, f.RegisterAddress(t.Context(), db, host("127.0.0.3", persistent)))

@@ -149,7 +149,9 @@ func TestClients(t *testing.T) {
 	require.NoError(t, f.RegisterAddress(t.Context(), service("a"), host("10.0.0.1")))
 	require.NoError(t, f.RegisterAddress(t.Context(), service("b"), host("10.0.0.1")))
 	require.NoError(t, f.RegisterAddress(t.Context(), service("p"), host("10.0.0.2", persistent)))
-	require.NoError(t, f.RegisterBatch(t.Context(), service("a"), "1_10.0.0.7_5", []*naming.Instance{host("10.0.0.3"), host("10.0.0.4")}))
+	require.NoError(t, f.RegisterBatch(t.Context(), service("a"), "1_10.0.0.7_5", []*naming.Registration{
+		host("10.0.0.3"), host("10.0.0.4"),
+	}))
 	require.NoError(t, f.Register(t.Context(), service("a"), "2_10.0.0.8_6", host("10.0.0.5")), "of another node")
 	require.NoError(t, f.RegisterAddress(t.Context(), service("p"), host("10.0.0.1", persistent)))
 
@@ -159,7 +161,7 @@ func TestClients(t *testing.T) {
 	}
 	require.Equal(t, []string{"10.0.0.1:80 false", "10.0.0.1:80 true", "10.0.0.2:80 false", "1_10.0.0.7_5 true", "2_10.0.0.8_6 true"}, slices.Sorted(maps.Keys(all)))
 	c := all["10.0.0.1:80 true"]
-	require.False(t, c.Updated.Before(before.Add(-time.Second)))
+	require.False(t, f.LastContact(c).Before(before.Add(-time.Second)))
 	require.Equal(t, []any{false, "10.0.0.1", 80}, []any{c.Connection, c.IP, c.Port})
 	require.Equal(t, "shop", all["1_10.0.0.7_5 true"].App)
 	require.True(t, all["2_10.0.0.8_6 true"].Connection)
@@ -180,7 +182,9 @@ func TestDeregister_EndsTheGracePeriodOfTheFormerConnection(t *testing.T) {
 	f := newFixture(t, func(c *config) { c.presence.Grace, c.presence.MoveGrace = time.Hour, time.Hour })
 	f.begin(t)
 	svc := service("a")
-	require.NoError(t, f.RegisterBatch(t.Context(), svc, "old", []*naming.Instance{host("10.0.0.1"), host("10.0.0.2")}))
+	require.NoError(t, f.RegisterBatch(t.Context(), svc, "old", []*naming.Registration{
+		host("10.0.0.1"), host("10.0.0.2"),
+	}))
 	require.NoError(t, f.Register(t.Context(), svc, "other", host("10.0.0.1", cluster("c"))))
 	f.ConnectionLost("old", []naming.ServiceKey{svc}, presence.Disconnect{Moved: true})
 	require.NoError(t, f.Register(t.Context(), svc, "new", host("10.0.0.1")))

@@ -60,7 +60,7 @@ func (r *Registry) overrideChanged(c consistency.Change) {
 }
 
 // awaitsMove reports whether an imported override has lost only the copy of its instance, which may be on its way here.
-func (r *Registry) awaitsMove(s subject, removed *naming.Instance) bool {
+func (r *Registry) awaitsMove(s subject, removed *naming.Registration) bool {
 	return removed != nil && removed.IsCopy() && r.override(s).Imported()
 }
 

@@ -1,45 +1,49 @@
 package registry
 
 import (
-	"maps"
 	"slices"
+	"time"
 
-	"rollcall/consistency"
 	"rollcall/naming"
 )
 
-// Clients returns all publishers and gRPC connections, in any order. The HTTP front end adds
-// the subscribers over UDP. It examines every service.
+// Clients returns all publishers and gRPC connections, in any order. The HTTP front end adds the subscribers over UDP.
+// Only the connections to this node have the time of their last contact; see [Registry.LastContact].
 func (r *Registry) Clients() []naming.Client {
-	type key struct {
-		id        string
-		ephemeral bool
+	here := r.connections.Clients()
+	isHere := make(map[string]bool, len(here))
+	for _, c := range here {
+		isHere[c.ID] = true
 	}
-	found := make(map[key]naming.Client)
-	for _, c := range r.connections.Clients() {
-		found[key{c.ID, c.Ephemeral}] = c
+	others := r.ephemeral.appendClients(nil, true)
+	others = slices.DeleteFunc(others, func(c naming.Client) bool { return isHere[c.ID] })
+	return r.persistent.appendClients(slices.Concat(here, others), false)
+}
+
+// LastContact returns the time of a client's last contact with this node. It examines every service.
+func (r *Registry) LastContact(c naming.Client) (last time.Time) {
+	switch {
+	case c.Connection:
+		return c.Updated
+	case !c.Ephemeral:
+		return r.started
 	}
-	for _, svc := range r.router.Services("") {
-		r.publications(svc, func(c naming.Client, _ consistency.Publication) {
-			had, ok := found[key{c.ID, c.Ephemeral}]
-			newerHeartbeat := !had.Connection && had.Updated.Before(c.Updated)
-			if !ok || newerHeartbeat {
-				found[key{c.ID, c.Ephemeral}] = c
-			}
-		})
+	for _, p := range r.PublishedBy(c.ID, true) {
+		if heartbeat := r.clients.LastHeartbeat(p.Service, c.ID); heartbeat.After(last) {
+			last = heartbeat
+		}
 	}
-	return slices.Collect(maps.Values(found))
+	return last
 }
 
 // PublishedBy returns the instances of one client, sorted by service. It examines every
 // service.
 func (r *Registry) PublishedBy(id string, ephemeral bool) []naming.Published {
 	var out []naming.Published
-	for _, svc := range r.router.Services("") {
-		for _, p := range r.Publishers(svc) {
-			if p.Client == id && p.Instance.Ephemeral == ephemeral {
-				out = append(out, p)
-			}
+	store := r.router.Store(ephemeral)
+	for _, svc := range store.Services("") {
+		for _, i := range store.Published(svc, id) {
+			out = append(out, naming.Published{Service: svc, Client: id, Instance: i})
 		}
 	}
 	return out
@@ -49,28 +53,14 @@ func (r *Registry) PublishedBy(id string, ephemeral bool) []naming.Published {
 // clients is listed for each of them.
 func (r *Registry) Publishers(svc naming.ServiceKey) []naming.Published {
 	var out []naming.Published
-	r.publications(svc, func(c naming.Client, p consistency.Publication) {
-		for _, i := range p.Instances {
-			out = append(out, naming.Published{Service: svc, Client: c.ID, Instance: i})
-		}
-	})
-	return out
-}
-
-// publications calls fn with each publication of a service and its client.
-func (r *Registry) publications(svc naming.ServiceKey, fn func(naming.Client, consistency.Publication)) {
 	for _, ephemeral := range [...]bool{true, false} {
 		for _, p := range r.router.Store(ephemeral).Publications(svc) {
-			c := naming.Client{ID: p.Publisher, Ephemeral: ephemeral, Connection: true}
-			if i := p.Instances[0]; p.Publisher == i.Key().Address() {
-				c.Connection, c.IP, c.Port, c.Updated = false, i.IP, i.Port, r.started
-				if ephemeral {
-					c.Updated = r.clients.LastHeartbeat(svc, p.Publisher)
-				}
+			for _, i := range p.Instances {
+				out = append(out, naming.Published{Service: svc, Client: p.Publisher, Instance: i})
 			}
-			fn(c, p)
 		}
 	}
+	return out
 }
 
 // Responsible returns the address, of HTTP, of the node that owns the HTTP client at

@@ -35,9 +35,11 @@ type Cluster interface {
 // Owner takes the requests of an HTTP client that came to this node. done is false when its
 // answer or its change did not arrive in time: then this node has to serve the request itself.
 type Owner interface {
-	Register(ctx context.Context, svc naming.ServiceKey, i *naming.Instance) (done bool, err error)
+	Register(ctx context.Context, svc naming.ServiceKey, i *naming.Registration) (done bool, err error)
 	Deregister(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, cause consistency.Cause) (done bool, err error)
-	Beat(ctx context.Context, svc naming.ServiceKey, ip string, port int, full *naming.Instance) (answer naming.BeatAnswer, done bool, err error)
+	Beat(
+		ctx context.Context, svc naming.ServiceKey, ip string, port int, full *naming.Registration,
+	) (answer naming.BeatAnswer, done bool, err error)
 	// Renew passes on a heartbeat that this node has answered. It does not block.
 	Renew(svc naming.ServiceKey, publisher string)
 	// Address returns host:port of the node's HTTP.

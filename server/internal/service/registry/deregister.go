@@ -85,7 +85,7 @@ func (r *Registry) deregister(ctx context.Context, p consistency.Publication, k 
 	}
 	if len(registered) == 0 && k.IP != "" {
 		// The client may have registered on an earlier connection, or at a node whose news has not arrived.
-		p.Gone = []*naming.Instance{r.presumedInstance(p.Service, k)}
+		p.Gone = []*naming.Registration{r.presumedInstance(p.Service, k)}
 	}
 	if len(p.Gone) == 0 {
 		return nil
@@ -118,7 +118,7 @@ func (r *Registry) deregisterPersistent(
 				continue
 			}
 			// An earlier attempt may have removed the instance, and failed before its records.
-			gone = []*naming.Instance{r.presumedInstance(svc, k)}
+			gone = []*naming.Registration{r.presumedInstance(svc, k)}
 		} else if err := r.publishPersistent(ctx, tx, p); err != nil {
 			return err
 		}
@@ -131,7 +131,7 @@ func (r *Registry) deregisterPersistent(
 }
 
 // selectedBy returns the instances of a publisher that a deregistration removes; see [Registry.Deregister].
-func selectedBy(k naming.InstanceKey, published []*naming.Instance) (gone []*naming.Instance) {
+func selectedBy(k naming.InstanceKey, published []*naming.Registration) (gone []*naming.Registration) {
 	for _, i := range published {
 		otherBatchMember := len(published) > 1 && (i.IP != k.IP || i.Port != k.Port)
 		otherCluster := k.Cluster != "" && i.Cluster != k.Cluster
@@ -143,11 +143,11 @@ func selectedBy(k naming.InstanceKey, published []*naming.Instance) (gone []*nam
 }
 
 // presumedInstance returns the key of the instance that a deregistration means if its publisher has none here.
-func (r *Registry) presumedInstance(svc naming.ServiceKey, k naming.InstanceKey) *naming.Instance {
+func (r *Registry) presumedInstance(svc naming.ServiceKey, k naming.InstanceKey) *naming.Registration {
 	if i, _ := r.holder(svc, k); i != nil {
 		k = i.Key()
 	}
-	return &naming.Instance{Cluster: cmp.Or(k.Cluster, naming.DefaultCluster), IP: k.IP, Port: k.Port}
+	return &naming.Registration{Cluster: cmp.Or(k.Cluster, naming.DefaultCluster), IP: k.IP, Port: k.Port}
 }
 
 // ConnectionLost says that the gRPC connection of a publisher has closed; see
@@ -157,7 +157,7 @@ func (r *Registry) ConnectionLost(publisher string, services []naming.ServiceKey
 }
 
 // Supersede ends the registrations of lost connections whose clients have registered in another registry.
-func (r *Registry) Supersede(ctx context.Context, svc naming.ServiceKey, moved []*naming.Instance) error {
+func (r *Registry) Supersede(ctx context.Context, svc naming.ServiceKey, moved []*naming.Registration) error {
 	ended := consistency.Publication{Service: svc, Gone: moved, Cause: consistency.CauseRegisteredElsewhere}
 	return r.router.PublishEphemeral(ctx, ended)
 }

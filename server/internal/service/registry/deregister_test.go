@@ -12,7 +12,7 @@ import (
 func TestRegisterBatch_EmptyOneIsADeregistration(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	require.NoError(t, f.RegisterBatch(t.Context(), service("a"), "conn", []*naming.Instance{host("127.0.0.1")}))
+	require.NoError(t, f.RegisterBatch(t.Context(), service("a"), "conn", []*naming.Registration{host("127.0.0.1")}))
 	var causes []consistency.Cause
 	f.ephemeral.Watch(func(c consistency.Change) { causes = append(causes, c.Cause) })
 	require.NoError(t, f.RegisterBatch(t.Context(), service("a"), "conn", nil))

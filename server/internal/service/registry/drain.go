@@ -44,7 +44,7 @@ func (r *Registry) Drain(
 			return nil
 		}
 		for _, i := range published {
-			if start := i.Metadata[naming.MetaStart]; start != "" && !slices.Contains(d.Starts, start) {
+			if start := i.Metadata.Get(naming.MetaStart); start != "" && !slices.Contains(d.Starts, start) {
 				d.Starts = append(d.Starts, start)
 			}
 		}
@@ -152,7 +152,7 @@ func WithDrainOf(present, saved []byte) ([]byte, error) {
 func HasDrain(override []byte) bool { return readOverride(override).Drain() != nil }
 
 // publishedAs returns an instance as each of its publishers has registered it.
-func (r *Registry) publishedAs(svc naming.ServiceKey, k naming.InstanceKey) (all []*naming.Instance) {
+func (r *Registry) publishedAs(svc naming.ServiceKey, k naming.InstanceKey) (all []*naming.Registration) {
 	for _, ephemeral := range []bool{true, false} {
 		for _, d := range r.router.Store(ephemeral).AtAddress(svc, k.IP, k.Port) {
 			if d.Instance.Key() == k {

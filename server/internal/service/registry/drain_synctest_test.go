@@ -25,7 +25,7 @@ func draineeBubble(t *testing.T, run func(t *testing.T, d drainee), adjust ...fu
 	bubble(t, func(t *testing.T, f *fixture) { run(t, drainee{f, t, subject{service("a"), host("10.0.0.1").Key()}}) }, adjust...)
 }
 
-func (d drainee) connect(connection string, change ...func(*naming.Instance)) {
+func (d drainee) connect(connection string, change ...func(*naming.Registration)) {
 	d.t.Helper()
 	require.NoError(d.t, d.Register(d.t.Context(), d.service, connection, host("10.0.0.1", change...)))
 }
@@ -331,7 +331,7 @@ func TestDrain_EndsWhenTheNextProcessRegistersBehindALink(t *testing.T) {
 		d.drainUntil(time.Time{})
 		d.hangUp("c")
 		time.Sleep(2 * restartAbsence)
-		d.connect("link", func(i *naming.Instance) { i.ID = "east" + naming.CopySuffix })
+		d.connect("link", func(i *naming.Registration) { i.ID = "east" + naming.CopySuffix })
 		require.True(t, d.listedAfter(time.Second))
 	})
 }

@@ -2,9 +2,7 @@ package registry
 
 import (
 	"context"
-	"maps"
 	"reflect"
-	"slices"
 	"strings"
 	"time"
 
@@ -82,7 +80,7 @@ func (r *Registry) Edit(
 	}
 	if kept := withoutRemoved(i, e.InstanceEdit); !i.Ephemeral && !kept.Equal(i) {
 		p := consistency.Publication{
-			Service: svc, Publisher: k.Address(), Instances: []*naming.Instance{kept},
+			Service: svc, Publisher: k.Address(), Instances: []*naming.Registration{kept},
 			Cause: consistency.CauseOperator, Actor: consistency.ActorOf(ctx),
 		}
 		if err := r.registerPersistent(ctx, tx, p); err != nil {
@@ -107,7 +105,7 @@ func (r *Registry) Edit(
 }
 
 // overrideStays reports whether a change leaves an override as it is. A write would still make a line in the audit.
-func (r *Registry) overrideStays(svc naming.ServiceKey, i *naming.Instance, c overrideChange) bool {
+func (r *Registry) overrideStays(svc naming.ServiceKey, i *naming.Registration, c overrideChange) bool {
 	u, err := r.overrideUpdate(svc, i, c)
 	if err != nil {
 		return false
@@ -125,7 +123,7 @@ func (r *Registry) overrideStays(svc naming.ServiceKey, i *naming.Instance, c ov
 // planEdit validates an edit. It returns the published instance and the change of its override.
 func (r *Registry) planEdit(
 	svc naming.ServiceKey, k naming.InstanceKey, e *PreparedEdit,
-) (_ *naming.Instance, c overrideChange, _ error) {
+) (_ *naming.Registration, c overrideChange, _ error) {
 	s, _ := r.router.ServiceAt(svc, k)
 	i := s.Find(k)
 	if i == nil {
@@ -145,7 +143,7 @@ func (r *Registry) planEdit(
 }
 
 // conflict returns an error if an edit cannot take effect on a published instance.
-func (e InstanceEdit) conflict(s *naming.Service, i *naming.Instance) error {
+func (e InstanceEdit) conflict(s *naming.Service, i *naming.Registration) error {
 	refuse := func(field, value, text string) error {
 		return &naming.InvalidError{Fault: naming.FaultKind, Rule: naming.RuleConflict, Field: field, Value: value, Text: text}
 	}
@@ -165,7 +163,7 @@ func (e InstanceEdit) conflict(s *naming.Service, i *naming.Instance) error {
 	case expires && !setsValues && !o.HasValues():
 		return refuse("expiresInMs", "", at+" has no override that could expire: set weight, enabled or metadata too")
 	}
-	for _, key := range slices.Sorted(maps.Keys(i.Metadata)) {
+	for key := range i.Metadata.All() {
 		_, overridden := o.Metadata[key]
 		switch {
 		case !e.removes(key):
@@ -206,9 +204,6 @@ func (e *PreparedEdit) change(drained bool) overrideChange {
 }
 
 // withoutRemoved returns an instance without the keys that an edit removes.
-func withoutRemoved(i *naming.Instance, e InstanceEdit) *naming.Instance {
-	return i.With(func(c *naming.Instance) {
-		c.Metadata = maps.Clone(i.Metadata)
-		maps.DeleteFunc(c.Metadata, func(key, _ string) bool { return e.removes(key) })
-	})
+func withoutRemoved(i *naming.Registration, e InstanceEdit) *naming.Registration {
+	return i.With(func(c *naming.Registration) { c.Metadata = i.Metadata.Without(e.removes) })
 }

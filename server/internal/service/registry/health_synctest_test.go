@@ -68,7 +68,7 @@ func (s *story) since() []string {
 
 func TestBeats_SilenceMakesUnhealthyThenRemoves(t *testing.T) {
 	for name, c := range map[string]struct {
-		instance *naming.Instance
+		instance *naming.Registration
 		want     []string
 	}{
 		"protocol's times": {host("10.0.0.1"), []string{"0s 10.0.0.1", "15s 10.0.0.1-", "30s"}},
@@ -84,7 +84,7 @@ func TestBeats_SilenceMakesUnhealthyThenRemoves(t *testing.T) {
 			host("10.0.0.1", beatTimes("3", "30000")), []string{"0s 10.0.0.1", "500ms 10.0.0.1-", "30s"},
 		},
 		"registered as unhealthy": {
-			host("10.0.0.1", func(i *naming.Instance) { i.Healthy = false }), []string{"0s 10.0.0.1-", "30s"},
+			host("10.0.0.1", func(i *naming.Registration) { i.Healthy = false }), []string{"0s 10.0.0.1-", "30s"},
 		},
 		"not checked": {host("10.0.0.1", meta(naming.MetaClientBeat, "true")), []string{"0s 10.0.0.1"}},
 		"persistent":  {host("10.0.0.1", persistent), []string{"0s 10.0.0.1"}},
@@ -139,7 +139,7 @@ func TestBeats_Heal(t *testing.T) {
 func TestBeats_RegisterAgain(t *testing.T) {
 	for name, c := range map[string]struct {
 		after time.Duration
-		again *naming.Instance
+		again *naming.Registration
 		want  []string
 	}{
 		"while healthy":        {10 * time.Second, host("10.0.0.1"), []string{"0s 10.0.0.1", "25s 10.0.0.1-", "40s"}},
@@ -330,7 +330,7 @@ func TestBeat_OfAnUnknownInstance(t *testing.T) {
 		full := host("10.0.0.1", meta("changed", "yes")) // of a known one: a heartbeat is no registration
 		_, err = f.Beat(t.Context(), service("a"), "10.0.0.1", 80, full)
 		require.NoError(t, err)
-		require.NotContains(t, f.ServiceInfo(service("a"), naming.Filter{}).Hosts[0].Metadata, "changed")
+		require.NotContains(t, f.ServiceInfo(service("a"), naming.Filter{}).Hosts[0].Metadata.Map(), "changed")
 
 		require.True(t, f.beat(t, service("a"), "10.0.0.1"))
 		require.False(t, f.beat(t, service("b"), "10.0.0.1"), "each service for itself")

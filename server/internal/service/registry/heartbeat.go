@@ -8,16 +8,22 @@ import (
 
 // Beat takes a heartbeat of ip:port in a service. With full set, an instance that is not
 // registered is registered from it; without, the answer is "not known".
-func (r *Registry) Beat(ctx context.Context, svc naming.ServiceKey, ip string, port int, full *naming.Instance) (naming.BeatAnswer, error) {
+func (r *Registry) Beat(
+	ctx context.Context, svc naming.ServiceKey, ip string, port int, full *naming.Registration,
+) (naming.BeatAnswer, error) {
 	return r.beat(ctx, svc, ip, port, full, false)
 }
 
 // BeatForwarded is Beat for a heartbeat that another node has passed on.
-func (r *Registry) BeatForwarded(ctx context.Context, svc naming.ServiceKey, ip string, port int, full *naming.Instance) (naming.BeatAnswer, error) {
+func (r *Registry) BeatForwarded(
+	ctx context.Context, svc naming.ServiceKey, ip string, port int, full *naming.Registration,
+) (naming.BeatAnswer, error) {
 	return r.beat(ctx, svc, ip, port, full, true)
 }
 
-func (r *Registry) beat(ctx context.Context, svc naming.ServiceKey, ip string, port int, full *naming.Instance, forwarded bool) (naming.BeatAnswer, error) {
+func (r *Registry) beat(
+	ctx context.Context, svc naming.ServiceKey, ip string, port int, full *naming.Registration, forwarded bool,
+) (naming.BeatAnswer, error) {
 	if err := naming.CheckKey(svc); err != nil {
 		return naming.BeatAnswer{}, err
 	}
@@ -57,6 +63,6 @@ func (r *Registry) beat(ctx context.Context, svc naming.ServiceKey, ip string, p
 }
 
 // known returns the answer to a heartbeat of a registered instance.
-func (r *Registry) known(svc naming.ServiceKey, i *naming.Instance) naming.BeatAnswer {
+func (r *Registry) known(svc naming.ServiceKey, i *naming.Registration) naming.BeatAnswer {
 	return naming.BeatAnswer{Known: true, Interval: r.clients.Effective(svc, i).BeatInterval(r.beatInterval())}
 }

@@ -16,9 +16,9 @@ func beatingService(tb testing.TB, instances int, override bool) (beat func(n in
 	tb.Helper()
 	f, ctx := newFixture(tb), tb.Context()
 	svc := naming.ServiceKey{Namespace: "public", Group: "g", Name: "large"}
-	all := make([]naming.Instance, instances)
+	all := make([]naming.Registration, instances)
 	for n := range all {
-		all[n] = naming.NewInstance(fmt.Sprintf("10.0.%d.%d", n/250, n%250+1), 8080)
+		all[n] = naming.NewRegistration(fmt.Sprintf("10.0.%d.%d", n/250, n%250+1), 8080)
 		require.NoError(tb, f.RegisterAddress(ctx, svc, &all[n]))
 	}
 	if override {

@@ -31,32 +31,32 @@ func service(name string) naming.ServiceKey {
 }
 
 // host returns an ephemeral instance on port 80.
-func host(ip string, change ...func(*naming.Instance)) *naming.Instance {
-	i := naming.NewInstance(ip, 80)
+func host(ip string, change ...func(*naming.Registration)) *naming.Registration {
+	i := naming.NewRegistration(ip, 80)
 	for _, c := range change {
 		c(&i)
 	}
 	return &i
 }
 
-func persistent(i *naming.Instance) { i.Ephemeral = false }
+func persistent(i *naming.Registration) { i.Ephemeral = false }
 
-func cluster(name string) func(*naming.Instance) {
-	return func(i *naming.Instance) { i.Cluster = name }
+func cluster(name string) func(*naming.Registration) {
+	return func(i *naming.Registration) { i.Cluster = name }
 }
 
 // meta sets metadata from pairs of key and value.
-func meta(pairs ...string) func(*naming.Instance) {
-	return func(i *naming.Instance) {
-		i.Metadata = make(map[string]string)
+func meta(pairs ...string) func(*naming.Registration) {
+	return func(i *naming.Registration) {
+		i.Metadata = naming.Metadata{}
 		for n := 0; n < len(pairs); n += 2 {
-			i.Metadata[pairs[n]] = pairs[n+1]
+			i.Metadata = i.Metadata.With(map[string]string{pairs[n]: pairs[n+1]})
 		}
 	}
 }
 
 // beatTimes sets how long an instance may be silent, in milliseconds.
-func beatTimes(unhealthy, deleted string) func(*naming.Instance) {
+func beatTimes(unhealthy, deleted string) func(*naming.Registration) {
 	return meta(naming.MetaBeatInterval, "1", naming.MetaBeatTimeout, unhealthy, naming.MetaDeleteTimeout, deleted)
 }
 
@@ -234,7 +234,7 @@ func (f *fixture) hosts(k naming.ServiceKey) []string {
 }
 
 // register registers an instance over HTTP.
-func (f *fixture) register(t *testing.T, k naming.ServiceKey, i *naming.Instance) {
+func (f *fixture) register(t *testing.T, k naming.ServiceKey, i *naming.Registration) {
 	t.Helper()
 	require.NoError(t, f.RegisterAddress(t.Context(), k, i))
 }

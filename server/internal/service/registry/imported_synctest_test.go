@@ -9,8 +9,11 @@ import (
 	"rollcall/naming"
 )
 
-func copyWithWeight(weight float64) []*naming.Instance {
-	return []*naming.Instance{host("10.0.0.1", func(i *naming.Instance) { i.ID, i.Weight = "1"+naming.CopySuffix, weight })}
+func copyWithWeight(weight float64) []*naming.Registration {
+	i := host("10.0.0.1")
+	i.ID = "1" + naming.CopySuffix
+	i.Weight = weight
+	return []*naming.Registration{i}
 }
 
 func TestImportedOverride_EndsWhereACopyContradictsIt(t *testing.T) {
@@ -53,14 +56,14 @@ func TestImportedOverride_WaitsForTheMove(t *testing.T) {
 	moving := host("10.0.0.1")
 	copied := copyWithWeight(1)[0]
 	copied.Enabled = false
-	for name, leaves := range map[string]*naming.Instance{
+	for name, leaves := range map[string]*naming.Registration{
 		"the service is empty": host("10.0.0.2"), "the copy has gone": copied,
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, f *fixture) {
 				ctx := t.Context()
 				svc := service("a")
-				require.NoError(t, f.RegisterBatch(ctx, svc, "first", []*naming.Instance{leaves}))
+				require.NoError(t, f.RegisterBatch(ctx, svc, "first", []*naming.Registration{leaves}))
 				imported := naming.Change{Enabled: new(false), By: naming.ByMigrate}
 				require.NoError(t, f.ReplaceOverride(ctx, svc, moving.Key(), imported))
 				require.NoError(t, f.Deregister(ctx, svc, "first", leaves.Key()))

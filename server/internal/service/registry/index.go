@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/btree"
 
 	"rollcall/consistency"
-	"rollcall/internal/protocol/traffic"
 	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 )
@@ -81,6 +81,8 @@ type entry struct {
 	changed                          int64 // nanoseconds since 1970
 	instances, unhealthy, metadataKB int32
 	states                           states
+	// summary is set for a large service. The first reader after a change fills it.
+	summary *atomic.Pointer[Summary]
 }
 
 // pivot returns an entry that stands for a key in comparisons.
@@ -150,6 +152,9 @@ func (x *index) changed(k naming.ServiceKey) (stored bool) {
 		}
 	}
 	e.in = x.groupLocked(k)
+	if st.Instances > maxRecounted {
+		e.summary = new(atomic.Pointer[Summary])
+	}
 	if st.Instances > 0 && needsReview(&st) { // it keeps the result of its last review until the next one
 		old, _ := x.all.Get(e)
 		e.states, e.unhealthy = e.states.with(stateDoubtful, true)|old.states&reviewedStates, old.unhealthy
@@ -246,40 +251,15 @@ func (x *index) review() {
 	x.unreviewed = nil
 	x.mu.Unlock()
 	for k := range keys {
-		s, _ := x.router.Service(k)
-		found := summarize(&s)
+		found, _ := x.summary(k)
 		x.mu.Lock()
 		if e, ok := x.all.Get(pivot(k)); ok && e.states.has(stateDoubtful) {
-			e.states, e.unhealthy = e.states&^reviewedStates|found.states&reviewedStates, int32(found.instances-found.healthy) //nolint:gosec // far below the range
+			e.states = e.states&^reviewedStates | found.states()&reviewedStates
+			e.unhealthy = int32(len(found.Effective) - found.Healthy) //nolint:gosec // far below the range
 			x.putLocked(e)
 		}
 		x.mu.Unlock()
 	}
-}
-
-// summary describes the effective instances of a service.
-type summary struct {
-	instances, healthy, disabled, inTraffic int
-	states                                  states // of shownStates
-}
-
-func summarize(s *naming.Service) summary {
-	out := summary{instances: len(s.Instances)}
-	fallback := s.Fallback()
-	for _, i := range s.Effective() {
-		if i.Healthy {
-			out.healthy++
-		}
-		if !i.Enabled {
-			out.disabled++
-		} else if traffic.ReceivesIn(i, fallback) {
-			out.inTraffic++
-		}
-		out.states = out.states.with(stateOverridden, s.OverrideOf(i) != nil)
-	}
-	out.states = out.states.with(stateUnhealthy, out.healthy < out.instances).with(stateEmpty, out.instances == 0).
-		with(stateProtected, fallback.Protected).with(stateNoTraffic, out.instances > 0 && out.inTraffic == 0)
-	return out
 }
 
 // get returns the entry of a service; the zero value if it is not listed.

@@ -38,7 +38,7 @@ func TestIndex_RandomWrites_AgreesWithTheStores(t *testing.T) {
 		random, seen := rand.New(rand.NewPCG(1, 2)), make(map[string]bool)
 		for range 1500 {
 			k := keys[random.IntN(len(keys))]
-			i := host(fmt.Sprint("10.0.0.", random.IntN(2)), func(i *naming.Instance) { i.Ephemeral = k.Name != "s0" })
+			i := host(fmt.Sprint("10.0.0.", random.IntN(2)), func(i *naming.Registration) { i.Ephemeral = k.Name != "s0" })
 			switch random.IntN(10) { // refused writes are part of the sequence
 			case 0, 1, 2:
 				i.Healthy, i.Enabled, i.Weight = random.IntN(3) > 0, random.IntN(5) > 0, float64(random.IntN(5))
@@ -122,7 +122,9 @@ func TestIndex_ManyServices_PagesAreWholeInEveryOrder(t *testing.T) {
 			names = append(names, fmt.Sprintf("s%03d", n))
 			time.Sleep(ms)
 			for m := range 1 + n%3 {
-				f.register(t, service(names[n]), host(fmt.Sprint("10.0.0.", m), func(i *naming.Instance) { i.Healthy = m == 0 }))
+				f.register(t, service(names[n]), host(fmt.Sprint("10.0.0.", m), func(i *naming.Registration) {
+					i.Healthy = m == 0
+				}))
 			}
 		}
 		subscribers := map[naming.ServiceKey]int{service("s100"): 1}

@@ -79,7 +79,9 @@ func (r *Registry) growthScope(svc naming.ServiceKey) consistency.Scope {
 // roomForInstances returns an error if a publication, which replaces the instances before, exceeds
 // a limit. A client that returns through another connection is listed twice for a while, so such
 // registrations may use twice the limits.
-func (r *Registry) roomForInstances(p consistency.Publication, st consistency.Stat, before []*naming.Instance) error {
+func (r *Registry) roomForInstances(
+	p consistency.Publication, st consistency.Stat, before []*naming.Registration,
+) error {
 	if len(p.Instances) > len(before) {
 		if err := r.checkBatch(len(p.Instances)); err != nil {
 			return err
@@ -122,7 +124,7 @@ func (r *Registry) isReregistration(p consistency.Publication, st consistency.St
 		}
 		return s
 	})
-	return !slices.ContainsFunc(p.Instances, func(i *naming.Instance) bool {
+	return !slices.ContainsFunc(p.Instances, func(i *naming.Registration) bool {
 		return r.clients.RecentlyLost(p.Service, i.Key()) == nil && new(listed()).Find(i.Key()) == nil
 	})
 }

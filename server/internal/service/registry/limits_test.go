@@ -74,7 +74,7 @@ func TestLimits_Services(t *testing.T) {
 
 func TestLimits_Instances_RenewalsAndRemovalsWork(t *testing.T) {
 	f, ctx := limited(t, Limits{Instances: 3}), t.Context()
-	batch := []*naming.Instance{host("127.0.0.1"), host("127.0.0.2")}
+	batch := []*naming.Registration{host("127.0.0.1"), host("127.0.0.2")}
 	require.NoError(t, f.RegisterBatch(ctx, service("large"), "c1", batch))
 	require.NoError(t, f.RegisterAddress(ctx, service("small"), host("127.0.0.3")))
 	requireLimit(t, f.Register(ctx, service("small"), "c2", host("127.0.0.4")), "limit of 3 instances", "the service g@@large with 2", "--limit-instances")
@@ -130,7 +130,7 @@ func TestLimits_NamespacesAndBatches(t *testing.T) {
 	require.NoError(t, f.Deregister(ctx, in("b", "s"), "c", host("127.0.0.9").Key()))
 	require.NoError(t, f.Register(ctx, in("c", "s"), "c", host("127.0.0.9")))
 
-	three := []*naming.Instance{host("127.0.0.1"), host("127.0.0.2"), host("127.0.0.3")}
+	three := []*naming.Registration{host("127.0.0.1"), host("127.0.0.2"), host("127.0.0.3")}
 	requireLimit(t, f.RegisterBatch(ctx, in("a", "s"), "c", three), "the batch has 3 instances, the limit is 2", "--limit-batch")
 	_, err := f.ChangeMetadata(ctx, in("a", "s"), make([]naming.InstanceKey, 3), map[string]string{"k": "v"}, nil)
 	requireLimit(t, err, "--limit-batch")

@@ -31,8 +31,8 @@ func bytesPerCall(call func()) uint64 {
 func costsOfOneInstance(t *testing.T, instances int, ipFormat, kind string) map[string]uint64 {
 	t.Helper()
 	f, ctx, svc := newFixture(t), t.Context(), service("large")
-	instance := func(n int) *naming.Instance {
-		return host(fmt.Sprintf(ipFormat, n), func(i *naming.Instance) { i.Ephemeral = kind != "persistent" })
+	instance := func(n int) *naming.Registration {
+		return host(fmt.Sprintf(ipFormat, n), func(i *naming.Registration) { i.Ephemeral = kind != "persistent" })
 	}
 	register := func(n int) {
 		if kind == "grpc" {
@@ -68,7 +68,7 @@ func costsOfOneInstance(t *testing.T, instances int, ipFormat, kind string) map[
 	costs["SetHealth"] = bytesPerCall(func() { require.Error(t, f.SetHealth(ctx, svc, i.Key(), false)) })
 	costs["return at a limit"] = bytesPerCall(func() {
 		st, _ := f.router.Stat(svc)
-		require.True(t, f.isReregistration(consistency.Publication{Service: svc, Instances: []*naming.Instance{i}}, st))
+		require.True(t, f.isReregistration(consistency.Publication{Service: svc, Instances: []*naming.Registration{i}}, st))
 	})
 	return costs
 }

@@ -33,7 +33,9 @@ func TestConnectionLost_InstancesStayListedForAWhile(t *testing.T) {
 
 func TestConnectionLost_BatchIsRemovedTogether(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fixture) {
-		require.NoError(t, f.RegisterBatch(t.Context(), service("a"), "conn", []*naming.Instance{host("10.0.0.1"), host("10.0.0.2")}))
+		require.NoError(t, f.RegisterBatch(t.Context(), service("a"), "conn", []*naming.Registration{
+			host("10.0.0.1"), host("10.0.0.2"),
+		}))
 		s := tell(f, service("a"))
 		f.ConnectionLost("conn", []naming.ServiceKey{service("a")}, presence.Disconnect{})
 		pass(time.Minute)
@@ -82,7 +84,7 @@ func TestMoving_StaysUntilItsTimeIsOver(t *testing.T) {
 
 func TestMoving_BatchReturnsOneByOne(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fixture) {
-		batch := []*naming.Instance{host("10.0.0.1"), host("10.0.0.2"), host("10.0.0.3")}
+		batch := []*naming.Registration{host("10.0.0.1"), host("10.0.0.2"), host("10.0.0.3")}
 		require.NoError(t, f.RegisterBatch(t.Context(), service("a"), "conn1", batch))
 		s := tell(f, service("a"))
 		f.ConnectionLost("conn1", []naming.ServiceKey{service("a")}, presence.Disconnect{Moved: true})

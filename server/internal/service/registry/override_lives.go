@@ -26,7 +26,7 @@ func (r *Registry) revertDeregistered(s subject) revert {
 }
 
 // revertEnded returns the revert of the parts of an override that were meant for a predecessor of an instance.
-func revertEnded(i *naming.Instance, life naming.Life) revert {
+func revertEnded(i *naming.Registration, life naming.Life) revert {
 	return func(o *naming.Override) []consistency.Field {
 		switch current := o.For(i, life); {
 		case current == o:
@@ -69,7 +69,7 @@ func (r *Registry) currentOverride(s subject) (*naming.Override, consistency.Upd
 // dropOverrides deletes the overrides of deregistered instances that no stamp can end: a new process on the old
 // address must not inherit them. The override of a copy expires instead, because its instance may be moving here.
 func (r *Registry) dropOverrides(
-	ctx context.Context, tx *consistency.Tx, p consistency.Publication, ephemeral bool, gone []*naming.Instance,
+	ctx context.Context, tx *consistency.Tx, p consistency.Publication, ephemeral bool, gone []*naming.Registration,
 ) error {
 	if st, _ := r.router.Stat(p.Service); st.Overrides == 0 || r.cfg.KeepOverrides {
 		return nil

@@ -98,7 +98,7 @@ func endsEnable(c consistency.Change) bool {
 // revertImport returns a revert that removes the imported values from which a later copy differs. Such values were
 // changed at the other registry, and must not apply again when the instance moves here. It has no effect on a later
 // import.
-func revertImport(at time.Time, copied *naming.Instance) revert {
+func revertImport(at time.Time, copied *naming.Registration) revert {
 	return func(o *naming.Override) (fields []consistency.Field) {
 		if !o.Imported() || !o.At.Equal(at) {
 			return nil
@@ -110,7 +110,7 @@ func revertImport(at time.Time, copied *naming.Instance) revert {
 			fields = append(fields, removed("enabled")...)
 		}
 		for key, value := range o.Metadata {
-			if copied.Metadata[key] != value {
+			if copied.Metadata.Get(key) != value {
 				fields = append(fields, consistency.Field{Path: []string{"metadata", key}})
 			}
 		}
@@ -263,7 +263,7 @@ func (r *Registry) drainedChanged(s subject, d *naming.Drained, c consistency.Ch
 		r.stops.take(s)
 	default:
 		stopped, absent := r.stops.take(s)
-		sameProcess := slices.Contains(d.Starts, c.After.Metadata[naming.MetaStart])
+		sameProcess := slices.Contains(d.Starts, c.After.Metadata.Get(naming.MetaStart))
 		backAfterAbsence := absent && c.Cause == consistency.CauseRegistered && now.Sub(stopped.since) >= restartAbsence
 		switch {
 		case stopped.deregistered:

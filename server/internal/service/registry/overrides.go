@@ -16,7 +16,7 @@ import (
 // changeOverride sets fields of the override of an instance. i is the instance as published
 // or as it was lost.
 func (r *Registry) changeOverride(
-	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, i *naming.Instance, c overrideChange,
+	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, i *naming.Registration, c overrideChange,
 ) error {
 	return tx.UntilUnchanged(ctx, r.growthScope(svc), func(tx *consistency.Tx) error {
 		u, err := r.overrideUpdate(svc, i, c)
@@ -84,7 +84,7 @@ func removed(names ...string) []consistency.Field {
 // overrideUpdate returns an update of an override that succeeds only while the result is the
 // one that was checked here. Enabling a drained instance ends the drain, and disabling it outlasts the drain.
 func (r *Registry) overrideUpdate(
-	svc naming.ServiceKey, i *naming.Instance, c overrideChange,
+	svc naming.ServiceKey, i *naming.Registration, c overrideChange,
 ) (consistency.Update, error) {
 	old, u := r.currentOverride(subject{svc, i.Key()})
 	stored := r.router.Record(u.RecordKey).Value
@@ -124,7 +124,7 @@ func (r *Registry) overrideUpdate(
 }
 
 // published returns an instance without its override; i itself if it is not registered.
-func published(s *naming.Service, i *naming.Instance) *naming.Instance {
+func published(s *naming.Service, i *naming.Registration) *naming.Registration {
 	if p := (&naming.Service{Instances: s.Instances}).Find(i.Key()); p != nil {
 		return p
 	}

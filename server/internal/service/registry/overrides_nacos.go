@@ -65,7 +65,7 @@ func (r *Registry) changeInstance(
 // withoutRepeated turns the fields that only repeat a published value into removals, unless an override, which may be
 // nil, has that value too. Tools of Nacos send all that they show, which would hide what the client registers later.
 // An explicit enabled=false always stays.
-func withoutRepeated(fields []consistency.Field, i *naming.Instance, o *naming.Override) []consistency.Field {
+func withoutRepeated(fields []consistency.Field, i *naming.Registration, o *naming.Override) []consistency.Field {
 	o, fields = cmp.Or(o, new(naming.Override)), slices.Clone(fields)
 	for n, f := range fields {
 		repeats := false
@@ -74,7 +74,7 @@ func withoutRepeated(fields []consistency.Field, i *naming.Instance, o *naming.O
 			explicit := o.Weight != nil && *o.Weight == i.Weight
 			repeats = !explicit && bytes.Equal(f.Value, field(i.Weight).Value)
 		case f.Path[0] == "metadata" && len(f.Path) == 2:
-			value, isPublished := i.Metadata[f.Path[1]]
+			value, isPublished := i.Metadata.Lookup(f.Path[1])
 			stored, overridden := o.Metadata[f.Path[1]]
 			explicit := overridden && stored == value
 			repeats = isPublished && !explicit && bytes.Equal(f.Value, field(value).Value)
@@ -89,7 +89,9 @@ func withoutRepeated(fields []consistency.Field, i *naming.Instance, o *naming.O
 // ChangeMetadata removes and sets metadata in the overrides of several instances, or of all
 // instances of the service if keys is nil. It returns the changed instances and skips unknown
 // ones. If the result would be invalid for one instance, none is changed.
-func (r *Registry) ChangeMetadata(ctx context.Context, svc naming.ServiceKey, keys []naming.InstanceKey, set map[string]string, remove []string) ([]*naming.Instance, error) {
+func (r *Registry) ChangeMetadata(
+	ctx context.Context, svc naming.ServiceKey, keys []naming.InstanceKey, set map[string]string, remove []string,
+) ([]*naming.Registration, error) {
 	if err := naming.CheckKey(svc); err != nil {
 		return nil, err
 	}
@@ -106,7 +108,7 @@ func (r *Registry) ChangeMetadata(ctx context.Context, svc naming.ServiceKey, ke
 		return nil, err
 	}
 	c := overrideChange{removed: setOf(remove), fields: fields}
-	var changed []*naming.Instance
+	var changed []*naming.Registration
 	err = r.router.Decide(ctx, consistency.ServiceScope(svc), func(tx *consistency.Tx) (err error) {
 		changed, err = r.changeOverrides(ctx, tx, svc, keys, c)
 		return err
@@ -117,17 +119,17 @@ func (r *Registry) ChangeMetadata(ctx context.Context, svc naming.ServiceKey, ke
 // changeOverrides sets fields in the overrides of the instances of [Registry.ChangeMetadata].
 func (r *Registry) changeOverrides(
 	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, keys []naming.InstanceKey, c overrideChange,
-) ([]*naming.Instance, error) {
+) ([]*naming.Registration, error) {
 	s := r.serviceFor(svc, keys)
 	if keys == nil {
 		for _, i := range s.Instances {
 			keys = append(keys, i.Key())
 		}
 	}
-	changeFor := func(i *naming.Instance) overrideChange {
+	changeFor := func(i *naming.Registration) overrideChange {
 		return overrideChange{removed: c.removed, fields: withoutRepeated(c.fields, published(&s, i), s.OverrideOf(i))}
 	}
-	var found []*naming.Instance
+	var found []*naming.Registration
 	for _, k := range keys {
 		i := s.Find(k)
 		if i == nil {

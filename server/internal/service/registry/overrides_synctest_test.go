@@ -37,7 +37,7 @@ func TestOverride_ChangesWhatIsSeen(t *testing.T) {
 	f.register(t, service("a"), host("10.0.0.1", meta("zone", "a", "v", "1")))
 	k := host("10.0.0.1").Key()
 	weight, off, on := 5.0, false, true
-	change := func(c naming.Change) *naming.Instance {
+	change := func(c naming.Change) *naming.Registration {
 		t.Helper()
 		f.noticed()
 		require.NoError(t, f.ChangeInstance(t.Context(), service("a"), k, c))
@@ -49,12 +49,12 @@ func TestOverride_ChangesWhatIsSeen(t *testing.T) {
 	i := change(naming.Change{Weight: &weight})
 	require.InDelta(t, 5, i.Weight, 0)
 	require.True(t, i.Enabled, "nothing else changes")
-	require.Equal(t, map[string]string{"zone": "a", "v": "1"}, i.Metadata)
+	require.Equal(t, map[string]string{"zone": "a", "v": "1"}, i.Metadata.Map())
 	i = change(naming.Change{Metadata: map[string]string{"zone": "b", "x": "y"}})
-	require.Equal(t, map[string]string{"zone": "b", "v": "1", "x": "y"}, i.Metadata)
+	require.Equal(t, map[string]string{"zone": "b", "v": "1", "x": "y"}, i.Metadata.Map())
 	require.InDelta(t, 5, i.Weight, 0)
 	i = change(naming.Change{Metadata: map[string]string{}})
-	require.Equal(t, map[string]string{"zone": "a", "v": "1"}, i.Metadata, "what earlier changes laid over goes")
+	require.Equal(t, map[string]string{"zone": "a", "v": "1"}, i.Metadata.Map(), "what earlier changes laid over goes")
 	i = change(naming.Change{Enabled: &off})
 	require.False(t, i.Enabled)
 	require.Empty(t, f.hosts(service("a")))
@@ -69,14 +69,16 @@ func TestOverride_HasOnlyMetadataThatDiffers(t *testing.T) {
 	f := newFixture(t)
 	k := host("10.0.0.1").Key()
 	record := func() string { return string(f.router.Record(consistency.OverrideKey(service("a"), k)).Value) }
-	save := func(change func(*naming.Instance)) {
+	save := func(change func(*naming.Registration)) {
 		t.Helper()
 		i, err := f.Instance(service("a"), k)
 		require.NoError(t, err)
 		i = i.With(change)
-		require.NoError(t, f.ChangeInstance(t.Context(), service("a"), k, naming.Change{Weight: &i.Weight, Enabled: &i.Enabled, Metadata: i.Metadata}))
+		require.NoError(t, f.ChangeInstance(t.Context(), service("a"), k, naming.Change{
+			Weight: &i.Weight, Enabled: &i.Enabled, Metadata: i.Metadata.Map(),
+		}))
 	}
-	enable := func(on bool) func(*naming.Instance) { return func(i *naming.Instance) { i.Enabled = on } }
+	enable := func(on bool) func(*naming.Registration) { return func(i *naming.Registration) { i.Enabled = on } }
 
 	f.register(t, service("a"), host("10.0.0.1", meta("revision", "1")))
 	save(enable(false))
@@ -85,7 +87,7 @@ func TestOverride_HasOnlyMetadataThatDiffers(t *testing.T) {
 	i, err := f.Instance(service("a"), k)
 	require.NoError(t, err)
 	require.False(t, i.Enabled, "still out of traffic")
-	require.Equal(t, map[string]string{"revision": "2"}, i.Metadata)
+	require.Equal(t, map[string]string{"revision": "2"}, i.Metadata.Map())
 
 	save(meta("revision", "2", "label", "x"))
 	require.JSONEq(t, `{"enabled":false,"metadata":{"label":"x"}}`, record())
@@ -135,7 +137,7 @@ func TestChangeMetadata(t *testing.T) {
 		t.Helper()
 		var got []map[string]string
 		for _, i := range f.ServiceInfo(service("a"), naming.Filter{}).Hosts {
-			got = append(got, i.Metadata)
+			got = append(got, i.Metadata.Map())
 		}
 		require.Equal(t, want, got)
 	}
@@ -160,7 +162,7 @@ func TestOverride_SurvivesRegistrationAndBeats(t *testing.T) {
 		f.override(t, service("a"), "10.0.0.1", 5)
 		for range 100 {
 			pass(10 * time.Second)
-			f.register(t, service("a"), host("10.0.0.1", func(i *naming.Instance) { i.Weight = 2 }))
+			f.register(t, service("a"), host("10.0.0.1", func(i *naming.Registration) { i.Weight = 2 }))
 			pass(10 * time.Second)
 			require.True(t, f.beat(t, service("a"), "10.0.0.1"))
 			require.Equal(t, map[string]float64{"10.0.0.1": 5}, f.overridden(service("a")))
@@ -312,9 +314,9 @@ func TestOverride_OfAnInstanceThatWasLostAMomentAgo(t *testing.T) {
 func TestOverride_OutlastsACopy(t *testing.T) {
 	f := newFixture(t)
 	own := host("10.0.0.1")
-	copied := host("10.0.0.1", func(i *naming.Instance) { i.ID = "1" + naming.CopySuffix })
+	copied := host("10.0.0.1", func(i *naming.Registration) { i.ID = "1" + naming.CopySuffix })
 	withdraw := func() {
-		require.NoError(t, f.RegisterBatch(t.Context(), service("a"), "link", []*naming.Instance{copied}))
+		require.NoError(t, f.RegisterBatch(t.Context(), service("a"), "link", []*naming.Registration{copied}))
 		f.override(t, service("a"), "10.0.0.1", 5)
 		require.NoError(t, f.Deregister(t.Context(), service("a"), "link", copied.Key()))
 	}

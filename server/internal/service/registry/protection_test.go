@@ -39,7 +39,9 @@ func TestProtection_NeedsAThreshold(t *testing.T) {
 		"stored":          {[]string{"stored", "check", "metadata"}, true},
 	} {
 		k := service(name)
-		require.NoError(t, f.RegisterAddress(ctx, k, host("10.0.0.1", persistent, func(i *naming.Instance) { i.Healthy = false })))
+		require.NoError(t, f.RegisterAddress(ctx, k, host("10.0.0.1", persistent, func(i *naming.Registration) {
+			i.Healthy = false
+		})))
 		for _, step := range c.steps {
 			require.NoError(t, changes[step](k))
 		}

@@ -53,7 +53,7 @@ func (r *Registry) PublishesAddress(svc naming.ServiceKey, ip string, port int) 
 }
 
 // InstancesAt implements [naming.Addresses].
-func (r *Registry) InstancesAt(svc naming.ServiceKey, ip string, port int) (found []*naming.Instance) {
+func (r *Registry) InstancesAt(svc naming.ServiceKey, ip string, port int) (found []*naming.Registration) {
 	for _, d := range r.router.AtAddress(svc, ip, port) {
 		found = append(found, d.Instance)
 	}
@@ -62,7 +62,7 @@ func (r *Registry) InstancesAt(svc naming.ServiceKey, ip string, port int) (foun
 
 // Instance returns one instance with its override applied. If there is none with that
 // cluster, ip and port, the error is of FaultResourceUnknown.
-func (r *Registry) Instance(svc naming.ServiceKey, k naming.InstanceKey) (*naming.Instance, error) {
+func (r *Registry) Instance(svc naming.ServiceKey, k naming.InstanceKey) (*naming.Registration, error) {
 	if err := naming.CheckKey(svc); err != nil {
 		return nil, err
 	}

@@ -10,12 +10,17 @@ import (
 )
 
 // Register makes an ephemeral instance everything that a connection has in a service.
-func (r *Registry) Register(ctx context.Context, svc naming.ServiceKey, connection string, i *naming.Instance) error {
-	return r.publish(ctx, consistency.Publication{Service: svc, Publisher: connection, Instances: []*naming.Instance{i}}, true, false)
+func (r *Registry) Register(
+	ctx context.Context, svc naming.ServiceKey, connection string, i *naming.Registration,
+) error {
+	p := consistency.Publication{Service: svc, Publisher: connection, Instances: []*naming.Registration{i}}
+	return r.publish(ctx, p, true, false)
 }
 
 // RegisterBatch is Register for any number of instances.
-func (r *Registry) RegisterBatch(ctx context.Context, svc naming.ServiceKey, connection string, instances []*naming.Instance) error {
+func (r *Registry) RegisterBatch(
+	ctx context.Context, svc naming.ServiceKey, connection string, instances []*naming.Registration,
+) error {
 	p := consistency.Publication{Service: svc, Publisher: connection, Instances: instances}
 	if len(instances) == 0 { // nothing replaces them
 		p.Cause = consistency.CauseClient
@@ -25,7 +30,7 @@ func (r *Registry) RegisterBatch(ctx context.Context, svc naming.ServiceKey, con
 
 // RegisterAddress registers an instance that belongs to no connection but to its ip:port. If it
 // is ephemeral, it must send heartbeats from now on.
-func (r *Registry) RegisterAddress(ctx context.Context, svc naming.ServiceKey, i *naming.Instance) error {
+func (r *Registry) RegisterAddress(ctx context.Context, svc naming.ServiceKey, i *naming.Registration) error {
 	if owner := r.cluster.Owner(i.Key().Address()); owner != nil && i.Ephemeral {
 		if err := r.check(svc, i); err != nil {
 			return err
@@ -41,12 +46,14 @@ func (r *Registry) RegisterAddress(ctx context.Context, svc naming.ServiceKey, i
 }
 
 // RegisterForwarded is RegisterAddress for a request that another node has forwarded.
-func (r *Registry) RegisterForwarded(ctx context.Context, svc naming.ServiceKey, i *naming.Instance) error {
-	p := consistency.Publication{Service: svc, Publisher: i.Key().Address(), Instances: []*naming.Instance{i}, Heartbeats: i.Ephemeral}
+func (r *Registry) RegisterForwarded(ctx context.Context, svc naming.ServiceKey, i *naming.Registration) error {
+	p := consistency.Publication{
+		Service: svc, Publisher: i.Key().Address(), Instances: []*naming.Registration{i}, Heartbeats: i.Ephemeral,
+	}
 	return r.publish(ctx, p, i.Ephemeral, false)
 }
 
-func (r *Registry) check(svc naming.ServiceKey, i *naming.Instance) error {
+func (r *Registry) check(svc naming.ServiceKey, i *naming.Registration) error {
 	if err := naming.CheckKey(svc); err != nil {
 		return err
 	}
@@ -57,7 +64,7 @@ func (r *Registry) publish(ctx context.Context, p consistency.Publication, ephem
 	if err := naming.CheckKey(p.Service); err != nil {
 		return err
 	}
-	published := make([]*naming.Instance, len(p.Instances))
+	published := make([]*naming.Registration, len(p.Instances))
 	for n, i := range p.Instances {
 		if err := naming.CheckInstance(i, r.cfg.MetadataLimit); err != nil {
 			if batch {
@@ -106,7 +113,7 @@ func (r *Registry) registerEphemeral(ctx context.Context, p consistency.Publicat
 func (r *Registry) markChecked(p consistency.Publication) {
 	for n, i := range p.Instances {
 		if r.router.Checks(p.Service, i.Cluster) {
-			p.Instances[n] = i.With(func(c *naming.Instance) { c.Starting = true })
+			p.Instances[n] = i.With(func(c *naming.Registration) { c.Starting = true })
 		}
 	}
 }

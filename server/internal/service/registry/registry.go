@@ -64,7 +64,8 @@ type Registry struct {
 
 	views       *views
 	index       *index
-	addresses   *addressCount // of persistent instances
+	ephemeral   *publishers
+	persistent  *publishers
 	refusals    *refusals
 	switches    atomic.Pointer[naming.Switches]
 	local       localSwitches
@@ -96,7 +97,10 @@ func New(cfg Config, router *consistency.Router, clients *presence.Tracker, whee
 	r.absent = newAbsences(cfg.OverrideExpiry, consistency.CauseOverrideExpired)
 	r.verdicts.more = make(map[naming.ServiceKey]bool)
 	r.views = newViews(cluster.TimeMs, router.Service, engine.HasSubscribers, cfg.CacheTime.Milliseconds())
-	r.index, r.addresses, r.refusals = newIndex(router, r.empty), newAddressCount(router.Store(false)), newRefusals()
+	r.index = newIndex(router, r.empty)
+	r.ephemeral = newPublishers(router.Store(true))
+	r.persistent = newPublishers(router.Store(false))
+	r.refusals = newRefusals()
 	r.loadSwitches()
 	router.Watch(r.noteAbsence)
 	router.Watch(r.watchOverrides)

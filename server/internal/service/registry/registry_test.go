@@ -3,10 +3,10 @@ package registry
 import (
 	"fmt"
 	"maps"
-	"reflect"
 	"strconv"
 	"strings"
 	"testing"
+	"unsafe"
 
 	"github.com/stretchr/testify/require"
 
@@ -28,7 +28,9 @@ func TestRegister_IsVisibleWhenItReturns(t *testing.T) {
 	require.NoError(t, f.Register(t.Context(), service("a"), "conn", host("10.0.0.2")))
 	require.Equal(t, []string{"10.0.0.2"}, f.hosts(service("a")), "it replaces what the publisher had")
 	require.Len(t, f.noticed(), 1)
-	require.NoError(t, f.RegisterBatch(t.Context(), service("a"), "conn", []*naming.Instance{host("10.0.0.3"), host("10.0.0.4")}))
+	require.NoError(t, f.RegisterBatch(t.Context(), service("a"), "conn", []*naming.Registration{
+		host("10.0.0.3"), host("10.0.0.4"),
+	}))
 	require.Equal(t, []string{"10.0.0.3", "10.0.0.4"}, f.hosts(service("a")))
 	require.NoError(t, f.RegisterBatch(t.Context(), service("a"), "conn", nil))
 	require.Empty(t, f.hosts(service("a")))
@@ -36,23 +38,25 @@ func TestRegister_IsVisibleWhenItReturns(t *testing.T) {
 
 func TestRegister_EqualMetadataIsKeptOnce(t *testing.T) {
 	f := newFixture(t)
-	with := func(ip, zone string) *naming.Instance {
-		return host(ip).With(func(i *naming.Instance) { i.Metadata = map[string]string{"zone": zone} })
+	with := func(ip, zone string) *naming.Registration {
+		return host(ip).With(func(i *naming.Registration) { i.Metadata = naming.MetadataOf(map[string]string{"zone": zone}) })
 	}
-	given := []*naming.Instance{with("10.0.0.1", "a"), with("10.0.0.2", "a"), with("10.0.0.3", "b"), with("10.0.0.4", "a")}
+	given := []*naming.Registration{
+		with("10.0.0.1", "a"), with("10.0.0.2", "a"), with("10.0.0.3", "b"), with("10.0.0.4", "a"),
+	}
 	for n, i := range given {
 		require.NoError(t, f.Register(t.Context(), service("a"), "conn-"+strconv.Itoa(n), i))
 	}
-	kept := make([]uintptr, len(given))
+	kept := make([]*byte, len(given))
 	for n, i := range given {
 		got, err := f.Instance(service("a"), i.Key())
 		require.NoError(t, err)
 		require.True(t, i.Equal(got))
-		kept[n] = reflect.ValueOf(got.Metadata).Pointer()
+		kept[n] = unsafe.StringData(got.Metadata.Get("zone"))
 	}
-	require.Equal(t, kept[0], kept[1])
-	require.NotEqual(t, kept[1], kept[2])
-	require.NotEqual(t, kept[2], kept[3], "the last one's, no other")
+	require.Same(t, kept[0], kept[1])
+	require.NotSame(t, kept[1], kept[2])
+	require.NotSame(t, kept[2], kept[3], "the last one's, no other")
 }
 
 func TestRegister_Refusals(t *testing.T) {
@@ -62,7 +66,9 @@ func TestRegister_Refusals(t *testing.T) {
 	fault(t, naming.FaultParam, f.Register(t.Context(), service("a"), "conn", host("10.0.0.999")))
 	fault(t, naming.FaultWeight, f.Register(t.Context(), service("a"), "conn", weighted(-1)))
 
-	err := f.RegisterBatch(t.Context(), service("a"), "conn", []*naming.Instance{host("10.0.0.1"), host("10.0.0.2", cluster("a_b"))})
+	err := f.RegisterBatch(t.Context(), service("a"), "conn", []*naming.Registration{
+		host("10.0.0.1"), host("10.0.0.2", cluster("a_b")),
+	})
 	require.Contains(t, fault(t, naming.FaultInstance, err), "(instances[1])")
 	long := host("10.0.0.1", meta("k", strings.Repeat("v", naming.DefaultMetadataLimit)))
 	fault(t, naming.FaultParam, f.Register(t.Context(), service("a"), "conn", long))
@@ -100,9 +106,9 @@ func TestRegister_GeneratedIDs(t *testing.T) {
 }
 
 func TestDeregister(t *testing.T) {
-	batch := []*naming.Instance{host("10.0.0.1"), host("10.0.0.2"), host("10.0.0.2", cluster("c"))}
+	batch := []*naming.Registration{host("10.0.0.1"), host("10.0.0.2"), host("10.0.0.2", cluster("c"))}
 	for name, c := range map[string]struct {
-		had       []*naming.Instance
+		had       []*naming.Registration
 		ip        string
 		port      int
 		left      []string
@@ -145,7 +151,7 @@ func TestDeregister_OnlyWhatThePublisherHas(t *testing.T) {
 
 func TestDeregister_InAnotherCluster(t *testing.T) {
 	f := newFixture(t)
-	f.register(t, service("a"), host("10.0.0.1", func(i *naming.Instance) { i.Cluster = "c1" }))
+	f.register(t, service("a"), host("10.0.0.1", func(i *naming.Registration) { i.Cluster = "c1" }))
 	for _, cluster := range []string{"c2", "DEFAULT"} {
 		require.NoError(t, f.DeregisterAddress(t.Context(), service("a"), true, naming.InstanceKey{Cluster: cluster, IP: "10.0.0.1", Port: 80}))
 		require.Equal(t, []string{"10.0.0.1"}, f.hosts(service("a")), cluster)
@@ -166,7 +172,7 @@ func TestKind_TheInstancesDecide(t *testing.T) {
 
 	err := f.Register(t.Context(), service("a"), "conn", host("10.0.0.1"))
 	require.Contains(t, fault(t, naming.FaultKind, err), "is persistent and takes no ephemeral instances")
-	err = f.RegisterBatch(t.Context(), service("a"), "conn", []*naming.Instance{host("10.0.0.1")})
+	err = f.RegisterBatch(t.Context(), service("a"), "conn", []*naming.Registration{host("10.0.0.1")})
 	require.Contains(t, fault(t, naming.FaultKind, err), "is persistent and takes no ephemeral instances")
 	fault(t, naming.FaultKind, f.RegisterBatch(t.Context(), service("a"), "conn", nil))
 	require.NoError(t, f.DeregisterAddress(t.Context(), service("a"), false, naming.InstanceKey{IP: "10.0.0.2", Port: 80}))

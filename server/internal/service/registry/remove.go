@@ -75,7 +75,7 @@ func (r *Registry) logRemoval(ctx context.Context, svc naming.ServiceKey, k nami
 
 // holder returns the instance with a key, nil if there is none, and whether a gRPC connection
 // has registered it. A key without a cluster stands for any cluster.
-func (r *Registry) holder(svc naming.ServiceKey, k naming.InstanceKey) (i *naming.Instance, connected bool) {
+func (r *Registry) holder(svc naming.ServiceKey, k naming.InstanceKey) (i *naming.Registration, connected bool) {
 	for _, d := range r.router.AtAddress(svc, k.IP, k.Port) {
 		if k.Cluster == "" || d.Instance.Cluster == k.Cluster {
 			i, connected = d.Instance, connected || d.Publisher != d.Instance.Key().Address()
@@ -86,7 +86,7 @@ func (r *Registry) holder(svc naming.ServiceKey, k naming.InstanceKey) (i *namin
 
 // connectedError explains how to take an instance of a gRPC connection out of traffic, since it cannot be
 // deregistered by others. Its detail is the address of this node.
-func (r *Registry) connectedError(svc naming.ServiceKey, i *naming.Instance) error {
+func (r *Registry) connectedError(svc naming.ServiceKey, i *naming.Registration) error {
 	err := instanceError(naming.FaultOther, naming.RuleReserved, "ip", svc, i.Key(),
 		"has "+i.Key().Address()+" from a gRPC client, and only that client can deregister it: set enabled=false to take it out of traffic")
 	err.Detail = r.cfg.Address

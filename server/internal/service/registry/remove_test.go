@@ -17,11 +17,11 @@ func TestRemove_FailsWithoutEffect(t *testing.T) {
 	f.register(t, service("a"), host("10.0.0.1"))
 	require.NoError(t, f.Register(t.Context(), service("a"), "conn", host("10.0.0.2")))
 	f.register(t, service("p"), host("10.0.0.1", persistent))
-	remove := func(k naming.ServiceKey, i *naming.Instance) error { return f.Remove(t.Context(), k, i.Key()) }
+	remove := func(k naming.ServiceKey, i *naming.Registration) error { return f.Remove(t.Context(), k, i.Key()) }
 
 	text := fault(t, naming.FaultOther, remove(service("a"), host("10.0.0.2")))
 	require.Contains(t, text, "has 10.0.0.2:80 from a gRPC client")
-	for _, i := range []*naming.Instance{host("10.0.0.3"), host("10.0.0.1", cluster("c"))} {
+	for _, i := range []*naming.Registration{host("10.0.0.3"), host("10.0.0.1", cluster("c"))} {
 		require.Contains(t, fault(t, naming.FaultInstanceUnknown, remove(service("a"), i)), i.Key().Address())
 	}
 	fault(t, naming.FaultParam, remove(naming.ServiceKey{}, host("10.0.0.1")))

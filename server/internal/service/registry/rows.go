@@ -181,17 +181,16 @@ func (q *ServiceQuery) rank(e entry) int64 {
 
 // ServiceRow returns the row of a service, without its subscribers.
 func (r *Registry) ServiceRow(k naming.ServiceKey) api.ServiceRow {
-	s, _ := r.router.Service(k)
-	found := summarize(&s)
+	found, _ := r.index.summary(k)
 	row := api.ServiceRow{
-		ServiceName: api.ServiceNameOf(k), Instances: found.instances, Healthy: found.healthy, Disabled: found.disabled, States: []string{},
-		InTraffic: new(found.inTraffic),
+		ServiceName: api.ServiceNameOf(k), Instances: len(found.Effective), Healthy: found.Healthy,
+		Disabled: found.Disabled, InTraffic: new(found.InTraffic), States: []string{},
 	}
 	if e := r.index.get(k); e.changed != 0 {
 		row.Changed = time.Unix(0, e.changed).UTC().Truncate(time.Millisecond)
 	}
 	for one := range stateCount {
-		if found.states.has(one) && stateNames[one] != "" {
+		if found.states().has(one) && stateNames[one] != "" {
 			row.States = append(row.States, stateNames[one])
 		}
 	}

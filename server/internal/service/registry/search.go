@@ -113,7 +113,7 @@ func (r *Registry) InstancesOfHost(namespace, ip string, port int, visible namin
 
 // InstancesWhere is [Registry.InstancesOfHost] for any condition.
 func (r *Registry) InstancesWhere(
-	namespace string, at func(*naming.Instance) bool, visible naming.Visibility,
+	namespace string, at func(*naming.Registration) bool, visible naming.Visibility,
 ) []consistency.Datum {
 	var out []consistency.Datum
 	for e := range r.index.entries(scope{namespace: namespace}) {
@@ -124,8 +124,8 @@ func (r *Registry) InstancesWhere(
 	return out
 }
 
-func atHost(ip string, port int) func(*naming.Instance) bool {
-	return func(i *naming.Instance) bool { return (port == 0 || i.Port == port) && naming.SameHost(i.IP, ip) }
+func atHost(ip string, port int) func(*naming.Registration) bool {
+	return func(i *naming.Registration) bool { return (port == 0 || i.Port == port) && naming.SameHost(i.IP, ip) }
 }
 
 // textFilter returns the filter for the search of [api.ServicesQuery]; nil for a blank text. A text
@@ -137,6 +137,7 @@ func (r *Registry) textFilter(text string) func(naming.ServiceKey) bool {
 	part := strings.ToLower(text)
 	key, value, isEntry := strings.Cut(text, "=")
 	at := atAddress(text)
+	isWord := naming.IsHostName(text)
 	return func(k naming.ServiceKey) bool {
 		if strings.Contains(strings.ToLower(k.Grouped()), part) {
 			return true
@@ -144,14 +145,21 @@ func (r *Registry) textFilter(text string) func(naming.ServiceKey) bool {
 		if isEntry && r.hasMetadata(k, key, value) {
 			return true
 		}
-		return at != nil && r.hasInstance(k, at)
+		if at == nil {
+			return false
+		}
+		// Every word could be a host name, but few instances have one.
+		if st, _ := r.router.Stat(k); isWord && st.Named == 0 {
+			return false
+		}
+		return r.hasInstance(k, at)
 	}
 }
 
 // atAddress returns the filter for the instances at "host" or "host:port"; nil if the text is neither.
 // An IPv6 address without brackets can be both.
-func atAddress(text string) func(*naming.Instance) bool {
-	var meanings []func(*naming.Instance) bool
+func atAddress(text string) func(*naming.Registration) bool {
+	var meanings []func(*naming.Registration) bool
 	if naming.CheckIP(text) == nil {
 		meanings = append(meanings, atHost(text, 0))
 	}
@@ -163,20 +171,20 @@ func atAddress(text string) func(*naming.Instance) bool {
 	if meanings == nil {
 		return nil
 	}
-	return func(i *naming.Instance) bool {
-		return slices.ContainsFunc(meanings, func(at func(*naming.Instance) bool) bool { return at(i) })
+	return func(i *naming.Registration) bool {
+		return slices.ContainsFunc(meanings, func(at func(*naming.Registration) bool) bool { return at(i) })
 	}
 }
 
 // hasMetadata reports whether a service or one of its effective instances has an entry of metadata.
 func (r *Registry) hasMetadata(k naming.ServiceKey, key, value string) bool {
-	in := func(metadata map[string]string) bool {
-		found, ok := metadata[key]
+	in := func(metadata naming.Metadata) bool {
+		found, ok := metadata.Lookup(key)
 		return ok && found == value
 	}
-	inInstance := func(i *naming.Instance) bool { return in(i.Metadata) }
+	inInstance := func(i *naming.Registration) bool { return in(i.Metadata) }
 	switch st, _ := r.router.Stat(k); {
-	case st.Settings != nil && in(st.Settings.Metadata):
+	case st.Settings != nil && in(naming.MetadataOf(st.Settings.Metadata)):
 		return true
 	case st.Overrides > 0:
 		s, _ := r.router.Service(k)
@@ -186,8 +194,8 @@ func (r *Registry) hasMetadata(k naming.ServiceKey, key, value string) bool {
 }
 
 // hasInstance reports whether a published instance fits. It copies and sorts none.
-func (r *Registry) hasInstance(k naming.ServiceKey, fits func(*naming.Instance) bool) (found bool) {
-	r.router.Matching(k, func(i *naming.Instance) bool {
+func (r *Registry) hasInstance(k naming.ServiceKey, fits func(*naming.Registration) bool) (found bool) {
+	r.router.Matching(k, func(i *naming.Registration) bool {
 		found = found || fits(i)
 		return false
 	})

@@ -49,8 +49,8 @@ func selects(terms []term, s *naming.Service) bool {
 			return false
 		}
 	}
-	return !asks || slices.ContainsFunc(s.Effective(), func(i *naming.Instance) bool {
-		return !slices.ContainsFunc(terms, func(t term) bool { return t.instance && i.Metadata[t.key] != t.value })
+	return !asks || slices.ContainsFunc(s.Effective(), func(i *naming.Registration) bool {
+		return !slices.ContainsFunc(terms, func(t term) bool { return t.instance && i.Metadata.Get(t.key) != t.value })
 	})
 }
 

@@ -11,7 +11,7 @@ import (
 func TestServicePage_Selector(t *testing.T) {
 	f := newFixture(t)
 	f.begin(t)
-	put := func(name string, s *naming.SettingsChange, instances ...*naming.Instance) {
+	put := func(name string, s *naming.SettingsChange, instances ...*naming.Registration) {
 		for _, i := range instances {
 			require.NoError(t, f.RegisterAddress(t.Context(), service(name), i))
 		}

@@ -15,7 +15,7 @@ import (
 func TestServicePage(t *testing.T) {
 	f := newFixture(t)
 	for _, n := range []int{3, 1, 5, 2, 4} { // each second one persistent
-		f.register(t, service(fmt.Sprint("s", n)), host("10.0.0.1", func(i *naming.Instance) { i.Ephemeral = n%2 == 0 }))
+		f.register(t, service(fmt.Sprint("s", n)), host("10.0.0.1", func(i *naming.Registration) { i.Ephemeral = n%2 == 0 }))
 	}
 	f.register(t, naming.ServiceKey{Namespace: "public", Group: "other", Name: "s0"}, host("10.0.0.1"))
 	f.register(t, naming.ServiceKey{Namespace: "dev", Group: "g", Name: "s9"}, host("10.0.0.1"))

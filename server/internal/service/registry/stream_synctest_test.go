@@ -26,7 +26,9 @@ func (c interruptedContext) Err() error {
 
 func TestDeregister_TwoOfOneBatchAtOnce_BothGo(t *testing.T) {
 	f, a := newFixture(t), service("a")
-	require.NoError(t, f.RegisterBatch(t.Context(), a, "conn", []*naming.Instance{host("10.0.0.1"), host("10.0.0.2"), host("10.0.0.3")}))
+	require.NoError(t, f.RegisterBatch(t.Context(), a, "conn", []*naming.Registration{
+		host("10.0.0.1"), host("10.0.0.2"), host("10.0.0.3"),
+	}))
 	ctx := interruptedContext{t.Context(), sync.OnceFunc(func() {
 		require.NoError(t, f.Deregister(t.Context(), a, "conn", host("10.0.0.2").Key()))
 	})}
@@ -51,7 +53,9 @@ func TestOverride_OfAnInstanceLostWithItsNode_OutlivesOtherRemovals(t *testing.T
 				pass(closed)
 				next.ConnectionLost("other", []naming.ServiceKey{a}, presence.Disconnect{})
 				pass(time.Hour)
-				require.NoError(t, next.RegisterBatch(t.Context(), a, "again", []*naming.Instance{host("10.0.0.1"), host("10.0.0.2")}))
+				require.NoError(t, next.RegisterBatch(t.Context(), a, "again", []*naming.Registration{
+					host("10.0.0.1"), host("10.0.0.2"),
+				}))
 				require.Equal(t, map[string]float64{"10.0.0.1": 5, "10.0.0.2": 1}, next.overridden(a))
 			}, func(c *config) { c.ephemeral.File = file })
 		})

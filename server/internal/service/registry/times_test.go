@@ -18,7 +18,9 @@ func TestRegister_WarnsOfATimeThatIsNoNumber(t *testing.T) {
 		f.log = problem.NewReporter(slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn})))
 		logged := func(value string) string {
 			log.Reset()
-			f.register(t, service("a"), host("127.0.0.1", func(i *naming.Instance) { i.Metadata = map[string]string{key: value} }))
+			f.register(t, service("a"), host("127.0.0.1", func(i *naming.Registration) {
+				i.Metadata = naming.MetadataOf(map[string]string{key: value})
+			}))
 			return log.String()
 		}
 		require.Empty(t, logged("10000"))

@@ -45,7 +45,7 @@ func (r *Registry) notifyVerdict(svc naming.ServiceKey) {
 // probeAgain has instances probed at once that were found unhealthy and are registered again. They stay
 // unhealthy until then: some jobs register everything every minute, dead or alive.
 func (r *Registry) probeAgain(
-	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, instances []*naming.Instance,
+	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, instances []*naming.Registration,
 ) {
 	for _, i := range instances {
 		record := r.router.Record(consistency.VerdictKey(svc, i.Key()))
@@ -64,7 +64,7 @@ func (r *Registry) probeAgain(
 // does not inherit them. It leaves those of passed checks, and those that it cannot delete, to
 // package checks: most deregistrations then need only one write.
 func (r *Registry) dropVerdicts(
-	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, gone []*naming.Instance,
+	ctx context.Context, tx *consistency.Tx, svc naming.ServiceKey, gone []*naming.Registration,
 ) {
 	for _, i := range gone {
 		record := r.router.Record(consistency.VerdictKey(svc, i.Key()))

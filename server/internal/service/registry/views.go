@@ -1,7 +1,6 @@
 package registry
 
 import (
-	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -38,10 +37,16 @@ type view struct {
 	mu      sync.Mutex
 	seen    uint64 // value of changes when service was read; 0: never
 	service naming.Service
-	current map[naming.Filter]*naming.ServiceInfo
-	former  map[naming.Filter]*naming.ServiceInfo // of earlier states
+	lists   []keptList // one for each filter
 	lastMs  int64
 	dropped bool
+}
+
+// keptList is the view for a filter. That of an earlier state is kept, because the next one may have the same content.
+type keptList struct {
+	filter naming.Filter
+	list   *naming.ServiceInfo
+	seen   uint64 // [view.seen] when it was computed
 }
 
 // Clients choose the filters, so the cache has limits: the number of filters for each service,
@@ -110,46 +115,47 @@ func (vs *views) look(v *view, k naming.ServiceKey, f naming.Filter, age time.Du
 	if changes := v.changes.Load(); v.seen != changes {
 		v.seen = changes // before reading: a change while we read makes it stale again
 		v.service, _ = vs.read(k)
-		v.retire()
+		v.service.Lives = nil // no list needs them
+	}
+	at := slices.IndexFunc(v.lists, func(kept keptList) bool { return kept.filter == f })
+	kept := keptList{filter: f}
+	if at >= 0 {
+		kept = v.lists[at]
 	}
 	now := vs.time()
-	old := now - max(age.Milliseconds(), 1)
-	info := v.current[f]
-	if info != nil && info.LastRefTimeMs > old {
-		return info
-	}
-	if info == nil {
-		info = f.View(&v.service)
-		info.Hosts = slices.DeleteFunc(info.Hosts, func(i *naming.Instance) bool { return quirks.HiddenFromDubbo(k, i) })
-		info.CacheMs = vs.cacheMs.Load()
-		if former := v.former[f]; former != nil && former.SameContent(info) {
-			info = former
-		} else {
+	if kept.seen != v.seen {
+		kept.seen = v.seen
+		list := f.View(&v.service)
+		list.Hosts = slices.DeleteFunc(list.Hosts, func(i *naming.Registration) bool { return quirks.HiddenFromDubbo(k, i) })
+		list.CacheMs = vs.cacheMs.Load()
+		if kept.list == nil || !kept.list.SameContent(list) {
 			v.lastMs = max(now, v.lastMs+1)
-			info.LastRefTimeMs, info.ChangedMs = v.lastMs, v.lastMs
+			list.LastRefTimeMs = v.lastMs
+			list.ChangedMs = v.lastMs
+			kept.list = list
 		}
 	}
-	if info.LastRefTimeMs <= old {
+	if kept.list.LastRefTimeMs <= now-max(age.Milliseconds(), 1) {
 		v.lastMs = max(now, v.lastMs+1)
-		info = info.At(v.lastMs)
+		kept.list = kept.list.At(v.lastMs)
 	}
-	hasSlot := v.current[f] != nil || len(v.current) < maxFilters
-	if hasSlot && len(f.Clusters) <= maxFilterText {
-		v.current[f] = info
-	}
-	return info
+	v.keep(at, kept)
+	return kept.list
 }
 
-// retire moves the current views to the former ones.
-func (v *view) retire() {
-	if len(v.former)+len(v.current) > 2*maxFilters {
-		v.former = nil
+// keep stores a list at its position, which is -1 for a new filter. That may take the place of an outdated list.
+func (v *view) keep(at int, kept keptList) {
+	switch {
+	case at >= 0:
+		v.lists[at] = kept
+	case len(kept.filter.Clusters) > maxFilterText:
+	case len(v.lists) < maxFilters:
+		v.lists = append(v.lists, kept)
+	default:
+		if at = slices.IndexFunc(v.lists, func(o keptList) bool { return o.seen != kept.seen }); at >= 0 {
+			v.lists[at] = kept
+		}
 	}
-	if v.former == nil {
-		v.former = make(map[naming.Filter]*naming.ServiceInfo, len(v.current))
-	}
-	maps.Copy(v.former, v.current)
-	v.current = make(map[naming.Filter]*naming.ServiceInfo, 1)
 }
 
 // changed invalidates the views of a service.

@@ -16,17 +16,17 @@ import (
 // table is what views read; a service without instances is unknown.
 type table struct {
 	mu       sync.Mutex
-	services map[naming.ServiceKey][]*naming.Instance
+	services map[naming.ServiceKey][]*naming.Registration
 	reads    int
 	watches  map[naming.ServiceKey]bool
 	reading  func(naming.ServiceKey)
 }
 
 func newTable() *table {
-	return &table{services: make(map[naming.ServiceKey][]*naming.Instance), watches: make(map[naming.ServiceKey]bool)}
+	return &table{services: make(map[naming.ServiceKey][]*naming.Registration), watches: make(map[naming.ServiceKey]bool)}
 }
 
-func (b *table) set(k naming.ServiceKey, hosts ...*naming.Instance) {
+func (b *table) set(k naming.ServiceKey, hosts ...*naming.Registration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.services[k] = hosts
@@ -61,8 +61,8 @@ func (b *table) views() *views {
 }
 
 // weighted returns an instance whose weight tells states apart.
-func weighted(w float64) *naming.Instance {
-	return host("10.0.0.1", func(i *naming.Instance) { i.Weight = w })
+func weighted(w float64) *naming.Registration {
+	return host("10.0.0.1", func(i *naming.Registration) { i.Weight = w })
 }
 
 func TestViews_OneValueUntilTheContentChanges(t *testing.T) {
@@ -201,13 +201,12 @@ func TestViews_FiltersAreBounded(t *testing.T) {
 				require.Equal(t, filter(n).Clusters, info.Clusters)
 			}
 			v := vs.byKey[service("a")]
-			require.Len(t, v.current, maxFilters)
-			require.LessOrEqual(t, len(v.former), 2*maxFilters)
+			require.Len(t, v.lists, maxFilters)
 		}
 		for n := range 10 * maxFilters { // other filters after each change
 			vs.changed(service("a"))
 			vs.get(service("a"), filter(1000+n), math.MaxInt64)
-			require.LessOrEqual(t, len(vs.byKey[service("a")].former), 2*maxFilters+1)
+			require.LessOrEqual(t, len(vs.byKey[service("a")].lists), maxFilters)
 		}
 	})
 }

@@ -37,7 +37,7 @@ func TestWriters_NoneLosesTheOthersChange(t *testing.T) {
 			set("other", "old")
 			i, err := f.Instance(a, k)
 			require.NoError(t, err)
-			require.Equal(t, map[string]string{"one": "v", "other": "v"}, i.Metadata)
+			require.Equal(t, map[string]string{"one": "v", "other": "v"}, i.Metadata.Map())
 		},
 		"metadata that is wrong together": func(t *testing.T, f *fixture) {
 			f.persistent.Interrupt(func() {
@@ -110,12 +110,12 @@ func TestOverride_LeavesTheOtherFieldsToTheClient(t *testing.T) {
 	f := newFixture(t)
 	f.register(t, service("a"), host("10.0.0.1"))
 	require.NoError(t, f.ChangeInstance(t.Context(), service("a"), host("10.0.0.1").Key(), naming.Change{Metadata: map[string]string{"label": "x"}}))
-	f.register(t, service("a"), host("10.0.0.1", func(i *naming.Instance) { i.Weight, i.Enabled = 3, false }))
+	f.register(t, service("a"), host("10.0.0.1", func(i *naming.Registration) { i.Weight, i.Enabled = 3, false }))
 	i, err := f.Instance(service("a"), host("10.0.0.1").Key())
 	require.NoError(t, err)
 	require.InDelta(t, 3, i.Weight, 0)
 	require.False(t, i.Enabled)
-	require.Equal(t, map[string]string{"label": "x"}, i.Metadata)
+	require.Equal(t, map[string]string{"label": "x"}, i.Metadata.Map())
 }
 
 // A field that this version does not know survives a change by it.

@@ -115,7 +115,7 @@ func readRegistration(c *cobra.Command, addresses []string, i *naming.Instance) 
 	if i.Cluster == "" {
 		i.Cluster = naming.DefaultCluster
 	}
-	if err := naming.CheckInstance(i, math.MaxInt); err != nil {
+	if err := naming.CheckInstance(i.Pack(), math.MaxInt); err != nil {
 		return cli.Usage(err)
 	}
 	return nil

@@ -69,7 +69,7 @@ func (d *serviceSide) trackWithdrawal() {
 		if wanted == nil {
 			return true
 		}
-		return traffic.Receives(i) && !traffic.Receives(wanted)
+		return traffic.Receives(i.Pack()) && !traffic.Receives(wanted.Pack())
 	}
 	switch {
 	case !slices.ContainsFunc(d.sent, obsolete) && !slices.ContainsFunc(d.unanswered, obsolete):

@@ -221,7 +221,7 @@ func (s *service) subscribe(side Side) error {
 	defer cancel()
 	changed := func(c client.Change) {
 		// Rollcall does not list these, so their copies would look missing.
-		listed := func(i *naming.Instance) bool { return !quirks.HiddenFromDubbo(c.Service.Key, i) }
+		listed := func(i *naming.Instance) bool { return !quirks.HiddenFromDubbo(c.Service.Key, i.Pack()) }
 		s.received(side, instances(c.Service.Instances).where(listed))
 	}
 	sub, err := s.shard.readers[side].Subscribe(ctx, s.key, naming.Filter{}, changed)

@@ -145,7 +145,7 @@ func (t *Task) BeforeCopy(ctx context.Context, svc naming.ServiceKey, copies []*
 	}
 	needed := make(map[metadata]bool)
 	for _, i := range copies {
-		if k, ok := quirks.DubboMetadataOf(svc, i); ok {
+		if k, ok := quirks.DubboMetadataOf(svc, i.Pack()); ok {
 			needed[metadata{k, svc, to}] = true
 		}
 	}
@@ -210,7 +210,7 @@ func (t *Task) retryMetadata(ctx context.Context, r readers, here *admin.Client)
 func (m metadata) needed(ctx context.Context, here *admin.Client) bool {
 	list, err := here.Instances(ctx, m.service, "", false)
 	return err != nil || slices.ContainsFunc(list.Hosts, func(i namingform.ListedInstance) bool {
-		k, remote := quirks.DubboMetadataOf(m.service, &naming.Instance{Metadata: i.Metadata})
+		k, remote := quirks.DubboMetadataOf(m.service, &naming.Registration{Metadata: naming.MetadataOf(i.Metadata)})
 		return remote && k == m.key
 	})
 }

@@ -18,7 +18,7 @@ const linkFactor = 3
 // checkInstance reports whether the target accepts the values of an instance. If not, it records the obstacle.
 func (r *run) checkInstance(s Subject, i naming.Instance) bool {
 	i.ID = "" // the source may have made it
-	if err := naming.CheckInstance(&i, math.MaxInt); err != nil {
+	if err := naming.CheckInstance(i.Pack(), math.MaxInt); err != nil {
 		r.find(s, ResultDifferent, err.Error(), "no setting admits it: register it with valid values at the source")
 		return false
 	}
@@ -50,7 +50,7 @@ func (r *run) checkAdmission(want, have service) {
 	}
 	for k, i := range want.instances {
 		if _, moved := have.instances[k]; !moved && !have.copies[k] {
-			more = more.Plus(consistency.Usage{Instances: 1, Bytes: consistency.MetadataBytes(&i)})
+			more = more.Plus(consistency.Usage{Instances: 1, Bytes: consistency.MetadataBytes(i.Pack())})
 		}
 		admitted := want.ephemeral && r.checkInstance(instanceSubject(kindRunning, want.key, k), i)
 		if admitted {

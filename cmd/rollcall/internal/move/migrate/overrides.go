@@ -129,7 +129,7 @@ func (r *run) returnOverride(ctx context.Context, svc service, have *service, i 
 	case o.Drain != nil || !o.Expires.IsZero():
 		r.find(s, ResultDifferent, "Nacos has no drains, and no overrides with an end", "end it, or set it without an end")
 		return
-	case !registered && traffic.Allowed(&i):
+	case !registered && traffic.Allowed(i.Pack()):
 		r.find(s, ResultNotice, "it is left out, because Nacos would also apply it to the copy of a link, and hide a drain",
 			"set it at the Nacos server when the instance has moved")
 		return
@@ -156,5 +156,5 @@ func hasValues(o api.Override) bool {
 }
 
 func applied(o api.Override, i *naming.Instance) *naming.Instance {
-	return (&naming.Override{Weight: o.Weight, Enabled: o.Enabled, Metadata: o.Metadata}).Apply(i)
+	return (&naming.Override{Weight: o.Weight, Enabled: o.Enabled, Metadata: o.Metadata}).Apply(i.Pack()).Unpack()
 }
