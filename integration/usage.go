@@ -59,6 +59,18 @@ func UsageOf(tb testing.TB, nodes []*Node) []Usage {
 	return out
 }
 
+// PrivateMemory returns the resident bytes of a process that belong to no file.
+func PrivateMemory(pid int) (int, error) {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	if err != nil {
+		return 0, err
+	}
+	_, rest, _ := strings.Cut(string(status), "RssAnon:")
+	var kB int
+	_, err = fmt.Sscan(rest, &kB)
+	return kB << 10, err
+}
+
 // PeakResident returns the most memory that the process had, in MB.
 func (n *Node) PeakResident(t *testing.T) (mb int) {
 	t.Helper()

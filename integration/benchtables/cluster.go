@@ -182,7 +182,7 @@ func (c *cluster) stop() {
 	}
 }
 
-// usage returns the sums of the CPU times and of the resident memory of the nodes.
+// usage returns the sums of the CPU times and of the private memory of the nodes.
 func (c *cluster) usage() (cpu time.Duration, megabytes float64, err error) {
 	for _, n := range c.nodes {
 		used, rss, err := n.process.usage()

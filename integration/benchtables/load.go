@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"rollcall/internal/workload"
 )
 
 // connections is the number of clients of a load. Client k talks to node k modulo the number of nodes.
@@ -18,14 +20,31 @@ const connections = 200
 type services struct {
 	names     []string
 	perClient int // instances, each in another service
+	metadata  workload.Metadata
 }
 
 func newServices(n, perClient int) services {
-	s, prefix := services{perClient: perClient}, uniqueName("bench")
+	s := services{perClient: perClient, metadata: workload.Spring}
+	prefix := uniqueName("bench")
 	for k := range n {
 		s.names = append(s.names, fmt.Sprint(prefix, "-", k))
 	}
 	return s
+}
+
+// springFleet returns 20,000 instances with two keys of metadata.
+func springFleet() services { return newServices(1000, 100) }
+
+// dubboFleet returns 50,000 instances with twenty keys.
+func dubboFleet() services {
+	s := newServices(2500, 250)
+	s.metadata = workload.Dubbo
+	return s
+}
+
+// register makes the nth call of client k, which is one process.
+func (s services) register(all clients, k, n int) error {
+	return all[k].change("registerInstance", s.of(k, n), clientIP(k), s.metadata(s.of(k, n), k))
 }
 
 // of returns the service of the nth call of client k. The calls go round the client's services.

@@ -49,7 +49,7 @@ func main() {
 	flag.StringVar(&o.nacos, "nacos", "", "nacos-server.jar of Nacos 2, or host:port of one or three nodes")
 	flag.StringVar(&o.nacosNoDelay, "nacos-no-delay", "", "host:port of three Nacos nodes without delays; a jar in -nacos provides them")
 	flag.BoolVar(&o.overload, "overload", false, "measure the overload scenes instead of the comparison")
-	flag.StringVar(&o.previous, "previous", "", "`binary` of the last release, for -overload with -only")
+	flag.StringVar(&o.previous, "previous", "", "`binary` of the last release, with -only")
 	flag.IntVar(&o.runs, "runs", 3, "runs of each measurement")
 	flag.Func("only", "measure only what matches a `regexp`, such as 'gRPC.* at Rollcall', and change no file", func(s string) (err error) {
 		o.only, err = regexp.Compile(s)
@@ -77,7 +77,7 @@ func run(ctx context.Context, o options, progress io.Writer) error {
 		return errors.New("a measurement needs the binary: add -rollcall bin/rollcall")
 	}
 	if o.previous != "" && o.only == nil {
-		return errors.New("the tables have no place for another release: select scenes with -only")
+		return errors.New("the tables have no place for another release: select measurements with -only")
 	}
 	if o.rollcall != "" {
 		r, err := measure(ctx, o, progress)

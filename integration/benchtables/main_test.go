@@ -68,7 +68,7 @@ func TestGrid_ShowsOnlyMediansOfAllRuns(t *testing.T) {
 }
 
 func TestKeep_AddsTheOtherPeersWithTheirDate(t *testing.T) {
-	const label = "memory without instances"
+	const label = "private memory without instances"
 	earlier := &results{
 		Date: "2027-01-05", Versions: map[string]string{rollcall: "1", rnacos: "1", nacos: "2.5.1"},
 		Values: map[string]map[string][]float64{label: {rollcall: {1}, rnacos: {2}, nacos: {3}}},
@@ -87,7 +87,7 @@ func TestRatios_AreOfCostsOnly(t *testing.T) {
 	r := &results{Values: map[string]map[string][]float64{
 		"configuration publication: CPU time":   {rollcall: {900, 800, 700}, unchecked: {200}, rnacos: {400}, nacos: {}},
 		"configuration publication: per second": {rollcall: {1}, rnacos: {2}},
-		"memory without instances":              {rollcall: {1}},
+		"private memory without instances":      {rollcall: {1}},
 		"node paused: living instances lost":    {rollcall: {0}, rnacos: {2}},
 	}}
 	require.Equal(t, []ratio{

@@ -19,6 +19,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"rollcall/integration"
+	"rollcall/internal/workload"
 )
 
 const (
@@ -181,16 +182,17 @@ func (c client) ask(kind, service, fields string) ([]byte, error) {
 	return answer, err
 }
 
-func (c client) register(service, ip string) error { return c.change("registerInstance", service, ip) }
-
-func (c client) deregister(service, ip string) error {
-	return c.change("deregisterInstance", service, ip)
+func (c client) register(service, ip string) error {
+	return c.change("registerInstance", service, ip, workload.Spring(service, 0))
 }
 
-func (c client) change(kind, service, ip string) error {
+func (c client) deregister(service, ip string) error {
+	return c.change("deregisterInstance", service, ip, workload.Spring(service, 0))
+}
+
+func (c client) change(kind, service, ip, metadata string) error {
 	_, err := c.ask("InstanceRequest", service, `"type":"`+kind+`","instance":{"ip":"`+ip+`","port":8080,`+
-		`"weight":1.0,"healthy":true,"enabled":true,"ephemeral":true,"clusterName":"DEFAULT",`+
-		`"metadata":{"preserved.register.source":"SPRING_CLOUD","version":"1.0.0"}}`)
+		`"weight":1.0,"healthy":true,"enabled":true,"ephemeral":true,"clusterName":"DEFAULT","metadata":`+metadata+`}`)
 	return err
 }
 

@@ -48,10 +48,16 @@ func plan() []measurement { return slices.Concat(clusterPlan(), nodePlan()) }
 
 // clusterPlan returns the measurements of three nodes, in the order in which they run in a server's turn.
 func clusterPlan() []measurement {
-	defaults, tuned := []string{rollcall, rnacos, nacos}, []string{rollcall, rnacos, nacosTuned}
+	defaults := []string{rollcall, previous, rnacos, nacos}
+	tuned := []string{rollcall, previous, rnacos, nacosTuned}
+	memory := func(name string, run scenario) measurement {
+		return measurement{
+			table: "memory", name: name, servers: defaults, run: run, cold: true, figures: []figure{{name, "MB"}},
+		}
+	}
 	pushes := func(name string, run scenario) measurement {
 		return measurement{
-			table: "pushes", name: name, servers: []string{rollcall, rnacos, nacos, nacosTuned}, run: run, remote: true,
+			table: "pushes", name: name, servers: append(defaults, nacosTuned), run: run, remote: true,
 			figures: []figure{{name + ": p50", "ms"}, {name + ": p99", "ms"}},
 		}
 	}
@@ -71,12 +77,13 @@ func clusterPlan() []measurement {
 		}
 	}
 	return []measurement{
-		{table: "memory", name: "memory", servers: defaults, run: memory, cold: true, figures: []figure{
-			{"memory without instances", "MB"}, {"memory with 20,000 instances", "MB"},
-		}},
+		memory("private memory without instances", emptyMemory),
+		memory("private memory with 20,000 Spring instances", memoryWith(springFleet)),
+		memory("private memory with 50,000 Dubbo instances", memoryWith(dubboFleet)),
 		pushes("push to another node", pushAcross),
 		pushes("push in a rolling deployment", rollingDeployment),
-		requests("registration, gRPC", registerGRPC),
+		requests("registration, gRPC", registerGRPC(springFleet)),
+		requests("registration of Dubbo, gRPC", registerGRPC(dubboFleet)),
 		requests("query, gRPC", queryGRPC),
 		requests("persistent write, HTTP", writePersistent),
 		requests("heartbeat, HTTP", heartbeat),
@@ -94,8 +101,8 @@ func nodePlan() []measurement {
 	const turn = " --warm-up 1s --duration 2s"
 	of := func(args string, values func(report) []float64, figures ...figure) measurement {
 		return measurement{
-			table: "configurations", name: args, servers: []string{rollcall, rnacos, nacos}, figures: figures,
-			single: true, remote: true,
+			table: "configurations", name: args, servers: []string{rollcall, previous, rnacos, nacos},
+			figures: figures, single: true, remote: true,
 			run: func(ctx context.Context, c *cluster) ([]float64, error) { return c.bench(ctx, args, values) },
 		}
 	}

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"rollcall/integration"
 )
 
 // process is the process of a node.
@@ -79,7 +81,8 @@ func (p *process) kill() {
 	<-p.exitedCh
 }
 
-// usage returns the CPU time of the process since its start, and its resident memory in bytes.
+// usage returns the CPU time of the process since its start, and its private memory in bytes. That leaves out the
+// pages of the program, which the nodes of one machine share.
 func (p *process) usage() (cpu time.Duration, rss int, err error) {
 	if p.failed && p.hasExited() {
 		return p.cmd.ProcessState.UserTime() + p.cmd.ProcessState.SystemTime(), 0, nil
@@ -94,5 +97,6 @@ func (p *process) usage() (cpu time.Duration, rss int, err error) {
 		return v
 	}
 	const tick = 10 * time.Millisecond
-	return time.Duration(field(14)+field(15)) * tick, field(24) * os.Getpagesize(), nil
+	rss, err = integration.PrivateMemory(p.cmd.Process.Pid)
+	return time.Duration(field(14)+field(15)) * tick, rss, err
 }

@@ -23,7 +23,7 @@ func fill(ctx context.Context, c *cluster, s services) (clients, error) {
 	if err != nil {
 		return nil, err
 	}
-	err = drive(ctx, s.perClient, func(k, n int) error { return all[k].register(s.of(k, n), clientIP(k)) })
+	err = drive(ctx, s.perClient, func(k, n int) error { return s.register(all, k, n) })
 	if err == nil {
 		err = await(ctx, replicationTime, func() error { return s.verify(ctx, c, 1) })
 	}
@@ -34,37 +34,39 @@ func fill(ctx context.Context, c *cluster, s services) (clients, error) {
 	return all, nil
 }
 
-// memory measures new processes, and again 3 s after every node has returned the lists of 20,000 instances.
-func memory(ctx context.Context, c *cluster) ([]float64, error) {
-	_, empty, err := c.usage()
-	if err != nil {
-		return nil, err
-	}
-	all, err := fill(ctx, c, newServices(1000, 100))
-	if err != nil {
-		return nil, err
-	}
-	defer all.close()
-	if err := pause(ctx, 3*time.Second); err != nil {
-		return nil, err
-	}
-	_, full, err := c.usage()
-	if err != nil {
-		return nil, err
-	}
-	return []float64{empty, full}, nil
+// emptyMemory measures new processes.
+func emptyMemory(_ context.Context, c *cluster) ([]float64, error) {
+	_, megabytes, err := c.usage()
+	return []float64{megabytes}, err
 }
 
-func registerGRPC(ctx context.Context, c *cluster) ([]float64, error) {
-	s := newServices(1000, 100)
-	all, err := connectAll(ctx, c.nodes)
-	if err != nil {
-		return nil, err
+// memoryWith measures the nodes 3 s after each has returned all lists of a fleet.
+func memoryWith(fleet func() services) scenario {
+	return func(ctx context.Context, c *cluster) ([]float64, error) {
+		all, err := fill(ctx, c, fleet())
+		if err != nil {
+			return nil, err
+		}
+		defer all.close()
+		if err := pause(ctx, 3*time.Second); err != nil {
+			return nil, err
+		}
+		return emptyMemory(ctx, c)
 	}
-	defer all.close()
-	return cpuPerCall(ctx, c, s.perClient,
-		func(k, n int) error { return all[k].register(s.of(k, n), clientIP(k)) },
-		func() error { return s.verify(ctx, c, 1) })
+}
+
+func registerGRPC(fleet func() services) scenario {
+	return func(ctx context.Context, c *cluster) ([]float64, error) {
+		s := fleet()
+		all, err := connectAll(ctx, c.nodes)
+		if err != nil {
+			return nil, err
+		}
+		defer all.close()
+		return cpuPerCall(ctx, c, s.perClient,
+			func(k, n int) error { return s.register(all, k, n) },
+			func() error { return s.verify(ctx, c, 1) })
+	}
 }
 
 func registerHTTP(ctx context.Context, c *cluster) ([]float64, error) {

@@ -91,7 +91,7 @@ func servers(o options) ([]*server, error) {
 		name, given string
 		process     func(file string) *server
 	}{
-		{previous, o.previous, func(binary string) *server { return rollcallAt(previous, binary, 18858) }},
+		{previous, o.previous, func(binary string) *server { return rollcallAt(previous, binary, 18838) }},
 		{rnacos, o.rnacos, func(binary string) *server { return rnacosAt(binary, 18868) }},
 		{nacos, o.nacos, func(jar string) *server { return nacosAt(nacos, jar, 18878) }},
 		{nacosTuned, o.nacosNoDelay, func(jar string) *server {

@@ -156,11 +156,11 @@ func english(s string) string { return s }
 func chinese(s string) string {
 	return map[string]string{
 		rollcall: rollcall, rnacos: rnacos,
-		"memory with 20,000 instances":        "内存，20,000 个实例",
-		"push to another node: p50":           "变更推送到另一节点的订阅者，p50",
-		"push in a rolling deployment: p50":   "滚动发布中的推送，p50",
-		"registration, gRPC: CPU time":        "一次注册的 CPU 时间，gRPC",
-		"leader killed: until the next write": "Leader 被强制终止：恢复写入的耗时",
+		"private memory with 50,000 Dubbo instances": "私有内存，50,000 个 Dubbo 实例",
+		"push to another node: p50":                  "变更推送到另一节点的订阅者，p50",
+		"push in a rolling deployment: p50":          "滚动发布中的推送，p50",
+		"registration, gRPC: CPU time":               "一次注册的 CPU 时间，gRPC",
+		"leader killed: until the next write":        "Leader 被强制终止：恢复写入的耗时",
 
 		method: "每项数据是 %d 次测量的中位数。集群有三个节点，与压测工具共用 CPU（%s）；CPU 时间和内存为三个节点之和。",
 	}[s]

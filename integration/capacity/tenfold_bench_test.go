@@ -58,6 +58,9 @@ const (
 		instance drain 127.1.0.8 && instance undrain 127.1.0.8
 		instance register stored --ip 127.9.0.1 --port 9 --ephemeral=false && instance deregister stored 127.9.0.1:9
 		instance deregister http --selector zone=z1 --dry-run
+		instance undrain large 127.1.0.7:9 --wait --min-healthy 0s
+		instance drain popular 127.2.0.2:9 --dry-run
+		render {dir}/large.tmpl {dir}/large.conf --once
 		checks -A
 		checks checked
 		explain large
@@ -123,6 +126,9 @@ const (
 		configs/compare?with=ns0
 		config?dataId=c0.yaml
 		config/history?dataId=c0.yaml
+		ai/servers
+		ai/server?name=server7
+		POST appconfig/merge {"type":"yaml","base":"a:\n","mine":"a:\nb:\n","theirs":"c:\na:\n"}
 		POST configs/search {"text":"db7.internal"}
 		PATCH config?dataId=new.yaml {"content":"run:{n}"}`
 
@@ -133,6 +139,7 @@ const (
 		services?namespace=*
 		search?q=svc1
 		events
+		ai/servers
 		configs?namespace=*`
 
 	// Paths are below /nacos/.
@@ -164,6 +171,8 @@ const (
 		v2/cs/history/configs?namespaceId=public
 		v3/client/ns/instance/list?serviceName=large
 		v3/admin/ns/instance/list?serviceName=large
+		v3/admin/ai/mcp/list?pageNo=1&pageSize=10
+		v3/admin/ai/mcp?mcpName=server7
 		v3/admin/ns/service/list?pageNo=1&pageSize=10
 		v3/console/ns/instance/list?serviceName=large&pageNo=1&pageSize=10
 		v3/console/cs/config/list?dataId=&groupName=&pageNo=1&pageSize=10`
@@ -271,7 +280,8 @@ func runRequest(b *testing.B, n *filledNode, prefix, step string, options ...HTT
 	}
 	path, query, _ := strings.Cut(parts[1], "?")
 	r := n.Raw(b, parts[0], prefix+path, query, strings.Join(parts[2:], " "), options...)
-	if r.Status == http.StatusNotFound || r.Status == http.StatusMethodNotAllowed || strings.Contains(r.Body, `"reason":"unexpected"`) {
+	unknown := []int{http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusGone}
+	if slices.Contains(unknown, r.Status) || strings.Contains(r.Body, `"reason":"unexpected"`) {
 		skipUnknown(b, r.Body)
 	}
 	require.Equal(b, http.StatusOK, r.Status, "%.500s", r.Body)
@@ -325,6 +335,7 @@ func clientOperations() []operation {
 			// Frees the departures: beyond their limit the next run would record none. It fails without an outage.
 			_ = n.send(http.MethodPost, "/rollcall/v1/service/dismiss", Params{"service": name})
 		}},
+		{"editor/servers", func(b *testing.B, n *filledNode) { runRequest(b, n, "/v0.1/", "servers") }},
 		{"dns/A", resolve("large.svc.rollcall.", dns.TypeA)},
 		{"dns/SRV", resolve("large.svc.rollcall.", dns.TypeSRV)},
 		{"sdk/select", sdk(func(b *testing.B, c *client.Client) error { _, err := c.Select(b.Context(), key, ""); return err })},

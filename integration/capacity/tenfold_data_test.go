@@ -3,6 +3,7 @@
 package capacity
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -20,6 +21,7 @@ import (
 
 	"rollcall/client"
 	. "rollcall/integration"
+	"rollcall/internal/workload"
 )
 
 // The usual size. A [filledNode] has a multiple of each.
@@ -35,6 +37,7 @@ const (
 	usualSubscriptions = 2000
 	usualUsers         = 100 // each with a role of its own
 	usualConfigs       = 1000
+	usualServers       = 200 // of MCP
 )
 
 // filledNode is a node with seeded data of every kind, and its clients.
@@ -57,6 +60,7 @@ func startFilledNode(b *testing.B, scale int, options ...Option) *filledNode {
 	n.fillAccounts(b)
 	n.fillConfigs(b)
 	n.fillInstances(b)
+	n.fillServers(b)
 	return n
 }
 
@@ -112,6 +116,24 @@ func (n *filledNode) fillConfigs(b *testing.B) {
 	}
 }
 
+// fillServers creates the MCP servers, and a template for render.
+func (n *filledNode) fillServers(b *testing.B) {
+	b.Helper()
+	template := `{{range instances "large"}}server {{.Address}} weight={{.Weight}};{{end}}`
+	require.NoError(b, os.WriteFile(filepath.Join(n.dir, "large.tmpl"), []byte(template), 0o600))
+	const path = "/nacos/v3/admin/ai/mcp"
+	if n.send(http.MethodGet, path+"/list", nil) != nil { // a release without them
+		return
+	}
+	n.each(b, usualServers, func(k int) error {
+		return n.send(http.MethodPost, path, Params{
+			"serverSpecification":   fmt.Sprintf(`{"name":"server%d","version":"1","protocol":"mcp-streamable"}`, k),
+			"toolSpecification":     `{"tools":[{"name":"forecast","inputSchema":{"type":"object"}}]}`,
+			"endpointSpecification": `{"type":"REF","data":{"groupName":"DEFAULT_GROUP","serviceName":"svc0"}}`,
+		})
+	})
+}
+
 // writeConfigs writes a version of the files whose number is a multiple of step.
 func (n *filledNode) writeConfigs(b *testing.B, step, version int) {
 	b.Helper()
@@ -129,8 +151,12 @@ func loopback(block, k int) string {
 	return fmt.Sprintf("127.%d.%d.%d", block+k/62500, k/250%250, k%250+1)
 }
 
-func variedMetadata(k int) Fields {
-	return Fields{"zone": fmt.Sprint("z", k%10), "version": fmt.Sprint("1.", k%3), "pod": fmt.Sprintf("pod-%x", k*7919)}
+// variedMetadata returns that of a Dubbo provider, with the labels of its pod.
+func variedMetadata(k int) (metadata Fields) {
+	_ = json.Unmarshal([]byte(workload.Dubbo("shop", k)), &metadata) // it is an object
+	return metadata.With(Fields{
+		"zone": fmt.Sprint("z", k%10), "version": fmt.Sprint("1.", k%3), "pod": fmt.Sprintf("pod-%x", k*7919),
+	})
 }
 
 // batch returns the instances with the numbers from first on.

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"rollcall/integration"
 )
 
 const sampleInterval = 10 * time.Second
@@ -165,14 +167,8 @@ func (m metrics) value(name string) (float64, error) {
 
 // ownMemory returns the resident bytes of a process that belong to no file.
 func ownMemory(pid int) (float64, error) {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	if err != nil {
-		return 0, err
-	}
-	var kilobytes float64
-	_, rest, _ := strings.Cut(string(status), "RssAnon:")
-	_, err = fmt.Sscan(rest, &kilobytes)
-	return kilobytes * 1024, err
+	bytes, err := integration.PrivateMemory(pid)
+	return float64(bytes), err
 }
 
 // diskUsage returns the bytes that a folder occupies, as du does. The length of the Raft log would

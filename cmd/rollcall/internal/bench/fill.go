@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"rollcall/internal/wire"
+	"rollcall/internal/workload"
 )
 
 const scenarioFill = "fill"
@@ -32,7 +33,9 @@ func fill(ctx context.Context, cfg Config) (*Result, error) {
 	began := time.Now()
 	batches, err := callAll(ctx, cfg, conns, "services", services, func(n int) *wire.Payload {
 		first := n * perService
-		return batchRequest(service(n), first, min(perService, cfg.Instances-first), 0)
+		return batchOf(service(n), min(perService, cfg.Instances-first), func(k int) string {
+			return describedInstance(first+k, 0, workload.Dubbo(service(n), first+k))
+		})
 	})
 	if err != nil {
 		return nil, err

@@ -289,8 +289,13 @@ func weightOf(version int) int { return 1 + version%maxWeight }
 // instanceJSON returns an instance in the format of the Java SDK. Its address belongs to nobody: servers
 // may probe it.
 func instanceJSON(n, version int) string {
-	return fmt.Sprintf(`{"ip":"198.%d.%d.%d","port":8080,"weight":%d.0,"healthy":true,"enabled":true,"ephemeral":true,"clusterName":"DEFAULT","metadata":{"v":"%d"}}`,
-		18+n>>16&1, n>>8&255, n&255, weightOf(version), version)
+	return describedInstance(n, version, fmt.Sprintf(`{"v":"%d"}`, version))
+}
+
+func describedInstance(n, version int, metadata string) string {
+	const format = `{"ip":"198.%d.%d.%d","port":8080,"weight":%d.0,"healthy":true,"enabled":true,"ephemeral":true,` +
+		`"clusterName":"DEFAULT","metadata":%s}`
+	return fmt.Sprintf(format, 18+n>>16&1, n>>8&255, n&255, weightOf(version), metadata)
 }
 
 func instanceRequest(typ, service string, n, version int) *wire.Payload {
@@ -307,12 +312,16 @@ func persistentRequest(service string, n, version int) *wire.Payload {
 
 // batchRequest registers n instances, numbered from first.
 func batchRequest(service string, first, n, version int) *wire.Payload {
+	return batchOf(service, n, func(k int) string { return instanceJSON(first+k, version) })
+}
+
+func batchOf(service string, n int, instance func(k int) string) *wire.Payload {
 	b := fmt.Appendf(nil, `{"headers":{},"namespace":"public","serviceName":%q,"groupName":"DEFAULT_GROUP","type":"batchRegisterInstance","instances":[`, service)
 	for k := range n {
 		if k > 0 {
 			b = append(b, ',')
 		}
-		b = append(b, instanceJSON(first+k, version)...)
+		b = append(b, instance(k)...)
 	}
 	return payload("BatchInstanceRequest", string(b)+`],"module":"naming"}`)
 }

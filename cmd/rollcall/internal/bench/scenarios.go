@@ -40,7 +40,10 @@ func Scenarios() []Scenario {
 			}
 			return oneByOne(propagation)(ctx, cfg)
 		}},
-		{Name: scenarioFill, Does: "register --instances, ten per service, and --subscribers, and measure the idle usage of --pid", unpaced: true, run: oneByOne(fill)},
+		{
+			Name: scenarioFill, unpaced: true, run: oneByOne(fill),
+			Does: "register --instances of Dubbo, ten per service, and --subscribers, and measure the idle usage of --pid",
+		},
 		calls("config-publish", "gRPC publications of 4 KB of YAML, a configuration for each connection", publishLoad),
 		calls("config-read", "gRPC reads of 20 such configurations", readLoad),
 		{Name: "config-notify", Does: "changes of one configuration, until all --subscribers have read it", run: inTurns(notifyLoad)},
