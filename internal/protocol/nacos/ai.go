@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 )
@@ -103,6 +104,16 @@ func (c *Client) AgentCard(ctx context.Context, namespace, name, version string)
 	}
 	delete(answer.Data, "latestVersion") // follows from the index
 	return json.Marshal(answer.Data)
+}
+
+// ResourceFault marks the failure to read one MCP server or agent as [ErrRefused]. Nacos can send a code of its own as
+// the HTTP status: 101 for a stored version that it takes as an invalid parameter.
+func ResourceFault(err error) error {
+	switch status, _ := refusal(err); status {
+	case http.StatusSwitchingProtocols, http.StatusConflict, http.StatusInternalServerError:
+		return fmt.Errorf("%w: %w", ErrRefused, err)
+	}
+	return ConfigFault(err)
 }
 
 // hidden replaces the 404 of Nacos for a resource with [ErrHidden]. The 404 of a proxy has no code.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 
 	"rollcall/internal/admin"
@@ -20,6 +19,14 @@ type agentPart struct {
 }
 
 func agentName(name string) string { return "agent " + name }
+
+// AgentOf returns the name for people of the agent of Nacos 3.3 that has a listed configuration, or "".
+func (r *Reader) AgentOf(k naming.ServiceKey) string {
+	if part, made := r.last.agents[k]; made {
+		return agentName(part.name)
+	}
+	return ""
+}
 
 func (s *selection) hasConvertedAgents() bool {
 	for k := range s.parts {
@@ -38,6 +45,10 @@ func (r *Reader) listAgents(ctx context.Context, s *selection, agents []nacos.Ag
 		return err
 	}
 	s.agents = make(map[naming.ServiceKey]agentPart)
+	skip := func(name string, err error) error {
+		k := layout.AgentIndex(r.namespace, name)
+		return s.skip(k, agentName(name), k.Name, err)
+	}
 	converted := make(map[string]bool)
 	for _, a := range agents {
 		converted[a.Name] = true
@@ -45,16 +56,16 @@ func (r *Reader) listAgents(ctx context.Context, s *selection, agents []nacos.Ag
 		if err == nil {
 			err = r.listAgent(ctx, s, a, versions)
 		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", agentName(a.Name), err)
+		if err := skip(a.Name, err); err != nil {
+			return err
 		}
 	}
 	for _, d := range legacy {
 		if converted[d.Name] {
 			continue
 		}
-		if err := r.listAgent(ctx, s, nacos.Agent{Name: d.Name}, nil); err != nil {
-			return fmt.Errorf("%s: %w", agentName(d.Name), err)
+		if err := skip(d.Name, r.listAgent(ctx, s, nacos.Agent{Name: d.Name}, nil)); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -110,7 +121,7 @@ func (r *Reader) readAgent(ctx context.Context, k naming.ServiceKey, part agentP
 		return admin.NacosConfig{}, nil
 	}
 	if err != nil {
-		return admin.NacosConfig{}, nacos.ConfigFault(err)
+		return admin.NacosConfig{}, nacos.ResourceFault(err)
 	}
 	return admin.NacosConfig{
 		DataID: k.Name, Group: k.Group, Content: string(content), Type: "json", Stamp: r.last.listed[k],

@@ -6,15 +6,17 @@ import (
 	"maps"
 	"slices"
 
-	"rollcall/internal/ai/layout"
 	"rollcall/naming"
 )
 
 // description has the members of an index, or of the version of a server, that identify it.
 type description struct {
 	ID, Name       string
+	Version        string                     // of a card
 	VersionDetail  struct{ Version string }   // of a version
 	VersionDetails []struct{ Version string } // of an index
+
+	LatestPublishedVersion string // of an index
 
 	stamp string
 }
@@ -56,35 +58,6 @@ func (r *Reader) describe(ctx context.Context, s *selection, group string) (all 
 		}
 		if d.Name != "" {
 			all = append(all, d)
-		}
-	}
-	return all, nil
-}
-
-// Entry is a published MCP server or agent.
-type Entry struct {
-	Name     string // for people, with its kind
-	Index    naming.ServiceKey
-	Versions []string
-}
-
-// Entries reads the listed indexes.
-func (r *Reader) Entries(ctx context.Context) (all []Entry, err error) {
-	for k := range r.last.listed {
-		if !r.IsPart(k) || !isIndex(k) {
-			continue
-		}
-		c, err := r.Read(ctx, k)
-		if err != nil {
-			return nil, err
-		}
-		d := parse([]byte(c.Content))
-		e := Entry{Name: serverName(d.Name), Index: k, Versions: d.versions()}
-		if k.Group == layout.AgentIndexes {
-			e.Name = agentName(d.Name)
-		}
-		if d.Name != "" {
-			all = append(all, e)
 		}
 	}
 	return all, nil

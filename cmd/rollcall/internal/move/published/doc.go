@@ -11,6 +11,7 @@
 //   - Nacos 3.3 stores agents in a form that depends on its compatibility mode. Its A2A API has the form of package
 //     layout in every mode, so the configurations of an agent are made from those answers.
 //   - If Nacos 3.3 does not tell what is published, no MCP server or agent is listed, and none counts as removed.
+//     If it fails to answer about one of them, that applies only to this one.
 //
 // # Decisions
 //

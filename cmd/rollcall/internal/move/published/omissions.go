@@ -1,6 +1,9 @@
 package published
 
 import (
+	"errors"
+	"fmt"
+
 	"rollcall/internal/protocol/nacos"
 	"rollcall/naming"
 )
@@ -33,6 +36,23 @@ func (s *selection) admit(k naming.ServiceKey, name string, v nacos.Visibility) 
 		return true
 	}
 	return false
+}
+
+// skip omits a server or an agent if Nacos fails to answer only about that one, and returns any other error. The data
+// IDs of its configurations begin with prefix.
+func (s *selection) skip(k naming.ServiceKey, name, prefix string, err error) error {
+	if err == nil {
+		return nil
+	}
+	if !errors.Is(nacos.ResourceFault(err), nacos.ErrRefused) {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	s.skipped = append(s.skipped, prefix)
+	s.omit(Omission{
+		Key: k, Name: name, Text: "Nacos fails to read it: " + err.Error(),
+		Fix: "try again, or correct or delete it in Nacos", Obstacle: true,
+	})
+	return nil
 }
 
 func hidden(k naming.ServiceKey, name string) Omission {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"maps"
 	"net/url"
+	"slices"
+	"strings"
 
 	"rollcall/api"
 	"rollcall/internal/admin"
@@ -36,6 +38,7 @@ type selection struct {
 	parts     map[naming.ServiceKey]bool // of servers and agents, whether they are listed or withheld
 	agents    map[naming.ServiceKey]agentPart
 	services  map[naming.ServiceKey]bool // of the withheld versions of servers
+	skipped   []string                   // how the data IDs of the servers and agents begin that Nacos fails to read
 	omissions []Omission
 	ofNacos   bool // there are parts, and the server is not Rollcall
 	undecided bool // Nacos has not told which parts are published
@@ -139,6 +142,30 @@ func (r *Reader) Read(ctx context.Context, k naming.ServiceKey) (admin.NacosConf
 	return r.NacosReader.Read(ctx, k)
 }
 
+// Lists reports whether the last list has a configuration.
+func (r *Reader) Lists(k naming.ServiceKey) bool {
+	_, listed := r.last.listed[k]
+	return listed
+}
+
+// ReadListed returns the content of a configuration; empty if the last list lacks it.
+func (r *Reader) ReadListed(ctx context.Context, k naming.ServiceKey) (string, error) {
+	if !r.Lists(k) {
+		return "", nil
+	}
+	c, err := r.Read(ctx, k)
+	return c.Content, err
+}
+
+// IsComplete reports whether the last list knows of each MCP server and agent whether it is published.
+func (r *Reader) IsComplete() bool {
+	return r.last.stored != nil && !r.last.undecided && len(r.last.skipped) == 0
+}
+
+// HasAIRules reports whether the last list has servers or agents of Nacos 3.3, whose API takes no rules for
+// configurations.
+func (r *Reader) HasAIRules() bool { return r.last.agents != nil }
+
 // IsPart reports whether a configuration belongs to an MCP server or an agent. Only a list shows its changes.
 func (r *Reader) IsPart(k naming.ServiceKey) bool { return r.last.parts[k] }
 
@@ -149,8 +176,7 @@ func (r *Reader) IsIndexOfNacos(k naming.ServiceKey) bool {
 
 // Withholds reports whether the server has a part, and does not publish it.
 func (r *Reader) Withholds(k naming.ServiceKey) bool {
-	_, listed := r.last.listed[k]
-	return r.last.parts[k] && !listed
+	return r.last.parts[k] && !r.Lists(k)
 }
 
 // Skips reports whether a configuration must be neither copied nor removed.
@@ -158,7 +184,9 @@ func (r *Reader) Skips(k naming.ServiceKey) bool {
 	_, stored := r.last.stored[k]
 	mayBeAgent := !stored && (k.Group == layout.AgentIndexes || k.Group == layout.AgentCards)
 	mayBePart := r.last.parts[k] || mayBeAgent
-	return isInternal(k) || (r.last.undecided && mayBePart)
+	begins := func(prefix string) bool { return strings.HasPrefix(k.Name+"-", prefix+"-") }
+	isSkipped := MayBePart(k) && !r.Lists(k) && slices.ContainsFunc(r.last.skipped, begins)
+	return isInternal(k) || isSkipped || (r.last.undecided && mayBePart)
 }
 
 // Unpublished returns a function that selects the services with the fixed addresses of those versions of MCP servers

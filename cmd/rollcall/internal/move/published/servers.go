@@ -3,7 +3,6 @@ package published
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"rollcall/internal/ai/layout"
 	"rollcall/internal/protocol/nacos"
@@ -21,8 +20,8 @@ func (r *Reader) listServers(ctx context.Context, s *selection) error {
 	omitted := make(map[string]bool) // by ID
 	for _, index := range indexes {
 		isListed, err := r.listServer(ctx, s, index)
-		if err != nil {
-			return fmt.Errorf("%s: %w", serverName(index.Name), err)
+		if err := s.skip(layout.ServerIndex(r.namespace, index.ID), serverName(index.Name), index.ID, err); err != nil {
+			return err
 		}
 		omitted[index.ID] = !isListed
 	}
