@@ -42,7 +42,14 @@ func (i *Importer) wholeNamespace() problem.Subject {
 // reportCopy reports why a copy differs from its source. err is that of the transfer.
 func (i *Importer) reportCopy(k naming.ServiceKey, was, now imported, err error) {
 	var changed, refused error
-	if line := fmt.Errorf("%s in group %s %s", k.Name, k.Group, now.fault); errors.Is(err, admin.ErrChangedHere) {
+	text := fmt.Sprintf("%s in group %s %s", k.Name, k.Group, now.fault)
+	line := errors.New(text)
+	if now.owner != "" {
+		line = fmt.Errorf("%s: %s; %s", now.owner, text, now.fix)
+	}
+	if now.owner != "" && i.Fault != nil {
+		i.Fault(now.owner, text, now.fix)
+	} else if errors.Is(err, admin.ErrChangedHere) {
 		changed = line
 	} else if now.fault != "" {
 		refused = line

@@ -18,6 +18,15 @@ const importNote = "imported from "
 // Imported reports whether an import has written a version, from any server.
 func Imported(s api.ConfigState) bool { return strings.HasPrefix(s.Note, importNote) }
 
+// BeganAsCopy reports whether an import has written a configuration since its last removal. The history has the newest
+// version first.
+func BeganAsCopy(history []api.ConfigState) bool {
+	n := slices.IndexFunc(history, func(s api.ConfigState) bool {
+		return s.Release == "" && (Imported(s) || s.MD5 == "")
+	})
+	return n >= 0 && history[n].MD5 != ""
+}
+
 // wrote reports whether a version was imported from an address of this importer.
 func (i *Importer) wrote(s api.ConfigState) bool { return slices.Contains(i.marks, s.Note) }
 

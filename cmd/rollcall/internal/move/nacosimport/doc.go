@@ -13,7 +13,8 @@
 // has had its content.
 //
 // An MCP server or an agent that has moved from Nacos adds its next version to the index here. That is no conflict
-// while the index at Nacos stays the same.
+// while the index at Nacos stays the same. An index here never lists a version without its parts: it is not copied if
+// one of them is refused, and they are not removed while it stays.
 //
 // # Goroutines
 //

@@ -35,12 +35,16 @@ type Importer struct {
 	DryRun  bool
 	Follows bool // it replaces the contents here that the source has replaced
 	Mirrors bool // with Follows: it also copies removals, and notices changes here
+	// ServerFlags select Rollcall, at the end of the commands in fixes.
+	ServerFlags string
 	// Skip selects configurations that are neither copied nor removed; nil: none.
 	Skip func(naming.ServiceKey) bool
 	// Log takes what is left out as the conditions of a link; nil: it is printed.
 	Log *problem.Reporter
 	// Omit takes each AI resource that is left out; nil: it is printed.
 	Omit func(published.Omission)
+	// Fault takes each configuration of an MCP server or an agent that is not copied; nil: it is printed.
+	Fault func(owner, text, fix string)
 
 	Listed   int // configurations of all groups in the last list
 	Gone     int // known configurations that the last list lacks
@@ -109,6 +113,8 @@ type imported struct {
 	copied bool
 	fault  string // why the content is not here
 	beta   string // the clients of its gray release
+	owner  string // with a fault: its MCP server or agent, if it has one
+	fix    string // for the fault, if there is an owner
 
 	here     state // before the last attempt
 	conflict bool  // the fault is a change here, which only another change can end
@@ -207,6 +213,9 @@ func (i *Importer) copy(ctx context.Context, k naming.ServiceKey) error {
 	was := i.known[k]
 	i.mu.Unlock()
 	now, err := i.transfer(ctx, k, was)
+	if conflict := errors.Is(err, admin.ErrChangedHere); conflict || errors.Is(err, admin.ErrConfigRefused) {
+		now.owner, now.fix = i.explainFault(ctx, k, conflict)
+	}
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	switch {
@@ -290,6 +299,14 @@ func (i *Importer) attempt(ctx context.Context, k naming.ServiceKey, was importe
 			return now, cmp.Or(err, admin.ErrChangedHere)
 		}
 		base = now.here.sum
+	}
+	if from.Content == "" {
+		if stays, err := i.isStillListed(ctx, k); stays || err != nil {
+			return was, err // the next list tries again
+		}
+	}
+	if err := i.checkParts(k, from.Content); err != nil {
+		return now, err
 	}
 	from.Note = i.marks[0]
 	if !slices.Contains(contents.Types(), from.Type) {
