@@ -90,6 +90,11 @@ func TestRecordedAI_Migrate_CopiesEveryPublishedVersion(t *testing.T) {
 		require.Zero(t, again)
 		back, _ := b.migrate(0, "--to", b.url, "-n", "all") // a write would have no recorded answer
 		require.Zero(t, copied(back))
+		other := startSide(t) // its cards have other empty members than those of Nacos
+		released := catalog{t, other.Admin, "all"}
+		other.OK("namespace", "add", "all")
+		released.writeAgent(http.MethodPost, planner, "2.0.0")
+		other.migrate(0, "--to", b.url, "-n", "all", "--dry-run")
 
 		b.there.writeAgent(http.MethodPut, planner, "4.0.0", "setAsLatest=true")
 		again, _ = b.copyHere(0)

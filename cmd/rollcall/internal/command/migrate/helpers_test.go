@@ -73,7 +73,7 @@ func copied(r migrate.Report) (n int) {
 type nacos struct {
 	side
 	url     string
-	answers sync.Map // canned JSON by "METHOD path"
+	answers sync.Map // canned JSON or an http.HandlerFunc, by "METHOD path"
 	posts   sync.Map // the forms of requests with a canned answer, by path
 }
 
@@ -90,7 +90,12 @@ func startNacos(t *testing.T) *nacos {
 		if r.URL.Query().Get("tenant") == "*" {
 			path += "*"
 		}
-		if answer, canned := n.answers.Load(r.Method + " " + path); canned {
+		answer, canned := n.answers.Load(r.Method + " " + path)
+		if handler, ok := answer.(http.HandlerFunc); ok {
+			handler(w, r)
+			return
+		}
+		if canned {
 			_ = r.ParseForm()
 			n.posts.Store(r.Method+" "+path, r.PostForm.Encode())
 			_, _ = fmt.Fprint(w, answer)

@@ -33,12 +33,14 @@ func configSubject(k naming.ServiceKey) Subject {
 func (r *run) importConfigs(ctx context.Context, namespace string) {
 	s := Subject{Kind: kindConfigs, Namespace: namespace}
 	i := nacosimport.NewImporter(r.Nacos, r.NacosAddress, r.Rollcall, namespace, func(format string, args ...any) {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		r.report.Findings = append(r.report.Findings, Finding{Subject: s, Result: ResultDifferent, Text: fmt.Sprintf(format, args...), Fix: configFix})
+		r.addCounted(Finding{Subject: s, Result: ResultDifferent, Text: fmt.Sprintf(format, args...), Fix: configFix})
 	})
 	i.DryRun, i.Follows = !r.writing, true
 	i.Omit = func(o published.Omission) { r.omit(namespace, o) }
+	i.Fault = func(owner, text, fix string) {
+		r.addCounted(Finding{Subject{kindAI, namespace, owner}, ResultDifferent, text, fix})
+	}
+	i.ServerFlags = r.ServerFlags
 	r.configs = i.Source()
 	keys, err := i.Outdated(ctx)
 	if err == nil {
@@ -70,7 +72,7 @@ func (r *run) importConfigs(ctx context.Context, namespace string) {
 	if r.writing {
 		return
 	}
-	if err := r.findNamesakes(ctx, namespace, i.Source()); err != nil {
+	if err := r.compareCatalog(ctx, namespace, i); err != nil {
 		r.unreadable(s, err)
 	}
 }

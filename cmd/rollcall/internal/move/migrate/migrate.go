@@ -62,6 +62,9 @@ type run struct {
 	baselines map[string]*baseline // by namespace
 	configs   *published.Reader    // of Nacos, in the present namespace
 
+	// catalogs has the MCP servers and agents of Nacos 3.3 by namespace, in the pass that compares.
+	catalogs map[string][]published.Entry
+
 	mu      sync.Mutex
 	report  *Report           // of the current pass
 	written map[Subject]error // the result of the last write
@@ -76,6 +79,7 @@ func (m *Migration) Run(ctx context.Context) (*Report, error) {
 	defer abort(nil)
 	r := &run{Migration: m, abort: abort, report: newReport(), written: make(map[Subject]error), copied: make(map[string]int)}
 	r.baselines, r.growth = make(map[string]*baseline), make(map[string]consistency.Usage)
+	r.catalogs = make(map[string][]published.Entry)
 	if err := r.connect(ctx); err != nil {
 		return nil, err
 	}
@@ -152,6 +156,8 @@ func (r *run) pass(ctx context.Context, verb string) {
 		if err := r.syncUsers(ctx); err != nil {
 			r.unreadable(Subject{Kind: kindUsers}, err)
 		}
+	} else if err := r.checkCopiedRoles(ctx); err != nil {
+		r.unreadable(Subject{Kind: kindUsers}, err)
 	}
 }
 

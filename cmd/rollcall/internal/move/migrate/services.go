@@ -24,7 +24,9 @@ func (r *run) syncServices(ctx context.Context, namespace string, only map[strin
 		return
 	}
 	keys = slices.DeleteFunc(keys, r.configs.Unpublished())
-	targetKeys = slices.DeleteFunc(targetKeys, r.configs.Unpublished())
+	if r.Back || !r.configs.IsComplete() { // otherwise the copied addresses of what is unpublished count as removed
+		targetKeys = slices.DeleteFunc(targetKeys, r.configs.Unpublished())
+	}
 	listed := make(map[naming.ServiceKey]bool)
 	for _, k := range targetKeys {
 		listed[k] = true

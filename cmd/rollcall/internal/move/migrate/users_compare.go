@@ -106,6 +106,7 @@ func (a *accountSync) compareRoles(roles map[string]importedRole) {
 	imported := make(map[string]bool)
 	for name, role := range roles {
 		imported[role.name] = true
+		a.checkRole(name, role.rules)
 		here, exists := a.roles[role.name]
 		if role.known || exists && hasRules(here.Rules, role.rules) {
 			a.base.set(role.name, itemRole, name)
