@@ -12,6 +12,7 @@ import (
 	"rollcall/cmd/rollcall/internal/move/link"
 	"rollcall/cmd/rollcall/internal/move/nacosimport"
 	"rollcall/internal/admin"
+	"rollcall/internal/ai/layout"
 	"rollcall/internal/problem"
 	"rollcall/internal/protocol/quirks"
 	"rollcall/internal/system/pause"
@@ -180,10 +181,14 @@ func (t *Task) setUnpublished(i *nacosimport.Importer) {
 }
 
 // Unpublished reports whether a service has the fixed address of an MCP server that Nacos does not publish.
+// Before the first list, each may be such a server.
 func (t *Task) Unpublished(svc naming.ServiceKey) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.unpublished != nil && t.unpublished(svc)
+	if t.unpublished == nil {
+		return t.cfg.Follow && svc.Group == layout.ServerEndpoints
+	}
+	return t.unpublished(svc)
 }
 
 // catchUp is the first round of an importer.
