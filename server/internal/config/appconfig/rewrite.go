@@ -50,6 +50,14 @@ func (s *Store) ConvertLegacy(ctx context.Context) error {
 	return s.rewrite(ctx)
 }
 
+// wakeForLegacy starts the conversion under a key that this store has not made, but a health check with a credential.
+func (s *Store) wakeForLegacy() {
+	hasLegacyFormat := func(r consistency.Record) bool { return isLegacy(r.Value) }
+	if slices.ContainsFunc(s.records.Records(naming.ServiceKey{}, Collection), hasLegacyFormat) {
+		s.wake()
+	}
+}
+
 // rewrite brings all records into the newest format and under the newest key, once there is a data key.
 // No record with a former key can arrive during a pass, because each write has the keys as its condition.
 func (s *Store) rewrite(ctx context.Context) error {

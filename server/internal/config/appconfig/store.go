@@ -84,10 +84,11 @@ type Store struct {
 	warnings *rate.Limiter
 	ring     atomic.Pointer[keyring]
 
-	ctx    context.Context // ends with Close
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
-	wakeCh chan struct{} // of capacity 1, wakes maintain
+	ctx      context.Context // ends with Close
+	cancel   context.CancelFunc
+	wg       sync.WaitGroup
+	wakeCh   chan struct{} // of capacity 1, wakes maintain
+	firstUse sync.Once     // of the data key
 
 	turns    [writers]turn // of writers, by the hash of the head's name
 	trimming turn

@@ -185,8 +185,12 @@ func writeSize(u consistency.Update) (size int) {
 // makeKey returns the data key. The first call makes it.
 func (s *Store) makeKey(ctx context.Context, tx *consistency.Tx) (*keyring, error) {
 	ring, err := s.keyring()
-	if err != nil || ring.Version != 0 {
+	if err != nil {
 		return ring, err
+	}
+	if ring.Version != 0 {
+		s.firstUse.Do(s.wakeForLegacy)
+		return ring, nil
 	}
 	if err := datakey.Create(ctx, tx, s.keys); err != nil {
 		return nil, err
