@@ -74,7 +74,7 @@ func (m Metadata) IsZero() bool { return m.layers == nil }
 
 // Len counts the entries.
 func (m Metadata) Len() (n int) {
-	for range m.All() {
+	for range m.layers.each {
 		n++
 	}
 	return n
@@ -82,20 +82,43 @@ func (m Metadata) Len() (n int) {
 
 // Size returns the length of all keys and values, in bytes.
 func (m Metadata) Size() (bytes int) {
-	for key, value := range m.All() {
+	for key, value := range m.layers.each {
 		bytes += len(key) + len(value)
 	}
 	return bytes
 }
 
 // All iterates over the entries in the order of their keys.
-func (m Metadata) All() iter.Seq2[string, string] {
-	return func(yield func(string, string) bool) {
-		rest := m.reader()
-		for p, ok := rest.next(); ok; p, ok = rest.next() {
-			if !yield(p.Key, p.Value) {
+func (m Metadata) All() iter.Seq2[string, string] { return m.layers.each }
+
+func (l *layers) each(yield func(key, value string) bool) {
+	if l == nil {
+		return
+	}
+	common := l.common
+	for rest := l.own; rest != ""; {
+		var own entry
+		rest = rest.cut(&own)
+		for common != "" {
+			var e entry
+			next := common.cut(&e)
+			if e.Key > own.Key {
+				break
+			}
+			common = next
+			if e.Key != own.Key && !yield(e.Key, e.Value) {
 				return
 			}
+		}
+		if !own.removed && !yield(own.Key, own.Value) {
+			return
+		}
+	}
+	for common != "" {
+		var e entry
+		common = common.cut(&e)
+		if !yield(e.Key, e.Value) {
+			return
 		}
 	}
 }
@@ -106,7 +129,7 @@ func (m Metadata) Map() map[string]string {
 		return nil
 	}
 	entries := make(map[string]string, m.Len())
-	for key, value := range m.All() {
+	for key, value := range m.layers.each {
 		entries[key] = value
 	}
 	return entries
@@ -114,21 +137,15 @@ func (m Metadata) Map() map[string]string {
 
 // Equal reports whether both have the same entries.
 func (m Metadata) Equal(o Metadata) bool {
-	a := m.reader()
-	b := o.reader()
-	if a.common == b.common {
-		return a.own == b.own
+	switch {
+	case m.layers == nil || o.layers == nil:
+		return m.layers == o.layers
+	case m.layers.common == o.layers.common:
+		return m.layers.own == o.layers.own
+	case m.layers.own == "" && o.layers.own == "":
+		return false
 	}
-	for {
-		p, hasMore := a.next()
-		q, otherHasMore := b.next()
-		if p != q || hasMore != otherHasMore {
-			return false
-		}
-		if !hasMore {
-			return true
-		}
-	}
+	return slices.Equal(m.appendPairs(make([]Pair, 0, usualPairs)), o.appendPairs(make([]Pair, 0, usualPairs)))
 }
 
 // With returns the metadata with some entries added or replaced.
@@ -151,7 +168,7 @@ func (m Metadata) Without(remove func(key string) bool) Metadata {
 const usualPairs = 32
 
 func (m Metadata) appendPairs(pairs []Pair) []Pair {
-	for key, value := range m.All() {
+	for key, value := range m.layers.each {
 		pairs = append(pairs, Pair{key, value})
 	}
 	return pairs
@@ -193,32 +210,4 @@ func (m *Metadata) UnmarshalJSON(b []byte) error {
 	err := json.Unmarshal(b, &entries)
 	*m = MetadataOf(entries)
 	return err
-}
-
-// reader returns a copy of the layers, from which next takes the entries.
-func (m Metadata) reader() layers {
-	if m.layers == nil {
-		return layers{}
-	}
-	return *m.layers
-}
-
-// next removes the entry with the smallest key, and returns it.
-func (l *layers) next() (p Pair, ok bool) {
-	for l.common != "" || l.own != "" {
-		common, afterCommon := l.common.cut()
-		own, afterOwn := l.own.cut()
-		order := compareFirst(l.common, common, l.own, own)
-		if order <= 0 {
-			l.common = afterCommon
-		}
-		if order < 0 {
-			return common.Pair, true
-		}
-		l.own = afterOwn
-		if !own.removed {
-			return own.Pair, true
-		}
-	}
-	return Pair{}, false
 }

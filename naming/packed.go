@@ -2,7 +2,6 @@ package naming
 
 import (
 	"encoding/binary"
-	"strings"
 )
 
 // packed is a list of entries in the order of their keys. An entry is the length of its key, the key, the length of its
@@ -25,24 +24,22 @@ func (e entry) appendTo(b []byte) []byte {
 	return append(b, e.Value...)
 }
 
-// cut returns the first entry and the others. Both are zero for an empty list.
-func (p packed) cut() (e entry, rest packed) {
-	if p == "" {
-		return e, ""
-	}
+// cut reads the first entry of a list that has one, and returns the others.
+func (p packed) cut(e *entry) (rest packed) {
 	length, p := p.cutLength()
 	e.Key = string(p[:length])
 	length, p = p[length:].cutLength()
-	if length == 0 {
-		e.removed = true
-		return e, p
-	}
-	e.Value = string(p[:length-1])
-	return e, p[length-1:]
+	e.removed = length == 0
+	length = max(length-1, 0)
+	e.Value = string(p[:length])
+	return p[length:]
 }
 
 // cutLength is [binary.Uvarint] for a string.
 func (p packed) cutLength() (length int, rest packed) {
+	if p[0] < 0x80 { // nearly always
+		return int(p[0]), p[1:]
+	}
 	for n := 0; ; n++ {
 		length |= int(p[n]&0x7f) << (7 * n)
 		if p[n] < 0x80 {
@@ -53,7 +50,7 @@ func (p packed) cutLength() (length int, rest packed) {
 
 func (p packed) find(key string) (e entry, found bool) {
 	for p != "" {
-		e, p = p.cut()
+		p = p.cut(&e)
 		if e.Key == key {
 			return e, true
 		}
@@ -61,35 +58,33 @@ func (p packed) find(key string) (e entry, found bool) {
 	return entry{}, false
 }
 
-// compareFirst compares the keys of the first entries of two lists. An empty list comes last.
-func compareFirst(a packed, firstOfA entry, b packed, firstOfB entry) int {
-	switch {
-	case b == "":
-		return -1
-	case a == "":
-		return 1
-	}
-	return strings.Compare(firstOfA.Key, firstOfB.Key)
-}
-
 // appendDifference appends the entries that turn one list into another.
 func appendDifference(b []byte, from, to packed) []byte {
 	for from != "" || to != "" {
-		old, afterOld := from.cut()
-		now, afterNow := to.cut()
-		order := compareFirst(from, old, to, now)
+		var old, now entry
+		afterOld := from.cutIfAny(&old)
+		afterNow := to.cutIfAny(&now)
 		switch {
-		case order < 0:
+		case to == "" || (from != "" && old.Key < now.Key):
 			b = entry{Pair: Pair{Key: old.Key}, removed: true}.appendTo(b)
-		case order > 0 || now != old:
-			b = now.appendTo(b)
-		}
-		if order <= 0 {
 			from = afterOld
-		}
-		if order >= 0 {
+		case from == "" || now.Key < old.Key:
+			b = now.appendTo(b)
+			to = afterNow
+		default:
+			if now != old {
+				b = now.appendTo(b)
+			}
+			from = afterOld
 			to = afterNow
 		}
 	}
 	return b
+}
+
+func (p packed) cutIfAny(e *entry) (rest packed) {
+	if p == "" {
+		return ""
+	}
+	return p.cut(e)
 }
