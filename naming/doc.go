@@ -10,6 +10,8 @@
 //     [Service.Instances] is sorted by these.
 //   - Instances, settings and overrides are immutable once they are in a store, so that readers
 //     share them without a lock.
+//   - Applications have an [Instance], whose metadata is a map. Nodes have a [Registration], whose
+//     [Metadata] is compact.
 //   - Valid text is stored and returned byte for byte.
 //
 // # Differences from Nacos, for problems that its users reported

@@ -39,5 +39,9 @@
 //     backlog is in the kernel.
 //   - A starting node refuses connections instead of holding them. After an outage, the Python SDK can make two attempts
 //     at once. If both succeed together, it loses its listeners for good.
+//   - Connections are held by the wait of requests, which follows them late. So a fleet that is too large for the CPUs
+//     gets in at once, and some of its requests time out. A limit on the connections that have sent no request yet
+//     doubled the time of such a start: their clients gave up and dialed again, which costs more than a repeated
+//     request.
 //   - No rate is limited. A client in a loop can use the CPU time that nobody else wants.
 package admission
