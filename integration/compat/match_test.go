@@ -69,13 +69,19 @@ func TestMatcher(t *testing.T) {
 		{name: "text of a library inside another", want: `{"a":"caused: ${javaText}"}`, got: `{"a":"other"}`, differs: []string{"/a"}},
 		{name: "unknown placeholder", want: `{"a":"${nonsense}"}`, got: `{"a":"x"}`, differs: []string{"/a"}},
 		{name: "another type", want: `{"a":{}}`, got: `{"a":[]}`, differs: []string{"/a"}},
-		{name: "a named UUID binds", want: `["${uuid:1}","${uuid:1}"]`, differs: []string{"/1"},
-			got: `["01234567-89ab-cdef-0123-456789abcdef","11234567-89ab-cdef-0123-456789abcdef"]`},
+		{
+			name: "a named UUID binds", want: `["${uuid:1}","${uuid:1}"]`, differs: []string{"/1"},
+			got: `["01234567-89ab-cdef-0123-456789abcdef","11234567-89ab-cdef-0123-456789abcdef"]`,
+		},
 		{name: "content is text", want: `{"content":"[1]"}`, got: `{"content":"[ 1]"}`, differs: []string{"/content"}},
-		{name: "AI: content is JSON", ai: true, want: `{"content":"[1,2]"}`, got: `{"content":"[ 1,3]"}`,
-			differs: []string{"/content/1"}},
-		{name: "AI: null may be absent unless a client needs it", ai: true, got: `{"data":{}}`,
-			want: `{"data":{"icons":null,"protocol":null,"name":"a"}}`, differs: []string{"/data/name", "/data/protocol"}},
+		{
+			name: "AI: content is JSON", ai: true, want: `{"content":"[1,2]"}`, got: `{"content":"[ 1,3]"}`,
+			differs: []string{"/content/1"},
+		},
+		{
+			name: "AI: null may be absent unless a client needs it", ai: true, got: `{"data":{}}`,
+			want: `{"data":{"icons":null,"protocol":null,"name":"a"}}`, differs: []string{"/data/name", "/data/protocol"},
+		},
 		{name: "pointer escapes", want: `{"a/b":{"~":1}}`, got: `{"a/b":{"~":2}}`, differs: []string{"/a~1b/~0"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
