@@ -74,7 +74,7 @@ func (m Metadata) IsZero() bool { return m.layers == nil }
 
 // Len counts the entries.
 func (m Metadata) Len() (n int) {
-	for range m.layers.each {
+	for range m.All() {
 		n++
 	}
 	return n
@@ -82,14 +82,17 @@ func (m Metadata) Len() (n int) {
 
 // Size returns the length of all keys and values, in bytes.
 func (m Metadata) Size() (bytes int) {
-	for key, value := range m.layers.each {
+	for key, value := range m.All() {
 		bytes += len(key) + len(value)
 	}
 	return bytes
 }
 
 // All iterates over the entries in the order of their keys.
-func (m Metadata) All() iter.Seq2[string, string] { return m.layers.each }
+func (m Metadata) All() iter.Seq2[string, string] {
+	// With a method value in its place, the variables of the caller's loop would move to the heap.
+	return func(yield func(key, value string) bool) { m.layers.each(yield) }
+}
 
 func (l *layers) each(yield func(key, value string) bool) {
 	if l == nil {
@@ -129,7 +132,7 @@ func (m Metadata) Map() map[string]string {
 		return nil
 	}
 	entries := make(map[string]string, m.Len())
-	for key, value := range m.layers.each {
+	for key, value := range m.All() {
 		entries[key] = value
 	}
 	return entries
@@ -168,7 +171,7 @@ func (m Metadata) Without(remove func(key string) bool) Metadata {
 const usualPairs = 32
 
 func (m Metadata) appendPairs(pairs []Pair) []Pair {
-	for key, value := range m.layers.each {
+	for key, value := range m.All() {
 		pairs = append(pairs, Pair{key, value})
 	}
 	return pairs
