@@ -143,13 +143,15 @@ func TestIdentity_JoinNamesTwoClusters(t *testing.T) {
 			WithArgs("--node", "lost", "--join", a.Nodes[0].Gossip()+","+b.Nodes[0].Gossip(), "--bootstrap-expect", "0"))
 		require.NoError(t, err)
 		t.Cleanup(node.Close)
-		require.NoError(t, node.Launch())
 		both := func() error {
 			if err := a.serves(a.Nodes...); err != nil {
 				return err
 			}
 			return b.serves(b.Nodes...)
 		}
+		// Until its first tick with a leader, a node waits for the data of any new peer.
+		Always(t, Secs(1), both)
+		require.NoError(t, node.Launch())
 		Always(t, Secs(5), both)
 		node.Kill(t)
 		Always(t, Secs(5), both)
