@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -132,9 +133,7 @@ func (m Metadata) Map() map[string]string {
 		return nil
 	}
 	entries := make(map[string]string, m.Len())
-	for key, value := range m.All() {
-		entries[key] = value
-	}
+	maps.Insert(entries, m.All())
 	return entries
 }
 

@@ -164,6 +164,12 @@ func (c *Core) mark(e *entry, cause consistency.Cause, actor string, mutate func
 	}
 }
 
-func healthy(i *naming.Registration) { i.Healthy, i.Unreachable = true, false }
+func healthy(i *naming.Registration) {
+	i.Healthy = true
+	i.Unreachable = false
+}
 
-func failsProbes(i *naming.Registration) { i.Healthy, i.Unreachable = false, true }
+func failsProbes(i *naming.Registration) {
+	i.Healthy = false
+	i.Unreachable = true
+}

@@ -110,7 +110,10 @@ func TestOverride_LeavesTheOtherFieldsToTheClient(t *testing.T) {
 	f := newFixture(t)
 	f.register(t, service("a"), host("10.0.0.1"))
 	require.NoError(t, f.ChangeInstance(t.Context(), service("a"), host("10.0.0.1").Key(), naming.Change{Metadata: map[string]string{"label": "x"}}))
-	f.register(t, service("a"), host("10.0.0.1", func(i *naming.Registration) { i.Weight, i.Enabled = 3, false }))
+	f.register(t, service("a"), host("10.0.0.1", func(i *naming.Registration) {
+		i.Weight = 3
+		i.Enabled = false
+	}))
 	i, err := f.Instance(service("a"), host("10.0.0.1").Key())
 	require.NoError(t, err)
 	require.InDelta(t, 3, i.Weight, 0)

@@ -11,7 +11,7 @@ import (
 
 // findUnreturned reports how the MCP servers and agents of Nacos 3.3 differ, and whether the target is such a server.
 // Their configurations are not written there.
-func (r *run) findUnreturned(ctx context.Context, namespace string, from, to *published.Reader) (bool, error) {
+func (r *run) findUnreturned(ctx context.Context, from, to *published.Reader) (bool, error) {
 	want, err := from.Entries(ctx)
 	if err != nil || len(want) == 0 {
 		return false, err

@@ -137,7 +137,7 @@ func (r *run) returnConfigs(ctx context.Context, namespace string) {
 		r.unreadable(all, err)
 		return
 	}
-	hasLifecycle, err := r.findUnreturned(ctx, namespace, from, to)
+	hasLifecycle, err := r.findUnreturned(ctx, from, to)
 	if err != nil {
 		r.unreadable(all, err)
 		return

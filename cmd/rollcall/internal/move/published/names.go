@@ -19,10 +19,10 @@ func isInternal(k naming.ServiceKey) bool {
 
 // isUnserved reports whether a configuration belongs to a skill, a prompt or an agent spec.
 func isUnserved(k naming.ServiceKey) bool {
-	switch {
-	case k.Name == "skill_index.json":
+	switch k.Name {
+	case "skill_index.json":
 		return strings.HasPrefix(k.Group, "skill_")
-	case k.Name == "agentspec_index.json":
+	case "agentspec_index.json":
 		return strings.HasPrefix(k.Group, "agentspec__")
 	}
 	return k.Group == "nacos-ai-prompt" || versionGroup.MatchString(k.Group)
