@@ -15,7 +15,7 @@ import (
 	"rollcall/integration/internal/external"
 )
 
-// installProgram installs a version of a folder under clients, and returns one of its programs.
+// installProgram installs the client in clients/CLIENT at a version, and returns the command of one of its programs.
 func installProgram(t *testing.T, client, version, program string) external.ConfigProgram {
 	t.Helper()
 	dir, err := filepath.Abs(filepath.Join("clients", client))

@@ -18,7 +18,8 @@
 // instances: a search for an address scans them in place.
 //
 // A write never reads the instances of its service. If the service may be unhealthy, protected or
-// overridden, the write marks it, and the next reader of those states examines it once.
+// overridden, the write marks it, and the next reader of those states examines it once. In the same way,
+// the index keeps the [Summary] of a large service until its next change.
 //
 // # Writes
 //

@@ -21,7 +21,7 @@ type description struct {
 	stamp string
 }
 
-// parse returns the zero value for a content that is no description.
+// parse decodes a description. It returns the zero value if the content is not valid JSON of that form.
 func parse(content []byte) (d description) {
 	if json.Unmarshal(content, &d) != nil {
 		return description{}
