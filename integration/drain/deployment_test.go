@@ -60,7 +60,7 @@ func deployedKinds() []deployedKind {
 	}
 }
 
-// The script of docs/use/drain.md replaces the providers of four services at the same time: first in place, while a
+// The script of docs/use/deployments.md replaces the providers of four services at the same time: first in place, while a
 // node restarts, and then at new addresses. No caller repeats a call. Each subtest can run alone.
 func TestRuntimes_DeploymentScript(t *testing.T) {
 	Long(t)
@@ -255,9 +255,9 @@ func (d *deployment) startScript(t *testing.T, args []string) (serve func(start,
 // deploymentDir returns a directory with the manual's script and the commands that it calls.
 func deploymentDir(t *testing.T) string {
 	t.Helper()
-	page, err := os.ReadFile("../docs/use/drain.md")
+	page, err := os.ReadFile("../docs/use/deployments.md")
 	require.NoError(t, err)
-	block := regexp.MustCompile("(?s)\n## Deploy without losing a call\n.*?\n```sh\n(.*?\n)```").FindSubmatch(page)
+	block := regexp.MustCompile("(?s)\n## Deploy with a script\n.*?\n```sh\n(.*?\n)```").FindSubmatch(page)
 	require.NotNil(t, block, "the manual has no script")
 	program, err := Binary()
 	require.NoError(t, err)

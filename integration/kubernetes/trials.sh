@@ -29,10 +29,10 @@ block() {
     code && below && count == n' "$repository/docs/$1"
 }
 
-# manual HEADING [N]: runs a block of docs/operate/kubernetes.md. The images are imported, so nothing is built or pushed.
+# manual HEADING [N]: runs a block of $page, by default docs/operate/kubernetes.md. The images are imported, so nothing is built or pushed.
 manual() {
   local commands
-  commands=$(block operate/kubernetes.md "$@")
+  commands=$(block "${page:-operate/kubernetes.md}" "$@")
   [ -n "$commands" ] || fail "the manual has no block $*"
   bash -euo pipefail -c "make() { :; }; docker() { :; }; $commands"
 }
@@ -128,9 +128,9 @@ upgrade_from_the_last_release() {
 
 add_hooks() {
   require_calls
-  manual 'Deploy applications without a failed call' 1
+  page=use/deployments.md manual 'Deploy on Kubernetes' 1
   sed "s|your-[a-z]*|checkout|; s|rollcall:dev|$REGISTRY/rollcall:v2|" deploy/hooks/patch.yaml >patch.yaml
-  manual 'Deploy applications without a failed call' 2
+  page=use/deployments.md manual 'Deploy on Kubernetes' 2
   settle checkout 3
   sleep 15
   forget_failures # the old pods had no hook
