@@ -1,4 +1,4 @@
-# Adds Rollcall's hooks to a Deployment; see docs/operate/kubernetes.md. Set the four marked values.
+# Adds Rollcall's hooks to a Deployment; see docs/use/deployments.md. Set the four marked values.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
