@@ -2,14 +2,19 @@ package presence
 
 import (
 	"sync"
+	"unique"
 
 	"rollcall/internal/system/compactmap"
 	"rollcall/naming"
 )
 
 type instanceKey struct {
-	service  naming.ServiceKey
+	service  unique.Handle[naming.ServiceKey] // each lost instance has two of these keys: in the map, and in its timer
 	instance naming.InstanceKey
+}
+
+func keyOf(svc naming.ServiceKey, k naming.InstanceKey) instanceKey {
+	return instanceKey{unique.Make(svc), k}
 }
 
 // recentlyLost remembers instances that were lost or replaced a moment ago, so that an
@@ -27,7 +32,7 @@ const maxRecent = 1 << 16
 func (t *Tracker) RecentlyLost(svc naming.ServiceKey, k naming.InstanceKey) *naming.Registration {
 	t.recent.mu.Lock()
 	defer t.recent.mu.Unlock()
-	return t.recent.byKey[instanceKey{svc, k}]
+	return t.recent.byKey[keyOf(svc, k)]
 }
 
 func (r *recentlyLost) add(k instanceKey, i *naming.Registration) bool {
@@ -62,8 +67,8 @@ func (t *Tracker) AllRecentlyLost(fits func(naming.ServiceKey) bool) map[naming.
 	defer t.recent.mu.Unlock()
 	all := make(map[naming.ServiceKey][]*naming.Registration)
 	for k, i := range t.recent.byKey {
-		if fits(k.service) {
-			all[k.service] = append(all[k.service], i)
+		if svc := k.service.Value(); fits(svc) {
+			all[svc] = append(all[svc], i)
 		}
 	}
 	return all

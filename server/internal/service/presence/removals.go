@@ -14,7 +14,7 @@ func (t *Tracker) watch(c consistency.Change) {
 	if c.Before == nil || c.After != nil || c.Cause == consistency.CauseRegisteredElsewhere {
 		return
 	}
-	k := instanceKey{c.Service, c.Instance}
+	k := keyOf(c.Service, c.Instance)
 	if c.Cause.Requested() && c.Cause != consistency.CauseReplaced {
 		t.recent.forget(k)
 		return
@@ -79,11 +79,13 @@ func (r *removals) log(log *slog.Logger) {
 	r.mu.Unlock()
 	for cause, x := range byCause {
 		if x.count > maxLogged {
-			log.Info("instances removed", "count", x.count, "cause", cause, "service", x.first[0].service, "instance", x.first[0].instance.Address())
+			log.Info("instances removed", "count", x.count, "cause", cause,
+				"service", x.first[0].service.Value(), "instance", x.first[0].instance.Address())
 			continue
 		}
 		for _, k := range x.first {
-			log.Info("instance removed", "namespace", k.service.Namespace, "group", k.service.Group, "service", k.service.Name,
+			svc := k.service.Value()
+			log.Info("instance removed", "namespace", svc.Namespace, "group", svc.Group, "service", svc.Name,
 				"instance", k.instance.Address(), "cause", cause)
 		}
 	}
