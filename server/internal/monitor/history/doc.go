@@ -11,7 +11,8 @@
 //   - An outage: the service has had instances, and has none in traffic.
 //   - A loss: its open crashes outnumber the instances in traffic. That is a warning if the application is known to
 //     deregister, because otherwise a scale-down looks the same.
-//   - A crash loop: one address has crashed and returned three times.
+//   - A crash loop: one address has crashed and returned three times. It ends ten minutes after the last crash, or as
+//     soon as a rollback has proved to work; see [Tracker.isRepairedLocked].
 //   - A publication that instances received just before they left is evidence too; see [effect].
 //
 // Callers are known only to their node, so each node reports the services that have callers there.

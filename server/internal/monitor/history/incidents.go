@@ -84,7 +84,7 @@ func (t *Tracker) incidentsLocked(k naming.ServiceKey, s *service, harmless map[
 	if loss.Count > 0 && s.Timeline.InTraffic > 0 {
 		add(loss, api.ProblemInstancesLost)
 	}
-	if loop.Count > 0 {
+	if loop.Count > 0 && !t.isRepairedLocked(s, now) {
 		add(loop, api.ProblemInstancesRestarting)
 	}
 	return out
@@ -157,7 +157,8 @@ func (t *Tracker) State(k naming.ServiceKey) (st State) {
 	if s == nil {
 		return st
 	}
-	st.InTraffic, st.Looping = s.Timeline.InTraffic, s.crashLoop(now).Count > 0
+	st.InTraffic = s.Timeline.InTraffic
+	st.Looping = s.crashLoop(now).Count > 0 && !t.isRepairedLocked(s, now)
 	for _, d := range s.Departures {
 		if d.Open && s.Departures[len(s.Departures)-1].At.Sub(d.At) < lossDelay {
 			st.Missing++

@@ -175,6 +175,42 @@ func TestTracker_ThreeReturnsOfOneAddressAreACrashLoop(t *testing.T) {
 	})
 }
 
+func TestTracker_ACrashLoopEndsWhenARollbackHasWorked(t *testing.T) {
+	const life = 20 * time.Second // of a process with the bad version
+	restart := func(f *fixture) {
+		pass(life)
+		f.crash(1, 2)
+		f.register(1, 2)
+	}
+	for name, c := range map[string]struct {
+		after   func(*fixture, *Tracker)
+		failing bool
+	}{
+		"no rollback":           {func(*fixture, *Tracker) {}, true},
+		"a rollback":            {func(_ *fixture, n *Tracker) { send(n, 3, 1, 2) }, false},
+		"a last crash after it": {func(f *fixture, n *Tracker) { send(n, 3); restart(f) }, false},
+		"it does not help":      {func(f *fixture, n *Tracker) { send(n, 3, 1, 2); restart(f); restart(f) }, true},
+		"one stays down":        {func(f *fixture, n *Tracker) { send(n, 3, 1, 2); f.crash(1) }, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, func(t *testing.T, f *fixture) {
+				n1 := f.start("n1")
+				f.deploy()
+				send(n1, 2, 1, 2)
+				for range restartCount {
+					restart(f)
+				}
+				c.after(f, n1)
+				pass(life)
+				require.NotEmpty(t, incidents(n1), "they have run for that long before")
+				pass(2 * life)
+				require.Equal(t, c.failing, len(incidents(n1)) > 0)
+				require.Equal(t, c.failing, n1.State(orders()).Looping)
+			})
+		})
+	}
+}
+
 func TestDismiss_EndsTheIncidentsAtAllNodes(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
 		n1, n2 := f.start("n1"), f.start("n2")

@@ -16,5 +16,5 @@
 //     shorter, but a visitor who forgot it would send them to the cluster of their current context.
 //   - Callers pick an instance themselves. The transport of the SDK tries a second instance, which would hide failures.
 //   - A restarted instance gets a new port, as a new pod gets a new address. At the same address, the third
-//     bad configuration would count as a crash loop, whose warning outlasts the rollback by ten minutes.
+//     bad configuration would count as a crash loop.
 package demo
