@@ -120,7 +120,7 @@ func listClients(q *request, query api.ClientsQuery, _ none) (api.List[api.Clien
 	if query.IP != "" && naming.CheckIP(query.IP) != nil {
 		return api.List[api.Client]{}, badValue("ip", "send an IP address without a port", "parameter ip is %q", web.Printable(query.IP))
 	}
-	list, more := q.Backend.Clients.Clients(q.Context(), query, after, size)
+	list, more := q.Backend.Clients.Clients(q.Context(), query, after, size, q.Visible())
 	if more {
 		list.Next = paging.Cursor(callers.ClientKey(list.Items[size-1].Caller))
 	}

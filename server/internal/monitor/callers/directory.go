@@ -1,6 +1,7 @@
 package callers
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/request/agent"
 	"rollcall/server/internal/request/paging"
 )
 
@@ -35,6 +37,24 @@ func (s Session) published() []naming.ServiceKey {
 		return nil
 	}
 	return s.Publishes()
+}
+
+// application returns the name that the client has reported. Most SDKs report none by default, so with byService the
+// client then has the name of what it registers.
+func (s Session) application(byService bool) string {
+	if name := agent.AppName(s.App); name != "" || !byService {
+		return name
+	}
+	return mainService(s.published())
+}
+
+// mainService returns the shortest name, because Dubbo registers its application beside its interfaces.
+func mainService(services []naming.ServiceKey) string {
+	if len(services) == 0 {
+		return ""
+	}
+	shorter := func(a, b naming.ServiceKey) int { return cmp.Or(len(a.Name)-len(b.Name), a.Compare(b)) }
+	return slices.MinFunc(services, shorter).Name
 }
 
 // FrontEnd has clients.
@@ -100,17 +120,30 @@ type clientsQuestion struct {
 	After             []byte // a ClientKey
 	Size              int
 	IP                string
+	ByService         bool // see [Session.application]
 }
 
-func (q clientsQuestion) hasIP(ip string) bool { return q.IP == "" || naming.SameHost(q.IP, ip) }
+func (q clientsQuestion) selects(s Session) bool {
+	otherIP := q.IP != "" && !naming.SameHost(q.IP, s.IP)
+	otherAgent := q.Agent != "" && q.Agent != s.Agent
+	if otherIP || otherAgent {
+		return false
+	}
+	has := func(text string) bool { return strings.Contains(strings.ToLower(text), q.Text) }
+	return q.Text == "" || has(s.ID) || has(s.IP) || has(s.Agent) || has(s.application(q.ByService))
+}
 
 // ClientKey is unique in the cluster, and gives the order of clients.
 func ClientKey(c api.Caller) string { return c.IP + "\x00" + c.Client + "\x00" + c.Node }
 
 // Clients returns up to size clients whose [ClientKey] follows after, and whether there are more. Each
-// node sends only as many.
-func (d *Directory) Clients(ctx context.Context, q api.ClientsQuery, after string, size int) (list api.List[api.Client], more bool) {
-	question := clientsQuestion{strings.ToLower(q.Text), q.Node, q.Agent, []byte(after), size + 1, q.IP}
+// node sends only as many. Services give clients their names only if all are visible.
+func (d *Directory) Clients(
+	ctx context.Context, q api.ClientsQuery, after string, size int, visible naming.Visibility,
+) (list api.List[api.Client], more bool) {
+	question := clientsQuestion{
+		strings.ToLower(q.Text), q.Node, q.Agent, []byte(after), size + 1, q.IP, visible.ShowsAll(),
+	}
 	answers, missing := d.askClients.AskAll(ctx, fanout.Timeout, question)
 	list.Items, list.Missing = []api.Client{}, slices.DeleteFunc(missing, func(name string) bool { return q.Node != "" && name != q.Node })
 	for _, a := range answers {
@@ -124,7 +157,10 @@ func (d *Directory) Clients(ctx context.Context, q api.ClientsQuery, after strin
 }
 
 // clientsFilter has the parts of a question that select the clients of a node.
-type clientsFilter struct{ text, agent, ip string }
+type clientsFilter struct {
+	text, agent, ip string
+	byService       bool
+}
 
 // listing has the clients of this node that pass a filter. It is immutable.
 type listing struct {
@@ -141,7 +177,7 @@ func (d *Directory) localClients(_ context.Context, q clientsQuestion) (list api
 	if q.Node != "" && q.Node != d.callers.node {
 		return list, nil
 	}
-	filter := clientsFilter{q.Text, q.Agent, q.IP}
+	filter := clientsFilter{q.Text, q.Agent, q.IP, q.ByService}
 	all, found := d.listed.Get(filter, string(q.After))
 	if !found {
 		all = d.list(q)
@@ -151,6 +187,7 @@ func (d *Directory) localClients(_ context.Context, q clientsQuestion) (list api
 	page, _ := paging.After(all.sessions, string(q.After), max(q.Size, 1), func(s *keyedSession) string { return s.key })
 	for _, s := range page {
 		c, _ := d.describe(s.Session)
+		c.App = s.application(q.ByService)
 		if c.Publications = all.publishers[s.ID]; s.Transport != api.TransportHTTP {
 			c.Publications = len(s.published())
 		}
@@ -161,9 +198,8 @@ func (d *Directory) localClients(_ context.Context, q clientsQuestion) (list api
 
 func (d *Directory) list(q clientsQuestion) *listing {
 	all := &listing{publishers: d.heartbeats.Publishers()}
-	matches := func(text string) bool { return q.Text == "" || strings.Contains(strings.ToLower(text), q.Text) }
 	consider := func(s Session) {
-		if !q.hasIP(s.IP) || q.Agent != "" && q.Agent != s.Agent || !matches(s.ID) && !matches(s.IP) && !matches(s.App) && !matches(s.Agent) {
+		if !q.selects(s) {
 			return
 		}
 		all.sessions = append(all.sessions, &keyedSession{ClientKey(CallerOf(d.callers.node, s.Client, s.Transport)), s})
@@ -216,6 +252,13 @@ func (d *Directory) Client(
 			return !visible.Shows(s.ServiceKey())
 		})
 	}
+	if found != nil && found.App == "" {
+		var services []naming.ServiceKey
+		for _, p := range found.Publishes {
+			services = append(services, p.ServiceKey())
+		}
+		found.App = mainService(services)
+	}
 	return found, missing
 }
 
@@ -247,6 +290,7 @@ func (d *Directory) details(s Session) *api.ClientDetails {
 		}
 		out.Publishes = append(out.Publishes, p)
 	}
+	out.App = s.application(false)
 	out.Publications = len(out.Publishes)
 	return out
 }

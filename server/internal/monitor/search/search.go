@@ -53,7 +53,11 @@ func (f *Finder) Find(ctx context.Context, q Query) (out api.SearchResult, err e
 	address, invalid := selection.ParseAddress(q.Text)
 	addressLike := strings.ContainsAny(q.Text, ".:")
 	if q.Operator {
-		asking.Go(func() { clients, _ = f.Clients.Clients(ctx, api.ClientsQuery{Text: q.Text}, "", api.DefaultPageSize) })
+		asking.Go(func() {
+			// The services are hits of their own, so they name no client.
+			var noService naming.Visibility
+			clients, _ = f.Clients.Clients(ctx, api.ClientsQuery{Text: q.Text}, "", api.DefaultPageSize, noService)
+		})
 	}
 	if addressLike && invalid == nil {
 		asking.Go(func() { removals = f.removalsAt(ctx, address, q) })
@@ -102,9 +106,6 @@ func (f *Finder) addNodes(best *ranking) {
 // clientHits returns one hit for each application of a host.
 func clientHits(clients []api.Client) (hits []api.SearchHit) {
 	for _, c := range clients {
-		if c.App == "unknown" { // SDKs send it for none
-			c.App = ""
-		}
 		if k := slices.IndexFunc(hits, func(h api.SearchHit) bool { return h.Name == c.IP && h.App == c.App }); k >= 0 {
 			hits[k].Client = ""
 			continue

@@ -50,6 +50,7 @@ func TestCallers_CommandsShowSubscribersClientsAndTheGraph(t *testing.T) {
 	shows("orders service 1/1 stock 1 web service 1/1 orders 1", "graph", "stock", "--depth", "2")
 	id := strings.TrimSpace(shows("_", "subscribers", "orders", "-o", "name"))
 	shows("1 1 current", "clients", "--search", id)
+	shows(id+" 127.0.0.1 web ", "clients", "--search", "web")
 	shows("web public 127.0.0.1:80 SUBSCRIBES NAMESPACE CLUSTERS LIST orders public all current", "clients", id)
 
 	for want, args := range map[string][]string{

@@ -3,6 +3,7 @@ package diagnose
 import (
 	"cmp"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -19,11 +20,14 @@ func Clients(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
 	var q api.ClientsQuery
 	c := t.Top(cli.Spec{
-		Name:    "clients",
-		Lists:   true,
-		Args:    []cli.Arg{cli.Arg{Name: "ID", InUse: cli.NeverAVerb}.Optional()},
-		Short:   "List the clients of all nodes, or show what one publishes and subscribes to",
-		Reads:   true,
+		Name:  "clients",
+		Lists: true,
+		Args:  []cli.Arg{cli.Arg{Name: "ID", InUse: cli.NeverAVerb}.Optional()},
+		Short: "List the clients of all nodes, or show what one publishes and subscribes to",
+		Reads: true,
+		Long: `List the clients of all nodes, or show what one publishes and subscribes to. An application that
+reports no name has that of the service which it registers. SDKs open a second connection for
+configurations, which -o wide and -o json also list.`,
 		Example: "  rollcall clients --search Java-Client:v1.\n  rollcall clients 1767225600000_10.0.0.9_51234",
 		Options: cli.Output,
 		Check: func(_ *cobra.Command, args []string) error {
@@ -48,7 +52,12 @@ func Clients(env *cli.Env) *cobra.Command {
 				cli.Printf(c.ErrOrStderr(), "note: no client was found; "+
 					"the list has gRPC connections, UDP subscribers and senders of heartbeats\n")
 			}
-			err = clientTable().Print(t, c, list, list.Items, func(one api.Client) string { return one.Client })
+			rows := list.Items
+			if !t.Wide() {
+				rows = withoutSecondConnections(rows)
+			}
+			ids := cli.NamesOf(list.Items, func(one api.Client) string { return one.Client })
+			err = t.PrintList(c, list, ids, func(w io.Writer) { clientTable().Write(w, t.Wide(), rows) })
 			return cmp.Or(err, clientsMissing(list.Missing))
 		},
 	})
@@ -56,6 +65,29 @@ func Clients(env *cli.Env) *cobra.Command {
 	c.Flags().StringVar(&q.Text, "search", "", "part of the id, the address, the application, or the SDK with its version")
 	c.Flags().StringVar(&q.Node, "node", "", "only the clients of this node")
 	return c
+}
+
+// withoutSecondConnections shows each application once. For each connection for services, it leaves out one for
+// configurations that has the same address and SDK, unless that names another application.
+func withoutSecondConnections(all []api.Client) []api.Client {
+	type process struct{ ip, agent string }
+	unpaired := make(map[process][]string) // the applications of the connections for services
+	for _, c := range all {
+		if c.Transport == api.TransportGRPC && !c.ConfigOnly {
+			unpaired[process{c.IP, c.Agent}] = append(unpaired[process{c.IP, c.Agent}], c.App)
+		}
+	}
+	var shown []api.Client
+	for _, c := range all {
+		p := process{c.IP, c.Agent}
+		n := slices.IndexFunc(unpaired[p], func(app string) bool { return c.App == "" || c.App == app })
+		if c.ConfigOnly && n >= 0 {
+			unpaired[p] = slices.Delete(unpaired[p], n, n+1)
+		} else {
+			shown = append(shown, c)
+		}
+	}
+	return shown
 }
 
 func clientTable() cli.Table[api.Client] {
