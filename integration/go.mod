@@ -8,6 +8,7 @@ require (
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/chromedp/cdproto v0.162.10
 	github.com/chromedp/chromedp v0.25.2
+	github.com/gofrs/flock v0.13.2
 	github.com/mdlayher/netlink v1.11.2
 	github.com/miekg/dns v1.1.76
 	github.com/nacos-group/nacos-sdk-go v1.0.8
@@ -74,7 +75,6 @@ require (
 	github.com/go-openapi/jsonpointer v1.0.2 // indirect
 	github.com/go-openapi/jsonreference v1.0.2 // indirect
 	github.com/go-sql-driver/mysql v1.11.0 // indirect
-	github.com/gofrs/flock v0.13.2 // indirect
 	github.com/golang-jwt/jwt/v5 v5.5.0 // indirect
 	github.com/golang/mock v1.6.0 // indirect
 	github.com/golang/protobuf v1.5.4 // indirect

@@ -20,12 +20,11 @@ import (
 func TestRuntimes_SpringHealthCheck(t *testing.T) {
 	OnlyAtFullSize(t)
 	Alone(t)
-	t.Setenv("ACTUATOR", "1")
 	dir, err := filepath.Abs("clients/spring")
 	require.NoError(t, err)
 	member := external.ConfigProgram{
 		Path: filepath.Join(dir, "member"),
-		Env:  external.InstallClient(t, dir, "2025.1.0.0"),
+		Env:  external.InstallClient(t, dir, "2025.1.0.0", "ACTUATOR=1"),
 	}
 	c, orders := StartCluster(t, 3), Service{Name: "orders"}
 	var address, disk string

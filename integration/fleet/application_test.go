@@ -2,58 +2,23 @@ package fleet
 
 import (
 	"bufio"
-	"crypto/sha256"
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/integration/internal/external"
 )
 
-// command returns a script of the SDK's client, and the directory of its installation.
-func (s sdk) command(t *testing.T, script string) (cmd *exec.Cmd, work string) {
-	t.Helper()
-	cache, err := os.UserCacheDir()
-	require.NoError(t, err)
-	path, err := filepath.Abs(filepath.Join("../clients", s.client, script))
-	require.NoError(t, err)
-	work = filepath.Join(cache, "rollcall", "clients", s.name())
-	cmd = exec.CommandContext(t.Context(), path)
-	cmd.Env = append(os.Environ(), "VERSION="+s.version, "WORK="+work)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	return cmd, work
-}
-
-// install installs the SDK unless the files of its client are unchanged. Go programs depend on other directories
-// too, so they are left to Go's build cache.
-func (s sdk) install(t *testing.T) {
-	t.Helper()
-	cmd, work := s.command(t, "install")
-	files, err := filepath.Glob(filepath.Join("../clients", s.client, "*"))
-	require.NoError(t, err)
-	hash := sha256.New()
-	for _, file := range files {
-		content, _ := os.ReadFile(file) // a directory counts as empty
-		hash.Write(content)
-	}
-	stamp, isGo := filepath.Join(work, "installed"), func(file string) bool { return filepath.Ext(file) == ".go" }
-	if old, _ := os.ReadFile(stamp); slices.Equal(old, hash.Sum(nil)) && !slices.ContainsFunc(files, isGo) {
-		return
-	}
-	require.NoError(t, os.MkdirAll(work, 0o750))
-	out, err := cmd.CombinedOutput()
-	require.NoError(t, err, "install %s: %s", s.name(), out)
-	require.NoError(t, os.WriteFile(stamp, hash.Sum(nil), 0o600))
-}
+// folder returns the directory with the sources of the SDK's programs.
+func (s sdk) folder() string { return filepath.Join("../clients", s.client) }
 
 // application is a process with an SDK; see ../clients/README.md.
 type application struct {
@@ -77,8 +42,11 @@ func (s sdk) start(t *testing.T, home string, port int, env ...string) *applicat
 		t.Cleanup(func() { _ = file.Close() })
 		return file
 	}
-	cmd, _ := s.command(t, "application")
-	cmd.Env = slices.Concat(cmd.Env, env, []string{"HOME=" + home, fmt.Sprint("PORT=", port)})
+	path, err := filepath.Abs(filepath.Join(s.folder(), "application"))
+	require.NoError(t, err)
+	work := external.InstallDir(t, s.folder(), s.version)
+	own := []string{"VERSION=" + s.version, "WORK=" + work, "HOME=" + home, fmt.Sprint("PORT=", port)}
+	cmd := external.Command(t.Context(), path, slices.Concat(os.Environ(), env, own))
 	cmd.Dir, cmd.Stderr = home, create("stderr.log")
 	input, err := cmd.StdinPipe()
 	require.NoError(t, err)

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/integration"
+	"rollcall/integration/internal/external"
 )
 
 // parallelEvents suits two CPUs: a cluster with its fleet needs a third of one, and 1 GB.
@@ -44,7 +45,7 @@ func runEvents(t *testing.T, events []event) {
 	sdks := slices.DeleteFunc(allSDKs(), func(s sdk) bool { return !selected.MatchString(s.name()) })
 	require.NotEmpty(t, sdks, "no SDK matches %s", selected)
 	for _, s := range sdks {
-		s.install(t)
+		require.NoError(t, external.Install(t, s.folder(), s.version))
 	}
 	results, slots := make([]result, len(events)), make(chan struct{}, parallelEvents)
 	var running sync.WaitGroup

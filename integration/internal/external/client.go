@@ -4,10 +4,8 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -34,34 +32,8 @@ func runtimeSteps(client string) []string {
 	return []string{"register", "list", "subscribe", "push", "deregister", "batch", "persistent", "recover", "close"}
 }
 
-// The limits and exit codes of clients.
-const (
-	installTime  = 10 * time.Minute
-	RuntimeTime  = 5 * time.Minute
-	notInstalled = 77 // exit status: a requirement cannot be downloaded here
-)
-
-// InstallClient installs a client, or skips the test if that is impossible here. It returns the
-// environment to run it with.
-func InstallClient(t *testing.T, folder, version string) (env []string) {
-	t.Helper()
-	return InstallClientIn(t, t.TempDir(), folder, version)
-}
-
-// InstallClientIn is installClient with a given folder for the files of the client.
-func InstallClientIn(t *testing.T, work, folder, version string) (env []string) {
-	t.Helper()
-	env = append(os.Environ(), "VERSION="+version, "WORK="+work)
-	ctx, cancel := context.WithTimeout(t.Context(), installTime)
-	defer cancel()
-	install := Command(ctx, filepath.Join(folder, "install"), env)
-	out, err := install.CombinedOutput()
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == notInstalled {
-		t.Skipf("SKIP: %s", bytes.TrimSpace(out))
-	}
-	require.NoError(t, err, "install: %s", out)
-	return env
-}
+// RuntimeTime limits the run of a client.
+const RuntimeTime = 5 * time.Minute
 
 // ServersVariable returns the environment variable with the addresses of nodes.
 func ServersVariable(nodes []*integration.Node, address func(*integration.Node) string) string {
