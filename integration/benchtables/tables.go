@@ -157,7 +157,6 @@ func chinese(s string) string {
 	return map[string]string{
 		rollcall: rollcall, rnacos: rnacos,
 		"private memory with 50,000 Dubbo instances": "私有内存，50,000 个 Dubbo 实例",
-		"push to another node: p50":                  "变更推送到另一节点的订阅者，p50",
 		"push in a rolling deployment: p50":          "滚动发布中的推送，p50",
 		"registration, gRPC: CPU time":               "一次注册的 CPU 时间，gRPC",
 		"leader killed: until the next write":        "Leader 被强制终止：恢复写入的耗时",
