@@ -33,12 +33,13 @@ func TestTokenAdd_ForAPersonOrADisabledApplication_ChangesNothing(t *testing.T) 
 	sh.Input("correct horse battery").OK("user", "add", "anna", "--role", "reader", "--password-file", "-")
 	sh.OK("token", "add", "orders", "--role", "reader")
 	sh.OK("user", "disable", "orders")
-	users, tokens := sh.OK("user", "list"), sh.OK("token", "list")
+	listTokens := func() string { return sh.OK("token", "list", "--jq", "del(.. | .lastUsed?)") } // this shell uses one
+	users, tokens := sh.OK("user", "list"), listTokens()
 
 	sh.Expect("token add anna --role writer", 1, "logs in with a password")
 	sh.Expect("token add orders --role writer", 1, "rollcall user enable")
 	require.Equal(t, users, sh.OK("user", "list"))
-	require.Equal(t, tokens, sh.OK("token", "list"))
+	require.Equal(t, tokens, listTokens())
 }
 
 func TestFirstAdmin_OwnParametersAreNoCredentials(t *testing.T) {
