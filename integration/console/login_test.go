@@ -34,7 +34,7 @@ func TestFirstStart_LinkLeadsToTheFirstAdministrator(t *testing.T) {
 	eval[bool](b, "dispatchEvent(new Event('focus'))")
 	b.lacks("Your session has ended")
 
-	b.click("Operator")
+	b.click("local admin")
 	b.click("Create the first administrator")
 	b.fill("User", "anna")
 	b.fill("Password", password)

@@ -69,7 +69,7 @@ func TestBackup_RestoreOnThreeNodes_IsRecordedAndCanBeUndone(t *testing.T) {
 	// Another node has the same record, and its link opens the version that the restore has published.
 	other := openAs(t, nodes[0], "ROLE_ADMIN", "settings?tab=audit")
 	other.sees("Backup restored", "History kept: yes", "Configuration deleted added.yaml",
-		"Configuration restored app.yaml · public Version: 2 → 3", "From version: 1")
+		"Configuration rolled back app.yaml · public Version: 2 → 3", "From version: 1")
 	other.shoot("backup-audit")
 	other.click("app.yaml · public")
 	other.isAt("configuration?ns=public&group=DEFAULT_GROUP&id=app.yaml&tab=history&b=3")

@@ -29,6 +29,7 @@ func TestDrain_IsShownByGraphExplainAndEvents(t *testing.T) {
 		n.RequireTool(t, "instance", "drain", "orders", "127.0.0.7:81", "--reason", "deploy", "--settle", "1ms")
 		require.Contains(t, n.RequireTool(t, "graph", "orders"), "orders: 1 of 1 instances healthy, and 1 drained or disabled\n")
 		Pause(t, Secs(40)) // the instance expires, which does not end its drain
-		require.Contains(t, n.RequireTool(t, "explain", "orders", "127.0.0.7:81"), "a drain is stored and applies if the same process returns: deploy")
+		require.Contains(t, n.RequireTool(t, "explain", "orders", "127.0.0.7:81"),
+			"has drained it (deploy), also if it reconnects")
 	})
 }

@@ -26,6 +26,7 @@ func launchUntilReady(t *testing.T, n *Node) (waited time.Duration) {
 		if !strings.Contains(text, "no vote yet") {
 			continue
 		}
+		require.NotContains(t, text, "not complete", "it has all data")
 		if waited == 0 {
 			s := NewService(t)
 			Connect(t, n.GRPCAddr()).Register(t, s, Instance("127.0.0.1", 80)).OK(t)

@@ -128,7 +128,7 @@ func missingConfig(k naming.ServiceKey) error {
 	return &refusedError{
 		status: http.StatusNotFound, code: wire.CodeNotFound,
 		text: fmt.Sprintf("there is no configuration %s in group %s of namespace %s: see %s",
-			k.Name, k.Group, cmp.Or(k.Namespace, naming.DefaultNamespace), hint.Configs(k.Namespace)),
+			k.Name, k.Group, cmp.Or(k.Namespace, naming.DefaultNamespace), hint.FindConfig(k)),
 	}
 }
 

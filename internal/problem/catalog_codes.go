@@ -411,7 +411,7 @@ var codes = []Code{
 	},
 	{
 		"api-unserved", notice,
-		"a client calls the API of Eureka or Consul, the AI registry or the locks of Nacos, or sends an unknown gRPC request",
+		"a client calls the API of Eureka or Consul, the prompts, skills or locks of Nacos, or an unknown gRPC method",
 		"give the application a Nacos client for services and configurations, or keep its previous server",
 	},
 	{

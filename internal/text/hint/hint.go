@@ -19,10 +19,11 @@ func Config(command string, k naming.ServiceKey) string {
 	return line
 }
 
-// Configs returns the command that lists a namespace. It covers all groups, because a configuration that
-// was not found may be in another one.
-func Configs(namespace string) string {
-	return "rollcall appconfig list -n " + cmp.Or(namespace, naming.DefaultNamespace)
+// FindConfig says how to find a configuration that is not where it was expected: it may have another name, group or
+// namespace.
+func FindConfig(k naming.ServiceKey) string {
+	return "rollcall appconfig list -n " + cmp.Or(k.Namespace, naming.DefaultNamespace) +
+		", or in all namespaces: rollcall appconfig list -A --name " + Quote(k.Name)
 }
 
 // Proposal returns a proposal command, such as "approve", for one proposal.

@@ -43,7 +43,11 @@ func nacosSettings() []nacosSetting {
 		{"NACOS_CONSOLE_CONTEXTPATH NACOS_CONSOLE_CONTEXT_PATH", "", "nacos.console.contextPath", "there is no such setting: the console is at /console/", nil},
 		{"NACOS_DEPLOYMENT_TYPE", "FUNCTION_MODE", "nacos.deployment.type nacos.functionMode", "there is no such setting: each node serves services and configurations", nil},
 		{"NACOS_CORE_PARAM_CHECK_ENABLED", "", "nacos.core.param.check.enabled", "there is no such setting: parameters are always checked", nil},
-		{"NACOS_EXT_PLUGIN_DIRS NACOS_AI_REGISTRY_ENABLED NACOS_AI_REGISTRY_PORT NACOS_AUTH_ALLOW_ANONYMOUS_AI_ENABLED NACOS_AI_PIPELINE_SKILL_SCANNER_ENABLED", "", "", "there is no such setting: Rollcall has no plugins and no registry of AI services", nil},
+		{
+			"NACOS_EXT_PLUGIN_DIRS NACOS_AI_REGISTRY_ENABLED NACOS_AI_REGISTRY_PORT " +
+				"NACOS_AUTH_ALLOW_ANONYMOUS_AI_ENABLED NACOS_AI_PIPELINE_SKILL_SCANNER_ENABLED", "", "",
+			"there is no such setting: there are no plugins or skills, and MCP servers use the main port", nil,
+		},
 		{"", "JVM_XMS JVM_XMX JVM_XMN JVM_MS JVM_MMS", "", "no setting is needed: a node follows the memory limit of its container, or `GOMEMLIMIT`", nil},
 		{"NACOS_DEBUG", "", "", "there is no Java debugger: `--log-level` and `--pprof` show what a node does", nil},
 		{"", "TOMCAT_ACCESSLOG_ENABLED", "server.tomcat.accesslog.enabled", "there is no log of all requests: `--audit-log` has logins, refusals and what operators do", nil},

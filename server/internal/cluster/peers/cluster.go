@@ -155,6 +155,12 @@ func (c *Cluster) Ready() error {
 // it replaces a node that failed.
 const votingTimeout = time.Minute
 
+// These do not wrap [consistency.ErrNotReady], because the node has all data and serves its clients.
+var (
+	errNoVote    = errors.New("this node has no vote yet; the cluster may lose its majority if another node stops")
+	errDeadVoter = errors.New("a voting node is dead; the cluster may lose its majority if another node stops")
+)
+
 // Voting implements registry.Cluster. It concerns nodes that started without a vote: when nodes
 // are restarted or replaced one after the other, the next one has to wait for it. It also returns
 // an error for a node that does not belong to the nodes that it was told to join.
@@ -173,9 +179,9 @@ func (c *Cluster) Voting() error {
 	if time.Since(c.votingAsked) < votingTimeout {
 		switch awaitsVote, lacksVoter := c.persistent.Electorate(); {
 		case awaitsVote:
-			return fmt.Errorf("%w: this node has no vote yet; the cluster may lose its majority if another node stops", consistency.ErrNotReady)
+			return errNoVote
 		case lacksVoter:
-			return fmt.Errorf("%w: a voting node is dead; the cluster may lose its majority if another node stops", consistency.ErrNotReady)
+			return errDeadVoter
 		}
 	}
 	c.voting.Store(true)

@@ -56,7 +56,7 @@ func (q *request) allowedConfig(name api.ConfigName) (naming.ServiceKey, error) 
 
 func noSuchConfig(k naming.ServiceKey) *api.Error {
 	text := fmt.Sprintf("there is no configuration %s in group %s of namespace %s", k.Name, k.Group, k.Namespace)
-	return &api.Error{Code: api.CodeNotFound, Text: text, Hint: "see " + hint.Configs(k.Namespace)}
+	return &api.Error{Code: api.CodeNotFound, Text: text, Hint: "see " + hint.FindConfig(k)}
 }
 
 func readConfig(q *request, asked api.ConfigQuery, _ none) (out api.Config, err error) {

@@ -151,6 +151,9 @@ func unrouted(w http.ResponseWriter, r *http.Request, methods []string) bool {
 	switch {
 	case !strings.HasPrefix(r.URL.Path+"/", prefix):
 		return false
+	case r.URL.Path == prefix+"tokens": // the name of the command
+		const where = "the tokens of applications are at " + prefix + "secrets"
+		writeError(w, &api.Error{Code: api.CodeNotFound, Text: "there is no endpoint " + r.URL.Path, Hint: where}, nil)
 	case len(methods) == 0:
 		writeError(w, &api.Error{Code: api.CodeNotFound, Text: "there is no endpoint " + web.Printable(r.URL.Path), Hint: "/openapi.yaml lists the endpoints of this node"}, nil)
 	default:

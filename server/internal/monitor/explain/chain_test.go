@@ -60,7 +60,8 @@ func TestExplain_FirstStopIsTheAnswer(t *testing.T) {
 		},
 		"closed connection": {
 			removed(api.Event{Kind: api.EventConnectionLost, Cause: "connection closed", Actor: "n1"}),
-			"registered", "connection-lost", "was removed: connection closed (10:05:00 UTC, by node n1)",
+			"registered", "connection-lost",
+			"was removed: connection closed, and its client did not return (10:05:00 UTC, by node n1)",
 		},
 		"deregistered by an operator": {
 			removed(api.Event{Kind: api.EventDeregistered, Cause: "operator request", Actor: "ops@h"}),

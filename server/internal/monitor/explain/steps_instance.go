@@ -48,6 +48,8 @@ func absent(f *facts) outcome {
 		text = message.New("registered.by-application")
 	case consistency.CauseOperator.String():
 		text = message.New("registered.by-operator")
+	case consistency.CauseConnectionClosed.String():
+		text = message.New("registered.closed")
 	}
 	if last.Late {
 		text = message.New("registered.late", "removal", text)

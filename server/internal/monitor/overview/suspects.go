@@ -49,11 +49,16 @@ func (r *Reporter) addChanges(problems []api.Problem, reader Reader) []api.Probl
 		case (c.Live || c.KeptBy != 0) && c.Replaces > 0 && !c.Removed:
 			diff := fmt.Sprintf("%s --from-number %d --to-number %d", hint.Config("diff", c.ConfigKey()), c.Replaces, c.Version)
 			fix = message.New("fix.read-change", "command", diff, "otherwise", fix)
+		case isUndone(c) && p.Code != api.ProblemInstancesRestarting:
+			fix = message.New("fix.change-undone", "version", c.Version, "config", c.DataID, "otherwise", fix)
 		}
 		p.Remedy, p.RemedyMessage = message.Text(fix), fix.Encode()
 	}
 	return problems
 }
+
+// isUndone reports whether no live version has a change any more.
+func isUndone(c *api.PrecedingChange) bool { return !c.Live && c.KeptBy == 0 && c.Promoted == nil }
 
 // judgeChanges sets the state of some changes, and sorts them: the likeliest, those in effect, and then the others.
 //

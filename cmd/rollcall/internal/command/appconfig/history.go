@@ -51,6 +51,9 @@ func historyTable(all bool, rows []api.ConfigState) cli.Table[api.ConfigState] {
 	return cli.Table[api.ConfigState]{
 		{Header: "VERSION", Cell: func(s api.ConfigState) any { return numberCell(s.Number) }},
 		{Header: "ACTION", Cell: func(s api.ConfigState) any {
+			if s.Action == "restored" && s.Origin != 0 {
+				return fmt.Sprint("rolled back to version ", s.Origin)
+			}
 			if s.Origin != 0 {
 				return fmt.Sprint(cmp.Or(s.Action, "-"), " version ", s.Origin)
 			}

@@ -20,6 +20,7 @@ func TestAppConfig_NamesItsScope(t *testing.T) {
 		want string
 	}{
 		{"appconfig get a", 1, "appconfig list -n shop"},
+		{"appconfig get a", 1, "appconfig list -A --name a"},
 		{"appconfig remove a", 1, "appconfig list -n shop"},
 		{"appconfig set a", 0, "published a " + where},
 		{"appconfig set a", 0, "nothing changed: a " + where},

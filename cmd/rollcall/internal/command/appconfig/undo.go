@@ -174,6 +174,9 @@ func batchID(b api.RecentBatch) string { return b.ID }
 
 // batchText returns the kind of a batch with its source.
 func batchText(b api.Batch) string {
+	if b.IsApply() {
+		return "apply"
+	}
 	if b.Kind == api.BatchImport {
 		return b.Kind
 	}

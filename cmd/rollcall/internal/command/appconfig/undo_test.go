@@ -31,7 +31,7 @@ func TestUndo_RevertsAnApplyAfterAsking(t *testing.T) {
 	undo := applyShop(t, sh)
 	id := undo[len("undo "):]
 	require.Equal(t, id+"\n", outputOf(sh, "", "undo -o name"))
-	require.Regexp(t, `2 +changed +live .* `+id+` \(import\)`, outputOf(sh, "", "history shop.yaml"))
+	require.Regexp(t, `2 +changed +live .* `+id+` \(apply\)`, outputOf(sh, "", "history shop.yaml"))
 	require.Contains(t, outputOf(sh, "", undo+" --dry-run"), "+db: prod")
 	for line, want := range map[string]string{
 		undo: "--yes", undo + " --yes -n other": "belongs to the namespace public", "undo --yes": "needs BATCH",

@@ -163,7 +163,8 @@ func (w *listenerWait) record(c *cobra.Command, next *api.ConfigWait, p *api.Con
 			if v.Number > 0 {
 				text = fmt.Sprintf("%s no longer has version %d, as after the restore of a snapshot", v.DataID, v.Number)
 			}
-			failures = append(failures, &api.Error{Code: api.CodeNotFound, Text: text, Hint: "see " + hint.Configs(item.Namespace)})
+			find := "see " + hint.FindConfig(item.ConfigKey())
+			failures = append(failures, &api.Error{Code: api.CodeNotFound, Text: text, Hint: find})
 		default:
 			next.Configs, p.Items = append(next.Configs, v), append(p.Items, item)
 		}

@@ -40,7 +40,8 @@ type fileBackup struct {
 
 func backupOf(path string, b api.Backup) fileBackup { return fileBackup{path, b} }
 
-func backupTable(w io.Writer, path string, b api.Backup) {
+// backupTable describes a backup. Only one that has been decrypted tells removed configurations from live ones.
+func backupTable(w io.Writer, path string, b api.Backup, decrypted bool) {
 	line := func(name, format string, args ...any) {
 		cli.Printf(w, name+"\t"+format+"\n", args...)
 	}
@@ -53,10 +54,17 @@ func backupTable(w io.Writer, path string, b api.Backup) {
 	line("cluster", "%s", b.Cluster)
 	line("content", "%d services, %d instances, %d settings, %d settings of clusters, %d overrides, %d switches, %d namespaces",
 		b.Services, b.Instances, b.Settings, b.Clusters, b.Overrides, b.Switches, b.Recorded)
-	line("", "%d configurations, %d users, %d applications, %d tokens, %d roles, %d keys, %d health check results, %d other records",
-		b.Configurations, b.Users, b.Applications, b.Tokens, b.Roles, b.Keys, b.Verdicts, b.Other)
+	line("", "%d configurations, %d users, %d applications, %d tokens, %d roles, %d keys, %d health check results",
+		b.Configurations, b.Users, b.Applications, b.Tokens, b.Roles, b.Keys, b.Verdicts)
 	if b.ConfigVersions > 0 {
-		line("", "%d versions of configurations", b.ConfigVersions)
+		line("", "%s of configurations", cli.Counted(b.ConfigVersions, "version"))
+	}
+	if b.ConfigVersions > 0 && !decrypted {
+		line("", "a removed configuration counts too while it has a history")
+	}
+	if b.Other > 0 {
+		line("", "%s of rules and of work in progress, such as approvals, proposals, rollouts and logins",
+			cli.Counted(b.Other, "record"))
 	}
 	var namespaces []string
 	for _, name := range slices.Sorted(maps.Keys(b.Namespaces)) {

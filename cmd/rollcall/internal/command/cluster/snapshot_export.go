@@ -41,7 +41,7 @@ acknowledged write.`,
 				Log server.ExportedLog `json:"log"`
 			}
 			return t.Print(c.OutOrStdout(), exported{backupOf(args[0], b), log}, func(w io.Writer) {
-				backupTable(w, args[0], b)
+				backupTable(w, args[0], b, false)
 				cli.Printf(w, "log\tterm %d, index %d\n", log.Term, log.Index)
 				if log.Unconfirmed == 0 {
 					return

@@ -33,7 +33,7 @@ func newSnapshotInspect(t *cli.Tool) *cobra.Command {
 				return err
 			}
 			return t.Print(c.OutOrStdout(), backupOf(args[0], b), func(w io.Writer) {
-				backupTable(w, args[0], b)
+				backupTable(w, args[0], b, secrets != nil)
 				if secrets != nil {
 					cli.Printf(w, "verified\t%s decrypts the whole snapshot\n", secretFile)
 				}

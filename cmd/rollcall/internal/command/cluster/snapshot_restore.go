@@ -126,7 +126,7 @@ func restoredTable(w io.Writer, t *cli.Tool, path string, done api.Restored) {
 	line := func(name, format string, args ...any) {
 		cli.Printf(w, name+"\t"+format+"\n", args...)
 	}
-	backupTable(w, path, done.Snapshot)
+	backupTable(w, path, done.Snapshot, true)
 	line("target", "the cluster of %s", t.Server)
 	if done.KeepsAccess {
 		line("access", "users, roles, tokens and keys stay as they are")

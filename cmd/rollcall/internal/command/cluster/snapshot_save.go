@@ -49,7 +49,8 @@ verified and synced to disk. The name - is standard output.`,
 			if err != nil {
 				return err
 			}
-			return t.Print(c.OutOrStdout(), backupOf(args[0], b), func(w io.Writer) { backupTable(w, args[0], b) })
+			table := func(w io.Writer) { backupTable(w, args[0], b, false) }
+			return t.Print(c.OutOrStdout(), backupOf(args[0], b), table)
 		},
 	})
 	c.Flags().BoolVar(&force, "force", false, "replace the file if it exists")

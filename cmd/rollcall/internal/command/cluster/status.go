@@ -148,7 +148,8 @@ func printStatus(t *cli.Tool, c *cobra.Command, s api.Overview) error {
 		}
 		statusNodes(t, w, s)
 		n := s.Counts
-		cli.Printf(w, "\n%s, %s, %s, %s, %s\n", cli.Counted(n.Namespaces, "namespace"), cli.Counted(n.Services, "service"),
+		cli.Printf(w, "\n%s in %s, %s, %s, %s\n",
+			cli.Counted(n.Services, "service"), cli.Counted(n.Namespaces, "namespace"),
 			cli.Counted(n.Instances, "instance"), cli.Counted(n.Connections, "gRPC connection"), cli.Counted(n.Subscriptions, "subscription"))
 		if len(s.Missing) > 0 {
 			cli.Printf(w, "Subscriptions and health checks of %s are not counted.\n", strings.Join(s.Missing, ", "))

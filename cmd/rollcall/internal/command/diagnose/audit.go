@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/tidwall/gjson"
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
@@ -187,11 +188,22 @@ func auditTable(t *cli.Tool) cli.Table[api.AuditLine] {
 			return l.From
 		}},
 		{Header: "NODE", Cell: func(l api.AuditLine) any { return l.Node }},
-		{Header: "CHANGE", Cell: func(l api.AuditLine) any { return l.Kind + " " + l.Action }},
+		{Header: "CHANGE", Cell: func(l api.AuditLine) any { return auditChange(&l) }},
 		{Header: "NAMESPACE", Omit: !t.AllNamespaces, Cell: func(l api.AuditLine) any { return cmp.Or(l.Namespace, "-") }},
 		{Header: "OF", Cell: func(l api.AuditLine) any { return auditTarget(t, &l) }},
 		{Header: "VALUES", Cell: func(l api.AuditLine) any { return auditValues(l.Values()) }},
 	}
+}
+
+// auditChange names a change as the command that has made it does.
+func auditChange(l *api.AuditLine) string {
+	switch {
+	case l.Kind == api.AuditRestore:
+		return "backup " + l.Action
+	case l.Action == "restored" && gjson.GetBytes(l.After, "origin").Exists():
+		return l.Kind + " rolled back"
+	}
+	return l.Kind + " " + l.Action
 }
 
 // auditTarget names the changed thing, without the default namespace and group.

@@ -1,6 +1,8 @@
 package diagnose_test
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -24,6 +26,21 @@ func TestAudit_WordsOfServicesAndSwitches(t *testing.T) {
 	require.Regexp(t, `switch reset +check +"false" -> "true"`, out)
 	require.NotContains(t, out, "null")
 	sh.Expect("audit --kind nope", 2, "switch")
+}
+
+func TestAudit_TellsARollbackFromARestore(t *testing.T) {
+	t.Parallel()
+	sh, _ := clitest.Start(t)
+	file, snapshot := filepath.Join(t.TempDir(), "content"), filepath.Join(t.TempDir(), "snapshot")
+	for _, content := range []string{"first", "second"} {
+		require.NoError(t, os.WriteFile(file, []byte(content), 0o600))
+		sh.OK("appconfig", "set", "shop", file)
+	}
+	sh.OK("appconfig", "rollback", "shop", "--yes")
+	sh.OK("snapshot", "save", snapshot)
+	sh.OK("snapshot", "restore", snapshot, "--yes")
+	require.Regexp(t, `(?s)configuration rolled back +shop .*backup restored`, sh.OK("audit"))
+	require.Regexp(t, `3 +rolled back to version 1 `, sh.OK("appconfig", "history", "shop"))
 }
 
 func TestAudit_Watch_PrintsTheListAgain(t *testing.T) {

@@ -32,7 +32,7 @@ func Hook(env *cli.Env) *cobra.Command {
 		Short:    "Let a rollout on Kubernetes wait for the registry",
 		Keywords: []string{"kubernetes", "pod"},
 		Long: `The lifecycle hooks of an application's pod. With them, a rolling update loses no call, and a bad release
-stalls it. See docs/operate/kubernetes.md.
+stalls it. See docs/use/deployments.md.
 
 They concern the instances of all namespaces at the addresses of the pod, or at those of the variable POD_IP. A pod in
 the network of its host needs --port.`,

@@ -97,7 +97,7 @@ func newAdd(t *cli.Tool) *cobra.Command {
 		Name:  "add",
 		Args:  []cli.Arg{{Name: "ID"}},
 		Short: "Add a namespace",
-		Long:  "Add a namespace, so that consoles offer it. Clients can use any id without that.",
+		Long:  "Add a namespace, so that commands and consoles accept it. Nacos clients can use any id without that.",
 		Example: `  rollcall namespace add shop
   rollcall namespace add shop-test --name "Shop (test)" --description "reset every night"`,
 		Check: checkID,

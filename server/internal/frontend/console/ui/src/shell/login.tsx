@@ -180,7 +180,7 @@ export function UserMenu() {
   const face = (
     <>
       <Icon name="user" />
-      <bdi class="one-line">{present.user === operatorName ? t.operator : present.user}</bdi>
+      <bdi class="one-line">{present.user === operatorName ? common.operator : present.user}</bdi>
     </>
   )
   return (

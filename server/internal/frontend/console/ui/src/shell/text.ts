@@ -45,5 +45,4 @@ export const loginText = messages({
     'No password? This command prints a login link on the machine of a node:',
     '没有密码？在节点所在的机器上运行此命令可获得登录链接：',
   ],
-  operator: ['Operator', '本机运维'],
 })

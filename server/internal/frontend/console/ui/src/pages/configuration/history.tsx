@@ -43,7 +43,7 @@ const t = messages({
 const actions = messages({
   created: ['Created', '创建'],
   changed: ['Changed', '修改'],
-  restored: ['Restored', '回滚'],
+  restored: ['Rolled back', '回滚'],
   promoted: ['Promoted', '灰度转正'],
   removed: ['Removed', '删除'],
   stopped: ['Stopped', '停止灰度'],

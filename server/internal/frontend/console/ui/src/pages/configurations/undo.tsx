@@ -32,6 +32,7 @@ const t = messages({
 })
 
 const kinds = messages({
+  apply: ['Applied', '从文件应用'],
   import: ['Imported', '导入'],
   clone: ['Cloned', '克隆'],
   removal: ['Removed', '删除'],
@@ -39,7 +40,10 @@ const kinds = messages({
 })
 
 /** Says where the versions of a batch came from. */
-export const originOf = ({ kind, source }: Batch) => (kind === 'clone' && source ? t.cloned(source) : translate(kinds, kind))
+export function originOf({ kind, source }: Batch) {
+  if (kind === 'clone' && source) return t.cloned(source)
+  return translate(kinds, kind === 'import' && source !== 'manual' ? 'apply' : kind)
+}
 
 // The parameter undo of the URL is this word or the ID of a batch.
 const recent = 'recent'

@@ -30,7 +30,7 @@ export const kinds = messages({
   'subscriber-dropped': ['Caller dropped', '调用方已移除'],
   'config-created': ['Configuration created', '配置已创建'],
   'config-changed': ['Configuration changed', '配置已修改'],
-  'config-restored': ['Configuration restored', '配置已回滚'],
+  'config-restored': ['Configuration rolled back', '配置已回滚'],
   'config-removed': ['Configuration removed', '配置已删除'],
   'gray-published': ['Gray release published', '灰度已发布'],
   'gray-stopped': ['Gray release stopped', '灰度已停止'],

@@ -72,6 +72,7 @@ const actions = messages({
   removed: ['removed', '已移除'],
   replaced: ['replaced', '已更换'],
   restored: ['restored', '已恢复'],
+  'rolled back': ['rolled back', '已回滚'],
   reset: ['reset', '已重置'],
   'set locally': ['set on one node', '已在单个节点设置'],
   'reset locally': ['reset on one node', '已在单个节点重置'],
@@ -89,6 +90,10 @@ const actions = messages({
   'gray-stopped': ['gray release stopped', '灰度已停止'],
   'gray-promoted': ['gray release promoted', '灰度已转正'],
 })
+
+/** Tells the rollback to a version from the restore of a backup: the server has one action for both. */
+const actionOf = (l: AuditLine) =>
+  l.action === 'restored' && (l.after as { origin?: number } | undefined)?.origin ? 'rolled back' : l.action
 
 const hour = 3_600_000
 const option = (text: string): [string, string] => [text, text]
@@ -170,7 +175,7 @@ export function Audit() {
                       title: t.change,
                       cell: (l) => (
                         <Described by={subject(l)} link={subjectLink(l)}>
-                          {t.did(translate(kinds, l.kind), translate(actions, l.action))}
+                          {t.did(translate(kinds, l.kind), translate(actions, actionOf(l)))}
                         </Described>
                       ),
                     },

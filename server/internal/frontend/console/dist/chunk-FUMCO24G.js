@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-FW7KOBHA.js";import"./chunk-X2GTQGKP.js";import"./chunk-H22UKDNL.js";import"./chunk-ZMYH3U6N.js";import"./chunk-76RL7D4X.js";import"./chunk-ATPOBP3I.js";import"./chunk-V6YMTFLD.js";import"./chunk-MZUJUPH4.js";import"./chunk-G3G6B2GF.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

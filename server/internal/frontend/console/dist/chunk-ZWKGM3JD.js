@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-FF5GSKIC.js";import"./chunk-JKWB3L4W.js";import"./chunk-J4UMF4C3.js";import"./chunk-77CRZPXH.js";import"./chunk-AQIX2Y62.js";import"./chunk-T32SRH4F.js";import"./chunk-4RQIFZYG.js";import"./chunk-ATPOBP3I.js";import"./chunk-V6YMTFLD.js";import"./chunk-MZUJUPH4.js";import"./chunk-G3G6B2GF.js";import"./app.js";export{o as Replace};
