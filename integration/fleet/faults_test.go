@@ -9,22 +9,23 @@ import (
 const fullCheck = 310 * time.Second
 
 // fault is a fault of an SDK that no server can prevent. It relaxes one bound, never that of invariant 3, and is
-// allowed only if TestNacos shows it too.
+// allowed only if Nacos shows it too: in TestNacos, or as a cluster if the fault depends on what each node knows.
 type fault struct {
 	sdk    string
 	effect effect
 	after  []condition
 	bound  time.Duration
 	cause  string // with its place in the SDK's source
-	nacos  string // the result of TestNacos with Nacos 2.5.1
+	nacos  string // the result with Nacos 2.5.1
 }
 
 type effect int
 
 const (
 	delaysConfigs effect = iota
-	expires              // its provider leaves the lists
-	storesOldList        // it keeps a list that a newer one has overtaken, until its next push or query
+	delaysList
+	expires       // its provider leaves the lists
+	storesOldList // it keeps a list that a newer one has overtaken, until its next push or query
 )
 
 func knownFaults() []fault {
@@ -38,6 +39,11 @@ func knownFaults() []fault {
 		cause: "A long poll that times out has used the time for all servers, and the next one begins at the same server " +
 			"(`ServerHttpAgent.httpPost`)",
 		nacos: "137 s during a pause",
+	}, {
+		sdk: "java-1.4.7", effect: delaysList, after: []condition{paused}, bound: seconds(65),
+		cause: "Only the nodes that it has queried lately push to it. Its next query follows after 10 s, " +
+			"goes to a random server, and waits for 50 s (`HostReactor.UpdateTask`, `NamingProxy.reqApi`)",
+		nacos: "59 s in a cluster of three nodes",
 	}, {
 		sdk: "java-1.4.7", effect: expires, after: []condition{paused}, bound: untilRepair,
 		cause: "It sends each heartbeat to a random server, and waits for 50 s (`NamingProxy.reqApi`)",
@@ -71,10 +77,13 @@ func (f fault) concerns(sdk, key string) bool {
 	return f.sdk == sdk && (f.effect == delaysConfigs) == (key != listKey)
 }
 
+// delays reports whether the fault concerns invariant 2.
+func (f fault) delays() bool { return f.effect == delaysConfigs || f.effect == delaysList }
+
 // excused returns the bound of a known fault, or zero.
 func excused(sdk, key string, after condition) time.Duration {
 	for _, f := range knownFaults() {
-		if f.effect == delaysConfigs && f.concerns(sdk, key) && slices.Contains(f.after, after) {
+		if f.delays() && f.concerns(sdk, key) && slices.Contains(f.after, after) {
 			return f.bound
 		}
 	}

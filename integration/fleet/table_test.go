@@ -61,9 +61,12 @@ func (v violation) mark() string {
 func faultNotes(results []result) string {
 	var b strings.Builder
 	for _, f := range knownFaults() {
+		explains := func(v violation) bool {
+			return v.known && f.concerns(v.sdk, v.key) && f.delays() == (v.invariant == 2)
+		}
 		var events []string
 		for _, r := range results {
-			if slices.ContainsFunc(r.violations, func(v violation) bool { return v.known && f.concerns(v.sdk, v.key) }) {
+			if slices.ContainsFunc(r.violations, explains) {
 				events = append(events, r.event)
 			}
 		}
