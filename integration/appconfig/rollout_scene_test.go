@@ -1,6 +1,7 @@
 package appconfig
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -42,11 +43,14 @@ type rolloutScene struct {
 	*Stage
 	t    *testing.T
 	apps []*application
+
+	reported string // the address that the SDKs of further applications report; empty: their own
 }
 
 // application is a supervised process. It registers a service, and listens to the configurations in files.
 type application struct {
 	ip, service string
+	reported    string // instead of ip, unless it is empty
 	files       []string
 
 	mu      sync.Mutex
@@ -75,6 +79,7 @@ func (s *rolloutScene) deploy(service string, count int, files ...string) []*app
 	for n := range count {
 		a := &application{
 			ip: fmt.Sprint("127.0.9.", first+n+1), service: service, files: files, had: make(map[string]bool),
+			reported: s.reported,
 		}
 		s.apps = append(s.apps, a)
 		ended := make(chan struct{})
@@ -118,7 +123,7 @@ func (a *application) run(ctx context.Context, servers []string) error {
 	cfg := client.DefaultConfig()
 	cfg.Servers = servers
 	cfg.Logger = slog.New(slog.DiscardHandler)
-	sdk, err := client.New(clienthook.With(ctx, &clienthook.Hooks{Address: a.ip}), cfg)
+	sdk, err := client.New(clienthook.With(ctx, &clienthook.Hooks{Address: cmp.Or(a.reported, a.ip)}), cfg)
 	if err != nil {
 		return err
 	}

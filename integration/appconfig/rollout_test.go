@@ -147,6 +147,19 @@ func TestRollout_RefusalWritesNothing(t *testing.T) {
 	})
 }
 
+func TestRollout_HostsThatReportOneAddressAreNoCanary(t *testing.T) {
+	simulateRollouts(t, func(t *testing.T, s *rolloutScene) {
+		s.deploy("web", 2, "common.txt")
+		s.reported = "127.0.7.1"
+		s.deploy("shop", 3, shopFile, "common.txt")
+		for _, file := range []string{shopFile, "common.txt"} {
+			require.Contains(t, s.require(1, "set", file, s.file(crashValue), "--rollout"),
+				"several hosts report the address 127.0.7.1")
+		}
+		require.Empty(t, s.reached(crashValue))
+	})
+}
+
 func TestRollout_EndsIfNobodyConfirms(t *testing.T) {
 	simulateRollouts(t, func(t *testing.T, s *rolloutScene) {
 		PublishConfig(t, s.N1, shopFile, firstValue)

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -62,7 +63,14 @@ func (s *Start) Plan(ctx context.Context, keys []naming.ServiceKey, w appconfig.
 	for _, k := range keys {
 		x.Configs = append(x.Configs, api.ConfigNameOf(k))
 	}
-	if !x.choose(all, now) {
+	complete := x.choose(all, now)
+	lacksCanary := !complete || x.Skipped > 0
+	// A step cannot tell such hosts apart, and without a canary of their own they would all get the change at once.
+	if n := slices.IndexFunc(all, func(c candidate) bool { return c.shared }); n >= 0 && lacksCanary {
+		return refusal("let each SDK report the address of its host, as docs/use/configurations.md#roll-out-a-change shows",
+			"the listeners of several hosts report the address "+all[n].address+", so one step would reach them all")
+	}
+	if !complete {
 		return refusal("try again when one works, or leave out --rollout",
 			"each address with a listener is drained or failing, or has a listener of another gray release")
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"rollcall/naming"
 	"rollcall/server/internal/config/appconfig"
 )
 
@@ -25,6 +26,7 @@ type candidate struct {
 	address   string
 	audiences []audience
 	registers bool
+	shared    bool // several hosts report it, as when each has the same address on a Docker bridge
 	fit       bool // a rollout can reach it alone, and it can prove something
 }
 
@@ -39,7 +41,9 @@ func (w *watch) candidates(ctx context.Context) (all []candidate, _ census) {
 		e := fresh.evidenceAt(&c, address, c.at)
 		instances := fresh.instances[address]
 		next := candidate{address: address, registers: len(instances) > 0}
-		next.fit = isSelectable(address) && e.isFit(false) && !e.has(func(l listener) bool { return l.Foreign })
+		next.shared = len(listeners) > 1 && spanHosts(instances)
+		isAlone := isSelectable(address) && !next.shared && !e.has(func(l listener) bool { return l.Foreign })
+		next.fit = isAlone && e.isFit(false)
 		for _, l := range listeners {
 			a := audience{l.Config, l.App}
 			if a.app == "" && next.registers { // most applications report no name
@@ -57,6 +61,18 @@ func (w *watch) candidates(ctx context.Context) (all []candidate, _ census) {
 	}
 	slices.SortFunc(all, func(a, b candidate) int { return bytes.Compare(ranks[a.address], ranks[b.address]) })
 	return all, c
+}
+
+// spanHosts reports whether some instances of one service have different IP addresses.
+func spanHosts(instances []instance) bool {
+	hosts := make(map[naming.ServiceKey]string)
+	for _, i := range instances {
+		if host, seen := hosts[i.Service]; seen && !naming.SameHost(host, i.IP) {
+			return true
+		}
+		hosts[i.Service] = i.IP
+	}
+	return false
 }
 
 // choose adds the recipients that the step needs: one of each audience, and in the second step a quarter of all. It
