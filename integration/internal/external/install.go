@@ -69,7 +69,8 @@ func Install(t *testing.T, folder, version string, options ...string) error {
 	lock := flock.New(work + ".lock")
 	require.NoError(t, lock.Lock())
 	defer func() { _ = lock.Close() }()
-	stamp, sources := work+".sources", sumOfClients(t)
+	stamp := work + ".sources"
+	sources := sumOfClients(t)
 	// Go programs depend on other directories too, so they are left to Go's build cache.
 	goFiles, _ := filepath.Glob(filepath.Join(folder, "*.go"))
 	if installed, _ := os.ReadFile(stamp); bytes.Equal(installed, sources) && goFiles == nil {
@@ -101,7 +102,8 @@ func sumOfClients(t *testing.T) []byte {
 	t.Helper()
 	module, err := integration.ModuleDir()
 	require.NoError(t, err)
-	sum, files := sha256.New(), os.DirFS(filepath.Join(module, "integration", "clients"))
+	sum := sha256.New()
+	files := os.DirFS(filepath.Join(module, "integration", "clients"))
 	require.NoError(t, fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err

@@ -15,7 +15,8 @@ func (t *Tracker) isRepairedLocked(s *service, now time.Time) bool {
 	if repaired.IsZero() {
 		return false
 	}
-	steadySince, longestRun := repaired, leastProof/2
+	steadySince := repaired
+	longestRun := leastProof / 2
 	for _, all := range s.byInstance() {
 		started := broken
 		for _, d := range all {

@@ -49,7 +49,7 @@ func (r *Reporter) addChanges(problems []api.Problem, reader Reader) []api.Probl
 		case (c.Live || c.KeptBy != 0) && c.Replaces > 0 && !c.Removed:
 			diff := fmt.Sprintf("%s --from-number %d --to-number %d", hint.Config("diff", c.ConfigKey()), c.Replaces, c.Version)
 			fix = message.New("fix.read-change", "command", diff, "otherwise", fix)
-		case isUndone(c) && p.Code != api.ProblemInstancesRestarting:
+		case isUndone(c):
 			fix = message.New("fix.change-undone", "version", c.Version, "config", c.DataID, "otherwise", fix)
 		}
 		p.Remedy, p.RemedyMessage = message.Text(fix), fix.Encode()

@@ -34,7 +34,8 @@ func TestTokenAdd_ForAPersonOrADisabledApplication_ChangesNothing(t *testing.T) 
 	sh.OK("token", "add", "orders", "--role", "reader")
 	sh.OK("user", "disable", "orders")
 	listTokens := func() string { return sh.OK("token", "list", "--jq", "del(.. | .lastUsed?)") } // this shell uses one
-	users, tokens := sh.OK("user", "list"), listTokens()
+	users := sh.OK("user", "list")
+	tokens := listTokens()
 
 	sh.Expect("token add anna --role writer", 1, "logs in with a password")
 	sh.Expect("token add orders --role writer", 1, "rollcall user enable")

@@ -200,6 +200,8 @@ func auditChange(l *api.AuditLine) string {
 	switch {
 	case l.Kind == api.AuditRestore:
 		return "backup " + l.Action
+	case l.Kind == api.AuditDrain:
+		return "instance " + l.Action
 	case l.Action == "restored" && gjson.GetBytes(l.After, "origin").Exists():
 		return l.Kind + " rolled back"
 	}

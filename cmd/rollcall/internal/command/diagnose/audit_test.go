@@ -31,7 +31,8 @@ func TestAudit_WordsOfServicesAndSwitches(t *testing.T) {
 func TestAudit_TellsARollbackFromARestore(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)
-	file, snapshot := filepath.Join(t.TempDir(), "content"), filepath.Join(t.TempDir(), "snapshot")
+	file := filepath.Join(t.TempDir(), "content")
+	snapshot := filepath.Join(t.TempDir(), "snapshot")
 	for _, content := range []string{"first", "second"} {
 		require.NoError(t, os.WriteFile(file, []byte(content), 0o600))
 		sh.OK("appconfig", "set", "shop", file)

@@ -68,7 +68,8 @@ configurations, which -o wide and -o json also list.`,
 }
 
 // withoutSecondConnections shows each application once. For each connection for services, it leaves out one for
-// configurations that has the same address and SDK, unless that names another application.
+// configurations that has the same address and SDK, unless that names another application. An HTTP client that several
+// nodes know is shown at the first.
 func withoutSecondConnections(all []api.Client) []api.Client {
 	type process struct{ ip, agent string }
 	unpaired := make(map[process][]string) // the applications of the connections for services
@@ -78,7 +79,12 @@ func withoutSecondConnections(all []api.Client) []api.Client {
 		}
 	}
 	var shown []api.Client
+	seen := make(map[string]bool)
 	for _, c := range all {
+		if c.Transport == api.TransportHTTP && seen[c.Client] {
+			continue
+		}
+		seen[c.Client] = true
 		p := process{c.IP, c.Agent}
 		n := slices.IndexFunc(unpaired[p], func(app string) bool { return c.App == "" || c.App == app })
 		if c.ConfigOnly && n >= 0 {

@@ -204,8 +204,13 @@ func writeSubscribers(w io.Writer, r api.DrainResult) {
 	if len(r.SilentNodes) > 0 {
 		known = " at the nodes that answered"
 	}
+	link := ":"
+	if !r.Complete && r.Holding == 0 {
+		link = ", although"
+	}
 	if !r.Redacted {
-		line += fmt.Sprintf(": %d of %d subscribers%s have acknowledged", r.Acknowledged, r.Acknowledged+r.Holding, known)
+		total := r.Acknowledged + r.Holding
+		line += fmt.Sprintf("%s %d of %d subscribers%s have acknowledged", link, r.Acknowledged, total, known)
 	}
 	cli.Printf(w, "%s\n", line)
 }

@@ -234,7 +234,7 @@ export const templates: Record<string, string> = {
   'fix.stop-restarts': '检查这些进程的日志和网络，`{events}` 可查看每次终止',
   'fix.undo-change': '如需撤销 {config} 的版本 {version}[ 及其后直至版本 {kept} 的变更]，执行 `{command}`',
   'fix.mark-namespace': '{fix}。如果 {namespace} 不是生产环境，`{command}` 可将其警告降为提示',
-  'fix.change-undone': '{config} 的版本 {version} 已不再生效：请等待实例重启，或{otherwise}',
+  'fix.change-undone': '{config} 的版本 {version} 已不再生效，实例恢复并稳定运行后此问题应会结束。否则，{otherwise}',
   'fix.read-change': '`{command}` 可查看该变更。若与其无关，{otherwise}',
   'fix.review-check': '若实例运行正常，请修正健康检查，否则请修复实例；`{command}` 可查看检查结果',
   'fix.repair-instances': '修复这些实例，`{command}` 可查看原因',

@@ -1,0 +1,1 @@
+import{b as o,c as r}from"./chunk-WYATECRX.js";import"./chunk-TXCSUKDR.js";import"./chunk-GN3YUUN3.js";import"./chunk-VTDZQSZY.js";import"./chunk-4BI2M76Y.js";import"./chunk-WLJUXLKJ.js";import"./chunk-YXZYDBLB.js";import"./chunk-5POW7Q7P.js";import"./chunk-UDORLH7P.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-EZQL3YMK.js";import"./chunk-F4HOVOPU.js";import"./chunk-LMOZAAKT.js";import"./chunk-HAABPBHY.js";import"./chunk-UL6FEBFH.js";import"./chunk-BZLHYBHK.js";import"./chunk-YFSAH5FK.js";import"./chunk-6SHUTDUZ.js";import"./chunk-U7TXZAJI.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};

@@ -1,1 +1,0 @@
-import{a as o}from"./chunk-XR43RUK4.js";import"./chunk-6HX2YILP.js";import"./chunk-HXCY3CM3.js";import"./chunk-LUZ6DAZW.js";import"./chunk-NZGK7LMT.js";import"./chunk-ZH46RONO.js";import"./chunk-MZ5KCMHW.js";import"./chunk-BZLHYBHK.js";import"./chunk-YFSAH5FK.js";import"./chunk-6SHUTDUZ.js";import"./chunk-U7TXZAJI.js";import"./app.js";export{o as Replace};

@@ -1,0 +1,1 @@
+import{a as o}from"./chunk-CUGB3AL5.js";import"./chunk-SEMNY43L.js";import"./chunk-ARMPBVYL.js";import"./chunk-E3KMM44T.js";import"./chunk-KPZX6I6L.js";import"./chunk-6UMVHJAN.js";import"./chunk-4DJMY3TS.js";import"./chunk-WLJUXLKJ.js";import"./chunk-YXZYDBLB.js";import"./chunk-5POW7Q7P.js";import"./chunk-UDORLH7P.js";import"./app.js";export{o as Replace};
