@@ -60,7 +60,7 @@ func deployedKinds() []deployedKind {
 	}
 }
 
-// The script of docs/use/deployments.md replaces the providers of four services at the same time: first in place, while a
+// The script of deployments.md replaces the providers of four services at the same time: first in place, while a
 // node restarts, and then at new addresses. No caller repeats a call. Each subtest can run alone.
 func TestRuntimes_DeploymentScript(t *testing.T) {
 	Long(t)

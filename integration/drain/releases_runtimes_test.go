@@ -35,7 +35,7 @@ type releases struct {
 	nginxFailure atomic.Pointer[string]
 }
 
-// The script of docs/use/deployments.md deploys three flawed releases to four checked services. No caller repeats a call.
+// The script of deployments.md deploys three flawed releases to four checked services. No caller repeats a call.
 func TestRuntimes_BadReleases(t *testing.T) {
 	OnlyAtFullSize(t) // the script waits five minutes for the release that never passes
 	Alone(t)
