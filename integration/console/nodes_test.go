@@ -90,7 +90,7 @@ func TestNodes_DrainSilenceAndRemoval(t *testing.T) {
 }
 
 func TestNodes_PartitionShowsOnBothSidesAndHeals(t *testing.T) {
-	t.Parallel()
+	integration.Alone(t) // Chromium aborts the requests of all tabs when the machine gets another interface
 	network := integration.StartNetwork(t)
 	c := integration.StartCluster(t, 3, network.On())
 	nodes := c.Running()
