@@ -18,7 +18,9 @@ import (
 // After "output of ", the command runs, and only its output is ignored. After "text " stands a part of an output that is reworded.
 // Empty the list after a release.
 func breaks() map[string]string {
-	return map[string]string{}
+	return map[string]string{
+		"text … and its client did not return": "`explain` leaves out the ID of a closed connection",
+	}
 }
 
 // upgraded returns a command of the last release's manual as the changelog tells its users to change it. Unlike a
