@@ -27,7 +27,7 @@ func (t *Tracker) isRepairedLocked(s *service, now time.Time) bool {
 				return false
 			}
 			longestRun = max(longestRun, d.At.Sub(started))
-			started = d.Returned
+			started = latest(started, d.Returned) // Returned is zero if another instance has replaced it
 			steadySince = latest(steadySince, d.At, d.Returned)
 		}
 	}
