@@ -37,6 +37,8 @@
 //
 //   - An instance counts as a recipient if it may belong to a listener at its address. On a shared host, the end of a
 //     neighbor can therefore withdraw a good change, which is the safe side.
+//   - SDKs report their own address. If the instances at one address are on several hosts, it is no canary, and a
+//     rollout that would need it is refused. Hosts that register no instance cannot be told apart.
 //   - Only the leader remembers the instances of the recipients. A new leader that finds a recipient without its
 //     instance excuses it.
 //   - Configurations are promoted one by one, because one write holds 1 MB. If one of them is changed in that moment,
