@@ -17,8 +17,8 @@ import (
 	"rollcall/integration/internal/external"
 )
 
-// folder returns the directory with the sources of the SDK's programs.
-func (s sdk) folder() string { return filepath.Join("../clients", s.client) }
+// sourceDir returns the directory with the sources of the SDK's programs.
+func (s sdk) sourceDir() string { return filepath.Join("../clients", s.client) }
 
 // application is a process with an SDK; see ../clients/README.md.
 type application struct {
@@ -42,9 +42,9 @@ func (s sdk) start(t *testing.T, home string, port int, env ...string) *applicat
 		t.Cleanup(func() { _ = file.Close() })
 		return file
 	}
-	path, err := filepath.Abs(filepath.Join(s.folder(), "application"))
+	path, err := filepath.Abs(filepath.Join(s.sourceDir(), "application"))
 	require.NoError(t, err)
-	work := external.InstallDir(t, s.folder(), s.version)
+	work := external.InstallDir(t, s.sourceDir(), s.version)
 	own := []string{"VERSION=" + s.version, "WORK=" + work, "HOME=" + home, fmt.Sprint("PORT=", port)}
 	cmd := external.Command(t.Context(), path, slices.Concat(os.Environ(), env, own))
 	cmd.Dir, cmd.Stderr = home, create("stderr.log")

@@ -45,7 +45,7 @@ func runEvents(t *testing.T, events []event) {
 	sdks := slices.DeleteFunc(allSDKs(), func(s sdk) bool { return !selected.MatchString(s.name()) })
 	require.NotEmpty(t, sdks, "no SDK matches %s", selected)
 	for _, s := range sdks {
-		require.NoError(t, external.Install(t, s.folder(), s.version))
+		require.NoError(t, external.Install(t, s.sourceDir(), s.version))
 	}
 	results, slots := make([]result, len(events)), make(chan struct{}, parallelEvents)
 	var running sync.WaitGroup

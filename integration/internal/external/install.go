@@ -29,21 +29,21 @@ const (
 var errUnavailable = errors.New("it cannot be installed here")
 
 // InstallClient gives a test its own copy of a client, or skips the test if that cannot be installed here. It returns
-// the environment to run it with. options are further variables for the script install.
-func InstallClient(t *testing.T, folder, version string, options ...string) (env []string) {
+// the environment to run it with. source is a directory below clients, and options are variables for its installation.
+func InstallClient(t *testing.T, source, version string, options ...string) (env []string) {
 	t.Helper()
-	return InstallClientIn(t, t.TempDir(), folder, version, options...)
+	return InstallClientIn(t, t.TempDir(), source, version, options...)
 }
 
 // InstallClientIn is [InstallClient] with a given directory for the copy.
-func InstallClientIn(t *testing.T, work, folder, version string, options ...string) (env []string) {
+func InstallClientIn(t *testing.T, work, source, version string, options ...string) (env []string) {
 	t.Helper()
-	err := Install(t, folder, version, options...)
+	err := Install(t, source, version, options...)
 	if errors.Is(err, errUnavailable) {
 		t.Skipf("SKIP: %v", err)
 	}
 	require.NoError(t, err)
-	installed := InstallDir(t, folder, version, options...)
+	installed := InstallDir(t, source, version, options...)
 	out, err := exec.CommandContext(t.Context(), "cp", "-a", installed+"/.", work).CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	return append(os.Environ(), "VERSION="+version, "WORK="+work)
@@ -51,19 +51,19 @@ func InstallClientIn(t *testing.T, work, folder, version string, options ...stri
 
 // InstallDir returns the directory of the user's cache in which [Install] keeps a version of a client. Nothing else may
 // write to it.
-func InstallDir(t *testing.T, folder, version string, options ...string) string {
+func InstallDir(t *testing.T, source, version string, options ...string) string {
 	t.Helper()
 	cache, err := os.UserCacheDir()
 	require.NoError(t, err)
-	_, client, _ := strings.CutLast(folder, "clients/")
+	_, client, _ := strings.CutLast(source, "clients/")
 	name := strings.Join(slices.Concat(strings.Split(client, "/"), []string{version}, options), "-")
 	return filepath.Join(cache, "rollcall", "sdks", name)
 }
 
 // Install installs a version of a client, unless the sources of all clients are unchanged since the last time.
-func Install(t *testing.T, folder, version string, options ...string) error {
+func Install(t *testing.T, source, version string, options ...string) error {
 	t.Helper()
-	work := InstallDir(t, folder, version, options...)
+	work := InstallDir(t, source, version, options...)
 	cache := filepath.Dir(work)
 	require.NoError(t, os.MkdirAll(cache, 0o750))
 	lock := flock.New(work + ".lock")
@@ -72,27 +72,27 @@ func Install(t *testing.T, folder, version string, options ...string) error {
 	stamp := work + ".sources"
 	sources := sumOfClients(t)
 	// Go programs depend on other directories too, so they are left to Go's build cache.
-	goFiles, _ := filepath.Glob(filepath.Join(folder, "*.go"))
+	goFiles, _ := filepath.Glob(filepath.Join(source, "*.go"))
 	if installed, _ := os.ReadFile(stamp); bytes.Equal(installed, sources) && goFiles == nil {
 		return nil
 	}
 	require.NoError(t, errors.Join(os.RemoveAll(stamp), os.RemoveAll(work), os.Mkdir(work, 0o750)))
 	env := append(os.Environ(), "VERSION="+version, "WORK="+work, "CARGO_TARGET_DIR="+filepath.Join(cache, "cargo"))
-	if err := runInstall(t.Context(), folder, append(env, options...)); err != nil {
+	if err := runInstall(t.Context(), source, append(env, options...)); err != nil {
 		return err
 	}
 	return os.WriteFile(stamp, sources, 0o600)
 }
 
-func runInstall(ctx context.Context, folder string, env []string) error {
+func runInstall(ctx context.Context, source string, env []string) error {
 	ctx, cancel := context.WithTimeout(ctx, installTime)
 	defer cancel()
-	out, err := Command(ctx, filepath.Join(folder, "install"), env).CombinedOutput()
+	out, err := Command(ctx, filepath.Join(source, "install"), env).CombinedOutput()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == notInstalled {
 		err = errUnavailable
 	}
 	if err != nil {
-		return fmt.Errorf("install %s: %w: %s", filepath.Base(folder), err, bytes.TrimSpace(out))
+		return fmt.Errorf("install %s: %w: %s", filepath.Base(source), err, bytes.TrimSpace(out))
 	}
 	return nil
 }
