@@ -76,6 +76,7 @@ type scanner struct {
 	continued    bool     // the previous line is a masked value that ends in a backslash
 	until        string   // ends the masked value of several lines that has begun; empty: none has
 	followsEntry bool     // the previous line has a suggestive value, such as name: DB_PASSWORD
+	followsName  bool     // the previous line has only the name of a credential, such as "--api-key",
 	inComment    bool     // this scanner reads only comments of JSON
 	comments     *scanner // for the comments since the last line of JSON, or nil
 }
@@ -91,6 +92,9 @@ var (
 	alias       = regexp.MustCompile(`(\S+): \*(\S+)`)
 	jsonStart   = regexp.MustCompile(`^\x{FEFF}?[\s\[]*(?:\{|\[\s*")`)
 	word        = regexp.MustCompile(`[\pL\pN]+`)
+	// loneName matches a flag in a list or a key of JSON, whose value is on the next line. loneValue matches that line.
+	loneName  = regexp.MustCompile(`^(?:(?:- +)?["']?(--[\w-]+)["']?,?|"([^"]+)"\s*:)\s*$`)
+	loneValue = regexp.MustCompile(`^(?:- +[^\s-].*|(?:` + quoted + `)[\s,\]}]*)$`)
 	// structure matches a value or a line that only opens or closes a block.
 	structure = regexp.MustCompile(`^(?:[\s\[\]{},]*|---|[|>][+\d-]*|\s*</?[\w.:-]+>)\s*$`)
 )
@@ -133,6 +137,12 @@ func (s *scanner) mask(line string) string {
 		s.continueValue(body)
 		return indent + Mask
 	}
+	isValueOfName := s.followsName && loneValue.MatchString(body)
+	s.followsName = isLoneSecretName(body)
+	if isValueOfName { // at any depth, because maskJSON has stopped at the first syntax error
+		value := strings.TrimPrefix(body, "- ")
+		return line[:len(line)-len(value)] + maskValue(true, "", value)
+	}
 	depth := len(indent)
 	if strings.HasPrefix(body, "- ") { // YAML allows the items of a list at the depth of its key
 		depth++
@@ -159,6 +169,11 @@ func (s *scanner) mask(line string) string {
 		s.beginValue(value)
 	}
 	return line[:len(line)-len(value)] + masked
+}
+
+func isLoneSecretName(body string) bool {
+	m := loneName.FindStringSubmatch(body)
+	return m != nil && isSuggestive(m[1]+m[2]) && !describing.MatchString(m[1]+m[2])
 }
 
 // enter records the key of a line, and reports whether it makes the value a credential.

@@ -52,6 +52,9 @@ func TestLines_MasksAPasswordInEveryNotation(t *testing.T) {
 		"{\"password\":\n \"Kettle\"}", "{\"secret\": { // 一\n \"a\": \"Kettle\"}}",
 		"{\"tokens\": [\n \"a\",\n \"Kettle\"]}",
 		"{\n \"secret\":\n {\n  \"a\": \"Kettle\"\n }\n}", "\ufeff[{\n\"密码\":\n[\n\"Kettle\"]}]",
+		`{"args":["--api-key","Kettle"]}`, "args: ['--token', 'Kettle']\n", `{"a":"[\"--api-key\",\"Kettle\"]"}`,
+		"{\"args\": [\n \"--api-key\",\n \"Kettle\"\n]}", "args:\n- --password\n- Kettle\n",
+		"{\"a\": 1,,\n\"password\":\n\"Kettle\"}",
 		"-----BEGIN RSA PRIVATE KEY-----\nKettle\n-----END RSA PRIVATE KEY-----\n",
 	} {
 		const after = "\n[server]\nport: 80\n"
@@ -89,6 +92,7 @@ func TestLines_KeepsWhatIsNoPassword(t *testing.T) {
 		"auth:\n  whitelist:\n  - /admin\n  issuer-uri: https://a\n", "feign.auth-service.url=http://a\n",
 		"com.shop.auth: DEBUG\nauth.exclude-paths: /a\noauth.client-id: a\n", `<entry key="timeout">1</entry>`,
 		`<entry key="pool" value="1"/>`, `<property name="password" value="${db.password}"/>`,
+		`{"args":["--port","80","--token-url","a"]}`, "args:\n- --port\n- 80\n- --key-path\n- /a\n",
 	} {
 		require.Equal(t, content, strings.Join(Lines(content), ""))
 	}
@@ -97,6 +101,7 @@ func TestLines_KeepsWhatIsNoPassword(t *testing.T) {
 func TestLines_KeepsWhatFollowsAPassword(t *testing.T) {
 	for _, line := range []string{
 		`{"password":%s,"host":"db"}`, "url: jdbc:mysql://db/a?password=%s&timeout=1", "<a><pwd>%s</pwd><host>db</host></a>",
+		`{"args":["--api-key",%s,"--port","80"]}`,
 	} {
 		password := "Kettle"
 		if line[0] == '{' {
