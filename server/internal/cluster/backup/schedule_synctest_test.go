@@ -331,7 +331,28 @@ func TestSchedule_BeforeARestore_SavesThePresentData_AndMakesSpace(t *testing.T)
 		require.ElementsMatch(t, want, f.names())
 
 		f.change(faults{disk: disk, data: State{Index: 9, Restore: "r1"}}, 2*interval)
-		require.ElementsMatch(t, want, f.names(), "the older file of the day is not kept too")
+		require.ElementsMatch(t, append(want, "rollcall-c1-2000-01-04-before-restore-0.snapshot"), f.names())
 		require.Equal(t, "r1", f.saved(days(3, 3)[0]).Restore)
+	})
+}
+
+func TestSchedule_Restores_KeepTheBackupOfTheDayFromBeforeTheFirst(t *testing.T) {
+	run(t, func(t *testing.T, f *fixture) {
+		good := State{Index: 5}
+		f.set(faults{data: good})
+		f.start()
+		want := append(days(0, 0), "rollcall-c1-2000-01-01-before-restore-5.snapshot")
+
+		state := State{Index: 7} // a mistake that the backup of the day does not have yet
+		for _, restore := range []string{"r1", "r2", "r3"} {
+			f.set(faults{data: state})
+			undo, err := f.schedule.prepareRestore(t.Context(), undoRequest{Save: true})
+			require.NoError(t, err)
+			want = append(want, filepath.Base(undo))
+			f.change(faults{data: State{Index: state.Index + 1, Restore: restore}}, 2*interval)
+			state = State{Index: state.Index + 2, Restore: restore}
+		}
+		require.ElementsMatch(t, want, f.names())
+		require.Equal(t, good, f.saved(want[1]))
 	})
 }

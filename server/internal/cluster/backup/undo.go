@@ -89,9 +89,11 @@ func (s *Schedule) prepareRestore(ctx context.Context, q undoRequest) (path stri
 	return path, nil
 }
 
-// hasUndo reports whether this node takes part in the backups before restores, because it has saved one today. The
-// schedule then adds none: those of repeated restores would displace that of the first one.
-func (d directory) hasUndo(now time.Time) bool {
+// followsUndo reports whether this node has saved a backup before a restore today, at or before a log index. The
+// schedule then adds none: those of repeated restores would displace that of the first one. An earlier state is kept,
+// because it may be the last one without the mistake that the restore should repair.
+func (d directory) followsUndo(now time.Time, index uint64) bool {
 	files, _ := d.list(now, beforeRestore) // after an error, a further file does no harm
-	return slices.ContainsFunc(files, func(file entry) bool { return file.day.Equal(now.UTC().Truncate(24 * time.Hour)) })
+	today := now.UTC().Truncate(24 * time.Hour)
+	return slices.ContainsFunc(files, func(file entry) bool { return file.day.Equal(today) && file.index <= index })
 }
