@@ -105,8 +105,9 @@ release-check: ## each suite below once (ONLY='test-fleet test-manual' selects)
 test-race: ## all packages with the race detector
 	$(RACE) ./...
 
-test-cluster: build ## clusters of real processes: faults, upgrades, proxies and DNS
-	$(INTEGRATION) -skip '^Test(Chaos$$|Runtimes|Helm_|Kubernetes_)' $(ALL_SUBJECTS)
+# Unless RUN selects tests, this leaves out the simulations of test-integration.
+test-cluster: build ## clusters of real processes, and long simulations: faults, upgrades, proxies and DNS
+	export ROLLCALL_TEST_SKIP_CHECKED=$(if $(RUN),,1); $(INTEGRATION) -skip '^Test(Chaos$$|Runtimes|Helm_|Kubernetes_)' $(ALL_SUBJECTS)
 
 test-chaos: build ## random faults for CHAOS (5m); SEED=n repeats the choices of a run
 	export ROLLCALL_LONG=1 ROLLCALL_TEST_CHAOS=$(or $(CHAOS),5m) ROLLCALL_TEST_SEED=$(SEED); $(INTEGRATION) -v -run '^TestChaos$$' ./nodes

@@ -17,14 +17,26 @@ import (
 	"rollcall/internal/testing/simulation"
 )
 
-// nodesPerCPU is how many nodes, with the clients of their tests, meet the timeouts of Raft on one CPU.
-const nodesPerCPU = 9
+const (
+	// nodesPerCPU is how many nodes, with the clients of their tests, meet the timeouts of Raft on one CPU.
+	nodesPerCPU = 9
+	// runtimesTestNodes is how many nodes a test of SDKs in their own runtimes counts as, whatever it starts.
+	runtimesTestNodes = 4
+)
 
 //nolint:gochecknoglobals // both belong to the process
 var (
 	admitted  sync.Map   // the names of tests
 	admission sync.Mutex // lets only one thread wait for the lock of the queue
 )
+
+// ParallelWithRuntimes makes a test of SDKs in their own runtimes parallel, and waits until the machine has room for it.
+// Call it before the installation of an SDK, which needs that room too.
+func ParallelWithRuntimes(t *testing.T) {
+	t.Helper()
+	t.Parallel()
+	admit(t, runtimesTestNodes)
+}
 
 // admit is [reserve] for a test that starts its own nodes. With -short, it skips the test unless they are simulated.
 func admit(tb testing.TB, nodes int) {
@@ -41,7 +53,7 @@ func admit(tb testing.TB, nodes int) {
 // Only the first call of a test and its subtests waits. Tests that wait while they hold locks could deadlock.
 func reserve(tb testing.TB, nodes int) {
 	tb.Helper()
-	if simulation.Active() || isAdmitted(tb.Name()) {
+	if simulation.Active() || hasTest(&admitted, tb.Name()) {
 		return
 	}
 	AwaitTurn(tb)
@@ -72,6 +84,9 @@ func reserve(tb testing.TB, nodes int) {
 // reserveCPU waits until fewer simulations run on the machine than it has CPUs, and counts this one until it ends.
 func reserveCPU(tb testing.TB) {
 	tb.Helper()
+	queue, err := lockFile("simulation-queue", syscall.LOCK_EX) // so that only one test of the machine polls
+	require.NoError(tb, err)
+	defer func() { _ = queue.Close() }()
 	for ; ; <-time.After(20 * time.Millisecond) {
 		for cpu := range runtime.NumCPU() {
 			if tryLock(tb, fmt.Sprint("simulation-", cpu)) {
@@ -109,9 +124,10 @@ func lockFile(name string, how int) (*os.File, error) {
 	return file, nil
 }
 
-func isAdmitted(test string) bool {
+// hasTest reports whether a set of names has a test or one of its parents.
+func hasTest(names *sync.Map, test string) bool {
 	for ; test != "."; test = path.Dir(test) {
-		if _, found := admitted.Load(test); found {
+		if _, found := names.Load(test); found {
 			return true
 		}
 	}

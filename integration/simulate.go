@@ -20,6 +20,7 @@ func Simulate(t *testing.T, test func(*testing.T)) {
 		test(t)
 		return
 	}
+	skipIfChecked(t)
 	require.NotNil(t, program.Run, "import rollcall/cmd/rollcall/inprocess")
 	simulation.RunAtLowPriority(t, test, func() { reserveCPU(t) })
 }

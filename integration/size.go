@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"os"
 	"strconv"
+	"sync"
 	"testing"
 	"time"
 
@@ -13,11 +14,23 @@ import (
 // FullSize reports whether tests run at the size that the manual promises, as they do in make test-full-size.
 func FullSize() bool { return os.Getenv("ROLLCALL_LONG") != "" }
 
-// Long skips a test with -short.
+//nolint:gochecknoglobals // it belongs to the process
+var longTests sync.Map // the names of those that have called Long
+
+// Long skips a test with -short, which moves it from make check to the release check.
 func Long(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("takes long")
+	}
+	longTests.Store(t.Name(), true)
+}
+
+// skipIfChecked skips a simulation that make check runs, if the release check asks for that.
+func skipIfChecked(t *testing.T) {
+	t.Helper()
+	if os.Getenv("ROLLCALL_TEST_SKIP_CHECKED") != "" && !hasTest(&longTests, t.Name()) {
+		t.Skip("make check runs this test")
 	}
 }
 

@@ -23,8 +23,7 @@ import (
 
 // TestRuntimes_OverTLS runs clients with the TLS settings of docs/start/connect.md.
 func TestRuntimes_OverTLS(t *testing.T) {
-	Long(t)
-	Alone(t)
+	ParallelWithRuntimes(t)
 	for _, c := range []struct {
 		client, version string
 		settings        func(t *testing.T, authority string) []string

@@ -62,8 +62,7 @@ func springTLS(t *testing.T, n *Node) string {
 
 // TestRuntimes_SpringOverTLS runs the Spring recipe of docs/start/connect.md, and the two lists of addresses that it warns of.
 func TestRuntimes_SpringOverTLS(t *testing.T) {
-	Long(t)
-	Alone(t)
+	ParallelWithRuntimes(t)
 	program := external.InstallConfigProgram(t, "spring", "2023.0.3.4")
 
 	t.Run("calls between services", func(t *testing.T) {

@@ -30,8 +30,7 @@ func startWithApproval(t *testing.T) (n *Node, login []string) {
 
 // An application may publish the live content again, and learns that any other write was refused.
 func TestRuntimes_ApprovalJava(t *testing.T) {
-	Long(t)
-	Alone(t)
+	ParallelWithRuntimes(t)
 	for _, version := range []string{"2.5.1", "3.2.1"} {
 		t.Run(version, func(t *testing.T) {
 			program := external.InstallConfigProgram(t, "java", version)
@@ -55,8 +54,7 @@ func TestRuntimes_ApprovalJava(t *testing.T) {
 
 // Two applications of Dubbo publish their mappings and their remote metadata, and call each other.
 func TestRuntimes_ApprovalDubbo(t *testing.T) {
-	Long(t)
-	Alone(t)
+	ParallelWithRuntimes(t)
 	env := external.InstallClient(t, filepath.Join("clients", "dubbo"), "3.3.6")
 	n, login := startWithApproval(t)
 	f := &external.CallingFleet{

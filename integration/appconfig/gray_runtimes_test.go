@@ -125,8 +125,7 @@ func ownAddresses(t *testing.T) (own []string) {
 // client is killed. Stopping a release takes its clients back, and promoting it reaches all.
 // Every SDK confirms a change, so that --wait succeeds.
 func TestRuntimes_AppConfigGray(t *testing.T) {
-	Long(t)
-	Alone(t)
+	ParallelWithRuntimes(t)
 	const (
 		tag    = "nacos_app_conn_labels=Vipserver-Tag=blue"
 		zone   = "nacos_app_conn_labels=zone=a"

@@ -33,8 +33,7 @@ func hasCopy(t *testing.T, dir, content string) (found bool) {
 // An SDK without a cache starts on an empty node. After the loss of the disk, one with a cache keeps it, and
 // an application that starts from that copy gets it.
 func TestRuntimes_AppConfigLostDisk(t *testing.T) {
-	Long(t)
-	Alone(t)
+	ParallelWithRuntimes(t)
 	const content = "pool-of-ten"
 	for _, name := range []string{"java-1.4.7", "java-2.5.1", "java-3.2.1", "go-v2-2.3.2", "python-2.0.11", "python-3.2.0", "node-2.6.3"} {
 		t.Run(name, func(t *testing.T) {

@@ -15,8 +15,7 @@ import (
 
 // Java's maintainer client logs in and makes its calls about configurations, which use the v3 admin API.
 func TestRuntimes_AppConfigMaintainer(t *testing.T) {
-	Long(t)
-	Alone(t)
+	ParallelWithRuntimes(t)
 	folder, err := filepath.Abs("clients/maintainer")
 	require.NoError(t, err)
 	env := external.InstallClient(t, folder, "3.2.1-2026.03.30")

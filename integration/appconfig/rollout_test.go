@@ -99,6 +99,7 @@ func TestRollout_DrainedRecipientIsReplaced(t *testing.T) {
 }
 
 func TestRollout_PeopleEndIt(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		command      []string
 		state, value string // of the other file
@@ -171,6 +172,7 @@ func TestRollout_EndsIfNobodyConfirms(t *testing.T) {
 }
 
 func TestGray_PromotionIsRefusedAfterHarm(t *testing.T) {
+	t.Parallel()
 	for _, value := range []string{crashValue, sickValue} {
 		t.Run(value, func(t *testing.T) {
 			simulateRollouts(t, func(t *testing.T, s *rolloutScene) {
@@ -225,11 +227,11 @@ func TestGray_PromotionProbesTheRecipients(t *testing.T) {
 }
 
 // rolloutRuns returns the number of runs of a repeated test.
-func rolloutRuns(short, full int) int {
-	if testing.Short() {
-		return short
+func rolloutRuns(usual, full int) int {
+	if FullSize() {
+		return full
 	}
-	return full
+	return usual
 }
 
 func TestRollout_GoodValuesSurviveRestartsOfNodes(t *testing.T) {
@@ -263,6 +265,7 @@ func TestRollout_GoodValuesSurviveRestartsOfNodes(t *testing.T) {
 
 // No command follows these rollouts. One fault and one action of a second user meet each at a random moment.
 func TestRollout_HoldsUnderFaults(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(rolloutRuns(3, 60)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			simulateRollouts(t, func(t *testing.T, s *rolloutScene) {

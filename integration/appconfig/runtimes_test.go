@@ -17,8 +17,7 @@ import (
 // Each SDK publishes, reads, changes and removes: before its node is killed, without that node, and after
 // its restart. The listener is called exactly once for each change.
 func TestRuntimes_AppConfigSDKs(t *testing.T) {
-	Long(t)
-	Alone(t)
+	ParallelWithRuntimes(t)
 	for _, name := range []string{"java-1.4.7", "java-2.0.4", "java-2.5.1", "java-3.1.1", "java-3.2.1", "go-v2-2.3.2", "python-2.0.11", "python-3.2.0", "node-2.6.3"} {
 		t.Run(name, func(t *testing.T) {
 			last := strings.LastIndex(name, "-")
@@ -56,8 +55,7 @@ func TestRuntimes_AppConfigSDKs(t *testing.T) {
 
 // Java 3.x calls the default namespace "public" and 2.x leaves it blank. Each sees the other's changes.
 func TestRuntimes_AppConfigDefaultNamespace(t *testing.T) {
-	Long(t)
-	Alone(t)
+	ParallelWithRuntimes(t)
 	c := StartCluster(t, 3)
 	both := []*external.ConfigProcess{
 		external.InstallConfigProgram(t, "java", "2.5.1").Start(t, c, t.TempDir()),
@@ -84,8 +82,7 @@ func TestRuntimes_AppConfigDefaultNamespace(t *testing.T) {
 // A Spring Boot application with one server address registers, reads its configuration and refreshes it.
 // It also starts without a quorum, and from its snapshot without any node.
 func TestRuntimes_AppConfigSpring(t *testing.T) {
-	Long(t)
-	Alone(t)
+	ParallelWithRuntimes(t)
 	program := external.InstallConfigProgram(t, "spring", "2023.0.3.4")
 	c := StartCluster(t, 3)
 	home := t.TempDir()

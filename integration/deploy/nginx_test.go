@@ -95,12 +95,11 @@ func logsOf(nodes []*Node) string {
 
 // Each SDK logs in, uses services across the loss of a node, and watches a configuration.
 func TestNginx_Java(t *testing.T) {
-	Long(t)
-	Alone(t)
+	t.Parallel()
 	config := RepositoryFile(t, "deploy/nginx.conf")
 	for _, version := range []string{"1.4.7", "2.5.1"} {
 		t.Run(version, func(t *testing.T) {
-			t.Parallel()
+			ParallelWithRuntimes(t)
 			program := external.InstallConfigProgram(t, "java", version)
 			for _, mode := range []string{"one", "three"} {
 				t.Run("naming-"+mode, func(t *testing.T) {

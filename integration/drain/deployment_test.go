@@ -63,8 +63,7 @@ func deployedKinds() []deployedKind {
 // The script of deployments.md replaces the providers of four services at the same time: first in place, while a
 // node restarts, and then at new addresses. No caller repeats a call. Each subtest can run alone.
 func TestRuntimes_DeploymentScript(t *testing.T) {
-	Long(t)
-	Alone(t)
+	ParallelWithRuntimes(t)
 	c := StartCluster(t, 3)
 	c.AwaitLeader(t)
 	var calling, draining, restarted, finished sync.WaitGroup

@@ -14,8 +14,7 @@ import (
 )
 
 func TestRuntimes_DubboCallsOnlyTheInstancesInTraffic(t *testing.T) {
-	Long(t)
-	Alone(t)
+	ParallelWithRuntimes(t)
 	for mode, service := range map[string]string{"interface": "providers:shop.Billing::", "instance": "billing"} {
 		t.Run(mode, func(t *testing.T) {
 			c := StartCluster(t, 1)

@@ -127,6 +127,7 @@ func (s *waitScene) moveSilently() {
 }
 
 func TestWait_EndsOnlyWithEvidence(t *testing.T) {
+	t.Parallel()
 	for name, failure := range clientFailures() {
 		for _, audience := range []string{"subscriber", "listener"} {
 			for _, when := range []string{"before", "during"} {

@@ -155,6 +155,7 @@ func TestStarting_FailingReleaseGetsNoCallAndStopsTheDeployment(t *testing.T) {
 }
 
 func TestStarting_GetsTrafficWithinASecondOfItsFirstPossiblePass(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		fault  func(releaseScene)
 		status int // at first
@@ -181,6 +182,7 @@ func TestStarting_GetsTrafficWithinASecondOfItsFirstPossiblePass(t *testing.T) {
 }
 
 func TestStarting_RunningProcessesSurviveRestartsOfTheNodes(t *testing.T) {
+	t.Parallel()
 	for name, restarted := range map[string]int{"one node": 1, "blackout": 3} {
 		t.Run(name, func(t *testing.T) {
 			simulateReleases(t, func(t *testing.T, s releaseScene, running []*release) {
@@ -233,6 +235,7 @@ func TestChecks_NeverEmptyAList(t *testing.T) {
 }
 
 func TestStarting_EndsWithTheCheck(t *testing.T) {
+	t.Parallel()
 	for name, command := range map[string][]string{
 		"type none": {"checks", "set", "SERVICE", "--type", "none"},
 		"switch":    {"switch", "set", "check", "false"},
@@ -290,6 +293,7 @@ func TestDrain_InstanceThatHasBegunToFailIsNoSpare(t *testing.T) {
 }
 
 func TestUndrain_FailsOnEvidenceDuringMinHealthy(t *testing.T) {
+	t.Parallel()
 	for want, harm := range map[string]func(releaseScene, *release){
 		"has ended":            func(_ releaseScene, r *release) { r.Close() },
 		"has become unhealthy": func(_ releaseScene, r *release) { r.status.Store(http.StatusInternalServerError) },

@@ -12,10 +12,12 @@ import (
 
 // The wait runs at N1, and its client is at N3. One of the two nodes has the last release.
 func TestWait_SpansBothReleasesDuringAnUpgrade(t *testing.T) {
+	t.Parallel()
 	previous := PreviousBuild(t)
 	for _, upgraded := range []string{"asking node", "node of the client"} {
 		for _, audience := range []string{"subscriber", "listener"} {
 			t.Run(upgraded+"/"+audience, func(t *testing.T) {
+				t.Parallel()
 				s := &waitScene{Stage: StartStage(t, WithProgram(previous)), t: t, listens: audience == "listener"}
 				node := s.N3
 				if upgraded == "asking node" {

@@ -93,6 +93,7 @@ func TestInstanceDrain_CoversTheOtherPortsOfTheProcess(t *testing.T) {
 }
 
 func TestInstanceDrain_OfAFailingInstanceIsAllowedInAnOutage(t *testing.T) {
+	t.Parallel()
 	for name, threshold := range map[string]string{"without protection": "off", "with protection": "0"} {
 		t.Run(name, func(t *testing.T) {
 			simulateSolo(t, func(t *testing.T, s soloScene) {
@@ -126,6 +127,7 @@ func TestInstanceDrain_DoesNotPutAFailingInstanceBackIntoTraffic(t *testing.T) {
 }
 
 func TestInstanceDrain_OfADepartedAddressSucceeds(t *testing.T) {
+	t.Parallel()
 	for name, end := range map[string]func(soloScene, *Conn){
 		"crashed":      func(_ soloScene, c *Conn) { c.Close() },
 		"deregistered": func(s soloScene, c *Conn) { c.Deregister(s.t, s.service, Instance(StageIP, 1)).OK(s.t) },
@@ -165,6 +167,7 @@ func TestInstanceDrain_ALostCallerFailsAChosenWaitUnlessItIsForced(t *testing.T)
 }
 
 func TestList_OfDubboHasOnlyTheInstancesInTraffic(t *testing.T) {
+	t.Parallel()
 	for name, metadata := range map[string]Fields{
 		"providers:shop.Orders::": {}, "shop": {"dubbo.metadata.revision": "1"},
 	} {

@@ -160,6 +160,7 @@ func TestEphemeral_WhatDiesWithItsNodeGoes(t *testing.T) {
 
 // The grace period of 45 s is for gRPC clients. HTTP clients that died with a node must not get it.
 func TestEphemeral_DeadHTTPClientsOfAStoppedNodeExpire(t *testing.T) {
+	t.Parallel()
 	for name, fault := range map[string]func(*testing.T, *Cluster) []*Node{
 		"killed":    func(t *testing.T, c *Cluster) []*Node { t.Helper(); c.Nodes[0].Kill(t); return c.Nodes[1:] },
 		"restarted": func(t *testing.T, c *Cluster) []*Node { t.Helper(); c.Nodes[0].Restart(t); return c.Nodes },

@@ -83,6 +83,7 @@ func listsPorts(c *Cluster, service string, ports ...int) func() error {
 
 // The link sends its batches before the other nodes know that its node has crashed.
 func TestLink_CopyThatIsWithdrawnDuringAFailoverEnds(t *testing.T) {
+	t.Parallel()
 	for name, batches := range map[string][][]int{
 		"one of two before the reconnect": {{1, 2}, {1}},
 		"one of two after the reconnect":  {{1, 2}, {1, 2}, {1}},
@@ -143,6 +144,7 @@ func TestLink_WithdrawalKeepsTheGracePeriodOfAnOwnInstance(t *testing.T) {
 
 // An SDK registers again some seconds after it has reconnected, and its application can stop before that.
 func TestDeregistration_BeforeTheClientHasRegisteredAgain(t *testing.T) {
+	t.Parallel()
 	for name, leave := range map[string]func(*testing.T, *Node, *Conn){
 		"killed node": func(t *testing.T, n *Node, _ *Conn) { n.Kill(t) },
 		"drained node": func(t *testing.T, n *Node, old *Conn) {

@@ -33,6 +33,7 @@ func untilWritten(t *testing.T, n *Node, content string) time.Duration {
 }
 
 func TestFailover_KilledLeader_IsReplacedBeforeTheTimeout(t *testing.T) {
+	t.Parallel()
 	for _, nodes := range []int{3, 5} {
 		t.Run(strconv.Itoa(nodes), func(t *testing.T) {
 			Simulate(t, func(t *testing.T) {

@@ -106,6 +106,7 @@ func requirePerformed(t *testing.T, n *Node, line string) string {
 }
 
 func TestWrites_TakeOneRoundTripAtTheLeaderAndTwoAtAFollower(t *testing.T) {
+	t.Parallel()
 	for name, perWrite := range map[string]int{"leader": 1, "follower": 2} {
 		t.Run(name, func(t *testing.T) {
 			Simulate(t, func(t *testing.T) {
@@ -155,6 +156,7 @@ func TestWrites_DoNotWaitForTheRoundTripOfAnother(t *testing.T) {
 
 // The follower still reaches the leader, but has not received the last change when a request arrives.
 func TestWrites_AtAFollowerThatIsBehind_DependOnWhatWasAcknowledged(t *testing.T) {
+	t.Parallel()
 	const (
 		publish  = "POST " + V1Configs + "?group=DEFAULT_GROUP&dataId=a&content="
 		instance = V1Instance + "?serviceName=db&ephemeral=false&ip=127.0.0.9&port=2"

@@ -20,11 +20,10 @@ import (
 
 // Java's SDKs log in, and use services and configurations, at a node that serves only users.
 func TestRuntimes_ContextPath(t *testing.T) {
-	Long(t)
-	Alone(t)
+	t.Parallel()
 	for _, version := range []string{"1.4.7", "2.5.1"} {
 		t.Run(version, func(t *testing.T) {
-			t.Parallel()
+			ParallelWithRuntimes(t)
 			program := external.InstallConfigProgram(t, "java", version)
 			for name, path := range map[string]string{"root": "/", "nested": "/a/b"} {
 				t.Run(name, func(t *testing.T) {

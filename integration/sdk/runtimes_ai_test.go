@@ -101,7 +101,7 @@ func (s aiStory) awaitListeners(t *testing.T, version string, ports ...string) {
 }
 
 func TestRuntimes_AIServersAndAgents(t *testing.T) {
-	Alone(t)
+	ParallelWithRuntimes(t)
 	java := installNacos3(t)
 	java.Path = filepath.Join(filepath.Dir(java.Path), "ai")
 	sdks := map[string]external.ConfigProgram{"java": java, "python": installProgram(t, "python", "3.2.0", "ai")}
@@ -206,7 +206,7 @@ func awaitReplicas(t *testing.T, c *Cluster, version string, ports ...string) {
 
 // The wrapper makes one attempt to release its server. If that fails, it runs without being registered.
 func TestRuntimes_AITwentyReplicasOfTheWrapper(t *testing.T) {
-	Alone(t)
+	ParallelWithRuntimes(t)
 	wrapper := installProgram(t, "mcp-wrapper", "1.1.0", "run")
 	c := StartCluster(t, 3, WithArgs("--anonymous", "none"))
 	owner := aiLogin(t, c, "weather", "rw", "weather")
@@ -237,7 +237,7 @@ func TestRuntimes_AITwentyReplicasOfTheWrapper(t *testing.T) {
 
 // Spring AI Alibaba creates a server through the admin API, and adds a version with an update.
 func TestRuntimes_AISpring(t *testing.T) {
-	Alone(t)
+	ParallelWithRuntimes(t)
 	spring := installProgram(t, "spring-ai", "1.1.2.2", "run")
 	c := StartCluster(t, 3, WithArgs("--anonymous", "none"))
 	owner := aiLogin(t, c, "weather", "rw", "weather")

@@ -63,8 +63,7 @@ func (s firstListScene) awaitEvent(t *testing.T, service, want string) {
 }
 
 func TestRuntimes_FirstListInJava(t *testing.T) {
-	Long(t)
-	Alone(t)
+	ParallelWithRuntimes(t)
 	for _, version := range []string{"2.0.4", "2.2.3", "2.3.2", "2.5.1", "3.1.1", "3.2.1"} {
 		t.Run(version, func(t *testing.T) {
 			s := startFirstListScene(t, "java", version)

@@ -40,7 +40,7 @@ func nodeWithClient(t *testing.T, c *Cluster) *Node {
 }
 
 func TestRuntimes_Nacos3FuzzyWatchOfConfigurations(t *testing.T) {
-	Alone(t)
+	ParallelWithRuntimes(t)
 	program, c := installNacos3(t), StartCluster(t, 3)
 	change := func(method, id string) {
 		t.Helper()
@@ -87,7 +87,7 @@ func TestRuntimes_Nacos3FuzzyWatchOfConfigurations(t *testing.T) {
 }
 
 func TestRuntimes_Nacos3FuzzyWatchOfServices(t *testing.T) {
-	Alone(t)
+	ParallelWithRuntimes(t)
 	program, n := installNacos3(t), StartNode(t)
 	p := program.Start(t, &Cluster{Nodes: []*Node{n}}, t.TempDir())
 	patterns := []string{"*", "ord*", "*ers", "*rde*", "orders"}
@@ -129,7 +129,7 @@ func TestRuntimes_Nacos3FuzzyWatchOfServices(t *testing.T) {
 }
 
 func TestRuntimes_Nacos3LearnsThatPromptsAreMissing(t *testing.T) {
-	Alone(t)
+	ParallelWithRuntimes(t)
 	program, n := installNacos3(t), StartNode(t)
 	p := program.Start(t, &Cluster{Nodes: []*Node{n}}, t.TempDir())
 	for range 4 { // a refusal must not make the SDK give up its connection

@@ -19,8 +19,7 @@ import (
 // which the first is killed. clients/README.md describes the dialogue between client and
 // test.
 func TestRuntimes(t *testing.T) {
-	Long(t)
-	Alone(t)
+	t.Parallel()
 	folders, err := filepath.Glob("clients/*/versions")
 	require.NoError(t, err)
 	require.NotEmpty(t, folders)
@@ -30,6 +29,7 @@ func TestRuntimes(t *testing.T) {
 		versions, err := os.ReadFile(file)
 		require.NoError(t, err)
 		t.Run(filepath.Base(folder), func(t *testing.T) {
+			ParallelWithRuntimes(t)
 			selected := strings.Fields(string(versions))
 			if !FullSize() { // the fleet runs the older versions
 				selected = selected[len(selected)-1:]

@@ -24,6 +24,8 @@ import (
 const (
 	installTime  = 10 * time.Minute
 	notInstalled = 77 // exit status: a requirement cannot be downloaded here
+	// quickJVM saves the CPU time of the optimizing compiler, which a short run does not gain back.
+	quickJVM = "JDK_JAVA_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
 )
 
 var errUnavailable = errors.New("it cannot be installed here")
@@ -46,7 +48,7 @@ func InstallClientIn(t *testing.T, work, source, version string, options ...stri
 	installed := InstallDir(t, source, version, options...)
 	out, err := exec.CommandContext(t.Context(), "cp", "-a", installed+"/.", work).CombinedOutput()
 	require.NoError(t, err, "%s", out)
-	return append(os.Environ(), "VERSION="+version, "WORK="+work)
+	return append(os.Environ(), "VERSION="+version, "WORK="+work, quickJVM)
 }
 
 // InstallDir returns the directory of the user's cache in which [Install] keeps a version of a client. Nothing else may
