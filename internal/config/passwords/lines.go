@@ -76,7 +76,7 @@ type scanner struct {
 	continued    bool     // the previous line is a masked value that ends in a backslash
 	until        string   // ends the masked value of several lines that has begun; empty: none has
 	followsEntry bool     // the previous line has a suggestive value, such as name: DB_PASSWORD
-	followsName  bool     // the previous line has only the name of a credential, such as "--api-key",
+	followsName  bool     // the previous line ends with the name of a credential, such as "--api-key",
 	inComment    bool     // this scanner reads only comments of JSON
 	comments     *scanner // for the comments since the last line of JSON, or nil
 }
@@ -92,9 +92,9 @@ var (
 	alias       = regexp.MustCompile(`(\S+): \*(\S+)`)
 	jsonStart   = regexp.MustCompile(`^\x{FEFF}?[\s\[]*(?:\{|\[\s*")`)
 	word        = regexp.MustCompile(`[\pL\pN]+`)
-	// loneName matches a flag in a list or a key of JSON, whose value is on the next line. loneValue matches that line.
-	loneName  = regexp.MustCompile(`^(?:(?:- +)?["']?(--[\w-]+)["']?,?|"([^"]+)"\s*:)\s*$`)
-	loneValue = regexp.MustCompile(`^(?:- +[^\s-].*|(?:` + quoted + `)[\s,\]}]*)$`)
+	// finalName matches a flag or a key of JSON at the end of a line. firstItem matches a line with its value.
+	finalName = regexp.MustCompile(`(?:\B(-[\w-]+)["']?\s*,?|"([^"]+)"\s*:)\s*(?:#.*)?$`)
+	firstItem = regexp.MustCompile(`^(?:- +([^\s-].*)|,?\s*((?:` + quoted + `)\s*(?:[,\]}].*)?))$`)
 	// structure matches a value or a line that only opens or closes a block.
 	structure = regexp.MustCompile(`^(?:[\s\[\]{},]*|---|[|>][+\d-]*|\s*</?[\w.:-]+>)\s*$`)
 )
@@ -137,18 +137,16 @@ func (s *scanner) mask(line string) string {
 		s.continueValue(body)
 		return indent + Mask
 	}
-	isValueOfName := s.followsName && loneValue.MatchString(body)
-	s.followsName = isLoneSecretName(body)
-	if isValueOfName { // at any depth, because maskJSON has stopped at the first syntax error
-		value := strings.TrimPrefix(body, "- ")
-		return line[:len(line)-len(value)] + maskValue(true, "", value)
-	}
 	depth := len(indent)
 	if strings.HasPrefix(body, "- ") { // YAML allows the items of a list at the depth of its key
 		depth++
 	}
 	if !s.inComment && !strings.HasPrefix(body, "#") { // a comment can stand at any depth
 		s.blocks = slices.DeleteFunc(s.blocks, func(outer block) bool { return outer.depth >= depth })
+	}
+	if value := s.valueOfName(body); value != "" { // at any depth, because maskJSON stops at the first syntax error
+		s.blocks = append(s.blocks, block{depth, true}) // for the further lines of a scalar
+		return line[:len(line)-len(value)] + maskValue(true, "", value)
 	}
 	if section.MatchString(line) {
 		s.inSection = isSuggestive(line)
@@ -171,8 +169,25 @@ func (s *scanner) mask(line string) string {
 	return line[:len(line)-len(value)] + masked
 }
 
-func isLoneSecretName(body string) bool {
-	m := loneName.FindStringSubmatch(body)
+// valueOfName returns the part of a line that is the value of a credential whose name has ended the previous line.
+func (s *scanner) valueOfName(body string) (value string) {
+	if strings.HasPrefix(body, "#") {
+		return ""
+	}
+	if s.followsName {
+		if m := firstItem.FindStringSubmatch(body); m != nil {
+			value = m[1] + m[2]
+		}
+	}
+	s.followsName = endsWithSecretName(body)
+	return value
+}
+
+func endsWithSecretName(line string) bool {
+	if !isSuggestive(line) { // saves time
+		return false
+	}
+	m := finalName.FindStringSubmatch(line)
 	return m != nil && isSuggestive(m[1]+m[2]) && !describing.MatchString(m[1]+m[2])
 }
 

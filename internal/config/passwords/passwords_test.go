@@ -54,6 +54,9 @@ func TestLines_MasksAPasswordInEveryNotation(t *testing.T) {
 		"{\n \"secret\":\n {\n  \"a\": \"Kettle\"\n }\n}", "\ufeff[{\n\"密码\":\n[\n\"Kettle\"]}]",
 		`{"args":["--api-key","Kettle"]}`, "args: ['--token', 'Kettle']\n", `{"a":"[\"--api-key\",\"Kettle\"]"}`,
 		"{\"args\": [\n \"--api-key\",\n \"Kettle\"\n]}", "args:\n- --password\n- Kettle\n",
+		"args: [--password, Kettle]\n", `["-password","Kettle"]`, `{"a":["--api-key" "Kettle"]}`,
+		"{\"args\":[\"--api-key\",\n\"Kettle\"]}", "[ \"a\"\n, \"--token\"\n, \"Kettle\"\n]",
+		"args:\n- -token # of db\n# see the vault\n\n- Kettle:1\n", "args:\n- --token\n- >-\n  Kettle\n",
 		"{\"a\": 1,,\n\"password\":\n\"Kettle\"}",
 		"-----BEGIN RSA PRIVATE KEY-----\nKettle\n-----END RSA PRIVATE KEY-----\n",
 	} {
@@ -93,6 +96,7 @@ func TestLines_KeepsWhatIsNoPassword(t *testing.T) {
 		"com.shop.auth: DEBUG\nauth.exclude-paths: /a\noauth.client-id: a\n", `<entry key="timeout">1</entry>`,
 		`<entry key="pool" value="1"/>`, `<property name="password" value="${db.password}"/>`,
 		`{"args":["--port","80","--token-url","a"]}`, "args:\n- --port\n- 80\n- --key-path\n- /a\n",
+		"services:\n- user-auth\n- orders\n", "services: [user-auth, orders]\n",
 	} {
 		require.Equal(t, content, strings.Join(Lines(content), ""))
 	}
