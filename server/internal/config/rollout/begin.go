@@ -67,7 +67,8 @@ func (s *Start) Plan(ctx context.Context, keys []naming.ServiceKey, w appconfig.
 	lacksCanary := !complete || x.Skipped > 0
 	// A step cannot tell such hosts apart, and without a canary of their own they would all get the change at once.
 	if n := slices.IndexFunc(all, func(c candidate) bool { return c.shared }); n >= 0 && lacksCanary {
-		return refusal("let each SDK report the address of its host, as docs/use/configurations.md#roll-out-a-change shows",
+		return refusal("set the address in each Java SDK, or make a gray release by label: "+
+			"see docs/use/configurations.md#roll-out-a-change",
 			"the listeners of several hosts report the address "+all[n].address+", so one step would reach them all")
 	}
 	if !complete {
