@@ -132,6 +132,9 @@ func TestWait_EndsOnlyWithEvidence(t *testing.T) {
 		for _, audience := range []string{"subscriber", "listener"} {
 			for _, when := range []string{"before", "during"} {
 				t.Run(name+"/"+audience+"/"+when, func(t *testing.T) {
+					if when == "before" {
+						Long(t)
+					}
 					SimulateStage(t, func(t *testing.T, stage *Stage) {
 						s := &waitScene{Stage: stage, t: t, listens: audience == "listener", setup: failure.setup}
 						s.play(failure, when == "before")

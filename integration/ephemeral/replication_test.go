@@ -177,6 +177,7 @@ func TestReplication_MemberMarkedDown(t *testing.T) {
 }
 
 func TestReplication_Growing(t *testing.T) {
+	Long(t)
 	Simulate(t, func(t *testing.T) {
 		c := StartCluster(t, 3)
 		f := StartFleet(t, c.Nodes)

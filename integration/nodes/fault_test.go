@@ -99,6 +99,7 @@ func TestFault_StartsAlone(t *testing.T) {
 }
 
 func TestFault_OneWayPartition(t *testing.T) {
+	Long(t)
 	Simulate(t, func(t *testing.T) {
 		network := StartNetwork(t)
 		c := StartCluster(t, 3, network.On())

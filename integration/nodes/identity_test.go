@@ -76,6 +76,7 @@ func (c *tenant) writes(t *testing.T, nodes ...*Node) {
 // A node dies, and a node of a new cluster gets its address. The other nodes still try to
 // reach it there.
 func TestIdentity_AddressIsReused(t *testing.T) {
+	Long(t)
 	Simulate(t, func(t *testing.T) {
 		a := startTenant(t, "10.1.0.", 3)
 		a.Nodes[2].Kill(t)
@@ -212,6 +213,7 @@ func TestIdentity_JoinWithoutExpect(t *testing.T) {
 // Nodes of two clusters are killed and return with the addresses of each other, so that
 // --join names nodes of both.
 func TestIdentity_ClustersExchangeAddresses(t *testing.T) {
+	Long(t)
 	Simulate(t, func(t *testing.T) {
 		rounds, seed := 3, rand.Uint64()
 		if FullSize() {

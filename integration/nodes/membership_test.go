@@ -129,6 +129,7 @@ func TestLife_RefusesToLeaveWithoutAMajority(t *testing.T) {
 }
 
 func TestLife_GrowsToFiveAndShrinks(t *testing.T) {
+	Long(t)
 	Simulate(t, func(t *testing.T) {
 		addresses := WithOwnAddresses() // so that rebalancing can name its targets
 		c := StartCluster(t, 3, addresses)
@@ -164,6 +165,7 @@ func TestLife_GrowsToFiveAndShrinks(t *testing.T) {
 // A dead machine is replaced by another one with an empty disk, the same name and
 // another address.
 func TestLife_ReplacedUnderItsName(t *testing.T) {
+	Long(t)
 	Simulate(t, func(t *testing.T) {
 		c := StartCluster(t, 3)
 		w := c.StartWriters(t)

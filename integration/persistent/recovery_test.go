@@ -361,6 +361,7 @@ func sizeOf(t *testing.T, dir string) (size int64) {
 }
 
 func TestRecovery_FollowerFarBehind(t *testing.T) {
+	Long(t)
 	Simulate(t, func(t *testing.T) {
 		writes := 600
 		if FullSize() {

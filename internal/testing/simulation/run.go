@@ -74,7 +74,7 @@ func run(t *testing.T, test func(*testing.T), admit func(), program string, args
 	}
 	cmd := exec.CommandContext(t.Context(), program, append(args, "-test.v", "-test.run", only)...)
 	// With GOGC, nodes leave the garbage collector alone.
-	cmd.Env = append(os.Environ(), simulatedEnv+"="+t.Name(), "GOGC=400", "GOMAXPROCS=1", "TMPDIR="+t.TempDir())
+	cmd.Env = append(os.Environ(), simulatedEnv+"="+t.Name(), "GOGC=400", "GOMAXPROCS=1", "TMPDIR="+dataDir(t))
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	require.Contains(t, string(out), "--- PASS: "+t.Name()+" ")
