@@ -56,6 +56,9 @@ SUBJECTS := ./protocol ./ephemeral ./persistent ./nodes ./drain ./appconfig ./ac
   ./migration ./capacity
 ALL_SUBJECTS := -p $(words $(SUBJECTS)) $(SUBJECTS)
 
+# The two tests of real processes that test-integration runs.
+FAILOVERS := Cluster_AcknowledgedWritesSurviveKillsOfTheLeader$$|Ephemeral_KilledNodeIsNotSeen$$
+
 # The tests of these packages start whole nodes.
 NODE_PACKAGES := ./server ./client ./client/clienttest ./cmd/... ./raftstore ./deploy ./docs ./examples
 
@@ -86,7 +89,7 @@ test-race-core: ## the stores and push with the race detector
 test-integration: build ## simulated clusters, the Go SDKs of Nacos, and two failovers of real processes
 	$(INTEGRATION) -short -p 4 $(filter-out ./capacity,$(SUBJECTS)) \
 	  . ./lifecycle ./compat ./wire ./fleet ./manual ./soak ./benchplot ./benchtables
-	$(INTEGRATION) -run '^Test(Cluster_AcknowledgedWritesSurviveKillsOfTheLeader|Ephemeral_KilledNodeIsNotSeen)$$' ./persistent ./ephemeral
+	$(INTEGRATION) -run '^Test($(FAILOVERS))' ./persistent ./ephemeral
 
 test-browser: build $(UI)/node_modules ## one short pass through the console in Chromium
 	$(INTEGRATION) -run '^Test(FirstStart_|Service_Newcomer|Configuration_FromCreation|Shell_FirstLoad)' ./console
@@ -105,9 +108,10 @@ release-check: ## each suite below once (ONLY='test-fleet test-manual' selects)
 test-race: ## all packages with the race detector
 	$(RACE) ./...
 
-# Unless RUN selects tests, this leaves out the simulations of test-integration.
+# Unless RUN selects tests, this leaves out the simulations and failovers of test-integration.
 test-cluster: build ## clusters of real processes, and long simulations: faults, upgrades, proxies and DNS
-	export ROLLCALL_TEST_SKIP_CHECKED=$(if $(RUN),,1); $(INTEGRATION) -skip '^Test(Chaos$$|Runtimes|Helm_|Kubernetes_)' $(ALL_SUBJECTS)
+	export ROLLCALL_TEST_SKIP_CHECKED=$(if $(RUN),,1); $(INTEGRATION) \
+	  -skip '^Test(Chaos$$|Runtimes|Helm_|Kubernetes_$(if $(RUN),,|$(FAILOVERS)))' $(ALL_SUBJECTS)
 
 test-chaos: build ## random faults for CHAOS (5m); SEED=n repeats the choices of a run
 	export ROLLCALL_LONG=1 ROLLCALL_TEST_CHAOS=$(or $(CHAOS),5m) ROLLCALL_TEST_SEED=$(SEED); $(INTEGRATION) -v -run '^TestChaos$$' ./nodes
