@@ -46,9 +46,11 @@ fmt: $(GOLANGCI) ## format all Go files
 
 # RUN=regexp selects tests, and GOTESTFLAGS='-count=1 -v' adds flags. Most tests wait for timers, so three packages run at once.
 TEST = $(GO) test -vet=off -p 3 -run '$(RUN)' $(GOTESTFLAGS)
-RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(TEST) -short -timeout 30m -race -gcflags=golang.org/x/crypto/blowfish=-race=false
+# On a virtual machine, idle nodes spend most of their CPU time on waking up. A slack of 1 ms lets Linux merge timers.
+MERGE_TIMERS := [ ! -w /proc/self/timerslack_ns ] || echo 1000000 >/proc/self/timerslack_ns;
+RACE = $(MERGE_TIMERS) CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(TEST) -short -timeout 30m -race -gcflags=golang.org/x/crypto/blowfish=-race=false
 # Go's test cache does not know the binary, so it is off.
-INTEGRATION = cd integration && ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(TEST) -count=1 -timeout 1h
+INTEGRATION = $(MERGE_TIMERS) cd integration && ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(TEST) -count=1 -timeout 1h
 
 # The packages of integration that are named after a subject. They all start at once, because the harness admits their
 # tests by the room on the machine.
@@ -81,7 +83,7 @@ console-check: $(UI)/node_modules ## types, lint and unit tests of the console, 
 	GO='$(GO)' $(UI)/check.sh
 
 test-node: ## whole nodes, commands, the Go SDK and stored data
-	GOGC=400 $(TEST) $(NODE_PACKAGES)
+	$(MERGE_TIMERS) GOGC=400 $(TEST) $(NODE_PACKAGES)
 
 test-race-core: ## the stores and push with the race detector
 	$(RACE) ./consistency/... ./distro ./raftstore ./push

@@ -19,7 +19,7 @@ import (
 
 const (
 	// nodesPerCPU is how many nodes, with the clients of their tests, meet the timeouts of Raft on one CPU.
-	nodesPerCPU = 9
+	nodesPerCPU = 8
 	// runtimesTestNodes is how many nodes a test of SDKs in their own runtimes counts as, whatever it starts.
 	runtimesTestNodes = 4
 )

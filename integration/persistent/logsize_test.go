@@ -33,7 +33,7 @@ func folderMB(dir string) int {
 }
 
 func TestLogSize_OneLargeConfigurationPublishedOften(t *testing.T) {
-	Long(t)
+	OnlyAtFullSize(t)
 	Alone(t)
 	n, largest := StartNode(t), 0
 	for k := range 1000 {

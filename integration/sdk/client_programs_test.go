@@ -46,8 +46,8 @@ func runUntilListed(t *testing.T, n *Node, program string) {
 
 // The lines of docs/use/go-sdk.md give the SDK to a module outside the checkout. They clone the last commit.
 func TestClientModule_FromTheLinesOfTheManual(t *testing.T) {
-	Alone(t)
-	Long(t) // not parallel: the compiler would starve the nodes of other tests
+	OnlyAtFullSize(t)
+	Alone(t) // the compiler would starve the nodes of other tests
 	root, err := ModuleDir()
 	require.NoError(t, err)
 	page, err := os.ReadFile(filepath.Join(root, "docs", "use", "go-sdk.md"))
