@@ -394,9 +394,9 @@ func TestFault_FullDisk(t *testing.T) {
 
 // The clock of one node of four is an hour off.
 func TestFault_ClockAnHourOff(t *testing.T) {
-	Long(t)
-	t.Parallel()
+	OnlyAtFullSize(t) // the build takes minutes
 	program := SkewedBuild(t)
+	t.Parallel()
 	for name, offset := range map[string]time.Duration{"ahead": time.Hour, "behind": -time.Hour} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

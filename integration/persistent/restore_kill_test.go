@@ -63,10 +63,10 @@ func init() {
 
 func TestRestore_KilledAtEveryStep(t *testing.T) {
 	Long(t)
-	t.Parallel()
 	module, err := ModuleDir()
 	require.NoError(t, err)
 	program := Overlaid(t, map[string]string{filepath.Join(module, "raftstore", "killer.go"): killer})
+	t.Parallel() // after the build, which would make other tests miss their deadlines
 	ForEachVictim(t, func(t *testing.T, nodes int, role string) {
 		t.Helper()
 		r := NewRestoreTrial(t, nodes, WithProgram(program))
