@@ -65,6 +65,9 @@ func reserve(tb testing.TB, nodes int) {
 	require.NoError(tb, err)
 	defer func() { _ = queue.Close() }()
 
+	if machine.isShared() && nodes > 1 {
+		defer awaitSpareCPU() // once it has the room, and before it leaves the queue
+	}
 	if raceDetector() {
 		nodes *= 3 // such a node needs several times the CPU
 	}

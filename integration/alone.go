@@ -44,10 +44,13 @@ func (m *turns) join() (err error) {
 	return os.Setenv(joinedEnv, "1")
 }
 
+// isShared reports whether the present test runs beside those of other packages.
+func (m *turns) isShared() bool { return m.serial != nil && !m.alone.Load() }
+
 // take waits until no other test has the machine, and keeps it until release is called.
 func (m *turns) take(tb testing.TB) (release func()) {
 	tb.Helper()
-	if m.serial == nil || m.alone.Load() {
+	if !m.isShared() {
 		return func() {}
 	}
 	lock, err := lockFile(machineLock, syscall.LOCK_EX)
@@ -76,7 +79,7 @@ func Alone(t *testing.T) {
 // AwaitTurn makes a parallel test wait for the serial tests of all packages. Starting a node includes it.
 func AwaitTurn(tb testing.TB) {
 	tb.Helper()
-	if machine.serial == nil || machine.alone.Load() {
+	if !machine.isShared() {
 		return
 	}
 	machine.awaited.Do(func() {
