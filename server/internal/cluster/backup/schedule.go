@@ -205,7 +205,7 @@ func (s *Schedule) round(ctx context.Context, now time.Time) error {
 		}
 		of := saved.keptIn(written)
 		restored := of == beforeRestore && saved.Index <= written.Index
-		if !exists || of == daily || restored && d.followsUndo(now, saved.Index) {
+		if !exists || of == daily || (restored && d.followsUndo(now, saved.Index)) {
 			return nil
 		}
 		keptAs := d.name(now, of, saved.Index)
