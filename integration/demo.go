@@ -32,7 +32,7 @@ type Demo struct {
 // StartDemo returns when the demo has printed its suggestions. The visitor has the variables of env, as NAME=VALUE.
 func StartDemo(tb testing.TB, env ...string) *Demo {
 	tb.Helper()
-	AwaitTurn(tb)
+	reserve(tb, 5) // three nodes, and the shop
 	path, err := Binary()
 	require.NoError(tb, err)
 	d := &Demo{Home: tb.TempDir(), exited: make(chan struct{})}
