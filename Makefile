@@ -98,14 +98,12 @@ test-browser: build $(UI)/node_modules ## one short pass through the console in 
 
 ## Tier 3: ninety minutes, before a release
 
-SUITES := test-race test-cluster test-chaos test-simulations test-console test-manual test-fleet test-clients \
+SUITES := test-simulations test-chaos test-fleet test-race test-cluster test-console test-manual test-clients \
   test-deploy test-compose test-dist
 
 .PHONY: release-check test-kubernetes $(SUITES)
 release-check: ## each suite below once (ONLY='test-fleet test-manual' selects)
-	@results=(); for suite in $(or $(ONLY),$(SUITES)); do \
-	  SECONDS=0; $(MAKE) $$suite && result=passed || result=FAILED; results+=("$$suite $$result in $$SECONDS s"); \
-	done; printf '%s\n' "$${results[@]}"; [[ $${results[*]} != *FAILED* ]]
+	@MAKE='$(MAKE)' scripts/release-check.sh $(or $(ONLY),$(SUITES))
 
 test-race: ## all packages with the race detector
 	$(RACE) ./...
