@@ -30,7 +30,7 @@ var (
 	admission sync.Mutex // lets only one thread wait for the lock of the queue
 )
 
-// ParallelWithRuntimes makes a test of SDKs in their own runtimes parallel, and waits until the machine has room for it.
+// ParallelWithRuntimes makes a test of SDKs in their own runtimes parallel, and waits until the machine has room.
 // Call it before the installation of an SDK, which needs that room too.
 func ParallelWithRuntimes(t *testing.T) {
 	t.Helper()
