@@ -56,6 +56,7 @@
 //	ROLLCALL_RACE=1         builds it with the race detector; a data race fails the test
 //	ROLLCALL_LONG=1         runs tests at full size
 //	ROLLCALL_TEST_PROCESSES 1 runs simulated tests with real processes
+//	ROLLCALL_TEST_SKIP_CHECKED 1 skips the simulations that make check runs; make test-cluster sets it
 //	ROLLCALL_TEST_FLEET     number of clients of each kind in large tests (90; at full size 300)
 //	ROLLCALL_TEST_CHAOS     duration of TestChaos (10m)
 //	ROLLCALL_TEST_OUTAGES   number of outages in TestChecks_MassOutage (2)
