@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -158,6 +159,45 @@ func TestRollout_HostsThatReportOneAddressAreNoCanary(t *testing.T) {
 				"several hosts report the address 127.0.7.1")
 		}
 		require.Empty(t, s.reached(crashValue))
+	})
+}
+
+func TestRollout_WaitsForAnApplicationThatHasJustStarted(t *testing.T) {
+	simulateRollouts(t, func(t *testing.T, s *rolloutScene) {
+		PublishConfig(t, s.N1, shopFile, firstValue)
+		Pause(t, 20*time.Second)
+		goSDK := WithSetup(Fields{"clientVersion": "Nacos-Go-Client:v2.2.7", "labels": Fields{"module": "config"}})
+		name := Fields{"tenant": "", "group": ConfigGroup, "dataId": shopFile}
+		app := &configListener{Connect(t, s.N1.GRPCAddr(), goSDK, WithClientIP("127.0.9.1")), name, firstValue}
+
+		var id, output string
+		var command sync.WaitGroup
+		command.Go(func() { id, output = s.begin(s.N2, shopFile, crashValue) })
+		Pause(t, 5*time.Second) // that SDK sends its first listeners so late
+		app.listen(t)
+		command.Wait()
+
+		require.NotEmpty(t, id, output)
+		require.Equal(t, firstValue, s.require(0, "get", shopFile))
+	})
+}
+
+func TestRollout_BeginsAmongConnectionsThatNeverListen(t *testing.T) {
+	simulateRollouts(t, func(t *testing.T, s *rolloutScene) {
+		s.deploy("shop", 1, shopFile)
+		rustSDK := WithSetup(Fields{"clientVersion": "Nacos-Rust-Client:0.8.3", "labels": Fields{"module": "config"}})
+		Connect(t, s.N1.GRPCAddr(), rustSDK)
+
+		var id, output string
+		var command sync.WaitGroup
+		command.Go(func() { id, output = s.begin(s.N2, shopFile, "good") })
+		for range 15 {
+			Pause(t, time.Second)
+			Connect(t, s.N1.GRPCAddr(), rustSDK)
+		}
+		command.Wait()
+
+		require.NotEmpty(t, id, output)
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/internal/problem/message"
+	"rollcall/internal/system/pause"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/config/appconfig"
@@ -52,6 +53,14 @@ func (s *Start) ForWrite() appconfig.Rollout {
 func (s *Start) Plan(ctx context.Context, keys []naming.ServiceKey, w appconfig.Write) error {
 	s.planned = nil
 	all, c := s.runner.newWatch(keys, betaName).candidates(ctx)
+	// Applications that have just started would otherwise get the change all at once. One wait is all, because a busy
+	// cluster always has new connections.
+	if c.starting > 0 && len(c.unknown) == 0 && !w.DryRun {
+		if !pause.For(ctx, c.starting) {
+			return ctx.Err()
+		}
+		all, c = s.runner.newWatch(keys, betaName).candidates(ctx)
+	}
 	if err := c.refusal(); err != nil || len(all) == 0 {
 		return err
 	}

@@ -19,6 +19,9 @@ const (
 	betaName = gray.BetaName
 	// askTimeout allows for a node that first waits for the leader.
 	askTimeout = 2 * fanout.Timeout
+	// firstListenTime is how long an application that starts can be connected before it listens. The Go SDK of Nacos
+	// sends its first listeners after 5 s.
+	firstListenTime = 6 * time.Second
 )
 
 // question asks a node for the listeners of some configurations.
@@ -95,6 +98,7 @@ type census struct {
 	listeners map[string][]listener // by address
 	unknown   []api.UnknownNode     // whose clients may be missing
 	failures  []fanout.Failure
+	starting  time.Duration // until all present connections have had their firstListenTime
 }
 
 // count asks all nodes once. nodes remembers their events.
@@ -111,6 +115,9 @@ func (r *Runner) count(ctx context.Context, nodes *confirm.Nodes, q question) ce
 		if a.Value.Behind {
 			text := "node " + a.Node + " has no contact with the leader"
 			c.unknown = append(c.unknown, api.UnknownNode{Node: a.Node, Reason: api.UnknownSilent, Text: text})
+		}
+		for _, n := range a.Value.Newcomers {
+			c.starting = max(c.starting, firstListenTime-n.Age)
 		}
 		for _, l := range a.Value.Listeners {
 			// A client leaves a node that has paused or was partitioned, without being asked to.
