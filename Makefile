@@ -14,7 +14,8 @@ GO ?= go
 VERSION ?= $(shell packaging/version.sh)
 UI := server/internal/frontend/console/ui
 GOLANGCI := $(CURDIR)/bin/golangci-lint-v2.16.0
-NFPM := $(CURDIR)/bin/nfpm-v2.49.2
+# nfpm 2.49.2 needs an untagged revision of github.com/anchore/ar, which not every module proxy serves.
+NFPM := $(CURDIR)/bin/nfpm-v2.48.0
 
 .PHONY: help run demo build docs console proto fmt
 help: ## list the targets
