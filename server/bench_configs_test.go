@@ -147,18 +147,21 @@ func TestConfigLists_LargeFiles_NeedLittleMemory(t *testing.T) {
 		return after.TotalAlloc - before.TotalAlloc
 	})
 
-	if os.Getenv("ROLLCALL_LONG") == "" {
-		return // the collections of liveGrowth starve the search on a busy machine
-	}
-	requireAtMost(t, 20_000_000, "live during the search", func() uint64 {
-		return liveGrowth(func() {
-			found := 0
-			for next, more := "", true; more; more = next != "" {
-				var page api.ConfigMatches
-				c.askJSON("/rollcall/v1/configs/search?size=500&after="+next, `{"text":"number="}`, &page)
-				found, next = found+len(page.Items), page.Next
-			}
-			require.Equal(t, files, found)
+	t.Run("search", func(t *testing.T) {
+		if os.Getenv("ROLLCALL_LONG") == "" {
+			t.Skip("make test-full-size runs this test, because its collections starve the search on a busy machine")
+		}
+		requireAtMost(t, 20_000_000, "live during the search", func() uint64 {
+			return liveGrowth(func() {
+				found := 0
+				for next, more := "", true; more; more = next != "" {
+					var page api.ConfigMatches
+					c.askJSON("/rollcall/v1/configs/search?size=500&after="+next, `{"text":"number="}`, &page)
+					found += len(page.Items)
+					next = page.Next
+				}
+				require.Equal(t, files, found)
+			})
 		})
 	})
 }
