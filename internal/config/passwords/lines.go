@@ -77,6 +77,7 @@ type scanner struct {
 	until        string   // ends the masked value of several lines that has begun; empty: none has
 	followsEntry bool     // the previous line has a suggestive value, such as name: DB_PASSWORD
 	followsName  bool     // the previous line ends with the name of a credential, such as "--api-key",
+	followsComma bool     // that name is followed by a comma
 	inComment    bool     // this scanner reads only comments of JSON
 	comments     *scanner // for the comments since the last line of JSON, or nil
 }
@@ -92,9 +93,11 @@ var (
 	alias       = regexp.MustCompile(`(\S+): \*(\S+)`)
 	jsonStart   = regexp.MustCompile(`^\x{FEFF}?[\s\[]*(?:\{|\[\s*")`)
 	word        = regexp.MustCompile(`[\pL\pN]+`)
-	// finalName matches a flag or a key of JSON at the end of a line. firstItem matches a line with its value.
-	finalName = regexp.MustCompile(`(?:\B(-[\w-]+)["']?\s*,?|"([^"]+)"\s*:)\s*(?:#.*)?$`)
-	firstItem = regexp.MustCompile(`^(?:- +([^\s-].*)|,?\s*((?:` + quoted + `)\s*(?:[,\]}].*)?))$`)
+	// finalName matches a flag or a key of JSON at the end of a line, and the comma after the flag.
+	finalName = regexp.MustCompile(`(?:\B(-[\w.-]+)(?:["']|</[\w.:-]+>)?\s*(,?)|"([^"]+)"\s*:)\s*(?:#.*)?$`)
+	// firstItem matches a line with the value of that name: an item of YAML, of properties or of XML, or a quoted one.
+	firstItem = regexp.MustCompile(`^(?:(?:- +|, *|[\w.-]+\[\d+\] *[=:] *|<[\w.:-]+>)([^\s-].*)|` +
+		`((?:` + quoted + `)\s*(?:[,\]}].*)?))$`)
 	// structure matches a value or a line that only opens or closes a block.
 	structure = regexp.MustCompile(`^(?:[\s\[\]{},]*|---|[|>][+\d-]*|\s*</?[\w.:-]+>)\s*$`)
 )
@@ -177,18 +180,24 @@ func (s *scanner) valueOfName(body string) (value string) {
 	if s.followsName {
 		if m := firstItem.FindStringSubmatch(body); m != nil {
 			value = m[1] + m[2]
+		} else if s.followsComma && !strings.ContainsAny(body[:1], `-"'[]{}`) { // YAML needs no quotes in brackets
+			value = body
 		}
 	}
-	s.followsName = endsWithSecretName(body)
+	s.followsName, s.followsComma = endsWithSecretName(body)
 	return value
 }
 
-func endsWithSecretName(line string) bool {
+func endsWithSecretName(line string) (ends, withComma bool) {
 	if !isSuggestive(line) { // saves time
-		return false
+		return false, false
 	}
 	m := finalName.FindStringSubmatch(line)
-	return m != nil && isSuggestive(m[1]+m[2]) && !describing.MatchString(m[1]+m[2])
+	if m == nil {
+		return false, false
+	}
+	name := m[1] + m[3]
+	return isSuggestive(name) && !describing.MatchString(name), m[2] != ""
 }
 
 // enter records the key of a line, and reports whether it makes the value a credential.

@@ -30,7 +30,7 @@ var (
 	// inner matches what precedes a credential within a value: a parameter, a member, an element, an attribute, the
 	// default of a placeholder, a flag in a command or a list, the scheme of a header, or the address of a webhook.
 	inner = regexp.MustCompile(`(?i)[\w.-]*(?:` + words + `|\bsk\b)[\w.-]*(?:\\?["']\s*[:=]|\s*[:=>])\s*|` +
-		`\B-[\w-]*(?:` + words + `)[\w-]*(?:\\?["'])?[\s,]+|` +
+		`\B-[\w.-]*(?:` + words + `)[\w.-]*(?:\\?["'])?[\s,]+|` +
 		`\b(?:basic|bearer|digest)\s+|PRIVATE KEY-*|hooks\.slack\.com/|/bot/v2/hook/`)
 	// innerValue matches such a credential if its end is certain. Otherwise all that follows is hidden, because a
 	// password can contain any sign.

@@ -57,6 +57,10 @@ func TestLines_MasksAPasswordInEveryNotation(t *testing.T) {
 		"args: [--password, Kettle]\n", `["-password","Kettle"]`, `{"a":["--api-key" "Kettle"]}`,
 		"{\"args\":[\"--api-key\",\n\"Kettle\"]}", "[ \"a\"\n, \"--token\"\n, \"Kettle\"\n]",
 		"args:\n- -token # of db\n# see the vault\n\n- Kettle:1\n", "args:\n- --token\n- >-\n  Kettle\n",
+		"args: [--spring.datasource.password, Kettle]\n", `{"args":["--db.password","Kettle"]}`,
+		"args:\n  - --db.password\n  - Kettle\n", "cmd: run --db.password Kettle\n",
+		"args: [\n  --password, # of db\n  Kettle:1\n]", "args: [--password,\n  Kettle]", "args: [--token\n  , Kettle]",
+		"l[0]=--password\nl[1]=Kettle\n", "<arg>--password</arg>\n<arg>Kettle</arg>\n",
 		"{\"a\": 1,,\n\"password\":\n\"Kettle\"}",
 		"-----BEGIN RSA PRIVATE KEY-----\nKettle\n-----END RSA PRIVATE KEY-----\n",
 	} {
@@ -96,6 +100,7 @@ func TestLines_KeepsWhatIsNoPassword(t *testing.T) {
 		"com.shop.auth: DEBUG\nauth.exclude-paths: /a\noauth.client-id: a\n", `<entry key="timeout">1</entry>`,
 		`<entry key="pool" value="1"/>`, `<property name="password" value="${db.password}"/>`,
 		`{"args":["--port","80","--token-url","a"]}`, "args:\n- --port\n- 80\n- --key-path\n- /a\n",
+		"flag=--no-auth\nport=80\n", "args: [\n  --no-auth,\n  --verbose,\n]\n", "l[0]=--no-auth\nl[1]=--verbose\n",
 		"services:\n- user-auth\n- orders\n", "services: [user-auth, orders]\n",
 	} {
 		require.Equal(t, content, strings.Join(Lines(content), ""))
