@@ -49,7 +49,7 @@ fmt: $(GOLANGCI) ## format all Go files
 TEST = $(GO) test -vet=off -p 3 -run '$(RUN)' $(GOTESTFLAGS)
 # On a virtual machine, idle nodes spend most of their CPU time on waking up. A slack of 1 ms lets Linux merge timers.
 MERGE_TIMERS := [ ! -w /proc/self/timerslack_ns ] || echo 1000000 >/proc/self/timerslack_ns;
-RACE = $(MERGE_TIMERS) CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(TEST) -short -timeout 30m -race -gcflags=golang.org/x/crypto/blowfish=-race=false
+RACE = $(MERGE_TIMERS) CGO_ENABLED=1 GOGC=400 GORACE=atexit_sleep_ms=0 $(TEST) -short -timeout 30m -race -gcflags=golang.org/x/crypto/blowfish=-race=false
 # Go's test cache does not know the binary, so it is off.
 INTEGRATION = $(MERGE_TIMERS) cd integration && ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(TEST) -count=1 -timeout 1h
 
@@ -65,11 +65,21 @@ FAILOVERS := Cluster_AcknowledgedWritesSurviveKillsOfTheLeader$$|Ephemeral_Kille
 # The tests of these packages start whole nodes.
 NODE_PACKAGES := ./server ./client ./client/clienttest ./cmd/... ./raftstore ./deploy ./docs ./examples
 
+# $(call except,patterns) lists all other packages.
+except = $$($(GO) list ./... | grep -vxF "$$($(GO) list $(1))")
+
+# test-race-core checks these for races.
+CORE_PACKAGES := ./consistency/... ./distro ./raftstore ./push
+# The code of these hardly shares memory, and the race detector makes their tests ten times slower.
+SEQUENTIAL_PACKAGES := ./cmd/rollcall/internal/command/... ./deploy ./docs ./examples ./distro/internal/... \
+  ./internal/config/... ./internal/text/... ./server/internal/config/merge ./server/internal/config/parsing \
+  ./server/internal/monitor/alarmtest
+
 ## Tier 1: two minutes
 
 .PHONY: test
 test: ## the light packages, and a cluster on simulated time
-	@GOGC=400 $(TEST) $$($(GO) list ./... | grep -vxF "$$($(GO) list $(NODE_PACKAGES))")
+	@GOGC=400 $(TEST) $(call except,$(NODE_PACKAGES))
 	cd integration && $(TEST) ./smoke
 
 ## Tier 2: twelve minutes, in .ci/run
@@ -87,7 +97,7 @@ test-node: ## whole nodes, commands, the Go SDK and stored data
 	$(MERGE_TIMERS) GOGC=400 $(TEST) $(NODE_PACKAGES)
 
 test-race-core: ## the stores and push with the race detector
-	$(RACE) ./consistency/... ./distro ./raftstore ./push
+	$(RACE) $(CORE_PACKAGES)
 
 test-integration: build ## simulated clusters, the Go SDKs of Nacos, and two failovers of real processes
 	$(INTEGRATION) -short -p 4 $(filter-out ./capacity,$(SUBJECTS)) \
@@ -106,8 +116,8 @@ SUITES := test-simulations test-chaos test-fleet test-race test-cluster test-con
 release-check: ## each suite below once (ONLY='test-fleet test-manual' selects)
 	@MAKE='$(MAKE)' scripts/release-check.sh $(or $(ONLY),$(SUITES))
 
-test-race: ## all packages with the race detector
-	$(RACE) ./...
+test-race: ## the server, the SDK and links with the race detector (PACKAGES=./... selects all)
+	$(RACE) $(or $(PACKAGES),$(call except,$(CORE_PACKAGES) $(SEQUENTIAL_PACKAGES)))
 
 # Unless RUN selects tests, this leaves out the simulations and failovers of test-integration.
 test-cluster: build ## clusters of real processes, and long simulations: faults, upgrades, proxies and DNS

@@ -29,6 +29,9 @@ func TestOutput_FormatsAndColor(t *testing.T) {
 	sh = sh.With("NO_COLOR", "1")
 	require.Equal(t, plain, sh.OnTerminal().Run("node", "list").Out)
 
+	if testing.Short() {
+		t.Skip("a completion has 250 ms, which is too little with the race detector")
+	}
 	require.Equal(t, name+":4\n", sh.Run("__complete", "node", "drain", "").Out)
 	require.Equal(t, "wide\n:4\n", sh.Run("__complete", "node", "list", "-o", "w").Out)
 	sh.OK("instance", "register", "orders", "--ip", "127.0.0.1", "--port", "1")
