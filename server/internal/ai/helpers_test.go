@@ -128,6 +128,7 @@ func (c *cluster) caller(t *testing.T, name, resource string) (who Caller) {
 		Describe:    func() access.Description { return access.Description{} },
 	}
 	err := access.NewGate(c.guard, nil, 0).Serve(t.Context(), request, func(_ context.Context, p *access.Pass[int]) error {
+		p.Caller() // checks the login now, so that goroutines can share the pass
 		who.Pass = p
 		return nil
 	})

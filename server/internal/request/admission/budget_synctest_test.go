@@ -34,6 +34,7 @@ func TestBudget_BoundsTheSum_AndEndsEachWait(t *testing.T) {
 
 		time.AfterFunc(time.Second, held[0].Release)
 		require.Len(t, fill(t, b, Claim{Bytes: 2 << 20}), 1)
+		synctest.Wait() // a reservation belongs to one goroutine at a time
 		held[0].Release()
 		require.Empty(t, fill(t, b, Claim{Bytes: 2 << 20}), "a second release returns nothing")
 		require.Len(t, fill(t, NewBudget(4*smallNode), Claim{Bytes: 2 << 20}), 17)
