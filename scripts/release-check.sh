@@ -14,9 +14,10 @@ run() {
 }
 
 for suite in "$@"; do
+  # Even at the lowest priority, simulations make other suites miss their bounds: two CPUs may be one core.
+  [[ $suite == test-chaos ]] || wait
   if [[ $suite == test-simulations ]]; then
-    # Simulations have no deadlines, so they can use the CPU time that the other suites leave.
-    run "$suite" nice -n 19 > >(sed -u "s/^/$suite: /") 2>&1 &
+    run "$suite" nice -n 19 2>&1 | sed -u "s/^/$suite: /" &
   else
     run "$suite"
   fi
