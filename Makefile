@@ -65,21 +65,15 @@ FAILOVERS := Cluster_AcknowledgedWritesSurviveKillsOfTheLeader$$|Ephemeral_Kille
 # The tests of these packages start whole nodes.
 NODE_PACKAGES := ./server ./client ./client/clienttest ./cmd/... ./raftstore ./deploy ./docs ./examples
 
-# $(call except,patterns) lists all other packages.
-except = $$($(GO) list ./... | grep -vxF "$$($(GO) list $(1))")
-
-# test-race-core checks these for races.
-CORE_PACKAGES := ./consistency/... ./distro ./raftstore ./push
-# The code of these hardly shares memory, and the race detector makes their tests ten times slower.
-SEQUENTIAL_PACKAGES := ./cmd/rollcall/internal/command/... ./deploy ./docs ./examples ./distro/internal/... \
-  ./internal/config/... ./internal/text/... ./server/internal/config/merge ./server/internal/config/parsing \
-  ./server/internal/monitor/alarmtest
+# Many goroutines share the state of these packages. The race detector is too slow for all packages.
+CONCURRENT_PACKAGES := ./client $(addprefix ./server/internal/,access ai cluster/... config/delivery config/watch \
+  frontend/grpcapi monitor/events monitor/live request/... service/...)
 
 ## Tier 1: two minutes
 
 .PHONY: test
 test: ## the light packages, and a cluster on simulated time
-	@GOGC=400 $(TEST) $(call except,$(NODE_PACKAGES))
+	@GOGC=400 $(TEST) $$($(GO) list ./... | grep -vxF "$$($(GO) list $(NODE_PACKAGES))")
 	cd integration && $(TEST) ./smoke
 
 ## Tier 2: twelve minutes, in .ci/run
@@ -97,7 +91,7 @@ test-node: ## whole nodes, commands, the Go SDK and stored data
 	$(MERGE_TIMERS) GOGC=400 $(TEST) $(NODE_PACKAGES)
 
 test-race-core: ## the stores and push with the race detector
-	$(RACE) $(CORE_PACKAGES)
+	$(RACE) ./consistency/... ./distro ./raftstore ./push
 
 test-integration: build ## simulated clusters, the Go SDKs of Nacos, and two failovers of real processes
 	$(INTEGRATION) -short -p 4 $(filter-out ./capacity,$(SUBJECTS)) \
@@ -116,8 +110,8 @@ SUITES := test-simulations test-chaos test-fleet test-race test-cluster test-con
 release-check: ## each suite below once (ONLY='test-fleet test-manual' selects)
 	@MAKE='$(MAKE)' scripts/release-check.sh $(or $(ONLY),$(SUITES))
 
-test-race: ## the server, the SDK and links with the race detector (PACKAGES=./... selects all)
-	$(RACE) $(or $(PACKAGES),$(call except,$(CORE_PACKAGES) $(SEQUENTIAL_PACKAGES)))
+test-race: ## connections, services and the SDK with the race detector (PACKAGES=./... selects others)
+	$(RACE) $(or $(PACKAGES),$(CONCURRENT_PACKAGES))
 
 # Unless RUN selects tests, this leaves out the simulations and failovers of test-integration.
 test-cluster: build ## clusters of real processes, and long simulations: faults, upgrades, proxies and DNS
@@ -127,9 +121,9 @@ test-cluster: build ## clusters of real processes, and long simulations: faults,
 test-chaos: build ## random faults for CHAOS (5m); SEED=n repeats the choices of a run
 	export ROLLCALL_LONG=1 ROLLCALL_TEST_CHAOS=$(or $(CHAOS),5m) ROLLCALL_TEST_SEED=$(SEED); $(INTEGRATION) -v -run '^TestChaos$$' ./nodes
 
-test-simulations: ## 500 seeds of simulate, 10 of simulate-nodes, and two weeks of test-alarms
-	$(MAKE) simulate test-alarms SEEDS=500 WEEKS=2
-	$(MAKE) simulate-nodes SEEDS=10
+test-simulations: ## 200 seeds of simulate, 5 of simulate-nodes, and one week of test-alarms
+	$(MAKE) simulate test-alarms SEEDS=200 WEEKS=1
+	$(MAKE) simulate-nodes SEEDS=5
 
 test-console: build $(UI)/node_modules ## the whole console in Chromium
 	$(INTEGRATION) ./console

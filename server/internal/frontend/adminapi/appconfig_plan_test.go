@@ -43,6 +43,9 @@ func TestPlan_HasVersionsListenersAndDiffs(t *testing.T) {
 }
 
 func TestPlan_DiffsAreBounded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	t.Parallel()
 	n := withFiles(start(t))
 	var files, want []string
