@@ -181,31 +181,35 @@ func TestSettings_StayUntilApplicationsReturn(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			c := StartCluster(t, 3)
-			services := make([]Service, 6)
-			for k := range services {
-				services[k], _ = tuned(t, c.Nodes[k%3])
-			}
-			c.Settle(t)
-			c = fault(t, c)
-			Pause(t, watchTime)
-			returned, away := services[:3], services[3:]
-			for k, s := range returned {
-				client := Connect(t, c.Nodes[k].GRPCAddr())
-				client.Register(t, s, Instance("10.0.0.1", 80)).OK(t)
-				for _, node := range c.Nodes {
-					Eventually(t, Secs(20), func() error { return isTuned(node, s) })
-				}
-				defer requireExpires(t, c, s, client)
-			}
-			for _, s := range away {
-				for _, node := range c.Nodes {
-					threshold, err := thresholdAt(node, s)
-					require.NoError(t, err)
-					require.InDelta(t, 0.5, threshold, 0)
-				}
-			}
+			Simulate(t, func(t *testing.T) { requireSettingsOutlast(t, fault) })
 		})
+	}
+}
+
+func requireSettingsOutlast(t *testing.T, fault func(*testing.T, *Cluster) *Cluster) {
+	t.Helper()
+	c := StartCluster(t, 3)
+	services := make([]Service, 6)
+	for k := range services {
+		services[k], _ = tuned(t, c.Nodes[k%3])
+	}
+	c.Settle(t)
+	c = fault(t, c)
+	Pause(t, watchTime)
+	returned, away := services[:3], services[3:]
+	for k, s := range returned {
+		client := Connect(t, c.Nodes[k].GRPCAddr())
+		client.Register(t, s, Instance("10.0.0.1", 80)).OK(t)
+		for _, node := range c.Nodes {
+			Eventually(t, Secs(20), func() error { return isTuned(node, s) })
+		}
+		defer requireExpires(t, c, s, client)
+	}
+	for _, s := range away {
+		for _, node := range c.Nodes {
+			threshold, err := thresholdAt(node, s)
+			require.NoError(t, err)
+			require.InDelta(t, 0.5, threshold, 0)
+		}
 	}
 }
