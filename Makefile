@@ -62,8 +62,11 @@ ALL_SUBJECTS := -p $(words $(SUBJECTS)) $(SUBJECTS)
 # The two tests of real processes that test-integration runs.
 FAILOVERS := Cluster_AcknowledgedWritesSurviveKillsOfTheLeader$$|Ephemeral_KilledNodeIsNotSeen$$
 
-# The tests of these packages start whole nodes.
-NODE_PACKAGES := ./server ./client ./client/clienttest ./cmd/... ./raftstore ./deploy ./docs ./examples
+# The tests of these packages start whole nodes, or take long. Those that wait for timers come first, so that the
+# others use that time.
+HEAVY_PACKAGES := ./server ./cmd/rollcall/internal/move/link ./client ./client/clienttest ./cmd/... ./raftstore \
+  ./deploy ./docs ./examples ./distro/internal/replica ./internal/config/syntax ./server/internal/config/appconfig \
+  ./server/internal/frontend/adminapi ./server/internal/frontend/httpapi
 
 # Many goroutines share the state of these packages. The race detector is too slow for all packages.
 CONCURRENT_PACKAGES := ./client $(addprefix ./server/internal/,access ai cluster/... config/delivery config/watch \
@@ -73,7 +76,7 @@ CONCURRENT_PACKAGES := ./client $(addprefix ./server/internal/,access ai cluster
 
 .PHONY: test
 test: ## the light packages, and a cluster on simulated time
-	@GOGC=400 $(TEST) $$($(GO) list ./... | grep -vxF "$$($(GO) list $(NODE_PACKAGES))")
+	@GOGC=400 $(TEST) $$($(GO) list ./... | grep -vxF "$$($(GO) list $(HEAVY_PACKAGES))")
 	cd integration && $(TEST) ./smoke
 
 ## Tier 2: twelve minutes, in .ci/run
@@ -87,11 +90,11 @@ lint: $(GOLANGCI) ## linters and format of all Go modules
 console-check: $(UI)/node_modules ## types, lint and unit tests of the console, and whether its bundle is current
 	GO='$(GO)' $(UI)/check.sh
 
-test-node: ## whole nodes, commands, the Go SDK and stored data
-	$(MERGE_TIMERS) GOGC=400 $(TEST) $(NODE_PACKAGES)
+test-node: ## whole nodes, commands, the Go SDK, stored data and the other heavy packages
+	$(MERGE_TIMERS) GOGC=400 $(TEST) $(HEAVY_PACKAGES)
 
 test-race-core: ## the stores and push with the race detector
-	$(RACE) ./consistency/... ./distro ./raftstore ./push
+	$(RACE) ./raftstore ./push ./distro ./consistency/...
 
 test-integration: build ## simulated clusters, the Go SDKs of Nacos, and two failovers of real processes
 	$(INTEGRATION) -short -p 4 $(filter-out ./capacity,$(SUBJECTS)) \
