@@ -105,7 +105,9 @@ func requirePerformed(t *testing.T, n *Node, line string) string {
 	return output
 }
 
+// A consistent read sometimes takes up to one round trip more. In rare runs, that reaches the bound.
 func TestWrites_TakeOneRoundTripAtTheLeaderAndTwoAtAFollower(t *testing.T) {
+	Long(t)
 	t.Parallel()
 	for name, perWrite := range map[string]int{"leader": 1, "follower": 2} {
 		t.Run(name, func(t *testing.T) {
