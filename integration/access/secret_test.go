@@ -84,43 +84,60 @@ func TestSecret_StrangersStayOutside(t *testing.T) {
 func TestSecret_PortsOfNodesAnswerNobodyElse(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{1, 3} {
-		c := StartCluster(t, size)
-		leader := c.AwaitLeader(t)
-		state := func() NodeState {
-			states, err := leader.States()
-			require.NoError(t, err)
-			require.Len(t, states, size)
-			return states[slices.IndexFunc(states, func(s NodeState) bool { return s.Self })]
-		}
-		before := state()
-		w := c.StartWriters(t)
-		greeting := `{"name":"rollcall","cluster":"` + before.Cluster + `"}`
-		vote := "\x02\x86\xa4Addr\xa1x\xa2ID\xa1x\xa4Term\xcd\xff\xff\xafProtocolVersion\x03\xa9Candidate\xa1x"
-		for name, said := range map[string]string{
-			"greeting": "rollcall peer 1\n\x00" + string(rune(len(greeting))) + greeting + vote,
-			"vote":     vote,
-			"HTTP/2":   "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\x00\x00\x00\x04\x00\x00\x00\x00\x00",
-			"TLS":      "\x16\x03\x01\x00\x05hello",
-			"gossip":   "\x06\x84\xa5Nodes\x01\xa9UserState",
-		} {
-			for _, port := range []int{leader.Port - 1000, leader.Port - 1001, leader.Port + 1001} {
-				conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", net.JoinHostPort(leader.Host, strconv.Itoa(port)))
+		t.Run(strconv.Itoa(size)+" nodes", func(t *testing.T) { // each cluster waits for its own room on the machine
+			c := StartCluster(t, size)
+			leader := c.AwaitLeader(t)
+			state := func() NodeState {
+				states, err := leader.States()
 				require.NoError(t, err)
-				_, err = conn.Write([]byte(said))
-				require.NoError(t, err)
-				require.NoError(t, conn.SetReadDeadline(time.Now().Add(Secs(20))))
-				answer, err := io.ReadAll(conn)
-				require.NotErrorIs(t, err, os.ErrDeadlineExceeded, "%s at %d stays open", name, port)
-				if name != "TLS" { // an alert
-					require.Empty(t, answer, "%s at %d", name, port)
-				}
-				_ = conn.Close()
+				require.Len(t, states, size)
+				return states[slices.IndexFunc(states, func(s NodeState) bool { return s.Self })]
 			}
+			before := state()
+			w := c.StartWriters(t)
+			requireNoAnswers(t, leader, before.Cluster)
+			for _, one := range w.All {
+				one.GoesOn(t, 10)
+			}
+			require.Equal(t, before.Term, state().Term)
+		})
+	}
+}
+
+// requireNoAnswers speaks several protocols to the ports between nodes, and waits until the node has closed each
+// connection. All are open at once, because one can last until a timeout.
+func requireNoAnswers(t *testing.T, n *Node, cluster string) {
+	t.Helper()
+	type attempt struct {
+		protocol string
+		port     int
+	}
+	conns := make(map[attempt]net.Conn)
+	greeting := `{"name":"rollcall","cluster":"` + cluster + `"}`
+	vote := "\x02\x86\xa4Addr\xa1x\xa2ID\xa1x\xa4Term\xcd\xff\xff\xafProtocolVersion\x03\xa9Candidate\xa1x"
+	for protocol, said := range map[string]string{
+		"greeting": "rollcall peer 1\n\x00" + string(rune(len(greeting))) + greeting + vote,
+		"vote":     vote,
+		"HTTP/2":   "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\x00\x00\x00\x04\x00\x00\x00\x00\x00",
+		"TLS":      "\x16\x03\x01\x00\x05hello",
+		"gossip":   "\x06\x84\xa5Nodes\x01\xa9UserState",
+	} {
+		for _, port := range []int{n.Port - 1000, n.Port - 1001, n.Port + 1001} {
+			conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", net.JoinHostPort(n.Host, strconv.Itoa(port)))
+			require.NoError(t, err)
+			t.Cleanup(func() { _ = conn.Close() })
+			_, err = conn.Write([]byte(said))
+			require.NoError(t, err)
+			require.NoError(t, conn.SetReadDeadline(time.Now().Add(Secs(20))))
+			conns[attempt{protocol, port}] = conn
 		}
-		for _, one := range w.All {
-			one.GoesOn(t, 10)
+	}
+	for a, conn := range conns {
+		answer, err := io.ReadAll(conn)
+		require.NotErrorIs(t, err, os.ErrDeadlineExceeded, "%s at %d stays open", a.protocol, a.port)
+		if a.protocol != "TLS" { // an alert
+			require.Empty(t, answer, "%s at %d", a.protocol, a.port)
 		}
-		require.Equal(t, before.Term, state().Term)
 	}
 }
 
