@@ -10,10 +10,14 @@ import (
 
 // Lines returns the lines of a content with their line ends, and with [Mask] in place of each credential.
 func Lines(content string) (lines []string) {
-	s := scanner{anchors: secretAnchors(content)}
+	s := scanner{anchors: secretAnchors(content), arguments: argumentsOf(content)}
+	isJSON := jsonStart.MatchString(jsoncomment.Blank(content))
+	if isJSON {
+		content = maskJSON(content) // first, because the other masks are no valid JSON
+	}
+	content = maskArguments(content)
 	code := content // without the comments of JSON; in other formats, // and /* are text
-	if jsonStart.MatchString(jsoncomment.Blank(content)) {
-		content = maskJSON(content)
+	if isJSON {
 		code = jsoncomment.Blank(content)
 	}
 	for line := range strings.Lines(content) {
@@ -71,13 +75,12 @@ type block struct {
 // scanner masks one line after another.
 type scanner struct {
 	anchors      map[string]bool // see secretAnchors
+	arguments    Arguments
 	blocks       []block
 	inSection    bool     // of TOML, with a suggestive name; or the comment is within such a key
 	continued    bool     // the previous line is a masked value that ends in a backslash
 	until        string   // ends the masked value of several lines that has begun; empty: none has
 	followsEntry bool     // the previous line has a suggestive value, such as name: DB_PASSWORD
-	followsName  bool     // the previous line ends with the name of a credential, such as "--api-key",
-	followsComma bool     // that name is followed by a comma
 	inComment    bool     // this scanner reads only comments of JSON
 	comments     *scanner // for the comments since the last line of JSON, or nil
 }
@@ -87,17 +90,12 @@ var (
 	entry = regexp.MustCompile(`^[\s#!/;-]*(?:export\s+)?("[^"]*"|'[^']*'|[^\s"'<{:=][^\s:=]*)` +
 		`(?:\s*=|\s*:(?:\s+|$|\b|["'\[{]))\s*`)
 	// spacedEntry matches the key of a property that only a space separates from its value.
-	spacedEntry = regexp.MustCompile(`^\s*([\w.-]+)\s+`)
+	spacedEntry = regexp.MustCompile(`^\s*([\w.-]+(\[\d+\])?)\s+`)
 	section     = regexp.MustCompile(`^\[\[?[^\[\],]+\]\]?\s*$`)
 	element     = regexp.MustCompile(`^\s*<([\w.:-]+)(?:[^<>]*[^<>/])?>\s*$`)
 	alias       = regexp.MustCompile(`(\S+): \*(\S+)`)
 	jsonStart   = regexp.MustCompile(`^\x{FEFF}?[\s\[]*(?:\{|\[\s*")`)
 	word        = regexp.MustCompile(`[\pL\pN]+`)
-	// finalName matches a flag or a key of JSON at the end of a line, and the comma after the flag.
-	finalName = regexp.MustCompile(`(?:\B(-[\w.-]+)(?:["']|</[\w.:-]+>)?\s*(,?)|"([^"]+)"\s*:)\s*(?:#.*)?$`)
-	// firstItem matches a line with the value of that name: an item of YAML, of properties or of XML, or a quoted one.
-	firstItem = regexp.MustCompile(`^(?:(?:- +|, *|[\w.-]+\[\d+\] *[=:] *|<[\w.:-]+>)([^\s-].*)|` +
-		`((?:` + quoted + `)\s*(?:[,\]}].*)?))$`)
 	// structure matches a value or a line that only opens or closes a block.
 	structure = regexp.MustCompile(`^(?:[\s\[\]{},]*|---|[|>][+\d-]*|\s*</?[\w.:-]+>)\s*$`)
 )
@@ -147,10 +145,6 @@ func (s *scanner) mask(line string) string {
 	if !s.inComment && !strings.HasPrefix(body, "#") { // a comment can stand at any depth
 		s.blocks = slices.DeleteFunc(s.blocks, func(outer block) bool { return outer.depth >= depth })
 	}
-	if value := s.valueOfName(body); value != "" { // at any depth, because maskJSON stops at the first syntax error
-		s.blocks = append(s.blocks, block{depth, true}) // for the further lines of a scalar
-		return line[:len(line)-len(value)] + maskValue(true, "", value)
-	}
 	if section.MatchString(line) {
 		s.inSection = isSuggestive(line)
 		return line
@@ -172,34 +166,6 @@ func (s *scanner) mask(line string) string {
 	return line[:len(line)-len(value)] + masked
 }
 
-// valueOfName returns the part of a line that is the value of a credential whose name has ended the previous line.
-func (s *scanner) valueOfName(body string) (value string) {
-	if strings.HasPrefix(body, "#") {
-		return ""
-	}
-	if s.followsName {
-		if m := firstItem.FindStringSubmatch(body); m != nil {
-			value = m[1] + m[2]
-		} else if s.followsComma && !strings.ContainsAny(body[:1], `-"'[]{}`) { // YAML needs no quotes in brackets
-			value = body
-		}
-	}
-	s.followsName, s.followsComma = endsWithSecretName(body)
-	return value
-}
-
-func endsWithSecretName(line string) (ends, withComma bool) {
-	if !isSuggestive(line) { // saves time
-		return false, false
-	}
-	m := finalName.FindStringSubmatch(line)
-	if m == nil {
-		return false, false
-	}
-	name := m[1] + m[3]
-	return isSuggestive(name) && !describing.MatchString(name), m[2] != ""
-}
-
 // enter records the key of a line, and reports whether it makes the value a credential.
 func (s *scanner) enter(depth int, key, value, line string) (secret bool) {
 	secret = s.inSecret()
@@ -210,7 +176,7 @@ func (s *scanner) enter(depth int, key, value, line string) (secret bool) {
 	anchor, _, _ := strings.Cut(value, " ")
 	opensEntry := value == "" && strings.Contains(line, "<") && namesCredential(line)
 	switch {
-	case isValueOfEntry, isGatewayFilter, opensEntry, s.anchors[anchor]:
+	case isValueOfEntry, isGatewayFilter, opensEntry, s.anchors[anchor], s.arguments.IsSecret(key, value):
 		secret = true
 	case !secret && !isSuggestive(key):
 		return false
@@ -233,8 +199,10 @@ func split(line string) (key, value string) {
 		}
 		return line[m[2]:m[3]], line[start:]
 	}
-	if m := spacedEntry.FindStringSubmatch(line); m != nil && isSuggestive(m[1]) {
-		return m[1], line[len(m[0]):]
+	if m := spacedEntry.FindStringSubmatch(line); m != nil {
+		if isSuggestive(m[1]) || m[2] != "" {
+			return m[1], line[len(m[0]):]
+		}
 	}
 	// A colon before another sign may separate a key too, or be part of a URL.
 	if key, rest, found := strings.Cut(line, ":"); found && isSuggestive(key) && !strings.ContainsAny(key, `<"'={`) {

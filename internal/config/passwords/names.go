@@ -35,3 +35,6 @@ func isSuggestive(text string) bool {
 	text = lookalikes.ReplaceAllLiteralString(text, " ")
 	return slices.ContainsFunc(suggestive, isIn)
 }
+
+// isSecretName reports whether the value of a key or a flag is a credential.
+func isSecretName(name string) bool { return isSuggestive(name) && !describing.MatchString(name) }

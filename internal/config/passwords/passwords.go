@@ -30,7 +30,7 @@ var (
 	// inner matches what precedes a credential within a value: a parameter, a member, an element, an attribute, the
 	// default of a placeholder, a flag in a command or a list, the scheme of a header, or the address of a webhook.
 	inner = regexp.MustCompile(`(?i)[\w.-]*(?:` + words + `|\bsk\b)[\w.-]*(?:\\?["']\s*[:=]|\s*[:=>])\s*|` +
-		`\B-[\w.-]*(?:` + words + `)[\w.-]*(?:\\?["'])?[\s,]+|` +
+		`\B-[\w.\[\]-]*(?:` + words + `)[\w.-]*(?:\\?["'])?(?:[\s,]|\\[rn])+|` +
 		`\b(?:basic|bearer|digest)\s+|PRIVATE KEY-*|hooks\.slack\.com/|/bot/v2/hook/`)
 	// innerValue matches such a credential if its end is certain. Otherwise all that follows is hidden, because a
 	// password can contain any sign.
@@ -45,7 +45,11 @@ var (
 
 // IsSecret reports whether a value looks like a credential, by its text or by its key, which is the whole path.
 func IsSecret(key, value string) bool {
-	return maskValue(isSuggestive(key) && !describing.MatchString(key), key, value) != value
+	if maskValue(isSecretName(key), key, value) != value {
+		return true
+	}
+	mayBeFile := strings.ContainsAny(value, "\n<") // as in a ConfigMap
+	return mayBeFile && In(value)
 }
 
 // maskValue hides the whole value of a suggestive key, and the credentials within another value.
@@ -79,7 +83,7 @@ func namesCredential(text string) bool {
 		return true
 	}
 	for _, m := range nameField.FindAllStringSubmatch(text, -1) {
-		if isSuggestive(m[1]) && !describing.MatchString(m[1]) {
+		if isSecretName(m[1]) {
 			return true
 		}
 	}
@@ -101,7 +105,7 @@ func maskInner(value string) string {
 		value = value[at[1]:]
 		name := strings.TrimRight(intro, `\"':=>, `)
 		isScheme := !strings.ContainsAny(intro, `:=>,"'`)
-		isHarmless := isClosingTag || !isSuggestive(name) || describing.MatchString(name) || namesEntry(intro, value)
+		isHarmless := isClosingTag || !isSecretName(name) || namesEntry(intro, value)
 		if !isScheme && isHarmless {
 			continue
 		}

@@ -3,6 +3,7 @@ package passwords
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -19,6 +20,7 @@ func TestIsSecret_FindsCredentials(t *testing.T) {
 		"jdbc:mysql://db/a?user=b&password=x", "jdbc:sqlserver://db;Password=x", "redis://:x@cache", "amqp://a:b/c#@mq", "a:x@tcp(db)/a",
 		"jdbc:oracle:thin:a/x@db", "password=x", `Module required username="a" password="x";`, `{"a":1,"password":"x"}`, "${DB_PASSWORD:x}",
 		"Bearer x", "-----BEGIN PRIVATE KEY-----\nx", "a: 1\npassword: x", "https://a:" + strings.Repeat("x", 500) + "@db",
+		"l[0]=--token\nl[1]=x\n", "<arg>--token</arg><arg>x</arg>",
 	} {
 		require.True(t, IsSecret("url", value), value)
 	}
@@ -61,6 +63,17 @@ func TestLines_MasksAPasswordInEveryNotation(t *testing.T) {
 		"args:\n  - --db.password\n  - Kettle\n", "cmd: run --db.password Kettle\n",
 		"args: [\n  --password, # of db\n  Kettle:1\n]", "args: [--password,\n  Kettle]", "args: [--token\n  , Kettle]",
 		"l[0]=--password\nl[1]=Kettle\n", "<arg>--password</arg>\n<arg>Kettle</arg>\n",
+		"<a><arg>--password</arg><arg>Kettle</arg></a>", "<arg value=\"--token\"/>\n<arg value=\"Kettle\"/>\n",
+		"<v t=\"a\">--token</v> <!-- a -->\n<!--\n b\n-->\n<v t=\"a\"><![CDATA[Kettle]]></v>",
+		"<arg>\n --token\n</arg>\n<arg>\n Kettle\n</arg>", "cmd: >\n  run --token\n  Kettle\n",
+		"- --token\n-\n  Kettle\n", "- --token\n- |\n  a\n\n  Kettle\n", "- --token\n- -Kettle\n",
+		"- --token\n- <Kettle>\n", "#- --token\n#- Kettle\n",
+		"- --db[0].password\n- Kettle\n", "run --db[0].password Kettle\n",
+		"l[0].a[0]=--token\nl[0].a[1]=Kettle\n", "l[10]=Kettle\nb=1\nl[9]=--token\n", "l[0] --token\nl[1] Kettle\n",
+		"\ufeffL_0=--token\r\nL_1=Kettle\r\n", "#l.1=--token\n#l.2=Kettle\n", "l[0]=--token\nl[1]=a\\\nKettle\n",
+		`file: "l[0]=--token\nl[1]=Kettle\n"`, `{"file":"args:\r\n- --token\r\n- Kettle"}`,
+		"a: --no-auth\n# a, b\nsecrets:\n  db: Kettle\n",
+		"<a>--no-auth</a>\n<b>\n<property name=\"password\">\n <value>Kettle</value>\n</property>",
 		"{\"a\": 1,,\n\"password\":\n\"Kettle\"}",
 		"-----BEGIN RSA PRIVATE KEY-----\nKettle\n-----END RSA PRIVATE KEY-----\n",
 	} {
@@ -102,6 +115,8 @@ func TestLines_KeepsWhatIsNoPassword(t *testing.T) {
 		`{"args":["--port","80","--token-url","a"]}`, "args:\n- --port\n- 80\n- --key-path\n- /a\n",
 		"flag=--no-auth\nport=80\n", "args: [\n  --no-auth,\n  --verbose,\n]\n", "l[0]=--no-auth\nl[1]=--verbose\n",
 		"services:\n- user-auth\n- orders\n", "services: [user-auth, orders]\n",
+		"a[0]=--no-auth\nb[1]=80\n", "<a><arg>--no-auth</arg></a>\n<port>80</port>\n", "- cmd: --no-auth\n- name: b\n",
+		"<arg>--no-auth</arg><arg>-v</arg>", "{\"a\": \"--no-auth\",\n\"port\": 80}", "flag=--no-auth\n[server]\n",
 	} {
 		require.Equal(t, content, strings.Join(Lines(content), ""))
 	}
@@ -117,6 +132,19 @@ func TestLines_KeepsWhatFollowsAPassword(t *testing.T) {
 			password = `"Kettle"`
 		}
 		require.Equal(t, []string{fmt.Sprintf(line, Mask)}, Lines(fmt.Sprintf(line, password)))
+	}
+}
+
+func TestLines_KeepsTheLinesOfAnyList(t *testing.T) {
+	parts := strings.Split(`--token|-v|Kettle|- |-|,|"|\|#|//|<a>|</a>|<a value=|/>|<!--|-->|{|[|]|l[0]=|l[1]=|:| `+
+		"|\n|\n|\r\n", "|")
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 5000 {
+		var content strings.Builder
+		for range random.IntN(16) {
+			content.WriteString(parts[random.IntN(len(parts))])
+		}
+		require.Len(t, Lines(content.String()), len(slices.Collect(strings.Lines(content.String()))), "%q", &content)
 	}
 }
 

@@ -41,10 +41,16 @@ func New() *Differ { return &Differ{parsing.NewQueue()} }
 // Compare compares the sides "here" and "there". A content without readable keys is no error: the result has the
 // reason. It fails with [parsing.ErrBusy], or with the error of ctx.
 func (d *Differ) Compare(ctx context.Context, sides [2]Side, showSecrets bool) (api.KeyComparison, error) {
-	out, err := d.compare(ctx, sides, maxItems)
+	out, properties, err := d.compare(ctx, sides, maxItems)
+	arguments := passwords.Arguments{}
+	for _, p := range slices.Concat(properties[:]...) {
+		arguments.Add(p.Key, p.Value)
+	}
 	for n := range out.Items {
 		item := &out.Items[n]
-		item.Secret = passwords.IsSecret(item.Key, item.Here) || passwords.IsSecret(item.Key, item.There)
+		item.Secret = slices.ContainsFunc([]string{item.Here, item.There}, func(value string) bool {
+			return passwords.IsSecret(item.Key, value) || arguments.IsSecret(item.Key, value)
+		})
 		for _, value := range []*string{&item.Here, &item.There} {
 			if item.Secret && !showSecrets && *value != "" {
 				*value = passwords.Mask
@@ -60,26 +66,28 @@ func (d *Differ) Compare(ctx context.Context, sides [2]Side, showSecrets bool) (
 
 // Count returns the counts of [Differ.Compare], or nil if it fails or skips the keys.
 func (d *Differ) Count(ctx context.Context, sides [2]Side) *api.KeyCounts {
-	out, err := d.compare(ctx, sides, 0)
+	out, _, err := d.compare(ctx, sides, 0)
 	if err != nil || out.Skipped != "" {
 		return nil
 	}
 	return &out.Counts
 }
 
-func (d *Differ) compare(ctx context.Context, sides [2]Side, limit int) (api.KeyComparison, error) {
-	var properties [2][]syntax.Property
+// compare also returns the properties of both sides.
+func (d *Differ) compare(
+	ctx context.Context, sides [2]Side, limit int,
+) (out api.KeyComparison, properties [2][]syntax.Property, err error) {
 	for n, side := range sides {
-		var err error
 		properties[n], err = d.flatten(ctx, side)
 		if reason := reasonOf(err); reason != "" {
-			return api.KeyComparison{Items: []api.ComparedKey{}, Skipped: reason, SkippedIn: side.Key.Namespace}, nil
+			out = api.KeyComparison{Items: []api.ComparedKey{}, Skipped: reason, SkippedIn: side.Key.Namespace}
+			return out, properties, nil
 		}
 		if err != nil {
-			return api.KeyComparison{}, err
+			return out, properties, err
 		}
 	}
-	return diff(properties[0], properties[1], limit), nil
+	return diff(properties[0], properties[1], limit), properties, nil
 }
 
 func (d *Differ) flatten(ctx context.Context, s Side) ([]syntax.Property, error) {
