@@ -23,7 +23,10 @@ var (
 	// gap matches what separates that name from the next item. Its first group is the last comma or backslash.
 	gap = regexp.MustCompile(itemEnd + `(?:\s(?:#|//).*|(?s:<!--.*?(?:-->|$))|\s|(,|\\\r?\n))*` + itemStart)
 	// commentedGap is gap for a list that is itself commented out.
-	commentedGap = regexp.MustCompile(itemEnd + `(?:[\s#]|(,|\\\r?\n))*` + itemStart)
+	commentedGap = regexp.MustCompile(itemEnd + `(?:[\s#]|<!--|-->|(,|\\\r?\n))*` + itemStart)
+	commentLine  = regexp.MustCompile(`^\s*(?:#|<!--)`)
+	// formerItem matches an item that is commented out within a gap, such as the previous password.
+	formerItem = regexp.MustCompile(`(<` + tagName + `[^<>]*>)[^<\s][^<\r\n]*|(# *- +)[^\r\n]+`)
 
 	// nextFlag matches an item that is another flag. A password, too, can begin with a dash.
 	nextFlag = regexp.MustCompile(`^["']?-(?:-|\w(?:["',<\]\s]|$))`)
@@ -39,27 +42,34 @@ var (
 func maskArguments(content string) string {
 	var out strings.Builder
 	copied := 0
-	searched := 0 // nothing is searched twice, or a content with many flags would take quadratic time
 	offset := 0
 	for line := range strings.Lines(content) {
+		ends := endsOfSecretNames(line)
 		separator := gap
-		if strings.HasPrefix(strings.TrimSpace(line), "#") {
+		if len(ends) > 0 && commentLine.MatchString(line) {
 			separator = commentedGap
 		}
-		for _, end := range endsOfSecretNames(line) {
-			if offset+end < searched {
+		for _, end := range ends {
+			end += offset
+			if end < copied { // nothing is searched twice, or a content with many flags would take quadratic time
 				continue
 			}
-			start, length := findArgument(content, offset+end, separator)
-			searched = start + length
-			if value := content[start:searched]; !noValue.MatchString(bareOf(value)) {
-				out.WriteString(content[copied:start] + lineText.ReplaceAllLiteralString(value, Mask))
-				copied = searched
-			}
+			start, length := findArgument(content, end, separator)
+			out.WriteString(content[copied:end])
+			out.WriteString(formerItem.ReplaceAllString(content[end:start], "${1}${2}"+Mask))
+			copied = start + length
+			out.WriteString(maskEachLine(content[start:copied]))
 		}
 		offset += len(line)
 	}
 	return out.String() + content[copied:]
+}
+
+func maskEachLine(value string) string {
+	if noValue.MatchString(bareOf(value)) {
+		return value
+	}
+	return lineText.ReplaceAllLiteralString(value, Mask)
 }
 
 func endsOfSecretNames(line string) (ends []int) {
@@ -78,7 +88,9 @@ func endsOfSecretNames(line string) (ends []int) {
 // findArgument returns the item that follows a name which ends at an offset. Its length is 0 if there is none.
 func findArgument(content string, offset int, separator *regexp.Regexp) (start, length int) {
 	m := separator.FindStringSubmatch(content[offset:])
-	between, comma, opener := m[0], m[1], m[2]
+	between := m[0]
+	comma := m[1]
+	opener := m[2]
 	start = offset + len(between)
 	rest := content[start:]
 	switch {

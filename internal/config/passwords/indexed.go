@@ -1,6 +1,7 @@
 package passwords
 
 import (
+	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
@@ -18,6 +19,10 @@ type Arguments map[string]bool
 // Add notes a key with its value.
 func (a Arguments) Add(key, value string) {
 	flag := bareOf(value)
+	if name, assigned, found := strings.Cut(flag, "="); found { // a list of variables has both in its values
+		key = name
+		flag = assigned
+	}
 	if !wholeFlag.MatchString(flag) || !isSecretName(flag) {
 		return
 	}
@@ -26,12 +31,16 @@ func (a Arguments) Add(key, value string) {
 		return
 	}
 	if index, err := strconv.Atoi(m[2]); err == nil {
-		a[m[1]+strconv.Itoa(index+1)+m[3]] = true
+		a[fmt.Sprintf("%s%0*d%s", m[1], len(m[2]), index+1, m[3])] = true
 	}
 }
 
 // IsSecret reports whether a value is the argument of a flag for a credential.
 func (a Arguments) IsSecret(key, value string) bool {
+	if name, assigned, found := strings.Cut(bareOf(value), "="); found && a[name] {
+		key = name
+		value = assigned
+	}
 	return a[key] && !nextFlag.MatchString(value) && !noValue.MatchString(bareOf(value))
 }
 

@@ -37,7 +37,7 @@ var (
 	innerValue = regexp.MustCompile(`^(?:(` + quoted + `)(?:[\s,;}\]/>]|$)|([^"'\[{].*?)(?:[&;]\w+=|</))`)
 
 	// These match the parts of an entry such as <property name="password" value="x"/>.
-	nameField  = regexp.MustCompile(`\b(?:name|key|source)["']?\s*[:=]\s*["']?([\w.-]+)`)
+	nameField  = regexp.MustCompile(`\b(?:name|key|source)["']?\s*[:=>]\s*["']?([\w.-]+)`)
 	secretFlag = regexp.MustCompile(`"isSecret"\s*:\s*true`) // of an input of an MCP server
 	entryName  = regexp.MustCompile(`^"[\w.-]*"(?:\s+value=|\s*>)`)
 	valueField = regexp.MustCompile(`((?:\bv|V)alue["']?\s*[:=]\s*|<value>|"\s*>)(` + quoted + `|[^<]+)`)
