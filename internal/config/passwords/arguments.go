@@ -51,7 +51,8 @@ func maskArguments(content string) string {
 		}
 		for _, end := range ends {
 			end += offset
-			if end < copied { // nothing is searched twice, or a content with many flags would take quadratic time
+			// Skip a flag in text that is already handled. Searching that text again would take quadratic time.
+			if end < copied {
 				continue
 			}
 			start, length := findArgument(content, end, separator)

@@ -44,7 +44,7 @@ func (a Arguments) IsSecret(key, value string) bool {
 	return a[key] && !nextFlag.MatchString(value) && !noValue.MatchString(bareOf(value))
 }
 
-// argumentsOf adds the keys of the lines of a content.
+// argumentsOf returns the indexed keys of a file whose values follow a credential flag.
 func argumentsOf(content string) Arguments {
 	a := Arguments{}
 	for line := range strings.Lines(strings.TrimPrefix(content, "\uFEFF")) {
